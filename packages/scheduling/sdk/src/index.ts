@@ -23,7 +23,13 @@ export type { CallOptions } from './connection/call.ts';
 export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';
 export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';
-export type { Duration, SubmitOptions, TaskOptionAliases, TaskOptions } from './options/submit-options.ts';
+export type {
+  Duration,
+  HandlerDefaults,
+  SubmitOptions,
+  TaskOptionAliases,
+  TaskOptions,
+} from './options/submit-options.ts';
 export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
 export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task-list.ts';
@@ -33,8 +39,9 @@ export type { TaskFate } from './results/task-fates.ts';
 export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';
 export { type ApplyOptions, type ApplyReport, checkSchedules } from './schedules/schedule-apply.ts';
 export type { ScheduleReport } from './schedules/schedule-report.ts';
-export type { ScheduledTaskRequest, ScheduleRequest } from './schedules/schedule-request.ts';
+export type { HandlerScheduleRequest, ScheduledTaskRequest, ScheduleRequest } from './schedules/schedule-request.ts';
 export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from './schedules/schedules.ts';
+export type { SubmitContext, SubmitMiddleware } from './submit/middleware.ts';
 export { checkTask, type SubmitManyOptions } from './submit/submitter.ts';
 export * from './submit/task-id.ts';
 export {
@@ -48,4 +55,5 @@ export {
 export type { UniqueOptions, UniqueThen } from './submit/unique-options.ts';
 export type { WatchOptions } from './watch/change-feed.ts';
 export type { ReasonToWait, TaskChange } from './watch/task-changes.ts';
+export type { WithReferences, WorkflowDefinition, WorkflowInput } from './workflows/workflow-definition.ts';
 export type { RetryWorkflowOptions, SubmitWorkflowOptions, WorkflowReport, Workflows } from './workflows/workflows.ts';

@@ -10,6 +10,8 @@ import { keepSession } from './connection/session-access.ts';
 import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler } from './handlers/handler.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
+import { mergeDefaults } from './options/handler-defaults.ts';
+import { warnUnknownOptions } from './options/warnings.ts';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
 import { OverviewReader } from './query/overview-reader.ts';
@@ -20,7 +22,8 @@ import type { TaskHandle } from './results/task-handle.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
 import { checkedName } from './submit/handler-name.ts';
-import { type SubmitManyOptions, Submitter } from './submit/submitter.ts';
+import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
+import { resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
 import {
   type SubmitCommandOptions,
   type SubmitHandlerOptions,
@@ -53,7 +56,21 @@ export interface ConnectOptions {
   readonly tls?: ClientTls | undefined;
   /** Receives the client's log messages. By default nothing is logged. */
   readonly logger?: Logger | undefined;
+  /** Wraps every task and workflow that this connection submits. The first function is the outermost. */
+  readonly middleware?: readonly SubmitMiddleware[] | undefined;
 }
+
+const CONNECT_OPTIONS = Object.keys({
+  connect: true,
+  root: true,
+  namespace: true,
+  connectTimeoutMs: true,
+  timeoutMs: true,
+  auth: true,
+  tls: true,
+  logger: true,
+  middleware: true,
+} satisfies Record<keyof ConnectOptions, true>);
 
 /** A connection to Reeve for submitting, tracking and querying tasks. Create it with `connect`. */
 export class Reeve {
@@ -61,6 +78,7 @@ export class Reeve {
   readonly #layout: Layout;
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
+  readonly #middleware: readonly SubmitMiddleware[];
   /** Manages cron and interval schedules. */
   readonly schedules: Schedules;
   /** Submits and inspects workflows: tasks with dependencies between them. */
@@ -68,10 +86,16 @@ export class Reeve {
   /** Manages all namespaces, regardless of the one that this connection uses. */
   readonly namespaces: Namespaces;
 
-  constructor(link: ReconnectingClient, layout: Layout, ownTask: string | undefined) {
+  constructor(
+    link: ReconnectingClient,
+    layout: Layout,
+    ownTask: string | undefined,
+    middleware: readonly SubmitMiddleware[] = [],
+  ) {
     keepSession(this, { link, layout });
     this.#link = link;
     this.#layout = layout;
+    this.#middleware = middleware;
     this.#submitter = new Submitter(link, layout, () => currentTask(ownTask));
     this.schedules = new Schedules(link, layout);
     this.workflows = new Workflows({
@@ -109,8 +133,9 @@ export class Reeve {
     payload: unknown = null,
     { signal, ...options }: SubmitHandlerOptions = {},
   ): Promise<TaskHandle> {
-    const name = typeof handler === 'string' ? handler : await checkedName(handler, payload);
-    return this.#submitOne({ ...options, handler: name, payload }, signal);
+    if (typeof handler === 'string') return this.#submitOne({ ...options, handler, payload }, signal);
+    const name = await checkedName(handler, payload);
+    return this.#submitOne({ ...mergeDefaults(handler.defaults, options), handler: name, payload }, signal);
   }
 
   /** Enqueues a task that runs a command. It uses no shell unless `options.shell` is set. */
@@ -129,9 +154,10 @@ export class Reeve {
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions = {},
   ): AsyncGenerator<readonly TaskHandle[]> {
-    for await (const placed of this.#submitter.submitMany(requests, options)) {
-      yield placed.map((place) => this.#toHandle(place));
-    }
+    const sendAll = (some: typeof requests) => this.#sendMany(some, options);
+    yield* this.#middleware.length === 0
+      ? sendAll(requests)
+      : submitManyThrough(this.#middleware, requests, { batchMax: resolveBatchMax(options), sendAll });
   }
 
   /** Like `submitMany`, but resolves with all handles in order. */
@@ -182,7 +208,17 @@ export class Reeve {
   }
 
   async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<TaskHandle> {
-    return this.#toHandle(await this.#submitter.submit(request, { signal }));
+    const send = async (task: TaskRequest) => this.#toHandle(await this.#submitter.submit(task, { signal }));
+    return this.#middleware.length === 0 ? send(request) : submitThrough(this.#middleware, request, send);
+  }
+
+  async *#sendMany(
+    requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
+    options: SubmitManyOptions,
+  ): AsyncGenerator<readonly TaskHandle[]> {
+    for await (const placed of this.#submitter.submitMany(requests, options)) {
+      yield placed.map((place) => this.#toHandle(place));
+    }
   }
 
   #toHandle({ taskId, how }: Placed): TaskHandle {
@@ -202,6 +238,9 @@ const TIMEOUT_MS = 30_000;
  */
 export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   requireOptions(options, "Example: connect({ connect: '127.0.0.1:2181' }).");
+  warnUnknownOptions(options, { of: 'connect()', known: CONNECT_OPTIONS });
+  const { middleware = [] } = options;
+  requireMiddleware(middleware);
   const { connect: servers, root } = resolveTarget(options);
   const sessionTimeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const { auth = [], tls, logger = silent, timeoutMs = TIMEOUT_MS } = options;
@@ -217,7 +256,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   });
   await link.open();
   await requireNamespace(link, layout, resolveNamespace(options));
-  return new Reeve(link, layout, process.env.REEVE_TASK_ID);
+  return new Reeve(link, layout, process.env.REEVE_TASK_ID, [...middleware]);
 }
 
 /** Fails on connect for a mistyped namespace, instead of accepting tasks that never run. */

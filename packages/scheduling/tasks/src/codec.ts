@@ -55,7 +55,7 @@ export class RecordError extends CodedError<RecordFacts> {
 
 /** Encodes a spec, omitting fields that have their default value. */
 export function encodeSpec(spec: TaskSpec): Buffer {
-  const { work, queue, priority, notBefore, timeoutMs, retry, repeat, submittedAt } = spec;
+  const { work, queue, priority, notBefore, timeoutMs, retry, explicit, repeat, submittedAt } = spec;
   const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
   return toBytes({
     v: PAYLOAD_VERSION,
@@ -64,7 +64,8 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     priority: priority === 0 ? undefined : priority,
     notBefore: notBefore === 0 ? undefined : notBefore,
     timeoutMs: timeoutMs === 0 ? undefined : timeoutMs,
-    retry: retry.attemptsMax === 1 ? undefined : retry,
+    retry: isDefaultPolicy(retry) ? undefined : retry,
+    explicit,
     repeat: repeat === SPEC_DEFAULTS.repeat ? undefined : repeat,
     keys,
     unique,
@@ -83,6 +84,12 @@ export function encodeSpec(spec: TaskSpec): Buffer {
   } satisfies Unchecked<TaskSpec> & { readonly v: number });
 }
 
+/** A backoff without retries is stored, because the handler's defaults may add retries. */
+function isDefaultPolicy({ attemptsMax, backoffMs, backoffMaxMs }: RetryPolicy): boolean {
+  const { retry } = SPEC_DEFAULTS;
+  return attemptsMax === 1 && backoffMs === retry.backoffMs && backoffMaxMs === retry.backoffMaxMs;
+}
+
 /** Decodes a spec. Like all decoders here, it throws a `RecordError`. */
 export function decodeSpec(data: Uint8Array | null): TaskSpec {
   return toSpec(open('spec', data));
@@ -96,6 +103,7 @@ function toSpec(raw: Raw): TaskSpec {
     notBefore: raw.notBefore ?? SPEC_DEFAULTS.notBefore,
     timeoutMs: raw.timeoutMs ?? SPEC_DEFAULTS.timeoutMs,
     retry: raw.retry ?? SPEC_DEFAULTS.retry,
+    explicit: raw.explicit,
     repeat: raw.repeat ?? SPEC_DEFAULTS.repeat,
     keys: raw.keys,
     unique: raw.unique,
@@ -326,6 +334,7 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
   const retry = spec.retry === SPEC_DEFAULTS.retry ? SPEC_DEFAULTS.retry : plainPolicy(spec.retry);
   if (work === undefined || retry === undefined || !isRepeat(repeat) || typeof submittedAt !== 'number') return;
   if (
+    spec.explicit !== undefined ||
     keys !== undefined ||
     unique !== undefined ||
     on !== undefined ||
@@ -348,6 +357,7 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
   const plain = { work, queue, priority, notBefore, timeoutMs, retry, repeat, submittedAt } satisfies Required<
     Omit<
       TaskSpec,
+      | 'explicit'
       | 'keys'
       | 'unique'
       | 'on'

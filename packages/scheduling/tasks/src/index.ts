@@ -4,6 +4,7 @@ export * from './attempt-history.ts';
 export * from './codec.ts';
 export * from './coordinator-clock.ts';
 export * from './explain.ts';
+export * from './handler-defaults.ts';
 export * from './handler-pauses.ts';
 export * from './layout.ts';
 export * from './limit-key.ts';

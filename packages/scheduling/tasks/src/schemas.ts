@@ -55,6 +55,7 @@ const spec = z.object({
   notBefore: count,
   timeoutMs: count,
   retry: z.object({ attemptsMax: z.int().min(1), backoffMs: count, backoffMaxMs: count }),
+  explicit: z.array(z.string()).exactOptional(),
   repeat: z.enum(['repeatable', 'once']),
   keys: z
     .array(z.string().refine(isLimitKey, LIMIT_KEY_RULE))

@@ -35,6 +35,9 @@ export interface RetryPolicy {
   readonly backoffMaxMs: number;
 }
 
+/** The options that a worker can take from a handler's defaults. */
+export type DefaultableOption = 'retries' | 'backoffMs' | 'backoffMaxMs' | 'timeoutMs';
+
 /** A span in W3C Trace Context format. */
 export interface TraceContext {
   readonly traceparent: string;
@@ -76,6 +79,11 @@ export interface TaskSpec {
   /** The time limit of one attempt in milliseconds, or 0 for none. */
   readonly timeoutMs: number;
   readonly retry: RetryPolicy;
+  /**
+   * The options that the submitter set to their built-in default, such as `retries: 0`. A handler's defaults replace
+   * only built-in defaults that are not listed here.
+   */
+  readonly explicit?: readonly string[];
   /** `once` makes it an at-most-once task (invariant I5). It finishes as `lost` if its outcome is unknown. */
   readonly repeat: 'repeatable' | 'once';
   /** Up to 4 concurrency keys, each `family:value`. */

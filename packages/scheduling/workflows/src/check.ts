@@ -62,6 +62,7 @@ function needsVersion2({ steps, result }: Workflow): boolean {
     const { payload, nested = {} } = splitPayload(task);
     return (
       output !== undefined ||
+      task.runAt !== undefined ||
       run === 'unsuccessful' ||
       'version' in nested ||
       listDynamicFields(task).length > 0 ||

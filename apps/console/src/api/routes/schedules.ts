@@ -16,16 +16,20 @@ const scheduleName = (params: Readonly<Record<string, string>>) => params.name ?
 const TICKS_MAX = 1_000;
 
 const ms = z.int().min(0);
+const duration = z.union([z.string(), ms]);
 const texts = z.union([z.string(), z.array(z.string())]);
 const moment = z.union([z.string(), ms]);
 
 /** Mirrors the SDK's `ScheduleRequest`. The SDK validates the values. */
 const fields = {
   cron: texts.exactOptional().meta({ description: 'One or more cron expressions.', examples: ['30 2 * * *'] }),
-  everyMs: ms.exactOptional().describe('Interval between runs, as an alternative to "cron".'),
-  phaseMs: ms.exactOptional().describe('Offset of the runs within the "everyMs" interval.'),
+  every: duration.exactOptional().describe('Interval between runs, such as "10m", as an alternative to "cron".'),
+  everyMs: ms.exactOptional().describe('"every" in milliseconds.'),
+  phase: duration.exactOptional().describe('Offset of the runs within the "every" interval.'),
+  phaseMs: ms.exactOptional().describe('"phase" in milliseconds.'),
   timeZone: z.string().exactOptional().describe('IANA time zone for "cron", such as Europe/Berlin. Default: UTC.'),
-  spreadMs: ms.exactOptional().describe('Window within which runs are delayed to spread the load.'),
+  spread: duration.exactOptional().describe('Window within which runs are delayed to spread the load.'),
+  spreadMs: ms.exactOptional().describe('"spread" in milliseconds.'),
   from: moment.exactOptional().describe('No runs before this time.'),
   until: moment.exactOptional().describe('No runs after this time.'),
   except: texts.exactOptional().describe('Days or times on which runs are skipped.'),
@@ -35,7 +39,8 @@ const fields = {
     .exactOptional()
     .describe('What to do when the previous run has not finished.'),
   missed: z.enum(['latest', 'all']).exactOptional().describe('Which missed runs to submit after an outage.'),
-  lateMs: ms.exactOptional().describe('Skip a run that is later than this.'),
+  late: duration.exactOptional().describe('Skip a run that is later than this.'),
+  lateMs: ms.exactOptional().describe('"late" in milliseconds.'),
   pauseAfterFailures: z.int().exactOptional().describe('Pause the schedule after this many consecutive failures.'),
   task: taskRequest,
 } satisfies Readonly<Record<keyof ScheduleRequest, z.ZodType>>;

@@ -6,6 +6,7 @@ import {
   type ChildRequest,
   checkedName,
   invalid,
+  mergeDefaults,
   ReeveError,
   type SubmitChild,
   type TaskHandle,
@@ -41,11 +42,12 @@ export class ChildSubmitter implements ChildCalls {
   readonly submit: SubmitChild = async (
     handler: Parameters<typeof checkedName>[0] | string,
     payload: unknown = null,
-    { signal, childKey, ...options }: ChildOptions = {},
+    { signal, childKey, ...given }: ChildOptions = {},
   ): Promise<TaskHandle<never>> => {
     // Numbered before the first await, so that children are numbered in call order.
-    const mark = options.id === undefined ? this.#nextMark(childKey) : undefined;
+    const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
     const name = typeof handler === 'string' ? handler : await checkedName(handler, payload);
+    const options = typeof handler === 'string' ? given : mergeDefaults(handler.defaults, given);
     const task = {
       ...(copyAsJson(stringifyNonFinite(options)) as object),
       handler: name,

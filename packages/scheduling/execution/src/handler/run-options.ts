@@ -1,4 +1,6 @@
 import type { Handler } from '@reeve/sdk/handlers';
+import { toAttemptOptions } from '@reeve/sdk/in-handler';
+import type { AttemptOptions } from '@reeve/tasks';
 
 /** The options of a handler that affect scheduling within a worker. */
 export interface HandlerRunOptions {
@@ -6,19 +8,21 @@ export interface HandlerRunOptions {
   readonly isolate?: boolean;
   /** Maximum number of concurrent attempts per worker. */
   readonly concurrency?: number;
+  /** The retries and the timeout of tasks whose submitter did not set them. */
+  readonly defaults?: AttemptOptions;
 }
 
 /** By handler name. Handlers without any of these options are omitted. */
 export type RunOptionsByHandler = Readonly<Record<string, HandlerRunOptions>>;
 
 export function collectRunOptions(handlers: ReadonlyMap<string, Handler>): RunOptionsByHandler {
-  const withOptions = [...handlers].filter(
-    ([, { isolate, concurrency }]) => isolate !== undefined || concurrency !== undefined,
-  );
-  return Object.fromEntries(
-    withOptions.map(([name, { isolate, concurrency }]) => [
-      name,
-      { ...(isolate !== undefined && { isolate }), ...(concurrency !== undefined && { concurrency }) },
-    ]),
-  );
+  const all = [...handlers].map(([name, { isolate, concurrency, defaults }]): [string, HandlerRunOptions] => [
+    name,
+    {
+      ...(isolate !== undefined && { isolate }),
+      ...(concurrency !== undefined && { concurrency }),
+      ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
+    },
+  ]);
+  return Object.fromEntries(all.filter(([, options]) => Object.keys(options).length > 0));
 }

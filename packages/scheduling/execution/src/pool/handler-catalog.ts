@@ -1,3 +1,4 @@
+import type { AttemptOptions } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { HandlerRunOptions, RunOptionsByHandler } from '../handler/run-options.ts';
 
@@ -18,6 +19,10 @@ export class HandlerCatalog {
   /** Whether the attempt calls a loaded handler. */
   has({ work }: AttemptSpec): boolean {
     return work.kind === 'handler' && this.#options.has(work.handler);
+  }
+
+  findDefaults(handler: string): AttemptOptions | undefined {
+    return this.#options.get(handler)?.defaults;
   }
 
   isIsolated({ work }: AttemptSpec): boolean {

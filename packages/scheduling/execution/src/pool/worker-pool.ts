@@ -1,6 +1,7 @@
 import type { AttemptResult } from '../attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
+import type { HandlerCatalog } from './handler-catalog.ts';
 import type { StartAnswer } from './start-gate.ts';
 
 /** Callbacks from a pool to its worker. */
@@ -20,6 +21,8 @@ export interface PoolEvents {
 export interface WorkerPool {
   /** Slots in addition to the configured ones, freed by attempts that wait for other tasks. */
   readonly extraSlots: number;
+  /** The loaded handlers. HTTP workers have none. */
+  readonly handlers?: Pick<HandlerCatalog, 'findDefaults'>;
   /** Changes the number of slots. Running attempts continue. */
   resize(slots: number): void;
   /** Queues an attempt. Attempts start in this order. */

@@ -40,6 +40,7 @@ import { computeLease, type Lease } from './lease.ts';
 import { LiveSettings } from './live-settings.ts';
 import { logCompletion } from './log-completion.ts';
 import { ProgressWriter } from './progress-writer.ts';
+import { withHandlerDefaults } from './task-defaults.ts';
 import { workerRecord } from './worker-record.ts';
 
 /** An assignment that has not started within this time is handed back, because another worker may be free. */
@@ -330,7 +331,7 @@ export class WorkerSession {
     if (assignment.value.batch !== undefined && wasKnown) return this.#onBatchDissolved(taskId, assignment);
     if (this.#writer.has(taskId)) return this.#watcher.defer(task);
     if (previous !== undefined) this.#onGone(taskId);
-    const active = toActiveAssignment(task, this.workerId, performance.now());
+    const active = toActiveAssignment(withHandlerDefaults(task, this.#options.pool), this.workerId, performance.now());
     this.#assignments.set(taskId, active);
     if (this.#pace === 'idle') this.#tick();
     if (this.#phase !== 'accepting' || this.#assignments.size > ASSIGNMENTS_MAX) return this.#handBackOne(active);

@@ -1,4 +1,8 @@
 import type { ScheduleTick, TaskId } from '@reeve/tasks';
+import { checkDefaults } from '../options/handler-defaults.ts';
+import type { HandlerDefaults } from '../options/submit-options.ts';
+import { OPTION_NAMES } from '../options/task-options.ts';
+import { warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
@@ -91,6 +95,11 @@ export interface HandlerParts<Input, Payload, Result> {
   /** Validates the return value of `run` before it is stored. */
   readonly result?: Schema<unknown, unknown>;
   /**
+   * Task options for every submit that passes this handler object; the submit's own options take precedence. Workers also
+   * apply `retries`, `backoff`, `backoffMax` and `timeout` to tasks that were submitted by name without them.
+   */
+  readonly defaults?: HandlerDefaults;
+  /**
    * Runs each attempt in a dedicated process, even with `--concurrency`. Use it for CPU-bound code or code that may
    * crash.
    */
@@ -103,6 +112,12 @@ export interface HandlerParts<Input, Payload, Result> {
 
 /** A function that runs one attempt. */
 export type HandlerFunction<Payload = unknown, Result = unknown> = HandlerParts<Payload, Payload, Result>['run'];
+
+const HANDLER_OPTIONS = {
+  of: 'handler()',
+  known: ['name', 'payload', 'result', 'defaults', 'isolate', 'concurrency', 'run'] satisfies (keyof Handler)[],
+  nested: { under: 'defaults', names: OPTION_NAMES },
+};
 
 // A global symbol, so that two copies of this package recognize each other's handlers.
 const mark = Symbol.for('reeve.handler');
@@ -158,6 +173,9 @@ export function handler<Input, Payload, Result>(
   }
   // A class instance inherits `run`, which a spread would drop, and needs its own `this` for private fields.
   const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
+  // The other fields of an instance are its own state.
+  if (!isInstance) warnUnknownOptions(parts, HANDLER_OPTIONS);
+  if (parts.defaults !== undefined) checkDefaults(parts.defaults, parts.name);
   return { ...parts, ...(isInstance && { run: parts.run.bind(parts) }), [mark]: true };
 }
 

@@ -3,6 +3,7 @@ import { shown } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
 import { type AliasKind, isAlias, OPTION_ALIASES, OPTION_NAMES, TASK_OPTIONS } from './task-options.ts';
+import { warnOnce } from './warnings.ts';
 
 export const WORK_FIELDS = { handler: ['handler', 'payload'], command: ['argv', 'shell', 'cwd', 'env'] } as const;
 
@@ -23,10 +24,6 @@ const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
   ['parent', 'Submit the child from the handler of its parent, or use a workflow.'],
 ]);
 
-/** Bounds the memory of a process that passes ever new names. */
-const WARNINGS_MAX = 100;
-const warned = new Set<string>();
-
 /**
  * Replaces aliases with the canonical options. An unknown option causes a warning, not an error, because released
  * applications may pass one.
@@ -39,7 +36,7 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
     const value: unknown = options[name];
     if (CANONICAL.has(name) || value === undefined) continue;
     if (!isAlias(name)) {
-      warnOnce(name, `Unknown task option ${shown(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
+      warnOnce(`Unknown task option ${shown(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
       continue;
     }
     resolved ??= { ...options } as Record<string, unknown>;
@@ -47,14 +44,13 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
     const { of, kind } = OPTION_ALIASES[name];
     if (name === 'backoff' && typeof value === 'object') {
       warnOnce(
-        name,
         'Task option "backoff" is ignored because it is an object. Give the first delay, such as \'2s\'; it doubles each time.',
       );
       continue;
     }
     const converted = convert(kind, value, name);
     if (resolved[of] === undefined) resolved[of] = converted;
-    else if (resolved[of] !== converted) warnOnce(name, `Task option "${name}" is ignored because "${of}" is set too.`);
+    else if (resolved[of] !== converted) warnOnce(`Task option "${name}" is ignored because "${of}" is set too.`);
   }
   return (resolved ?? options) as Omit<T, keyof TaskOptionAliases>;
 }
@@ -84,10 +80,4 @@ function convert(kind: AliasKind, value: unknown, name: string): unknown {
   const mebibytes = typeof value === 'string' ? parseMebibytes(value) : value;
   if (typeof mebibytes === 'number') return mebibytes;
   throw invalid(`Invalid ${name} ${shown(value)}.`, "Use a size such as '512M' or '2G', or a number of MiB.");
-}
-
-function warnOnce(name: string, message: string): void {
-  if (warned.has(name) || warned.size === WARNINGS_MAX) return;
-  warned.add(name);
-  process.emitWarning(message.trim(), { type: 'ReeveWarning', code: 'REEVE_OPTION_IGNORED' });
 }

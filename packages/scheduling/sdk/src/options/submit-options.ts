@@ -18,7 +18,7 @@ export interface TaskOptions {
   readonly runAt?: Date | number | string;
   /** `timeout` in milliseconds. */
   readonly timeoutMs?: number;
-  /** The number of retries after a failure, up to 1000. Default: 0. */
+  /** The number of retries after a failure, up to 1000. Default: the handler's, or 0. */
   readonly retries?: number;
   /** `backoff` in milliseconds. */
   readonly backoffMs?: number;
@@ -65,6 +65,9 @@ export interface TaskOptionAliases {
 
 /** When, where and how often a task runs. */
 export interface SubmitOptions extends TaskOptions, TaskOptionAliases {}
+
+/** The task options that a handler can set for all of its tasks. */
+export type HandlerDefaults = Omit<SubmitOptions, 'id' | 'runAt' | 'retryOf'>;
 
 /** Options that describe a single submit, so a schedule cannot set them. */
 export type SubmitOnlyOption = 'id' | 'delayMs' | 'delay' | 'runAt' | 'retryOf' | 'trace';

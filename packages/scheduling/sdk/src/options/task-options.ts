@@ -1,5 +1,6 @@
 // The console's pages import this table, so it takes zod as an argument and uses nothing of Node.
 import type { NewTask } from '@reeve/tasks';
+import { readAttemptOptions } from '@reeve/tasks/handler-defaults';
 import type * as zod from 'zod';
 import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptionAliases, TaskOptions } from './submit-options.ts';
 
@@ -52,25 +53,25 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     description: 'Timeout per attempt.',
     schema: milliseconds,
     scope: 'any',
-    onRerun: ({ spec }) => spec.timeoutMs || undefined,
+    onRerun: ({ spec }) => readAttemptOptions(spec).timeoutMs,
   },
   retries: {
     description: 'Number of retries after a failure.',
     schema: (z) => z.int(),
     scope: 'retry',
-    onRerun: ({ spec }) => spec.retry.attemptsMax - 1 || undefined,
+    onRerun: ({ spec }) => readAttemptOptions(spec).retries,
   },
   backoffMs: {
     description: 'Delay before the first retry; doubles each time.',
     schema: milliseconds,
     scope: 'retry',
-    onRerun: ({ spec: { retry } }) => (retry.attemptsMax > 1 ? retry.backoffMs : undefined),
+    onRerun: ({ spec }) => readAttemptOptions(spec).backoffMs,
   },
   backoffMaxMs: {
     description: 'Maximum delay between retries.',
     schema: milliseconds,
     scope: 'retry',
-    onRerun: ({ spec: { retry } }) => (retry.attemptsMax > 1 ? retry.backoffMaxMs : undefined),
+    onRerun: ({ spec }) => readAttemptOptions(spec).backoffMaxMs,
   },
   repeat: {
     description: 'Whether the task runs at most once.',

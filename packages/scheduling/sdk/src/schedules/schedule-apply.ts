@@ -4,7 +4,7 @@ import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { buildSchedule, type ScheduleRequest } from './schedule-request.ts';
+import { type AnyScheduleRequest, buildSchedule } from './schedule-request.ts';
 import { type Library, requireWritten, TRIES_MAX, WriteConflict } from './schedule-writes.ts';
 
 /** What a write did to a schedule. */
@@ -42,13 +42,13 @@ export interface WriteContext {
 }
 
 /** Validates schedules without a server. Rejects with `invalid_schedule`, listing every invalid one. */
-export async function checkSchedules(requests: Readonly<Record<string, ScheduleRequest>>): Promise<void> {
+export async function checkSchedules(requests: Readonly<Record<string, AnyScheduleRequest>>): Promise<void> {
   await buildSchedules(requests);
 }
 
 /** @throws ReeveError `invalid_schedule`, listing every invalid schedule */
 export async function buildSchedules(
-  requests: Readonly<Record<string, ScheduleRequest>>,
+  requests: Readonly<Record<string, AnyScheduleRequest>>,
 ): Promise<readonly Schedule[]> {
   const found = await Promise.allSettled(
     Object.entries(requests).map(async ([name, request]) => buildSchedule(name, request)),

@@ -1,24 +1,36 @@
 import { messageOf, parseDurationMs } from '@reeve/base';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
-import type { SubmitOnlyOption } from '../options/submit-options.ts';
+import type { NamedHandler } from '../handlers/handler.ts';
+import { mergeDefaults } from '../options/handler-defaults.ts';
+import { parseDurationOption } from '../options/resolve-options.ts';
+import type { Duration, SubmitOnlyOption, SubmitOptions } from '../options/submit-options.ts';
+import { listOptions, OPTION_NAMES } from '../options/task-options.ts';
+import { warnOnce, warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { checkedName } from '../submit/handler-name.ts';
 import { buildSpec, type CommandRequest, type HandlerRequest } from '../submit/task-request.ts';
 import { withCheckedWorkflow } from '../workflows/workflow-request.ts';
 
 /** The task that a schedule submits at each tick. */
 export type ScheduledTaskRequest = Omit<HandlerRequest, SubmitOnlyOption> | Omit<CommandRequest, SubmitOnlyOption>;
 
-/** The definition of a schedule: `cron` or `everyMs`, and a task. */
+/** The definition of a schedule: `cron` or `every`, and a task. */
 export interface ScheduleRequest {
   /** One or more cron expressions, with five fields or with six (seconds first). */
   readonly cron?: string | readonly string[];
-  /** An interval in milliseconds, from one second to one day, aligned to the epoch. */
+  /** An interval such as `'10m'`, from one second to one day, aligned to the epoch. */
+  readonly every?: Duration;
+  /** `every` in milliseconds. */
   readonly everyMs?: number;
-  /** Offsets the ticks of `everyMs`. */
+  /** Offsets the ticks of `every`. */
+  readonly phase?: Duration;
+  /** `phase` in milliseconds. */
   readonly phaseMs?: number;
   /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
   readonly timeZone?: string;
   /** Maximum start delay, up to one day, to spread load. The actual delay is constant for a schedule name. */
+  readonly spread?: Duration;
+  /** `spread` in milliseconds. */
   readonly spreadMs?: number;
   /** The start, inclusive. A string without a UTC offset is in `timeZone`. A number is milliseconds since the epoch. */
   readonly from?: Date | number | string;
@@ -32,12 +44,50 @@ export interface ScheduleRequest {
   readonly overlap?: Schedule['overlap'];
   /** What to submit when several ticks are due at once: one task for the `latest` (default), or `all`. */
   readonly missed?: Schedule['missed'];
-  /** Skips ticks that are more than this many milliseconds late. */
+  /** Skips ticks that are later than this. */
+  readonly late?: Duration;
+  /** `late` in milliseconds. */
   readonly lateMs?: number;
   /** Pauses the schedule after this many consecutive failed tasks. */
   readonly pauseAfterFailures?: number;
   readonly task: ScheduledTaskRequest;
 }
+
+/** A schedule whose task names a handler object, which checks the payload and supplies its defaults. */
+export interface HandlerScheduleRequest<Input = unknown, Payload = unknown, Result = unknown>
+  extends Omit<ScheduleRequest, 'task'> {
+  readonly task: Omit<SubmitOptions, SubmitOnlyOption> & {
+    readonly handler: NamedHandler<Input, Payload, Result>;
+  } & (undefined extends Input ? { readonly payload?: NoInfer<Input> } : { readonly payload: NoInfer<Input> });
+}
+
+/** A schedule whose handler is a name or an object. */
+export type AnyScheduleRequest = ScheduleRequest | HandlerScheduleRequest;
+
+const SCHEDULE_OPTIONS = {
+  of: 'schedules.put()',
+  known: Object.keys({
+    cron: true,
+    every: true,
+    everyMs: true,
+    phase: true,
+    phaseMs: true,
+    timeZone: true,
+    spread: true,
+    spreadMs: true,
+    from: true,
+    until: true,
+    except: true,
+    times: true,
+    overlap: true,
+    missed: true,
+    late: true,
+    lateMs: true,
+    pauseAfterFailures: true,
+    task: true,
+  } satisfies Record<keyof ScheduleRequest, true>),
+  nested: { under: 'task', names: ['handler', 'payload', ...OPTION_NAMES] },
+};
 
 const DAY_MS = 86_400_000;
 const EVERY_MIN_MS = 1_000;
@@ -48,12 +98,14 @@ const NAME = /^[A-Za-z0-9._-]{1,128}$/;
 const EVERY = /^@every\s+((?:\d+(?:ms|[smhd]))+)$/i;
 
 /** Validates a request and fills in the defaults. @throws ReeveError `invalid_schedule` */
-export async function buildSchedule(name: string, request: ScheduleRequest): Promise<Schedule> {
+export async function buildSchedule(name: string, given: AnyScheduleRequest): Promise<Schedule> {
   if (!NAME.test(name))
     throw invalid(
       `Invalid schedule name ${JSON.stringify(name.slice(0, 200))}.`,
       'Use 1 to 128 letters, digits, ".", "_" and "-".',
     );
+  warnUnknownOptions(given, SCHEDULE_OPTIONS);
+  const request = { ...given, ...resolveDurations(given), task: await resolveHandler(given.task) };
   const { times, lateMs, pauseAfterFailures, overlap = 'skip', missed = 'latest' } = request;
   const library = await import('@reeve/schedules');
   const timeZone = library.zoneName(request.timeZone ?? 'UTC');
@@ -96,6 +148,35 @@ export function asInvalidSchedule<T>(work: () => T): T {
   } catch (cause) {
     throw new ReeveError({ code: 'invalid_schedule' }, messageOf(cause), { cause });
   }
+}
+
+/** Converts the durations to their `…Ms` names. */
+function resolveDurations(
+  request: AnyScheduleRequest,
+): Partial<Record<`${'every' | 'phase' | 'spread' | 'late'}Ms`, number>> {
+  const durations = (['every', 'phase', 'spread', 'late'] as const).flatMap((name) => {
+    if (request[name] === undefined) return [];
+    if (request[`${name}Ms`] === undefined) return [[`${name}Ms`, parseDuration(request[name], name)] as const];
+    warnOnce(`Schedule option "${name}" is ignored because "${name}Ms" is set too.`);
+    return [];
+  });
+  return Object.fromEntries(durations);
+}
+
+function parseDuration(value: unknown, name: string): number {
+  try {
+    return parseDurationOption(value, name);
+  } catch (error) {
+    throw error instanceof ReeveError ? invalid(error.message, error.facts.advice) : error;
+  }
+}
+
+/** Replaces a handler object with its name and its defaults. */
+async function resolveHandler(task: AnyScheduleRequest['task']): Promise<ScheduledTaskRequest> {
+  const { handler, payload, ...options } = { ...task } as HandlerScheduleRequest['task'];
+  if (typeof handler !== 'object') return task as ScheduledTaskRequest;
+  const name = await checkedName(handler, payload);
+  return { ...mergeDefaults(handler.defaults, options), handler: name, payload };
 }
 
 function parseExcept({ except = [] }: ScheduleRequest): Pick<Schedule, 'except'> {
@@ -147,6 +228,10 @@ function parseRule({
 
 function buildScheduledTask(request: ScheduledTaskRequest): ScheduledTask {
   const { submittedAt: _, notBefore: __, schedule: ___, ...task } = buildSpec(request, 0);
+  for (const name of listOptions('submit')) {
+    if ((request as SubmitOptions)[name] !== undefined)
+      warnOnce(`Task option "${name}" is ignored in a schedule, because it describes a single submit. Remove it.`);
+  }
   return task;
 }
 

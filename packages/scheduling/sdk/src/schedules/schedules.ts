@@ -24,7 +24,12 @@ import {
   type WriteContext,
 } from './schedule-apply.ts';
 import { buildReport, listRelevantTasks, type ScheduleReport } from './schedule-report.ts';
-import { buildSchedule, type ScheduleRequest } from './schedule-request.ts';
+import {
+  type AnyScheduleRequest,
+  buildSchedule,
+  type HandlerScheduleRequest,
+  type ScheduleRequest,
+} from './schedule-request.ts';
 import {
   type Library,
   readExisting,
@@ -64,7 +69,13 @@ export class Schedules {
    * @example
    * await reeve.schedules.put('nightly', { cron: '30 2 * * *', timeZone: 'Europe/Berlin', task: { handler: 'report' } });
    */
-  async put(name: string, request: ScheduleRequest, options?: CallOptions): Promise<PutReport> {
+  put<Input, Payload, Result>(
+    name: string,
+    request: HandlerScheduleRequest<Input, Payload, Result>,
+    options?: CallOptions,
+  ): Promise<PutReport>;
+  put(name: string, request: ScheduleRequest, options?: CallOptions): Promise<PutReport>;
+  async put(name: string, request: AnyScheduleRequest, options?: CallOptions): Promise<PutReport> {
     const schedule = await buildSchedule(name, request);
     return this.#change(name, options, (context, before) => putSchedule(context, schedule, { before }));
   }
@@ -176,7 +187,7 @@ export class Schedules {
 
   /** Validates several schedules, then creates or updates them. With `prune`, deletes the others from the same source. */
   async apply(
-    requests: Readonly<Record<string, ScheduleRequest>>,
+    requests: Readonly<Record<string, AnyScheduleRequest>>,
     options: ApplyOptions = {},
   ): Promise<readonly ApplyReport[]> {
     const wanted = await buildSchedules(requests);

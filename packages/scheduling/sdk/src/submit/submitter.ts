@@ -93,7 +93,7 @@ export class Submitter {
     const { signal, timeoutMs, by } = options;
     const inFlight: Promise<readonly Placed[]>[] = [];
     let lastSerial: Promise<unknown> = Promise.resolve();
-    for await (const batch of toBatches(requests, checkedBatch(options.batchMax ?? BATCH_DEFAULT))) {
+    for await (const batch of toBatches(requests, resolveBatchMax(options))) {
       if ('failure' in batch) {
         for (const sent of inFlight) yield await sent;
         throw batch.failure;
@@ -299,7 +299,9 @@ async function* toBatches(
   if (failed !== undefined) yield failed;
 }
 
-function checkedBatch(batchMax: number): number {
+/** @throws ReeveError `invalid_argument` */
+export function resolveBatchMax(options: SubmitManyOptions): number {
+  const batchMax = options.batchMax ?? BATCH_DEFAULT;
   if (Number.isInteger(batchMax) && batchMax >= 1 && batchMax <= BATCH_MAX) return batchMax;
   const message = `\`batchMax\` must be an integer between 1 and ${BATCH_MAX}; got ${shown(batchMax)}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
@@ -317,10 +319,14 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     trace: undefined,
     by: undefined,
     position: undefined,
+    // Earlier releases do not store it.
+    explicit: undefined,
   };
   const inherited = (a.parent ?? b.parent) === undefined ? {} : { tags: undefined };
   const moved = (a.moved ?? b.moved) === undefined ? {} : { queue: undefined, moved: undefined };
-  const ignored = { ...given, ...inherited, ...moved };
+  // Earlier releases do not store a backoff without retries either.
+  const unretried = a.retry.attemptsMax === 1 && b.retry.attemptsMax === 1 ? { retry: undefined } : {};
+  const ignored = { ...given, ...inherited, ...moved, ...unretried };
   const asked = (spec: TaskSpec) => JSON.parse(JSON.stringify({ ...spec, ...ignored })) as unknown;
   return isDeepStrictEqual(asked(a), asked(b));
 }

@@ -8,6 +8,7 @@ import {
   LABEL_RULE,
   LABELS_MAX,
   LIMIT_KEY_RULE,
+  listExplicitOptions,
   MEMORY_MB_MAX,
   PRIORITY_MAX,
   QUEUE_NAME_RULE,
@@ -84,7 +85,15 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
     throw invalid(`trace is ${shown(task.trace)}, but must be "link" or "child"`);
   const more = moreOf(task, work);
-  return checked(more === undefined ? plain : { ...plain, ...more });
+  const spec = more === undefined ? plain : { ...plain, ...more };
+  return checked(work.kind === 'handler' ? markExplicit(spec, task) : spec);
+}
+
+/** Records options such as `retries: 0`, so that the handler's defaults do not replace them. */
+function markExplicit(spec: TaskSpec, { retries, backoffMs, backoffMaxMs, timeoutMs }: TaskRequest): TaskSpec {
+  if ((retries ?? backoffMs ?? backoffMaxMs ?? timeoutMs) === undefined) return spec;
+  const explicit = listExplicitOptions({ retries, backoffMs, backoffMaxMs, timeoutMs });
+  return explicit.length === 0 ? spec : { ...spec, explicit };
 }
 
 /** What few tasks ask for. A spread costs more than all else here, and most tasks have none of it. */

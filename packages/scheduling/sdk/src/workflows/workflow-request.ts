@@ -7,6 +7,7 @@ import { invalid } from '../submit/invalid-task.ts';
 import { checkTask } from '../submit/submitter.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 import type { UniqueOptions } from '../submit/unique-options.ts';
+import { resolveStepHandlers } from './step-handlers.ts';
 
 type Library = typeof import('@reeve/workflows');
 
@@ -31,7 +32,7 @@ export async function checkedWorkflow(name: string, workflow: unknown): Promise<
   if (!library.NAME.test(name))
     throw invalid(`Invalid workflow name ${JSON.stringify(name.slice(0, 200))}.`, `Use ${library.NAME_RULE}.`);
   try {
-    return resolveSteps(library.checkWorkflow(workflow), library);
+    return resolveSteps(library.checkWorkflow(await resolveStepHandlers(workflow, library)), library);
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;
   }

@@ -9,7 +9,9 @@ import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage, TaskSummary } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryOptions, TaskHandle, TaskReport } from '../results/task-handle.ts';
+import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
+import type { CheckedSteps, WorkflowDefinition, WorkflowInput } from './workflow-definition.ts';
 import { checkedWorkflow } from './workflow-request.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */
@@ -47,20 +49,24 @@ export class Workflows {
   }
 
   /**
-   * Submits a workflow. Its task finishes when all steps have finished.
+   * Submits a workflow. Its task finishes when all steps have finished. Steps read `input` with `{ $from: 'input' }`.
    *
    * @example
    * const steps = { list: { task: { handler: 'list' } }, pack: { task: { handler: 'pack', payload: { $from: 'list' } } } };
    * const run = await reeve.workflows.submit('nightly', { steps });
    * await run.result();
    */
-  async submit(
+  async submit<const Definition extends WorkflowDefinition>(
     name: string,
-    workflow: Workflow,
-    input?: unknown,
+    definition: Definition & CheckedSteps<Definition>,
+    input?: NoInfer<WorkflowInput<Definition>>,
     options: SubmitWorkflowOptions = {},
   ): Promise<TaskHandle> {
-    const payload = { workflow: await checkedWorkflow(name, workflow), ...(input !== undefined && { input }) };
+    const { input: schema, ...rest }: WorkflowDefinition = { ...definition };
+    const hasSchema = schema?.['~standard'] !== undefined;
+    const workflow = await checkedWorkflow(name, hasSchema ? rest : definition);
+    const parsed = hasSchema ? await parseAsJson(schema, input, `input for workflow ${name}`) : input;
+    const payload = { workflow, ...(parsed !== undefined && { input: parsed }) };
     return this.#options.submit(workflowHandler(name), payload, options);
   }
 

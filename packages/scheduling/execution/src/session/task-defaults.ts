@@ -1,0 +1,12 @@
+import type { AssignedTask } from '@reeve/task-store';
+import { applyHandlerDefaults } from '@reeve/tasks';
+import type { WorkerPool } from '../pool/worker-pool.ts';
+
+/** Gives an assigned task the retries and the timeout of its handler, unless its submitter set them. */
+export function withHandlerDefaults(task: AssignedTask, { handlers }: WorkerPool): AssignedTask {
+  const { spec } = task;
+  if (spec.kind !== 'found' || spec.value.work.kind !== 'handler') return task;
+  const defaults = handlers?.findDefaults(spec.value.work.handler);
+  if (defaults === undefined) return task;
+  return { ...task, spec: { ...spec, value: applyHandlerDefaults(spec.value, defaults) } };
+}

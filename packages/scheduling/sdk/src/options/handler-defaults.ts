@@ -1,0 +1,52 @@
+import type { AttemptOptions } from '@reeve/tasks';
+import { RETRIES_MAX } from '@reeve/tasks/task';
+import { ReeveError } from '../reeve-error.ts';
+import { shown } from '../submit/argument-checks.ts';
+import { invalid, within } from '../submit/invalid-task.ts';
+import { resolveOptions } from './resolve-options.ts';
+import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
+
+/** An option of a submit, and the defaults that it replaces besides its own because they cannot be combined. */
+const REPLACES: Readonly<Partial<Record<keyof TaskOptions, readonly (keyof TaskOptions)[]>>> = {
+  runAt: ['delayMs'],
+};
+
+/** Merges a handler's defaults with the options of one submit, which take precedence in either spelling. */
+export function mergeDefaults<T extends SubmitOptions>(defaults: HandlerDefaults | undefined, options: T): T {
+  if (defaults === undefined) return options;
+  const given = Object.entries(resolveOptions(options)).filter(([, value]) => value !== undefined);
+  const merged: Record<string, unknown> = { ...resolveOptions(defaults) };
+  for (const [name, value] of given) {
+    for (const replaced of REPLACES[name as keyof TaskOptions] ?? []) delete merged[replaced];
+    if (name === 'repeat' && value === 'once') delete merged.retries;
+  }
+  return { ...merged, ...Object.fromEntries(given) } as T;
+}
+
+/** Returns the defaults that a worker applies to every task of the handler. @throws ReeveError `invalid_task` */
+export function toAttemptOptions(defaults: HandlerDefaults): AttemptOptions {
+  const { retries, backoffMs, backoffMaxMs, timeoutMs } = resolveOptions(defaults);
+  const given = Object.entries({ retries, backoffMs, backoffMaxMs, timeoutMs }).flatMap(([name, value]) => {
+    const max = name === 'retries' ? RETRIES_MAX : Number.MAX_SAFE_INTEGER;
+    return value === undefined ? [] : [[name, within(value, { name, min: 0, max })] as const];
+  });
+  return Object.fromEntries(given);
+}
+
+/** Validates the defaults that a worker applies. A submit validates the others. @throws ReeveError `invalid_argument` */
+export function checkDefaults(defaults: HandlerDefaults, name: string | undefined): void {
+  try {
+    if (typeof defaults !== 'object' || defaults === null)
+      throw invalid(`Expected an object; got ${shown(defaults)}.`, "Example: defaults: { retries: 5, backoff: '2s' }.");
+    const options: TaskOptions = resolveOptions(defaults);
+    const single = (['id', 'runAt', 'retryOf'] as const).find((option) => options[option] !== undefined);
+    if (single !== undefined) throw invalid(`"${single}" describes a single task.`, 'Pass it to submit().');
+    const { retries = 0 } = toAttemptOptions(defaults);
+    if (options.repeat === 'once' && retries > 0)
+      throw invalid('An at-most-once task cannot have retries.', 'Remove "once" or "retries".');
+  } catch (cause) {
+    if (!(cause instanceof ReeveError)) throw cause;
+    const message = `Invalid defaults of ${name === undefined ? 'a handler' : `handler ${shown(name)}`}: ${cause.message}`;
+    throw new ReeveError({ ...cause.facts, code: 'invalid_argument' }, message, { cause });
+  }
+}

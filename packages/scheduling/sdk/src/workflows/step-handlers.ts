@@ -1,0 +1,73 @@
+import { parseWorkflowName } from '@reeve/tasks';
+import { check, type Schema, type SchemaIssue } from '../handlers/schema.ts';
+import { mergeDefaults } from '../options/handler-defaults.ts';
+import { OPTION_NAMES } from '../options/task-options.ts';
+import { ReeveError } from '../reeve-error.ts';
+import { type AnyNamedHandler, checkedName, requireName, toStoredForm } from '../submit/handler-name.ts';
+import { invalid } from '../submit/invalid-task.ts';
+
+type Library = typeof import('@reeve/workflows');
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Replaces the handler objects in a workflow and its nested workflows with their names and defaults, and validates their
+ * payloads. Malformed parts are left for `checkWorkflow` to report.
+ *
+ * @throws ReeveError `invalid_task`
+ */
+export async function resolveStepHandlers(workflow: unknown, library: Library): Promise<unknown> {
+  const { isRecord } = library;
+  if (!isRecord(workflow) || !isRecord(workflow.steps)) return workflow;
+  const steps: [string, unknown][] = [];
+  for (const [name, step] of Object.entries(workflow.steps)) {
+    try {
+      const isStep = isRecord(step) && isRecord(step.task);
+      steps.push([name, isStep ? { ...step, task: await resolveTask(step, library) } : step]);
+    } catch (error) {
+      if (!(error instanceof ReeveError)) throw error;
+      throw new ReeveError(error.facts, `Step ${name.slice(0, 200)}: ${error.message}`, { cause: error });
+    }
+  }
+  return { ...workflow, steps: Object.fromEntries(steps) };
+}
+
+async function resolveTask(step: Fields, library: Library): Promise<Fields> {
+  const task = step.task as Fields;
+  const { handler, payload, ...options } = task;
+  if (typeof handler === 'string' && parseWorkflowName(handler) !== undefined) {
+    if (!library.isRecord(payload) || !('workflow' in payload)) return task;
+    return { ...task, payload: { ...payload, workflow: await resolveStepHandlers(payload.workflow, library) } };
+  }
+  if (!library.isRecord(handler) || !('run' in handler)) return task;
+  const named = handler as unknown as AnyNamedHandler;
+  const name = requireName(named);
+  // A fan-out without a payload passes each item.
+  const isKnown = payload !== undefined || step.each === undefined;
+  if (library.listPaths(payload).length > 0) await checkFixedParts(named, toStoredForm(payload), library);
+  else if (isKnown) await checkedName(named, payload);
+  // Keeps unknown options, so that they are rejected like those of any step.
+  const unknown = Object.entries(options).filter(([option]) => !OPTION_NAMES.some((known) => known === option));
+  if (unknown.length > 0) return { ...task, handler: name };
+  return { ...mergeDefaults(named.defaults, options), handler: name, ...(payload !== undefined && { payload }) };
+}
+
+/** Validates a payload apart from its references. The worker validates their values when the step runs. */
+async function checkFixedParts({ name, payload: schema }: AnyNamedHandler, payload: unknown, library: Library) {
+  if (schema === undefined) return;
+  const dependsOnReference = ({ path = [] }: SchemaIssue): boolean => {
+    let value = payload;
+    for (const part of path) {
+      if (library.isRecord(value) && '$from' in value) return true;
+      value = (value as Record<PropertyKey, unknown> | undefined)?.[typeof part === 'object' ? part.key : part];
+    }
+    return library.listPaths(value).length > 0;
+  };
+  const validate: Schema['~standard']['validate'] = async (value) => {
+    // A transform may throw on a reference, which says nothing about the fixed parts.
+    const result = await (async () => schema['~standard'].validate(value))().catch(() => undefined);
+    const issues = result?.issues?.filter((issue) => !dependsOnReference(issue)) ?? [];
+    return issues.length === 0 ? { value } : { issues };
+  };
+  const checked = await check({ '~standard': { version: 1, vendor: 'reeve', validate } }, payload);
+  if (!checked.ok) throw invalid(`Invalid payload for handler "${name}": ${checked.message}`);
+}

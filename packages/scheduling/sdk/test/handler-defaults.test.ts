@@ -1,0 +1,135 @@
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { applyHandlerDefaults, decodeSpec, encodeSpec } from '@reeve/tasks';
+import * as z from 'zod';
+import { type HandlerDefaults, handler, newTaskId, type SubmitOptions } from '../src/index.ts';
+import { mergeDefaults, toAttemptOptions } from '../src/options/handler-defaults.ts';
+import { toRerunOptions } from '../src/options/task-options.ts';
+import { buildSchedule } from '../src/schedules/schedule-request.ts';
+import { checkedName } from '../src/submit/handler-name.ts';
+import { isSame } from '../src/submit/submitter.ts';
+import { buildSpec } from '../src/submit/task-request.ts';
+import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
+
+const defaults = { queue: 'mail', retries: 5, backoff: '2s', timeout: '30s' };
+const run = () => null;
+const send = handler({ name: 'send', payload: z.object({ to: z.email(), n: z.number().optional() }), defaults, run });
+const store = (options: SubmitOptions) => decodeSpec(encodeSpec(buildSpec({ handler: 'send', ...options }, 0)));
+const spyOnWarnings = () => jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+
+afterEach(() => void jest.restoreAllMocks());
+
+describe('handler defaults', () => {
+  test.each<[SubmitOptions, number[]]>([
+    [{}, [6, 2_000, 60_000, 30_000]],
+    [{ retries: 0 }, [1, 2_000, 60_000, 30_000]],
+    [{ retries: 2 }, [3, 2_000, 60_000, 30_000]],
+    [{ backoff: '1s' }, [6, 1_000, 60_000, 30_000]],
+    [{ backoffMs: 120_000 }, [6, 120_000, 120_000, 30_000]],
+    [{ backoff: '2m', backoffMax: '1m' }, [6, 120_000, 60_000, 30_000]],
+    [{ timeout: 0 }, [6, 2_000, 60_000, 0]],
+    [{ timeoutMs: 7 }, [6, 2_000, 60_000, 7]],
+  ])('combine with %j alike by name, by object and in a rerun', (options, expected) => {
+    const byName = store(options);
+    const rerun = store(toRerunOptions({ taskId: newTaskId(), spec: byName }));
+    for (const spec of [byName, rerun, store(mergeDefaults(defaults, options))]) {
+      const { retry, timeoutMs } = applyHandlerDefaults(spec, toAttemptOptions(defaults));
+      expect([retry.attemptsMax, retry.backoffMs, retry.backoffMaxMs, timeoutMs]).toEqual(expected);
+    }
+  });
+
+  test('give an at-most-once task no retries', () => {
+    for (const spec of [store({ once: true }), store(mergeDefaults(defaults, { once: true }))]) {
+      const applied = applyHandlerDefaults(spec, toAttemptOptions(defaults));
+      expect(applied).toMatchObject({ repeat: 'once', retry: { attemptsMax: 1 }, timeoutMs: 30_000 });
+    }
+  });
+
+  test('do not make a resubmit differ from a task that an earlier release stored', () => {
+    expect(isSame(store({}), store({ retries: 0, backoff: '5s' }))).toBe(true);
+  });
+
+  test.each([5, { retries: -1 }, { backoff: 'soon' }, { once: true, retries: 1 }, { runAt: 1 }])(
+    'handler() rejects %j',
+    (wrong) => {
+      const declare = () => handler({ name: 'h', defaults: wrong as HandlerDefaults, run });
+      expect(declare).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
+    },
+  );
+
+  test('handler() warns once about a task option outside of defaults', () => {
+    const warn = spyOnWarnings();
+    const parts = { run, retries: 3 };
+    handler(parts);
+    handler(parts);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('under "defaults"'), expect.anything()]]);
+  });
+});
+
+test('checkedName() validates the payload after JSON', async () => {
+  const withDate = (at: z.ZodType) => handler({ name: 'h', payload: z.object({ at }), run });
+  await expect(checkedName(withDate(z.date()), { at: new Date() })).rejects.toMatchObject({ code: 'invalid_task' });
+  await expect(checkedName(withDate(z.coerce.date()), { at: new Date() })).resolves.toBe('h');
+  await expect(checkedName(withDate(z.iso.datetime()), { at: new Date() })).resolves.toBe('h');
+});
+
+describe('buildSchedule()', () => {
+  const task = { handler: 'h' };
+
+  test('reads durations', async () => {
+    const schedule = await buildSchedule('s', { every: '10m', phase: '1m', spread: 5, late: '2h', task });
+    expect(schedule).toMatchObject({ everyMs: 600_000, phaseMs: 60_000, spreadMs: 5, lateMs: 7_200_000 });
+    await expect(buildSchedule('s', { every: 'often', task })).rejects.toMatchObject({ code: 'invalid_schedule' });
+  });
+
+  test('takes the defaults and the schema of a handler object', async () => {
+    const build = (to: string) =>
+      buildSchedule('s', { every: '1m', task: { handler: send, payload: { to }, retries: 1 } });
+    expect((await build('a@example.com')).task).toMatchObject({
+      work: { handler: 'send' },
+      queue: 'mail',
+      retry: { attemptsMax: 2, backoffMs: 2_000 },
+    });
+    await expect(build('nobody')).rejects.toMatchObject({ code: 'invalid_task' });
+  });
+
+  test('warns about options that it ignores', async () => {
+    const warn = spyOnWarnings();
+    const request = { every: '1m', tz: 'UTC', task: { ...task, delay: '1s' } };
+    await buildSchedule('s', request);
+    expect(warn.mock.calls.map(([message]) => message)).toEqual([
+      expect.stringContaining('"timeZone"'),
+      expect.stringContaining('"delay"'),
+    ]);
+  });
+});
+
+describe('checkedWorkflow()', () => {
+  const check = (task: object, step: object = {}) => checkedWorkflow('w', { steps: { a: { task, ...step } } });
+
+  test('replaces a handler object with its name and defaults', async () => {
+    const payload = { to: { $from: 'input' } };
+    const { steps } = await check({ handler: send, payload, timeout: '1s' });
+    expect(steps.a?.task).toEqual({
+      handler: 'send',
+      payload,
+      queue: 'mail',
+      retries: 5,
+      backoffMs: 2_000,
+      timeoutMs: 1_000,
+    });
+    await expect(check({ handler: send }, { each: [{ to: 'a@example.com' }] })).resolves.toBeDefined();
+  });
+
+  test.each([
+    { payload: { to: 'nobody' } },
+    { payload: { to: { $from: 'input' }, n: 'one' } },
+    { payload: { to: 'a@example.com' }, attempts: 3 },
+    {},
+  ])('rejects a handler object with %j', async (task) => {
+    await expect(check({ handler: send, ...task })).rejects.toMatchObject({ code: 'invalid_task' });
+  });
+
+  test('sets a version that older workers refuse if a step has runAt', async () => {
+    expect((await check({ handler: 'h', runAt: '2030-01-01T00:00Z' })).version).toBe(2);
+  });
+});

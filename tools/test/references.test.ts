@@ -20,6 +20,7 @@ test.each([
   '%s matches the code (if not, run "npm run docs")',
   async (path, render) => {
     const text = await render();
+    // biome-ignore lint/suspicious/noUndeclaredEnvVars: Turborepo does not run this test.
     if (process.env.REEVE_WRITE_DOCS === '1') writeFileSync(join(root, path), text);
     expect(read(path)).toBe(text);
   },

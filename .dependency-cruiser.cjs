@@ -1,60 +1,77 @@
-/** What may import what. pnpm already refuses undeclared packages; these rules keep the declared ones acyclic and upright. */
+/** The import rules of ARCHITECTURE.md. pnpm already rejects imports of undeclared packages. */
+const forbid = (name, from, to) => ({ name, severity: 'error', from, to });
+
+const SCHEDULING = '^packages/scheduling';
+const SERVER_SIDE = 'tree|replica|journal|server|admin|archive';
+const CLIENT_SIDE = 'client|recipes|configuration|discovery';
+
 module.exports = {
   forbidden: [
-    {
-      name: 'packages-not-apps',
-      comment: 'Apps only assemble; nothing below may know them.',
-      severity: 'error',
-      from: { path: '^packages/' },
-      to: { path: '^apps/' },
-    },
-    {
-      name: 'coordination-not-scheduling',
-      comment: 'The coordination core does not know what is built on it.',
-      severity: 'error',
-      from: { path: '^packages/coordination/[^/]+/src/' },
-      to: { path: '^packages/scheduling/' },
-    },
-    {
-      name: 'foundation-base-knows-nothing',
-      severity: 'error',
-      from: { path: '^packages/foundation/base/src/' },
-      to: { path: '^(packages/(coordination|scheduling)|apps)/' },
-    },
-    {
-      name: 'scheduling-through-the-client-alone',
-      comment: 'The platform reaches the coordination core as any user would: through the client and its recipes.',
-      severity: 'error',
-      from: { path: '^packages/scheduling/[^/]+/src/' },
-      to: { path: '^packages/coordination/(wire|tree|replica|journal|server|admin|archive|migration)/' },
-    },
-    {
-      name: 'client-and-server-meet-in-wire',
-      severity: 'error',
-      from: { path: '^packages/coordination/(client|recipes|configuration|discovery)/src/' },
-      to: { path: '^packages/coordination/(tree|replica|journal|server|admin|archive)/' },
-    },
-    {
-      name: 'server-side-not-client',
-      severity: 'error',
-      from: { path: '^packages/coordination/(wire|tree|replica|journal|server|admin|archive)/src/' },
-      to: { path: '^packages/coordination/(client|recipes|configuration|discovery)/' },
-    },
-    {
-      name: 'testkit-only-in-tests',
-      severity: 'error',
-      from: { path: '/src/', pathNot: '^packages/testing/testkit/' },
-      to: { path: '^packages/testing/testkit/' },
-    },
-    {
-      name: 'simulator-for-nobody',
-      comment: 'The simulator runs the production code; nothing runs on it.',
-      severity: 'error',
-      from: { path: '/src/', pathNot: '^packages/testing/simulator/' },
-      to: { path: '^packages/testing/simulator/' },
-    },
-    { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
-    { name: 'no-unresolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
+    forbid(
+      'foundation-imports-nothing',
+      { path: '^packages/foundation/[^/]+/src/' },
+      { path: '^(packages|apps)/', pathNot: '^packages/foundation/' },
+    ),
+    forbid('packages-do-not-import-apps', { path: '^packages/' }, { path: '^apps/' }),
+    forbid(
+      'only-cli-and-library-import-apps',
+      { path: '^apps/(?!cli/|library/)([^/]+)/src/' },
+      { path: '^apps/', pathNot: '^apps/$1/' },
+    ),
+    // A package import goes through the exports of its package.json; a relative path would bypass them.
+    forbid(
+      'only-entry-points-of-other-packages',
+      { path: '^(apps/[^/]+|packages/[^/]+/[^/]+)/src/' },
+      { path: '^(apps|packages)/', pathNot: '^$1/', dependencyTypes: ['local'], dependencyTypesNot: ['aliased'] },
+    ),
+    forbid(
+      'coordination-does-not-import-scheduling',
+      { path: '^packages/coordination/[^/]+/src/' },
+      { path: SCHEDULING },
+    ),
+    forbid(
+      'scheduling-uses-only-the-client',
+      { path: `${SCHEDULING}/[^/]+/src/` },
+      { path: `^packages/coordination/(wire|migration|${SERVER_SIDE})/` },
+    ),
+    forbid(
+      'client-does-not-import-server',
+      { path: `^packages/coordination/(${CLIENT_SIDE})/src/` },
+      { path: `^packages/coordination/(${SERVER_SIDE})/` },
+    ),
+    forbid(
+      'server-does-not-import-client',
+      { path: `^packages/coordination/(wire|${SERVER_SIDE})/src/` },
+      { path: `^packages/coordination/(${CLIENT_SIDE})/` },
+    ),
+    forbid(
+      'task-model-is-the-lowest-layer',
+      { path: `${SCHEDULING}/tasks/src/` },
+      { path: SCHEDULING, pathNot: `${SCHEDULING}/tasks/` },
+    ),
+    forbid(
+      'pure-packages-import-only-the-model',
+      { path: `${SCHEDULING}/(scheduler|schedules|workflows|fleets|task-index)/src/` },
+      { path: SCHEDULING, pathNot: `${SCHEDULING}/(tasks|$1)/` },
+    ),
+    // The parser does not mark type imports, so tools/style-rules.ts checks that the store imports only the scheduler's types.
+    forbid(
+      'store-is-below-sdk-and-execution',
+      { path: `${SCHEDULING}/task-store/src/` },
+      { path: `${SCHEDULING}/(sdk|execution)/` },
+    ),
+    forbid(
+      'runner-does-not-import-pool-or-executors',
+      { path: '^apps/worker/src/runner/' },
+      { path: '^(apps/worker/src/executors|packages/scheduling/execution/src/pool)/', reachable: true },
+    ),
+    forbid(
+      'only-tests-import-testing',
+      { path: '/src/', pathNot: '^packages/testing/' },
+      { path: '^packages/testing/' },
+    ),
+    forbid('no-circular', {}, { circular: true }),
+    forbid('no-unresolvable', {}, { couldNotResolve: true }),
   ],
   options: {
     doNotFollow: { path: 'node_modules' },

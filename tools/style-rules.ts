@@ -11,7 +11,14 @@ export interface SourceFile {
   readonly kind: 'core' | 'shell';
 }
 
-type Rule = 'boolean-parameter' | 'bare-error' | 'impure-core' | 'log-event' | 'raw-timer' | 'undocumented-export';
+type Rule =
+  | 'boolean-parameter'
+  | 'bare-error'
+  | 'impure-core'
+  | 'log-event'
+  | 'raw-timer'
+  | 'type-import'
+  | 'undocumented-export';
 
 export interface Violation {
   readonly rule: Rule;
@@ -83,6 +90,8 @@ function* checkNode(file: SourceFile, node: Node): Generator<Finding> {
   if (file.path !== ASSERT_FILE && throwsPlainError(node)) {
     yield ['bare-error', node, 'a plain Error has no code: throw a CodedError, or assert with invariant()'];
   }
+  if (importsSchedulerValue(file, node))
+    yield ['type-import', node, 'the store may import only types from the scheduler'];
   const impurity = file.kind === 'core' ? findImpurity(node) : undefined;
   if (impurity !== undefined) {
     yield ['impure-core', node, `${impurity} in a pure package: pass time, randomness and I/O results as arguments`];
@@ -98,6 +107,11 @@ function* checkParameters(node: Node): Generator<Finding> {
     if (name === undefined || (name === 'value' && params.length === 1)) continue;
     yield ['boolean-parameter', param, `${name} is a positional boolean parameter: use an options object`];
   }
+}
+
+function importsSchedulerValue({ path }: SourceFile, node: Node): boolean {
+  const isValueImport = node.type === 'ImportDeclaration' && node.typeOnly !== true;
+  return isValueImport && path.includes('/task-store/src/') && nameOf(node.source) === '@reeve/scheduler';
 }
 
 function throwsPlainError(node: Node): boolean {

@@ -104,3 +104,9 @@ test('log-event reports a log call without an event', () => {
   expect(rules("logger.warn({ file }, 'x');")).toEqual(['log-event']);
   expect(rules("logger.warn({ event: 'file_lost', file }, 'x');")).toEqual([]);
 });
+
+test('type-import reports a value of the scheduler in the store', () => {
+  const file = { path: 'packages/scheduling/task-store/src/a.ts', kind: 'shell' } as const;
+  expect(rules("import { plan } from '@reeve/scheduler';", file)).toEqual(['type-import']);
+  expect(rules("import type { Plan } from '@reeve/scheduler';", file)).toEqual([]);
+});

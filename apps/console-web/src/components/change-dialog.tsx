@@ -42,7 +42,8 @@ export function ChangeDialog() {
   return asked === undefined ? null : <Change key={JSON.stringify(asked)} asked={asked} />;
 }
 
-function Change({ asked }: { readonly asked: PendingChange }) {
+/** Counts the matching tasks, and runs the change on request. */
+function useBulkChange(asked: PendingChange) {
   const [step, setStep] = useState<Step>({ is: 'counting' });
   const [preview, setPreview] = useState<ChangePreview>();
   const [includeOnce, setIncludeOnce] = useState(false);
@@ -86,6 +87,16 @@ function Change({ asked }: { readonly asked: PendingChange }) {
       showError(error);
     }
   };
+  const toggleOnce = () => {
+    // Disable the action until the new count arrives.
+    setStep({ is: 'counting' });
+    setIncludeOnce(!includeOnce);
+  };
+  return { step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run };
+}
+
+function Change({ asked }: { readonly asked: PendingChange }) {
+  const { step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run } = useBulkChange(asked);
   const verb = VERBS[asked.do];
   const tasks = preview?.tasks ?? 0;
   return (
@@ -98,15 +109,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
       {step.is === 'failed' && <p class="refusal">{step.errorText}</p>}
       {(includeOnce || (preview?.leftOut.once ?? 0) > 0) && (
         <label class="choice">
-          <input
-            type="checkbox"
-            checked={includeOnce}
-            onChange={() => {
-              // Disable the action until the new count arrives.
-              setStep({ is: 'counting' });
-              setIncludeOnce(!includeOnce);
-            }}
-          />
+          <input type="checkbox" checked={includeOnce} onChange={toggleOnce} />
           Include at-most-once tasks{preview?.leftOut.once ? ` (${preview.leftOut.once})` : ''}. Their side effects may
           be repeated.
         </label>

@@ -5,7 +5,7 @@ import type { Refusal } from '@reeve/tasks';
 /** Maximum number of items per multi. */
 const BATCH_ITEMS_MAX = 500;
 /** The target size of one multi: half of the 1 MB request limit. */
-export const MULTI_BYTES_TARGET = 512 * 1024;
+const MULTI_BYTES_TARGET = 512 * 1024;
 /** The largest item that can be written at all, with room for a fence. */
 export const ITEM_BYTES_MAX = 1_000_000;
 /** Maximum concurrent multis or multiReads per call. */

@@ -4,9 +4,9 @@ import { usageError } from '../../cli-error.ts';
 import { defined } from '../../input/defined.ts';
 import { duration } from '../../input/duration.ts';
 
-export const UNIQUE_THENS = ['join', 'refuse', 'replace'] as const satisfies readonly UniqueThen[];
-export const UNIQUE_WHILES = ['unfinished', 'waiting'] as const satisfies readonly UniqueOptions['while'][];
-export const UNIQUE_SCOPES = ['handler', 'all'] as const satisfies readonly UniqueOptions['scope'][];
+const UNIQUE_THENS = ['join', 'refuse', 'replace'] as const satisfies readonly UniqueThen[];
+const UNIQUE_WHILES = ['unfinished', 'waiting'] as const satisfies readonly UniqueOptions['while'][];
+const UNIQUE_SCOPES = ['handler', 'all'] as const satisfies readonly UniqueOptions['scope'][];
 
 /** Parsed deduplication flags. */
 export interface RawUnique {

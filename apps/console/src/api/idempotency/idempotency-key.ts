@@ -20,7 +20,7 @@ export const KEY_HEADER = {
 };
 
 /** Returns the request's key without the quotes of a structured header. @throws ApiError `invalid_argument` */
-export function readKey({ idempotencyKey }: Pick<Context, 'idempotencyKey'>): string | undefined {
+function readKey({ idempotencyKey }: Pick<Context, 'idempotencyKey'>): string | undefined {
   const key = idempotencyKey?.trim().replace(/^"(.*)"$/, '$1');
   if (key === undefined || KEY.test(key)) return key;
   const advice = 'Use a random UUID, such as 8e03978e-40d5-43e8-bc93-6894a57f9324.';

@@ -1,11 +1,14 @@
+import type { Coordination } from '@reeve/client';
 import type { PastTask, PlannedTick, Schedule, StoredSchedule } from '@reeve/schedules';
 import { existAll, TaskStore } from '@reeve/task-store';
 import type { NewTask, Outcome, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import type { ScanOptions } from '../query/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { asInvalidSchedule } from './schedule-request.ts';
 import type { Library } from './schedule-writes.ts';
-import type { Scan } from './schedules.ts';
+
+export type Scan = ScanOptions & { readonly client: Coordination };
 
 /** Options of `schedules.backfill()`. */
 export interface BackfillOptions extends CallOptions {

@@ -5,7 +5,6 @@ import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import type { ScanOptions } from '../query/task-scan.ts';
 import { fatesOf } from '../results/task-fates.ts';
 import {
   type BackfilledTick,
@@ -13,6 +12,7 @@ import {
   buildBackfillTasks,
   type PlannedBackfill,
   planBackfill,
+  type Scan,
 } from './backfill.ts';
 import {
   type ApplyOptions,
@@ -50,7 +50,6 @@ export type { BackfilledTick, BackfillOptions };
 
 const TICKS_SHOWN = 5;
 
-export type Scan = ScanOptions & { readonly client: Coordination };
 type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T>;
 
 /** Manages schedules, which submit tasks at recurring times. */

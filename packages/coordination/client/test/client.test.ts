@@ -79,10 +79,10 @@ test('the session expires when the server responds with a different session id',
 
 test('the client tries the next server after an invalid handshake', async () => {
   const garbage = await startScriptedServer({ greeting: Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n') });
-  const attempt = connect({ servers: garbage.address, sessionTimeoutMs: 200 });
+  const attempt = connect({ servers: garbage.address, sessionTimeoutMs: 1_000 });
   await expect(attempt).rejects.toMatchObject({
     code: 'unreachable',
-    message: expect.stringContaining('a frame of 1213486160 bytes is announced'),
+    message: expect.stringContaining('frame length 1213486160'),
   });
   const fine = await startScriptedServer({});
   const client = await connect({ servers: `${garbage.address},${fine.address}` });

@@ -77,6 +77,8 @@ export interface Payload {
   readonly serialKey?: string;
   /** The submission order among the tasks of one serial key. */
   readonly order?: number;
+  /** The submission order among the tasks of one debounce key. */
+  readonly revision?: number;
   /** The index of a child, or the name of a workflow step. */
   readonly part?: number | string;
   /** The fence of the attempt that submitted this child. */

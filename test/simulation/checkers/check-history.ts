@@ -1,6 +1,7 @@
 import type { History, Violation } from '../history.ts';
 import { checkAttempts } from './attempts.ts';
 import { checkCalls } from './calls.ts';
+import { checkDebounce } from './debounce.ts';
 import { checkGroups, groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -13,6 +14,7 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
     yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);
   }
   yield* checkGroups(ledger.tasks);
+  yield* checkDebounce(ledger.tasks.values(), attempts);
   for (const { id, claims } of ledger.unfinished) {
     yield { rule: 'progress', taskId: id, message: `is still ${claims.size > 0 ? 'assigned' : 'waiting'}` };
   }

@@ -3,6 +3,7 @@ import { newTaskId, type SubmitHandlerOptions } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import { LIMITS, type Payload } from '../history.ts';
 import type { Client } from './client.ts';
+import { debounceStory } from './debounce.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
@@ -142,6 +143,8 @@ export const STORIES = {
       if (retry === 1 && !task.joined) await client.finished(task).then(() => client.call('retry', task));
     }
   }),
+
+  debounce: debounceStory,
 
   /** Tasks under a per-key or per-queue concurrency limit. */
   limited: story(

@@ -2,9 +2,11 @@ import { OPTION_ALIASES } from '@reeve/sdk/options';
 import { formatDuration } from './duration.ts';
 
 /** The duration fields of a task whose name does not state a unit. */
-export const TASK_DURATIONS = Object.entries(OPTION_ALIASES).flatMap(([name, { kind }]) =>
-  kind === 'duration' ? [name] : [],
-);
+export const TASK_DURATIONS = [
+  ...Object.entries(OPTION_ALIASES).flatMap(([name, { kind }]) => (kind === 'duration' ? [name] : [])),
+  'debounce.wait',
+  'debounce.maxWait',
+];
 
 export interface BareDuration {
   readonly field: string;
@@ -16,7 +18,7 @@ export interface BareDuration {
 export function findBareDurations(object: unknown, fields: readonly string[]): readonly BareDuration[] {
   if (typeof object !== 'object' || object === null) return [];
   return fields.flatMap((field) => {
-    const value: unknown = Reflect.get(object, field);
+    const value = field.split('.').reduce<unknown>((parent, key) => Reflect.get(Object(parent), key), object);
     if (typeof value !== 'number' || value === 0) return [];
     const read = formatDuration(value);
     const warning = `has "${field}: ${value}" without a unit, which is read as milliseconds (${read}). Write ${value}s for seconds, or ${value}ms to keep it.`;

@@ -44,7 +44,9 @@ export function backfillTaskId({ name, czxid, at }: Parameters<typeof tickTaskId
 export function buildTickSpec(schedule: Schedule, tick: ScheduleTick, now: number): TaskSpec {
   const keys = [...(schedule.task.keys ?? []), ...(schedule.overlap === 'allow' ? [] : [serialKey(schedule.name)])];
   const { keys: _, ...task } = schedule.task;
-  return { ...task, notBefore: 0, submittedAt: now, ...(keys.length > 0 && { keys }), schedule: tick };
+  const waitMs = tick.reason === 'tick' ? (task.unique?.debounceMs ?? 0) : 0;
+  const notBefore = waitMs === 0 ? 0 : now + waitMs;
+  return { ...task, notBefore, submittedAt: now, ...(keys.length > 0 && { keys }), schedule: tick };
 }
 
 /**

@@ -24,6 +24,7 @@ export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';
 export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';
 export type {
+  DebounceOptions,
   Duration,
   HandlerDefaults,
   SubmitOptions,

@@ -25,6 +25,7 @@ import { CompletionError, provesGone, writeCompletions } from './completion-stor
 import { writeMulti } from './multi-write.ts';
 import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
+import { markSuperseded } from './superseded-tasks.ts';
 
 /** An assignment with everything needed to start it. `assignment.czxid` is the attempt's fencing token. */
 export interface AssignedTask {
@@ -40,6 +41,8 @@ export interface AssignedTask {
   readonly batch?: string;
   /** The attempt already finished in the batch that this assignment came from. */
   readonly attempt?: 'over';
+  /** A newer task has its debounce key, so this retry must not run. */
+  readonly isSuperseded?: boolean;
 }
 
 /** A worker's task, and the batch that assigned it. */
@@ -211,7 +214,8 @@ export class WorkerStore {
         ];
       }),
     );
-    return tasks.map((task) => ({ ...task, ...found.get(task) }));
+    const completed = tasks.map((task) => ({ ...task, ...found.get(task) }));
+    return markSuperseded(this.#client, { layout: this.#layout, tasks: completed }, options);
   }
 
   /**

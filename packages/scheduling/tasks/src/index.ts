@@ -3,6 +3,7 @@
 export * from './attempt-history.ts';
 export * from './codec.ts';
 export * from './coordinator-clock.ts';
+export * from './debounce.ts';
 export * from './explain.ts';
 export * from './handler-defaults.ts';
 export * from './handler-pauses.ts';

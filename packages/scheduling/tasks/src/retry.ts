@@ -75,13 +75,18 @@ export interface CompletionContext {
   readonly policy: RetryPolicy;
 }
 
+/** Whether an attempt with this error ends its task as `cancelled`. */
+export function isCancellation({ code }: TaskError): boolean {
+  return code === 'cancelled' || code === 'replaced';
+}
+
 /** Builds the record that a worker writes when an attempt finishes. */
 export function completeAttempt(attempt: Attempt, result: AttemptResult, context: CompletionContext): Completion {
   switch (result.kind) {
     case 'succeeded':
       return buildFinal(attempt, 'succeeded', { result: result.result, now: context.now });
     case 'failed':
-      if (result.error.code === 'cancelled') return buildCancelled(attempt, result.error, context.now);
+      if (isCancellation(result.error)) return buildCancelled(attempt, result.error, context.now);
       if (result.retry === 'reassign' && attempt.assignment.repeat === 'repeatable') {
         return buildReassignment(attempt, context.now);
       }

@@ -70,6 +70,7 @@ const spec = z.object({
       forMs: count.exactOptional(),
       ifTaken: z.literal('replace').exactOptional(),
       replaceWithinMs: count.exactOptional(),
+      debounceMs: count.exactOptional(),
     })
     .exactOptional(),
   on: strings

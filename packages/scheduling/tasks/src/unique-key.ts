@@ -24,6 +24,8 @@ export interface UniqueKey {
   readonly ifTaken?: 'replace';
   /** The maximum debounce wait in milliseconds, counted from the first of the replaced tasks. */
   readonly replaceWithinMs?: number;
+  /** The quiet time of a task with the `debounce` option. Such a task is not retried once a newer one has its key. */
+  readonly debounceMs?: number;
 }
 
 /** The holder of a deduplication key, stored in the znode `uniques/<bucket>/<hash>`. It may outlive its task. */

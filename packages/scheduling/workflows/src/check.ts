@@ -63,6 +63,7 @@ function needsVersion2({ steps, result }: Workflow): boolean {
     return (
       output !== undefined ||
       task.runAt !== undefined ||
+      task.debounce !== undefined ||
       run === 'unsuccessful' ||
       'version' in nested ||
       listDynamicFields(task).length > 0 ||

@@ -15,6 +15,7 @@ import { isCommandStep } from './step-outcome.ts';
 import {
   invalidValue,
   isConcat,
+  KEY_OPTIONS,
   mapDynamicFields,
   normalizeTask,
   splitPayload,
@@ -69,11 +70,11 @@ export function buildTask(step: Step, context: TaskContext): TaskTemplate {
   const template = normalizeTask(step.task);
   const task = mapDynamicFields(template, (value, field) => resolveString(value, field, scope));
   const tags = { [tagNames.step]: name, ...(item !== undefined && { [tagNames.item]: `${item.index}` }) };
-  const needsItemKey = item !== undefined && task.unique !== undefined && !referencesItem(template.unique);
+  const sharedKeys = KEY_OPTIONS.filter((option) => task[option] !== undefined && !referencesItem(template[option]));
   return {
     ...task,
     tags: { ...(task.tags as object | undefined), ...tags },
-    ...(needsItemKey && { unique: uniquePerItem(task.unique, item.value) }),
+    ...(item && Object.fromEntries(sharedKeys.map((option) => [option, uniquePerItem(task[option], item.value)]))),
     ...(isCommandStep(step) ? buildEnv(step, task, { ...context, scope }) : { payload: buildPayload(step, scope) }),
   };
 }

@@ -5,6 +5,9 @@ import { isRecord, type Step, StepError } from './workflow.ts';
 /** The `task` of a step, which may still contain references. */
 export type TaskTemplate = Step['task'];
 
+/** The options that have a deduplication key. */
+export const KEY_OPTIONS = ['unique', 'debounce'] as const;
+
 /** Joins strings and references into one string. Valid only in the string fields of a task. */
 export interface Concat {
   readonly $concat: readonly unknown[];
@@ -38,8 +41,10 @@ export function mapDynamicFields(
   const mapped = { ...task };
   for (const field of ['argv', 'env', 'keys', 'tags']) if (field in task) mapped[field] = members(task[field], field);
   for (const field of ['cwd', 'unique']) if (field in task) mapped[field] = one(task[field], field);
-  const { unique } = task;
-  if (isRecord(unique) && 'key' in unique) mapped.unique = { ...unique, key: one(unique.key, 'unique.key') };
+  for (const field of KEY_OPTIONS) {
+    const option = task[field];
+    if (isRecord(option) && 'key' in option) mapped[field] = { ...option, key: one(option.key, `${field}.key`) };
+  }
   return mapped;
 }
 

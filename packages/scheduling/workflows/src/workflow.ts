@@ -30,7 +30,7 @@ export interface Condition {
 export interface Step {
   /**
    * The task, with the options of `submit`. The payload may contain references. So may `argv`, `env`, `cwd`, `keys`, `tags`
-   * and the `unique` key, where `{ $concat: ['customer:', { $from: 'item.id' }] }` joins several values into one string.
+   * and the `unique` or `debounce` key, where `{ $concat: ['customer:', { $from: 'item.id' }] }` joins several values into one string.
    */
   readonly task: Readonly<Record<string, unknown>>;
   /** Steps that must finish first. A step also waits for every step that it references. */

@@ -63,6 +63,7 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
 
 function formatUnique(unique: TaskReport['spec']['unique']): string | undefined {
   if (unique === undefined) return undefined;
+  if (unique.debounceMs !== undefined) return `${unique.key}, debounced for ${formatDuration(unique.debounceMs)}`;
   const among = unique.scope === 'all' ? ', across all handlers' : '';
   const until = unique.while === 'waiting' ? ', while waiting' : '';
   return `${unique.key}${among}${until}${unique.forMs === undefined ? '' : `, for at least ${formatDuration(unique.forMs)}`}`;

@@ -8,10 +8,11 @@ import { duration } from '../../input/duration.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addOnce, addTag, type Pairs } from '../../input/pairs.ts';
+import { debounceFlags, type RawDebounce, toDebounceOptions } from './debounce-options.ts';
 import { type RawUnique, toUniqueOptions, uniqueFlags } from './unique-options.ts';
 
 /** Parsed task flags. */
-export interface RawTaskOptions extends RawUnique {
+export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly id?: string;
   readonly queue?: string;
   readonly priority?: number;
@@ -115,6 +116,7 @@ const TASK_FLAGS = {
     value: (raw) => raw.key,
   },
   unique: { flags: uniqueFlags, value: toUniqueOptions },
+  debounce: { flags: debounceFlags, value: toDebounceOptions },
   id: {
     flags: flag('--id <id>', 'Task id (UUIDv7); submitting the same id again has no effect'),
     value: (raw) => raw.id,

@@ -38,11 +38,11 @@ export function withKey(context: Context, request: TaskRequest): TaskRequest {
   if (key === undefined) return request;
   const id = key.toLowerCase();
   if (isTaskId(id)) return { id, ...request };
-  if (request.unique !== undefined) {
+  if (hasOwnKey(request)) {
     const advice = 'Use a UUIDv7 as the Idempotency-Key. It becomes the task id.';
     throw new ApiError(
       { code: 'invalid_argument', advice },
-      'A task with "unique" requires a UUIDv7 as its Idempotency-Key.',
+      'A task with "unique" or "debounce" requires a UUIDv7 as its Idempotency-Key.',
     );
   }
   return withDeduplicationKey(request, `Idempotency-Key of ${context.caller.name}: ${key}`);
@@ -55,7 +55,7 @@ export function keyLines(context: Context): (request: TaskRequest, line: number)
   return async (request, line) => {
     if (key === undefined || request.id !== undefined) return request;
     const lineKey = `Idempotency-Key line ${line} of ${context.caller.name}: ${key}`;
-    if (request.unique === undefined) return withDeduplicationKey(request, lineKey);
+    if (!hasOwnKey(request)) return withDeduplicationKey(request, lineKey);
     // A task has only one deduplication key, so this line gets a reproducible id instead.
     firstUse ??= readFirstUse({ ...context, body: undefined });
     return { ...request, id: deriveTaskId(await firstUse, lineKey) };
@@ -114,6 +114,11 @@ export function deriveApiKey(context: Context, createdAt: number): string | unde
 export function scopedKey(context: Context): string | undefined {
   const key = readKey(context);
   return key && JSON.stringify([context.caller.name, context.operationId, context.params, key]);
+}
+
+/** Whether the task's one deduplication key is in use. */
+function hasOwnKey({ unique, debounce }: TaskRequest): boolean {
+  return unique !== undefined || debounce !== undefined;
 }
 
 function withDeduplicationKey(request: TaskRequest, key: string): TaskRequest {

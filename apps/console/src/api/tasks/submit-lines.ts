@@ -71,7 +71,7 @@ async function submitChunk(
       const given = parseTask(text);
       const request = await options.prepare(given, line);
       const isKeyed = request.unique !== given.unique;
-      if (request.id === undefined && request.unique === undefined) plain.push({ line, request, isKeyed });
+      if ((request.id ?? request.unique ?? request.debounce) === undefined) plain.push({ line, request, isKeyed });
       else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, isKeyed });
     } catch (error) {
       rejected.push({ line, problem: toProblemDetails(error) });

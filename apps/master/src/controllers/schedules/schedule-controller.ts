@@ -26,7 +26,7 @@ import {
   withNext,
 } from '@reeve/schedules';
 import { countFitting, type PrimaryStore, readAll } from '@reeve/task-store';
-import { buildClaimParts, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
+import { buildClaimedSpec, buildClaimParts, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
 import type { PrimaryCount } from '../../election/master-count.ts';
 import type { Controller } from '../controller.ts';
 import { countTicks } from './count-ticks.ts';
@@ -200,7 +200,7 @@ export class ScheduleController implements Controller {
     const made = plan.made.map((tick): TickTask => {
       const { layout } = this.#options;
       const taskId = tickTaskId({ name: schedule.name, czxid, at: tick.at });
-      const spec = buildTickSpec(schedule, toScheduleTick(schedule, tick, now), now);
+      const spec = buildClaimedSpec({ spec: buildTickSpec(schedule, toScheduleTick(schedule, tick, now), now), found });
       const key = unique === undefined ? [] : buildClaimParts(layout, { taskId, spec, found });
       const parts = [...key, ...newTaskParts(layout, { taskId, spec })];
       return { ...tick, taskId, spec, parts };

@@ -5,6 +5,7 @@ import {
   type Assignment,
   type Attempt,
   type AttemptResult,
+  isCancellation,
   LOG_BYTES_MAX,
   type PastAttempt,
   parseWorkflowName,
@@ -133,7 +134,7 @@ export function toAttemptReport(
   return {
     queue: attemptSpec?.queue ?? '',
     handler: attemptSpec?.work.kind === 'handler' ? attemptSpec.work.handler : undefined,
-    result: error === 'cancelled' ? error : result.kind,
+    result: result.kind === 'failed' && isCancellation(result.error) ? 'cancelled' : result.kind,
     error,
     outcome: completion.kind === 'final' ? completion.status.outcome : undefined,
     ranMs: startedAt === undefined ? undefined : Math.max(0, now - startedAt),
@@ -143,12 +144,13 @@ export function toAttemptReport(
 
 /** Returns the error that prevents this worker from starting the task, if any. */
 export function validateAssignment(
-  { spec }: AssignedTask,
+  { spec, isSuperseded }: AssignedTask,
   workerId: string,
   commands: 'allowed' | 'refused',
 ): TaskError | undefined {
   if (spec.kind === 'missing') return { code: 'spec_invalid', message: 'The task spec no longer exists' };
   if (spec.kind === 'unreadable') return { code: 'spec_invalid', message: spec.error.message };
+  if (isSuperseded) return { code: 'replaced', message: 'Not retried, because a newer task has the same debounce key' };
   if (spec.value.work.kind === 'handler' || commands === 'allowed') return undefined;
   return { code: 'command_refused', message: `Worker ${workerId} does not run commands. Start it with --commands.` };
 }

@@ -1,5 +1,5 @@
 import type { Logger } from '@reeve/base';
-import type { Attempt, AttemptResult, Completion } from '@reeve/tasks';
+import { type Attempt, type AttemptResult, type Completion, isCancellation } from '@reeve/tasks';
 
 export interface EndedAttempt {
   readonly attempt: Attempt;
@@ -12,7 +12,7 @@ export function logCompletion(logger: Logger, { attempt, result, completion }: E
   const facts = { workerId, taskId, attempt: assignment.attempt };
   if (result.kind === 'succeeded') return logger.debug(facts, 'task succeeded');
   const { code, message: reason } = result.error;
-  if (code === 'cancelled') return logger.info({ event: 'task_cancelled', ...facts, code }, 'task cancelled');
+  if (isCancellation(result.error)) return logger.info({ event: 'task_cancelled', ...facts, code }, 'task cancelled');
   const next =
     completion.kind === 'retry' ? { retryAt: completion.record.notBefore } : { outcome: completion.status.outcome };
   const action = completion.kind === 'retry' ? 'retrying' : 'not retrying';

@@ -8,7 +8,10 @@ import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-optio
 
 /** An option of a submit, and the defaults that it replaces besides its own because they cannot be combined. */
 const REPLACES: Readonly<Partial<Record<keyof TaskOptions, readonly (keyof TaskOptions)[]>>> = {
-  runAt: ['delayMs'],
+  runAt: ['delayMs', 'debounce'],
+  delayMs: ['debounce'],
+  unique: ['debounce'],
+  debounce: ['unique', 'delayMs'],
 };
 
 /** Merges a handler's defaults with the options of one submit, which take precedence in either spelling. */

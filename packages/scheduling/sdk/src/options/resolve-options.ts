@@ -17,7 +17,7 @@ const CANONICAL: ReadonlySet<string> = new Set([
 const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
   ['attempts', 'Use "retries", which does not count the first attempt.'],
   ['jobId', 'Use "unique" to deduplicate by your own key, or "id" with newTaskId().'],
-  ['deduplication', 'Use "unique".'],
+  ['deduplication', 'Use "unique", or "debounce".'],
   ['removeOnComplete', 'Retention is a setting of the masters: see "reeve master --help".'],
   ['removeOnFail', 'Retention is a setting of the masters: see "reeve master --help".'],
   ['lifo', 'Use "priority".'],

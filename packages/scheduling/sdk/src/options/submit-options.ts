@@ -4,6 +4,16 @@ import type { UniqueOptions } from '../submit/unique-options.ts';
 /** A number of milliseconds, or a string such as `'500ms'`, `'30s'`, `'5m'`, `'1h30m'` or `'3d'`. */
 export type Duration = number | string;
 
+/** Collapses submits in quick succession into one run with the last payload. */
+export interface DebounceOptions {
+  /** Submits for the same handler with this key replace each other. At most 512 bytes. */
+  readonly key: string;
+  /** The task starts once no newer one has been submitted for this long. */
+  readonly wait: Duration;
+  /** The task starts at most this long after the first submit that it replaces. Default: no limit. */
+  readonly maxWait?: Duration;
+}
+
 /** The task options under their canonical names. Each has a row in `TASK_OPTIONS`. */
 export interface TaskOptions {
   /** The task id, from `newTaskId()`. Submitting an id again has no effect while the task is retained. Default: a new id. */
@@ -33,6 +43,8 @@ export interface TaskOptions {
   readonly keys?: readonly string[];
   /** A deduplication key, such as `invoice-42`: at most one unfinished task has it. */
   readonly unique?: UniqueOptions | string;
+  /** Debounces by key: the last payload always runs, and two runs of a key never overlap. */
+  readonly debounce?: DebounceOptions;
   /** Up to 8 labels that the worker must have, such as `{ zone: 'a' }`. */
   readonly on?: Readonly<Record<string, string>>;
   /** `memory` in MiB. */

@@ -1,5 +1,6 @@
 // The console's pages import this table, so it takes zod as an argument and uses nothing of Node.
 import type { NewTask } from '@reeve/tasks';
+import { isDebounceLimitKey } from '@reeve/tasks/debounce';
 import { readAttemptOptions } from '@reeve/tasks/handler-defaults';
 import type * as zod from 'zod';
 import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptionAliases, TaskOptions } from './submit-options.ts';
@@ -19,6 +20,7 @@ interface OptionDefinition<Name extends keyof TaskOptions> {
 }
 
 const milliseconds = (z: Zod) => z.int().min(0);
+const duration = (z: Zod) => z.union([z.string(), milliseconds(z)], 'must be a duration such as "5s", or milliseconds');
 const strings = (z: Zod) => z.record(z.string(), z.string('must be a string; put the value in quotes'));
 const omit = () => undefined;
 
@@ -83,7 +85,10 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     description: 'Concurrency keys, such as "customer:42".',
     schema: (z) => z.array(z.string()),
     scope: 'any',
-    onRerun: ({ spec }) => spec.keys,
+    onRerun: ({ spec }) => {
+      const keys = spec.keys?.filter((key) => !isDebounceLimitKey(key));
+      return keys?.length === 0 ? undefined : keys;
+    },
   },
   unique: {
     description: 'Deduplication key: at most one unfinished task has it.',
@@ -103,6 +108,12 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
         ],
         'must be a key, or an object with one',
       ),
+    scope: 'any',
+    onRerun: omit,
+  },
+  debounce: {
+    description: 'Runs only the last of several submits with this key, after "wait" without a newer one.',
+    schema: (z) => z.strictObject({ key: z.string(), wait: duration(z), maxWait: duration(z).exactOptional() }),
     scope: 'any',
     onRerun: omit,
   },

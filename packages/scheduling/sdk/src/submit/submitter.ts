@@ -17,11 +17,12 @@ import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { Admission } from './admission.ts';
 import { shown } from './argument-checks.ts';
+import { DebounceOrder } from './debounce-order.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { submitTraced } from './tracing.ts';
 import { thenOf, type UniqueThen } from './unique-options.ts';
-import { type Placed, submitUnique } from './unique-submitter.ts';
+import { type OrderedCallOptions, type Placed, submitUnique } from './unique-submitter.ts';
 
 /** Options for `submitMany` and `submitAll`. */
 export interface SubmitManyOptions {
@@ -57,6 +58,7 @@ export class Submitter {
   readonly #layout: Layout;
   readonly #admission: Admission;
   readonly #parentTags: ParentTags;
+  readonly #debounceOrder = new DebounceOrder();
   readonly #parent: () => TaskId | undefined;
 
   /** @param parent returns the task whose attempt is submitting, if any */
@@ -120,9 +122,15 @@ export class Submitter {
     });
   }
 
-  async #submitNow(
+  #submitNow(tasks: readonly OwnTask[], options: CallOptions, parent: TaskId | undefined): Promise<readonly Placed[]> {
+    return this.#debounceOrder.run(tasks, (earlier) =>
+      this.#admitAndPlace(tasks, earlier === undefined ? options : { ...options, earlier }, parent),
+    );
+  }
+
+  async #admitAndPlace(
     requested: readonly OwnTask[],
-    options: CallOptions,
+    options: OrderedCallOptions,
     parent: TaskId | undefined,
   ): Promise<readonly Placed[]> {
     const tags = parent === undefined ? {} : await this.#parentTags.of(parent, options);
@@ -138,7 +146,7 @@ export class Submitter {
     }
   }
 
-  async #place(tasks: readonly OwnTask[], options: CallOptions): Promise<readonly Placed[]> {
+  async #place(tasks: readonly OwnTask[], options: OrderedCallOptions): Promise<readonly Placed[]> {
     const unique = tasks.filter(isUnique);
     const others = unique.length === 0 ? tasks : tasks.filter((task) => !isUnique(task));
     const existing =

@@ -24,6 +24,7 @@ import {
   validateSpec,
   type Work,
 } from '@reeve/tasks';
+import { withDebounce } from '../options/debounce.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
 import { shown } from './argument-checks.ts';
@@ -85,7 +86,8 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
     throw invalid(`trace is ${shown(task.trace)}, but must be "link" or "child"`);
   const more = moreOf(task, work);
-  const spec = more === undefined ? plain : { ...plain, ...more };
+  const full = more === undefined ? plain : { ...plain, ...more };
+  const spec = task.debounce === undefined ? full : withDebounce(full, task);
   return checked(work.kind === 'handler' ? markExplicit(spec, task) : spec);
 }
 

@@ -61,7 +61,10 @@ export function uniqueOf(given: UniqueOptions | string | undefined, work: Work):
   return {
     unique: {
       key,
-      hash: hashKey(key, { scope, work }),
+      hash: hashUniqueKey(
+        key,
+        scope === 'all' ? ['all'] : work.kind === 'handler' ? ['handler', work.handler] : ['command'],
+      ),
       ...(scope === 'all' ? { scope } : {}),
       ...(until === 'waiting' ? { while: until } : {}),
       ...(forMs === 0 ? {} : { forMs }),
@@ -84,8 +87,7 @@ function normalize(given: UniqueOptions | string): UniqueOptions {
 }
 
 /** Normalizes Unicode, so that every process maps a key to the same znode. */
-function hashKey(key: string, { scope, work }: { readonly scope: 'handler' | 'all'; readonly work: Work }): string {
-  const among = scope === 'all' ? ['all'] : work.kind === 'handler' ? ['handler', work.handler] : ['command'];
+export function hashUniqueKey(key: string, among: readonly string[]): string {
   return createHash('sha256')
     .update(JSON.stringify([...among, key.normalize()]))
     .digest('hex')

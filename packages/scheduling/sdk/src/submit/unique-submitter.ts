@@ -15,6 +15,11 @@ export interface Placed {
   readonly how: 'submitted' | 'found' | 'joined';
 }
 
+export interface OrderedCallOptions extends CallOptions {
+  /** The submits that must be written first. Waiting for them counts towards the deadline. */
+  readonly earlier?: Promise<unknown> | undefined;
+}
+
 /** Backoff when concurrent submits keep winning the race for a key. */
 const contention: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 
@@ -22,11 +27,12 @@ const contention: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 export async function submitUnique(
   { link, layout }: { readonly link: ReconnectingClient; readonly layout: Layout },
   tasks: readonly (UniqueTask & { readonly ifTaken: UniqueThen })[],
-  options: CallOptions,
+  options: OrderedCallOptions,
 ): Promise<readonly Placed[]> {
   // Declared outside the retried work, so that decided outcomes survive a lost connection.
   const placed = new Map<TaskId, Placed>();
   await link.run(async (client, _request, call) => {
+    if (options.earlier !== undefined) await options.earlier;
     const store = new UniqueStore(client, layout);
     for (let failedRounds = 0; ; ) {
       const open = tasks.filter(({ taskId }) => !placed.has(taskId));

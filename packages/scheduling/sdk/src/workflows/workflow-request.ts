@@ -53,7 +53,9 @@ export async function listStepRequests(name: string, workflow: unknown): Promise
   return Object.entries(steps).map(([name, { task, each }]) => ({
     name,
     request: withPlaceholders(task) as unknown as TaskRequest,
-    hasDynamicUniqueKey: task.unique !== undefined && (each !== undefined || listPaths(task.unique).length > 0),
+    hasDynamicUniqueKey: [task.unique, task.debounce].some(
+      (key) => key !== undefined && (each !== undefined || listPaths(key).length > 0),
+    ),
   }));
 }
 

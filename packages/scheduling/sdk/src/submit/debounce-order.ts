@@ -1,0 +1,22 @@
+import { isDebounced, type NewTask } from '@reeve/tasks';
+
+/**
+ * Orders a connection's concurrent submits of one debounce key by the time of their call. Otherwise they would race for
+ * the key, and an older payload could replace a newer one.
+ */
+export class DebounceOrder {
+  readonly #lastByKey = new Map<string, Promise<unknown>>();
+
+  /** @param submit must not write before `earlier` has resolved */
+  run<T>(tasks: readonly NewTask[], submit: (earlier?: Promise<unknown>) => Promise<T>): Promise<T> {
+    if (!tasks.some(({ spec }) => isDebounced(spec))) return submit();
+    const hashes = tasks.flatMap(({ spec }) => (isDebounced(spec) ? [spec.unique.hash] : []));
+    const earlier = Promise.all(hashes.map((hash) => this.#lastByKey.get(hash)));
+    const result = submit(earlier);
+    const settled: Promise<void> = Promise.allSettled([earlier, result]).then(() => {
+      for (const hash of hashes) if (this.#lastByKey.get(hash) === settled) this.#lastByKey.delete(hash);
+    });
+    for (const hash of hashes) this.#lastByKey.set(hash, settled);
+    return result;
+  }
+}

@@ -44,6 +44,12 @@ export class Installation {
     return stdout;
   }
 
+  /** Starts a server on a free port, and resolves when it prints a line that matches `ready`. */
+  start(argv: readonly string[], ready: RegExp): Promise<TestProcess> {
+    const env = { ...this.#env, PORT: '0' };
+    return startProcess(asUser(argv), { cwd: this.directory, env, ready, readyDeadlineMs: 90_000 });
+  }
+
   /** Starts `reeve up` in the directory. Later commands connect to it. */
   async up(...options: readonly string[]): Promise<TestProcess> {
     const argv = asUser(['npx', 'reeve', 'up', '--port', '0', '--workers', '1', '--masters', '1', ...options]);
@@ -58,8 +64,15 @@ function asUser(argv: readonly string[]): readonly string[] {
   return ['env', ...foreign.flatMap((name) => ['-u', name]), ...argv];
 }
 
-/** Runs `npm pack` in the built checkout, and returns the path of the tarball. */
-export async function pack(): Promise<string> {
+let tarball: Promise<string> | undefined;
+
+/** Runs `npm pack` in the built checkout, once per test file, and returns the path of the tarball. */
+export function pack(): Promise<string> {
+  tarball ??= runNpmPack();
+  return tarball;
+}
+
+async function runNpmPack(): Promise<string> {
   const directory = temporaryDirectory();
   const npm = new TestProcess(['npm', 'pack', '--ignore-scripts', '--pack-destination', directory], { cwd: ROOT });
   const { code } = await npm.exited;

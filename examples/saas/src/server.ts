@@ -1,0 +1,21 @@
+import { connect } from 'reeve';
+import { createApi } from './api.ts';
+import { handlers } from './services.ts';
+
+const reeve = await connect();
+
+// Idempotent, so every instance can call it on every start.
+await reeve.schedules.put('nightly-report', {
+  cron: '0 2 * * *',
+  timeZone: 'UTC',
+  task: { handler: handlers.nightlyReport, payload: { to: process.env.REPORT_TO ?? 'ops@example.com' } },
+});
+
+const api = createApi(reeve, handlers);
+const address = await api.listen({ port: Number(process.env.PORT ?? 3000) });
+
+// Graceful shutdown: finish the requests in flight, then disconnect.
+api.server.once('close', () => void reeve.close());
+for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void api.close());
+
+console.log(`Listening on ${address}`);

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runHandler, startReeve } from 'reeve/testing';
+import { createApi } from '../src/api.ts';
+import { createHandlers, type Services } from '../src/handlers.ts';
+
+const ada = { email: 'ada@example.com', name: 'Ada' };
+
+function setUp(send: Services['mailer']['send'] = async () => {}) {
+  return createHandlers({ users: { upsert: async () => {}, count: async () => 7 }, mailer: { send } });
+}
+
+test('sendEmail is retried when the mail server fails', async (t) => {
+  const send = t.mock.fn(async () => {});
+  send.mock.mockImplementationOnce(() => Promise.reject(new Error('connection refused')));
+  const { outcome, attempts } = await runHandler(setUp(send).sendEmail, { to: ada.email, subject: 'Hi', text: '' });
+  assert.deepEqual({ outcome, attempts }, { outcome: 'succeeded', attempts: 2 });
+});
+
+test('importUsers submits a child for each valid row', async () => {
+  const csv = '\uFEFFEmail,Name\r\nada@example.com,Ada\r\nnot an address,Bob\r\n';
+  const { result, children } = await runHandler(setUp().importUsers, { csv }, { children: { signUp: () => {} } });
+  assert.deepEqual(result, { imported: 1, invalidRows: [2] });
+  assert.deepEqual(children[0]?.payload, ada);
+});
+
+test('nightlyReport emails the number of users', async () => {
+  const { children } = await runHandler(setUp().nightlyReport, { to: ada.email });
+  assert.deepEqual(children[0]?.payload, { to: ada.email, subject: 'Nightly report', text: 'Users: 7' });
+});
+
+test('POST /users validates the body and signs the user up', async (t) => {
+  const handlers = setUp();
+  const { reeve, stop } = await startReeve({ handlers });
+  t.after(stop);
+  const api = createApi(reeve, handlers);
+  const post = (body: object) => api.inject({ method: 'POST', url: '/users', body });
+
+  assert.equal((await post({ email: 'not an address' })).statusCode, 400);
+  const { taskId } = (await post(ada)).json();
+  await reeve.task(taskId).finished();
+  assert.equal((await api.inject(`/tasks/${taskId}`)).json().state, 'succeeded');
+});

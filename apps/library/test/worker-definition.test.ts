@@ -167,6 +167,14 @@ describe('runHandler()', () => {
     });
   });
 
+  test('applies the defaults of the handler, unless the options override them', async () => {
+    const defaults = { retries: 2, timeout: '1ms', queue: 'mail' } as const;
+    const slow = handler({ defaults, run: (_, { log, queue }) => new Promise(() => log(queue)) });
+    const timedOut = { attempts: 3, error: { code: 'timed_out' }, log: 'mail\n'.repeat(3) };
+    expect(await runHandler(slow, null, { graceMs: 1 })).toMatchObject(timedOut);
+    expect(await runHandler(slow, null, { graceMs: 1, retries: 0 })).toMatchObject({ attempts: 1 });
+  });
+
   test('times out by the fake clock', async () => {
     jest.useFakeTimers();
     const run = runHandler(() => new Promise(noop), null, { timeoutMs: 86_400_000 });

@@ -3,9 +3,9 @@ import type { ChildHandlers, SubmittedChild } from './child-answers.ts';
 
 /** Options of `runHandler()`. */
 export interface RunHandlerOptions {
-  /** Number of retries after a failure. They start without a backoff. Default: 0. */
+  /** Number of retries after a failure. They start without a backoff. Default: the handler's, or 0. */
   readonly retries?: number | undefined;
-  /** Timeout of each attempt. Default: none. */
+  /** Timeout of each attempt. Default: the handler's, or none. */
   readonly timeoutMs?: number | undefined;
   /** Cancels the task. */
   readonly signal?: AbortSignal | undefined;

@@ -9,7 +9,15 @@ import {
   toFailure,
   WorkerHooks,
 } from '@reeve/execution/pool';
-import { type AttemptContext, type Middleware, newTaskId, type TaskId, type WorkerDefinition } from '@reeve/sdk';
+import {
+  type AttemptContext,
+  type HandlerDefaults,
+  type Middleware,
+  newTaskId,
+  type TaskId,
+  type WorkerDefinition,
+} from '@reeve/sdk';
+import { toAttemptOptions } from '@reeve/sdk/in-handler';
 import { ChildAnswers } from './child-answers.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
 
@@ -23,6 +31,7 @@ const RESULT_BYTES_MAX = 256 * 1024;
 export class TestRun {
   readonly #options: RunHandlerOptions;
   readonly #name: string;
+  readonly #defaults: HandlerDefaults;
   readonly #taskId = newTaskId() as TaskId;
   readonly #executor: InProcessExecutor;
   readonly #children: ChildAnswers;
@@ -39,6 +48,7 @@ export class TestRun {
   constructor(definition: WorkerDefinition, options: RunHandlerOptions) {
     this.#options = options;
     this.#name = Object.keys(definition.handlers)[0] as string;
+    this.#defaults = definition.handlers[this.#name]?.defaults ?? {};
     this.#saved = { state: options.saved };
     this.#children = new ChildAnswers(options.children ?? {});
     const handlers = this.#hooks.attach({
@@ -91,12 +101,14 @@ export class TestRun {
   }
 
   #buildSpec(payload: unknown, failures: number): AttemptSpec {
-    const { attempt: first = 1, retries = 0, timeoutMs = 0, context = {} } = this.#options;
+    const defaults = toAttemptOptions(this.#defaults);
+    const { attempt: first = 1, context = {} } = this.#options;
+    const { retries = defaults.retries ?? 0, timeoutMs = defaults.timeoutMs ?? 0 } = this.#options;
     const attempt = first + failures;
     return {
       taskId: this.#taskId,
       workerId: 'test',
-      queue: 'default',
+      queue: this.#defaults.queue ?? 'default',
       fence: attempt,
       ...context,
       attempt,

@@ -35,3 +35,8 @@ export async function importCsv(api: string, body: string): Promise<unknown> {
   };
   return eventually(readFinished, { what: 'the import finishes', deadlineMs: 60_000 });
 }
+
+/** The emails that the example has sent. */
+export function readOutbox(project: Installation): string {
+  return readFileSync(join(project.directory, 'data/outbox.jsonl'), 'utf8');
+}

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { TestProcess } from '@reeve/testkit';
+import { eventually, TestProcess } from '@reeve/testkit';
 import { INSTALL_MS_MAX, Installation, pack, ROOT } from './installation.ts';
-import { importCsv, installExample } from './saas-example.ts';
+import { importCsv, installExample, readOutbox } from './saas-example.ts';
 
 jest.setTimeout(120_000);
 
@@ -144,14 +144,15 @@ describe('examples/saas, with the tarball installed into a copy,', () => {
   });
 
   test('imports a CSV file, runs the nightly schedule and shuts down gracefully', async () => {
-    const up = await project.up('--handlers', 'src/worker.ts');
+    await project.up('--handlers', 'src/worker.ts');
     const server = await project.start(['node_modules/.bin/jiti', 'src/server.ts'], /^Listening on/);
     const api = /Listening on (\S+)/.exec(server.stdout)?.[1] ?? '';
 
     const task = await importCsv(api, 'email;name\r\nada@example.com;Ada\r\nbob;Bob\r\ncy@example.com;Cy\r\n');
     expect(task).toMatchObject({ state: 'succeeded', result: { imported: 2, invalidRows: [2] } });
     await project.succeed('node_modules/.bin/reeve', 'schedules', 'run', 'nightly-report');
-    await up.line(/Users: 2/, 60_000);
+    const isReported = () => readOutbox(project).includes('Users: 2');
+    await eventually(isReported, { what: 'the report is sent', deadlineMs: 60_000 });
     expect(await server.stop(30_000)).toMatchObject({ code: 0 });
   });
 });

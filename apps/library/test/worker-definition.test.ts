@@ -199,6 +199,14 @@ describe('runWorker(definition)', () => {
     expect(calls).toEqual(['start', [thrown, true, tags], [thrown, false, tags], 'stop']);
   }, 60_000);
 
+  test('warns about an unknown setting', async () => {
+    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(noop);
+    const definition = defineWorker({ handlers: { noop }, onStart: fail('stop here') });
+    await runWorker(definition, { concurency: 5 } as object).catch(noop);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('Did you mean "concurrency"?'), expect.anything()]]);
+    warn.mockRestore();
+  });
+
   test('rejects if onStart throws, without calling onStop', async () => {
     const onStop = jest.fn();
     const cause = new Error('database is down');

@@ -1,3 +1,4 @@
+import { appendFile } from 'node:fs/promises';
 import { createTransport } from 'nodemailer';
 
 export interface Mailer {
@@ -5,9 +6,9 @@ export interface Mailer {
   close(): void;
 }
 
-/** Sends through `smtpUrl`, such as `smtp://localhost:1025`. Without one, prints each email. */
-export function createMailer(smtpUrl: string | undefined): Mailer {
-  if (!smtpUrl) return { send: async (email) => console.log(email), close: () => {} };
+/** Sends through `smtpUrl`, such as `smtp://localhost:1025`. Without one, appends each email to the file `outbox`. */
+export function createMailer(smtpUrl: string | undefined, outbox: string): Mailer {
+  if (!smtpUrl) return { send: (email) => appendFile(outbox, `${JSON.stringify(email)}\n`), close: () => {} };
   const transport = createTransport(smtpUrl, { from: 'hello@example.com' });
   return {
     send: async (email) => {

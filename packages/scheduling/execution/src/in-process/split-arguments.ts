@@ -1,5 +1,6 @@
 import { ReeveError } from '@reeve/sdk/connecting';
 import { defineWorker, handlersOf, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk/handlers';
+import { warnUnknownOptions } from '@reeve/sdk/in-handler';
 import type { ProgramWorkerOptions, WorkerRunSettings } from './program-worker-options.ts';
 
 /** The arguments of `runWorker()`, separated into what to run and how to run it. */
@@ -8,12 +9,34 @@ export interface SplitArguments {
   readonly settings: WorkerRunSettings;
 }
 
+const SETTINGS = [
+  'connect',
+  'root',
+  'namespace',
+  'auth',
+  'tls',
+  'logger',
+  'concurrency',
+  'queues',
+  'name',
+  'fleet',
+  'labels',
+  'sessionTimeoutMs',
+  'graceMs',
+  'drainMs',
+  'resultBytesMax',
+  'signals',
+  'onError',
+] satisfies (keyof WorkerRunSettings)[];
+
 /** @throws ReeveError if there is no handler, or one requires its own process */
 export function splitArguments(
   given: ProgramWorkerOptions | WorkerDefinition,
   more: WorkerRunSettings,
 ): SplitArguments {
   const { handlers, middleware, onStart, onStop, ...rest } = given;
+  warnUnknownOptions(rest, { of: 'runWorker()', known: [...SETTINGS, 'handlers', 'middleware', 'onStart', 'onStop'] });
+  warnUnknownOptions(more, { of: 'runWorker()', known: SETTINGS });
   if (isWorkerDefinition(given)) {
     // Defined again, because an application may have spread the definition and replaced parts of it.
     const { onError: _, ...settings } = rest;

@@ -136,10 +136,10 @@ export function resolveSettings(raw: RawSettings, env: Environment): Settings {
 
 function tlsFiles(raw: RawSettings, env: Environment): TlsFiles | undefined {
   const files = {
-    ca: raw.tlsCa ?? env.REEVE_TLS_CA,
-    cert: raw.tlsCert ?? env.REEVE_TLS_CERT,
-    key: raw.tlsKey ?? env.REEVE_TLS_KEY,
-    servername: raw.tlsServername ?? env.REEVE_TLS_SERVERNAME,
+    ca: raw.tlsCa ?? (env.REEVE_TLS_CA || undefined),
+    cert: raw.tlsCert ?? (env.REEVE_TLS_CERT || undefined),
+    key: raw.tlsKey ?? (env.REEVE_TLS_KEY || undefined),
+    servername: raw.tlsServername ?? (env.REEVE_TLS_SERVERNAME || undefined),
   };
   if ((files.cert === undefined) !== (files.key === undefined)) {
     throw usageError(

@@ -1,5 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import { connect, type Reeve, type TaskHandle, type TaskId, type TaskStatus } from '@reeve/sdk';
+import { UNSECURED } from '@reeve/sdk/connecting';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { Child } from '../processes/child.ts';
@@ -85,7 +86,7 @@ export class Scenario {
       Array.from({ length: MASTERS }, (_, at) => cluster.startMaster(`master-${at + 1}`)),
     );
     const workers = await Promise.all(Array.from({ length: WORKERS }, () => cluster.startWorker()));
-    const reeve = await connect({ connect: cluster.connect });
+    const reeve = await connect({ connect: cluster.connect, ...UNSECURED });
     const timeline = await Timeline.open(cluster.connect);
     const scenario = new Scenario(options, { reeve, timeline });
     scenario.#masters.push(...masters);

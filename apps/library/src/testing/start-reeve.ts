@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { setTimeout } from '@reeve/base/timers';
 import type { ProgramWorkerOptions, RunningWorker } from '@reeve/execution/in-process-options';
 import { connect as connectTo, isWorkerDefinition, type Reeve, ReeveError, type WorkerDefinition } from '@reeve/sdk';
+import { UNSECURED } from '@reeve/sdk/connecting';
 import { runWorker } from '../worker.ts';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 
@@ -45,7 +46,7 @@ export async function startReeve({ handlers = [], ...options }: StartReeveOption
   };
   try {
     const connect = await waitUntilReady(server);
-    const target = { connect, root: '/reeve', namespace: 'default' };
+    const target = { connect, root: '/reeve', namespace: 'default', ...UNSECURED };
     const workerOptions = { ...options, ...target, signals: [], drainMs: 1 };
     const startWorker = (given: ProgramWorkerOptions['handlers'] | WorkerDefinition) =>
       isWorkerDefinition(given) ? runWorker(given, workerOptions) : runWorker({ ...workerOptions, handlers: given });

@@ -4,6 +4,7 @@ import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/cl
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import type { CallOptions } from './connection/call.ts';
+import { resolveSecurity } from './connection/connection-security.ts';
 import { resolveNamespace, resolveTarget } from './connection/connection-target.ts';
 import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession } from './connection/session-access.ts';
@@ -50,9 +51,9 @@ export interface ConnectOptions {
   readonly connectTimeoutMs?: number | undefined;
   /** The default timeout of operations in milliseconds. Defaults to 30000. */
   readonly timeoutMs?: number | undefined;
-  /** Credentials for the coordinator. */
+  /** Credentials for the coordinator. Defaults to `REEVE_AUTH`. */
   readonly auth?: readonly AuthInfo[] | undefined;
-  /** Connects to the coordinators' secure port with TLS. By default the connection is unencrypted. */
+  /** Connects to the coordinators' secure port with TLS. Defaults to the `REEVE_TLS*` variables, then no TLS. */
   readonly tls?: ClientTls | undefined;
   /** Receives the client's log messages. By default nothing is logged. */
   readonly logger?: Logger | undefined;
@@ -243,8 +244,9 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   requireMiddleware(middleware);
   const { connect: servers, root } = resolveTarget(options);
   const sessionTimeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
-  const { auth = [], tls, logger = silent, timeoutMs = TIMEOUT_MS } = options;
+  const { logger = silent, timeoutMs = TIMEOUT_MS } = options;
   requireMilliseconds(timeoutMs, 'timeoutMs');
+  const { auth, tls } = resolveSecurity(options);
   const secure = tls === undefined ? {} : { tls };
   const layout = new Layout(root);
   const link = new ReconnectingClient({

@@ -1,5 +1,5 @@
 import { silent } from '@reeve/base';
-import { ReeveError, resolveNamespace, resolveTarget, translateError } from '@reeve/sdk/connecting';
+import { ReeveError, resolveNamespace, resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
 import type { WorkerDefinition } from '@reeve/sdk/handlers';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
@@ -60,7 +60,8 @@ function resolveSettings(options: WorkerRunSettings): WorkerSettings {
   const { concurrency = CONCURRENCY, onError: _, signals: __, ...given } = options;
   const onError = deferErrorListener(options);
   const logger = options.logger ?? silent;
-  const known = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
+  const secured = { ...given, ...resolveSecurity(options) };
+  const known = Object.fromEntries(Object.entries(secured).filter(([, value]) => value !== undefined));
   const observed = onError === undefined ? logger : loggerWithErrorListener(logger, onError);
   try {
     return completeSettings({ ...known, ...resolveTarget(options), concurrency, logger: observed });

@@ -6,6 +6,7 @@ import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
+import { withEnvFile } from '../../input/env-file.ts';
 import { readableFiles } from '../../input/files.ts';
 import { addQueues } from '../../input/names.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
@@ -41,14 +42,13 @@ interface RawUp {
 
 /** `reeve up`: runs a complete cluster on one machine. */
 export function addUp(program: Command, act: Act): void {
-  const number = wholeNumber({ min: 1, max: 100 });
   const command = program
     .command('up')
     .summary('Run a complete cluster on this machine')
     .description('Run a coordinator, masters, workers and the web console on this machine, each in its own process.')
     .option('--handlers <files...>', 'JavaScript or TypeScript modules that export handlers')
     .option('--watch', 'Reload handlers when their files change')
-    .option('--workers <number>', 'Number of workers', number, 2)
+    .option('--workers <number>', 'Number of workers; 0 if you run your own', wholeNumber({ min: 0, max: 100 }), 2)
     .option(
       '--slots <number>',
       'Maximum number of concurrent tasks per worker',
@@ -60,7 +60,7 @@ export function addUp(program: Command, act: Act): void {
       'Like --slots, but tasks share a few processes; for I/O-bound handlers',
       wholeNumber({ min: 1, max: 10_000 }),
     )
-    .option('--masters <number>', 'Number of masters', number, 2)
+    .option('--masters <number>', 'Number of masters', wholeNumber({ min: 1, max: 100 }), 2)
     .option('--queues <names...>', 'Queues that the workers take tasks from (default: "default")', addQueues)
     .option(
       '--no-commands',
@@ -74,7 +74,7 @@ export function addUp(program: Command, act: Act): void {
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
     .option('--no-console', 'Do not start the web console');
-  withOutputOptions(withIdentity(command))
+  withOutputOptions(withIdentity(withEnvFile(command)))
     .addHelpText(
       'after',
       examples(
@@ -111,7 +111,10 @@ async function up(context: Context, raw: RawUp): Promise<ExitCode> {
 
 function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): LocalClusterOptions {
   const { handlers = [], commands, dataDir, queues = ['default'] } = raw;
-  if (handlers.length === 0 && !commands) {
+  if (raw.workers === 0 && (raw.handlers ?? raw.watch ?? raw.queues ?? raw.concurrency ?? raw.runAs) !== undefined) {
+    output.note('Warning: --handlers, --watch, --queues, --concurrency and --run-as have no effect with --workers 0.');
+  }
+  if (raw.workers > 0 && handlers.length === 0 && !commands) {
     throw usageError('The workers have nothing to run', 'Add --handlers FILE, or remove --no-commands.');
   }
   if (!raw.console && (raw.consolePort ?? raw.notifyTo ?? raw.allowOrigin) !== undefined) {
@@ -153,19 +156,21 @@ function formatEvent(event: SupervisorEvent): string {
 function formatBanner({ connect, consoleLink }: LocalCluster, raw: RawUp, colors: Colors): string {
   const { masters, workers, handlers = [] } = raw;
   const slots = raw.concurrency ?? raw.slots;
+  const capacity = workers === 0 ? 'no workers' : `${count(workers, 'worker')} with ${count(slots, 'slot')} each`;
   const isDefault = connect === DEFAULT_CONNECT;
   const variable = isDefault ? '' : `export REEVE_CONNECT=${connect}`;
   // With npx, `reeve` may not be on the PATH.
   const reeve = process.env.npm_command === 'exec' ? 'npx reeve' : 'reeve';
   return [
-    `${colors.green('Reeve is up')} at ${colors.bold(connect)}: a coordinator, ${count(masters, 'master')}, ${count(workers, 'worker')} with ${count(slots, 'slot')} each.`,
+    `${colors.green('Reeve is up')} at ${colors.bold(connect)}: a coordinator, ${count(masters, 'master')}, ${capacity}.`,
     ...(consoleLink === undefined ? [] : [`Web console: ${colors.bold(consoleLink)}`]),
     `Data directory: ${resolve(raw.dataDir)}. Press Ctrl-C to stop.`,
     '',
     'In another terminal:',
     ...(isDefault ? [] : [`  ${variable}`]),
-    ...(raw.commands ? [`  ${reeve} submit --wait -- echo hello`] : []),
-    ...(handlers.length > 0 ? [`  ${reeve} submit HANDLER --payload '{}' --wait`] : []),
+    ...(workers === 0 ? [`  ${reeve} worker --handlers FILE`] : []),
+    ...(workers > 0 && raw.commands ? [`  ${reeve} submit --wait -- echo hello`] : []),
+    ...(workers > 0 && handlers.length > 0 ? [`  ${reeve} submit HANDLER --payload '{}' --wait`] : []),
     `  ${reeve} status`,
   ].join('\n');
 }

@@ -8,6 +8,7 @@ import { nameOption } from '../../completion/name-kinds.ts';
 import { type Context, checkNamespace } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
+import { withEnvFile } from '../../input/env-file.ts';
 import { readableFiles } from '../../input/files.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { addQueues } from '../../input/names.ts';
@@ -120,7 +121,7 @@ export function addWorker(program: Command, act: Act): void {
     .option('--finish-once', 'On shutdown, wait for at-most-once tasks without a time limit')
     .option('--show-output', 'Print handler output instead of logging it at debug level')
     .option('--status-file <file>', "Write the worker's status to this file, for a supervisor");
-  withSettings(withTaskLogs(withMetrics(command)))
+  withSettings(withTaskLogs(withMetrics(withEnvFile(command))))
     .addHelpText(
       'after',
       examples('reeve worker --handlers ./handlers.ts --slots 8', 'reeve worker --commands --queues builds'),

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { eventually, TestProcess } from '@reeve/testkit';
 import { INSTALL_MS_MAX, Installation, pack, ROOT } from './installation.ts';
@@ -30,6 +32,12 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
     );
     await user.up('--handlers', './handlers.ts');
   }, INSTALL_MS_MAX);
+
+  test('declares no script that npm would run or warn about', () => {
+    const manifest = readFileSync(join(user.directory, 'node_modules/reeve/package.json'), 'utf8');
+    const names = Object.keys((JSON.parse(manifest) as { scripts?: object }).scripts ?? {});
+    expect(names.filter((name) => ['preinstall', 'install', 'postinstall', 'prepare'].includes(name))).toEqual([]);
+  });
 
   test('runs a command', async () => {
     expect(await user.succeed('npx', 'reeve', 'submit', '--wait', '--', 'echo', 'hello')).toContain('hello');

@@ -1,4 +1,6 @@
-// Builds the package that users install, from the sources of the workspace, into dist/. npm runs it as `prepare`.
+// Builds the package that users install, from the sources of the workspace, into dist/.
+// npm runs it as `prepack`, and as `preprepare` in a clone, which includes an installation from git. The manifest has no
+// `prepare` script, because npm warns about that script in every tarball that it installs.
 import { rmSync } from 'node:fs';
 import { bundle } from './bundle.ts';
 import { declare } from './declarations.ts';

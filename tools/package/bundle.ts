@@ -4,8 +4,12 @@ import { LIBRARY, OUT, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
 import { PackageError } from './package-error.ts';
 import { PROJECT } from './project.ts';
 
-/** Lets CommonJS libraries within an ES module ask for Node's own modules. */
-const REQUIRE = "import { createRequire as $require } from 'node:module'; const require = $require(import.meta.url);";
+/**
+ * Lets CommonJS libraries within an ES module require Node's built-in modules. Applications bundle this line again:
+ * `import.meta.url` is undefined in their CommonJS output, and webpack rewrites an imported `createRequire`.
+ */
+const REQUIRE =
+  "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url ?? process.execPath);";
 
 /** What a CommonJS module says in place of `import.meta.url`. */
 const MODULE_URL = "const $moduleUrl = require('node:url').pathToFileURL(__filename).href;";

@@ -143,9 +143,18 @@ function readStack(error: unknown): string | undefined {
   return typeof stack === 'string' ? withoutCallerFrames(stack) : undefined;
 }
 
-// The bundle puts this file into the same directory as the code that calls handlers. The workspace build does not.
-const INTERNAL = new URL(import.meta.url.endsWith('/attempt/task-error.js') ? '..' : '.', import.meta.url);
-const INTERNAL_PATHS = [INTERNAL.href, fileURLToPath(INTERNAL)];
+const INTERNAL_PATHS = findInternalPaths(import.meta.url);
+
+/**
+ * The directory of the code that calls handlers, as a URL and as a path. In an application's own bundle the module may
+ * have no URL, and bundlers treat `new URL(…, import.meta.url)` as an asset to resolve.
+ */
+function findInternalPaths(moduleUrl: string | undefined): readonly string[] {
+  if (moduleUrl?.startsWith('file:') !== true) return [];
+  // The bundle puts this file into the same directory as that code. The workspace build does not.
+  const directory = new URL(moduleUrl.endsWith('/attempt/task-error.js') ? '..' : '.', moduleUrl);
+  return [directory.href, fileURLToPath(directory.href)];
+}
 
 /** Removes the frames of the code that called the handler. */
 function withoutCallerFrames(stack: string): string {

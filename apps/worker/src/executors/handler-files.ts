@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { setInterval } from '@reeve/base/timers';
+import { findTsconfig, type Tsconfig } from '../tsconfig.ts';
 
 /** Polling interval. A change is reported when the next poll finds no further change. */
 const POLL_MS = 250;
@@ -8,11 +9,12 @@ const POLL_MS = 250;
 /** Files beyond this number are not tracked. */
 const FILES_MAX = 2_000;
 
-/** Matches relative imports: `from './a.js'`, `import('./a')`, `require('../a')`. */
-const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*(['"])(\.{1,2}\/[^'"\n]+)\1/g;
-const EXTENSIONS = ['', '.js', '.ts', '.mjs', '.cjs', '.mts', '.cts', '.json', '/index.js', '/index.ts'];
+/** Matches imports: `from './a.js'`, `import('@/a')`, `require('../a')`. */
+const IMPORT = /\b(?:from|import|require)\s*\(?\s*(['"])([^'"\n]+)\1/g;
+const EXTENSIONS = ['.js', '.ts', '.tsx', '.jsx', '.mjs', '.cjs', '.mts', '.cts', '.json'];
+const SUFFIXES = ['', ...EXTENSIONS, ...EXTENSIONS.map((extension) => `/index${extension}`)];
 
-/** Tracks changes to the handler modules and the files that they import by relative paths. */
+/** Tracks changes to the handler modules and the files that they import by relative paths or tsconfig aliases. */
 export class HandlerFiles {
   readonly #modules: readonly string[];
   #states: ReadonlyMap<string, string>;
@@ -53,12 +55,13 @@ export class HandlerFiles {
 
 function snapshotFiles(modules: readonly string[]): ReadonlyMap<string, string> {
   const states = new Map<string, string>();
-  const pending = [...modules];
-  for (let file = pending.pop(); file !== undefined && states.size < FILES_MAX; file = pending.pop()) {
+  const pending = modules.map((file) => ({ file, tsconfig: findTsconfig(file) }));
+  for (let next = pending.pop(); next !== undefined && states.size < FILES_MAX; next = pending.pop()) {
+    const { file, tsconfig } = next;
     if (states.has(file)) continue;
     // Recorded before the file is read, so that a concurrent write counts as a change.
     states.set(file, fingerprint(file));
-    pending.push(...findImports(file));
+    pending.push(...findImports(file, tsconfig).map((imported) => ({ file: imported, tsconfig })));
   }
   return states;
 }
@@ -68,22 +71,24 @@ function fingerprint(file: string): string {
   return found === undefined ? 'missing' : `${found.ino} ${found.size} ${found.mtimeMs}`;
 }
 
-function findImports(file: string): readonly string[] {
+function findImports(file: string, tsconfig: Tsconfig): readonly string[] {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
   } catch {
     return [];
   }
-  return [...text.matchAll(RELATIVE_IMPORT)].flatMap(
-    ([, , path = '']) => resolveImport(resolve(dirname(file), path)) ?? [],
-  );
+  return [...text.matchAll(IMPORT)].flatMap(([, , specifier = '']) => {
+    if (/^\.{1,2}\//.test(specifier)) return resolveImport(resolve(dirname(file), specifier)) ?? [];
+    const paths = tsconfig.kind === 'found' ? tsconfig.mapSpecifier(specifier) : [];
+    return paths.map(resolveImport).find((path) => path !== undefined) ?? [];
+  });
 }
 
 /** Resolves an import path, which may omit the extension or use `.js` for a TypeScript file. */
 function resolveImport(path: string): string | undefined {
   const typed = path.replace(/\.([cm]?)js$/, '.$1ts');
-  return [...EXTENSIONS.map((extension) => path + extension), typed].find(
+  return [...SUFFIXES.map((suffix) => path + suffix), typed, `${typed}x`].find(
     (candidate) => existsSync(candidate) && statSync(candidate, { throwIfNoEntry: false })?.isFile() === true,
   );
 }

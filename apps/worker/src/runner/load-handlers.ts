@@ -14,7 +14,7 @@ export class ModuleError extends CodedError<ModuleFacts> {}
 const REASON_CHARACTERS_MAX = 500;
 /** Matches the location of the first stack frame outside Node and node_modules. */
 const FRAME = /^\s+at (?:async )?(?:.*\()?((?!node:|.*\/node_modules\/)[^()\s]+:\d+:\d+)\)?$/m;
-const TYPESCRIPT = /\.[cm]?tsx?$/;
+const TYPESCRIPT = /\.(?:[cm]?tsx?|jsx)$/;
 
 /** Loads modules and collects their handlers by name. Then starts the worker definitions among them, in order. */
 export async function loadHandlers(
@@ -54,8 +54,8 @@ async function load(module: string): Promise<Record<string, unknown>> {
   try {
     if (!TYPESCRIPT.test(module)) return await import(pathToFileURL(module).href);
     // Loaded lazily: most workers need no compiler, and runners must start fast.
-    const { createJiti } = await import('jiti');
-    return await createJiti(import.meta.url, { interopDefault: false }).import(module);
+    const { importTypeScript } = await import('./import-typescript.ts');
+    return await importTypeScript(module);
   } catch (error) {
     const message = `Cannot load ${module}: ${describeLoadError(error)}`;
     throw new ModuleError({ code: 'module_unloadable', module }, message, { cause: error });

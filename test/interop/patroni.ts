@@ -1,15 +1,12 @@
-import { execFile, execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { atTestEnd, freePort, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, freePort, startProcess, type TestProcess } from '@reeve/testkit';
 import { describeWith } from './foreign-cases.ts';
+import { asServerUser, binaries, POSTGRES, serverDirectory } from './postgres.ts';
 
 const PATRONI = '/usr/bin/patroni';
-/** Debian keeps one directory per PostgreSQL version here. */
-const POSTGRES = '/usr/lib/postgresql';
-/** PostgreSQL refuses to run as root, so root runs it as this user from Debian's package. */
-const SERVER_USER = 'postgres';
 
 /** In seconds. Patroni's defaults are 30, 10 and 10; these values make failover fast. */
 const timing = { ttl: 5, loop_wait: 1, retry_timeout: 3 };
@@ -37,7 +34,7 @@ interface Ports {
 /** A PostgreSQL server and its Patroni agent. */
 export class PatroniMember {
   readonly name: string;
-  readonly #directory = temporaryDirectory();
+  readonly #directory = serverDirectory();
   readonly #connect: string;
   readonly #ports: Ports;
   #process: TestProcess | undefined;
@@ -46,7 +43,6 @@ export class PatroniMember {
     this.name = name;
     this.#connect = connect;
     this.#ports = ports;
-    if (asRoot()) execFileSync('chown', [SERVER_USER, this.#directory]);
   }
 
   /** Starts a member that uses the coordinators at `connect`. */
@@ -61,8 +57,7 @@ export class PatroniMember {
   async start(): Promise<void> {
     const file = join(this.#directory, 'patroni.json');
     writeFileSync(file, JSON.stringify(this.#configuration()));
-    const user = asRoot() ? ['setpriv', `--reuid=${SERVER_USER}`, `--regid=${SERVER_USER}`, '--init-groups'] : [];
-    this.#process = await startProcess([...user, PATRONI, file], { cwd: this.#directory });
+    this.#process = await startProcess(asServerUser(PATRONI, file), { cwd: this.#directory });
     atTestEnd(() => this.kill());
   }
 
@@ -144,14 +139,4 @@ export class PatroniMember {
       return undefined;
     }
   }
-}
-
-function asRoot(): boolean {
-  return process.getuid?.() === 0;
-}
-
-/** Returns the bin directory of the newest PostgreSQL. */
-function binaries(): string {
-  const versions = readdirSync(POSTGRES).sort((a, b) => Number(b) - Number(a));
-  return join(POSTGRES, versions[0] as string, 'bin');
 }

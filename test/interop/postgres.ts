@@ -1,0 +1,55 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { atTestEnd, freePort, startProcess, temporaryDirectory } from '@reeve/testkit';
+
+/** Debian keeps one directory per PostgreSQL version here. */
+export const POSTGRES = '/usr/lib/postgresql';
+/** PostgreSQL refuses to run as root, so root runs it as this user from Debian's package. */
+const SERVER_USER = 'postgres';
+
+const isRoot = process.getuid?.() === 0;
+
+/** Returns the bin directory of the newest PostgreSQL. */
+export function binaries(): string {
+  const versions = readdirSync(POSTGRES).sort((a, b) => Number(b) - Number(a));
+  return join(POSTGRES, versions[0] as string, 'bin');
+}
+
+/** Creates a temporary directory that the server can write to. */
+export function serverDirectory(): string {
+  const directory = temporaryDirectory();
+  if (isRoot) execFileSync('chown', [SERVER_USER, directory]);
+  return directory;
+}
+
+/** Returns a command that runs as a user that PostgreSQL accepts. */
+export function asServerUser(...argv: readonly string[]): readonly string[] {
+  return isRoot ? ['setpriv', `--reuid=${SERVER_USER}`, `--regid=${SERVER_USER}`, '--init-groups', ...argv] : argv;
+}
+
+/** Starts an empty server on 127.0.0.1 that trusts the user `postgres`, and returns its port. */
+export async function startPostgres(): Promise<number> {
+  const cwd = serverDirectory();
+  const [initdb = '', ...args] = asServerUser(
+    join(binaries(), 'initdb'),
+    '-N',
+    '-A',
+    'trust',
+    '-U',
+    'postgres',
+    'data',
+  );
+  execFileSync(initdb, args, { cwd, env: { ...process.env, LC_ALL: 'C' }, stdio: 'pipe' });
+  const port = await freePort();
+  const flags = ['-D', 'data', '-F', '-h', '127.0.0.1', '-p', String(port), '-k', cwd];
+  const server = await startProcess(asServerUser(join(binaries(), 'postgres'), ...flags), { cwd });
+  atTestEnd(async () => {
+    // Unlike SIGKILL, this signal makes the server stop its child processes and free its shared memory.
+    server.kill('SIGQUIT');
+    await server.exited;
+  });
+  const isReady = () => server.stderr.includes('ready to accept connections');
+  await server.until(isReady, { what: 'PostgreSQL is ready', deadlineMs: 60_000 });
+  return port;
+}

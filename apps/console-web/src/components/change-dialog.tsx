@@ -92,11 +92,11 @@ function useBulkChange(asked: PendingChange) {
     setStep({ is: 'counting' });
     setIncludeOnce(!includeOnce);
   };
-  return { step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run };
+  return { change, step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run };
 }
 
 function Change({ asked }: { readonly asked: PendingChange }) {
-  const { step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run } = useBulkChange(asked);
+  const { change, step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run } = useBulkChange(asked);
   const verb = VERBS[asked.do];
   const tasks = preview?.tasks ?? 0;
   return (

@@ -16,7 +16,7 @@ export interface LocalClusterOptions {
   readonly slots: number;
   /** Replaces `slots`; attempts then share processes. */
   readonly concurrency?: number;
-  readonly queues: readonly string[];
+  readonly queues?: readonly string[];
   readonly handlers: readonly string[];
   /** Reload handlers when their files change. */
   readonly watch?: true;
@@ -196,7 +196,7 @@ export class LocalCluster {
     const places = concurrency === undefined ? ['--slots', String(slots)] : ['--concurrency', String(concurrency)];
     return [
       ...['worker', '--connect', this.connect, '--name', name, ...places, '--drain', DRAIN],
-      ...['--queues', ...queues],
+      ...(queues === undefined ? [] : ['--queues', ...queues]),
       ...(handlers.length > 0 ? ['--handlers', ...handlers] : []),
       ...(watch === true ? ['--watch'] : []),
       ...(commands === 'allowed' ? ['--commands'] : []),

@@ -61,7 +61,11 @@ export function addUp(program: Command, act: Act): void {
       wholeNumber({ min: 1, max: 10_000 }),
     )
     .option('--masters <number>', 'Number of masters', wholeNumber({ min: 1, max: 100 }), 2)
-    .option('--queues <names...>', 'Queues that the workers take tasks from (default: "default")', addQueues)
+    .option(
+      '--queues <names...>',
+      'Queues that the workers take tasks from (default: "default" and the default queues of the handlers)',
+      addQueues,
+    )
     .option(
       '--no-commands',
       'Run handlers only; otherwise any client that reaches the port can run commands on this machine',
@@ -110,7 +114,7 @@ async function up(context: Context, raw: RawUp): Promise<ExitCode> {
 }
 
 function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): LocalClusterOptions {
-  const { handlers = [], commands, dataDir, queues = ['default'] } = raw;
+  const { handlers = [], commands, dataDir } = raw;
   if (raw.workers === 0 && (raw.handlers ?? raw.watch ?? raw.queues ?? raw.concurrency ?? raw.runAs) !== undefined) {
     output.note('Warning: --handlers, --watch, --queues, --concurrency and --run-as have no effect with --workers 0.');
   }
@@ -129,7 +133,6 @@ function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): Loca
   }
   return {
     ...raw,
-    queues,
     stop,
     auth: settings.auth,
     tls,

@@ -83,9 +83,11 @@ export function addWorker(program: Command, act: Act): void {
       wholeNumber({ min: 1, max: 10_000 }),
     )
     .addOption(
-      nameOption('task_queue', '--queues <names...>', 'Queues to take tasks from (default: "default")').argParser(
-        addQueues,
-      ),
+      nameOption(
+        'task_queue',
+        '--queues <names...>',
+        'Queues to take tasks from (default: "default" and the default queues of the handlers)',
+      ).argParser(addQueues),
     )
     .option('--name <name>', 'Prefix of the worker id (default: host name)')
     .option('--fleet <name>', 'Fleet that this worker belongs to (default: "default")')

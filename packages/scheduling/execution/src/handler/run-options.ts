@@ -10,6 +10,8 @@ export interface HandlerRunOptions {
   readonly concurrency?: number;
   /** The retries and the timeout of tasks whose submitter did not set them. */
   readonly defaults?: AttemptOptions;
+  /** The queue that its tasks are submitted to by default. */
+  readonly queue?: string;
 }
 
 /** By handler name. Handlers without any of these options are omitted. */
@@ -22,6 +24,7 @@ export function collectRunOptions(handlers: ReadonlyMap<string, Handler>): RunOp
       ...(isolate !== undefined && { isolate }),
       ...(concurrency !== undefined && { concurrency }),
       ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
+      ...(defaults?.queue !== undefined && { queue: defaults.queue }),
     },
   ]);
   return Object.fromEntries(all.filter(([, options]) => Object.keys(options).length > 0));

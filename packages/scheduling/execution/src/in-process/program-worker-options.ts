@@ -23,7 +23,7 @@ export interface ProgramWorkerOptions
   readonly handlers: Readonly<Record<string, Handler | HandlerFunction>>;
   /** Maximum number of concurrent attempts. Default: 10. */
   readonly concurrency?: number | undefined;
-  /** The queues to take tasks from. Default: `default`. */
+  /** The queues to take tasks from. Default: `default`, and the default queues of the handlers. */
   readonly queues?: readonly string[] | undefined;
   /** Prefix of the worker id. Default: the host name. */
   readonly name?: string | undefined;

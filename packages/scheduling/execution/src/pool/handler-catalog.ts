@@ -1,4 +1,4 @@
-import type { AttemptOptions } from '@reeve/tasks';
+import { type AttemptOptions, isQueueName } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { HandlerRunOptions, RunOptionsByHandler } from '../handler/run-options.ts';
 
@@ -9,6 +9,11 @@ export class HandlerCatalog {
 
   get names(): readonly string[] {
     return [...this.#options.keys()];
+  }
+
+  /** The handlers' default queues. An invalid name is reported when a task is submitted. */
+  get queues(): readonly string[] {
+    return [...this.#options.values()].flatMap((options) => (isQueueName(options?.queue) ? [options.queue] : []));
   }
 
   replace(names: readonly string[], runOptions: RunOptionsByHandler): void {

@@ -9,6 +9,8 @@ export interface LiveSettingsOptions {
   readonly settings: WorkerSettings;
   readonly logger: Logger;
   readonly onChange: () => void;
+  /** Returns the default queues of the loaded handlers. */
+  readonly handlerQueues: () => readonly string[];
   /** `off`: the worker is not listed among the followers of the configuration. */
   readonly report: 'on' | 'off';
 }
@@ -39,7 +41,9 @@ export class LiveSettings {
   }
 
   get queues(): readonly string[] {
-    return this.#current.queues ?? this.#options.settings.queues;
+    const { settings, handlerQueues } = this.#options;
+    const added = settings.servesHandlerQueues ? handlerQueues() : [];
+    return this.#current.queues ?? [...new Set([...settings.queues, ...added])];
   }
 
   /** Resolves when the settings are loaded. If they cannot be, it logs a warning and keeps the startup values. */

@@ -130,7 +130,14 @@ export class WorkerSession {
     });
     this.#progress = new ProgressWriter({ store, logger });
     const report = options.remote === undefined ? 'on' : 'off';
-    this.#live = new LiveSettings({ client, settings, logger, onChange: () => this.#onSettings(), report });
+    this.#live = new LiveSettings({
+      handlerQueues: () => options.pool.handlers?.queues ?? [],
+      client,
+      settings,
+      logger,
+      onChange: () => this.#onSettings(),
+      report,
+    });
   }
 
   /** The current maximum number of concurrent attempts. */

@@ -69,7 +69,7 @@ export interface WorkerOptions {
   readonly slots?: number;
   /** An alternative to `slots` for I/O-bound handlers, whose attempts then share a few processes. */
   readonly concurrency?: number;
-  /** The queues to take tasks from. Default: `default`. */
+  /** The queues to take tasks from. Default: `default`, and the default queues of the handlers. */
   readonly queues?: readonly string[];
   /** Paths of handler modules, in JavaScript or TypeScript. */
   readonly handlers?: readonly string[];
@@ -129,6 +129,8 @@ export type WorkerSettings = Required<Omit<WorkerOptions, WithoutDefault | 'memo
     readonly memoryMaxMb: number | undefined;
     /** Whether attempts of handlers share processes. */
     readonly processes: 'own' | 'shared';
+    /** Whether the worker also serves its handlers' default queues, which it does unless queues were given. */
+    readonly servesHandlerQueues: boolean;
   };
 
 export interface WorkerOptionFacts {
@@ -166,6 +168,7 @@ export function completeSettings({
     slots: concurrency ?? 4,
     processes: concurrency === undefined ? ('own' as const) : ('shared' as const),
     queues: ['default'],
+    servesHandlerQueues: options.queues === undefined,
     commands: 'refused' as const,
     fleet: 'default',
     labels: {},

@@ -85,8 +85,9 @@ describe('handler objects', () => {
     await workflows.submit('w', { steps: { a: { task: { handler: send, payload: { to: 'x', kind: 'html' } } } } });
     // @ts-expect-error `to` must be a string
     await expect(workflows.submit('w', flow, { to: 1 })).rejects.toMatchObject(invalid);
+    const steps = { a: { task: { handler: send, payload: { to: 1 } } } };
     // @ts-expect-error `to` must be a string
-    const wrong = workflows.submit('w', { steps: { a: { task: { handler: send, payload: { to: 1 } } } } });
+    const wrong = workflows.submit('w', { steps });
     await expect(wrong).rejects.toMatchObject(invalid);
   });
 });

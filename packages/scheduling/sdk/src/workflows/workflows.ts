@@ -56,10 +56,23 @@ export class Workflows {
    * const run = await reeve.workflows.submit('nightly', { steps });
    * await run.result();
    */
-  async submit<const Definition extends WorkflowDefinition>(
+  submit<const Definition extends Workflow & { readonly input?: never }>(
     name: string,
-    definition: Definition & CheckedSteps<Definition>,
+    workflow: Definition & CheckedSteps<Definition>,
+    input?: unknown,
+    options?: SubmitWorkflowOptions,
+  ): Promise<TaskHandle>;
+  /** Submits a workflow whose `input` schema types and validates the input. */
+  submit<const Definition extends WorkflowDefinition>(
+    name: string,
+    workflow: Definition & CheckedSteps<Definition>,
     input?: NoInfer<WorkflowInput<Definition>>,
+    options?: SubmitWorkflowOptions,
+  ): Promise<TaskHandle>;
+  async submit(
+    name: string,
+    definition: WorkflowDefinition,
+    input?: unknown,
     options: SubmitWorkflowOptions = {},
   ): Promise<TaskHandle> {
     const { input: schema, ...rest }: WorkflowDefinition = { ...definition };

@@ -78,7 +78,9 @@ async function expectRecorded(connect: string, name: string): Promise<void> {
   const [line = '', ...key] = QUERIES[name] ?? [];
   const index = (lines: readonly Line[]) =>
     Object.fromEntries(lines.map((one) => [key.map((field) => one[field]).join(' '), one]));
-  expect(index(await query(connect, line))).toMatchObject(index(recorded[name] ?? []));
+  // The header and trailer lines of a znode export were not recorded.
+  const lines = (await query(connect, line)).filter(({ kind }) => name !== 'znodes' || kind === undefined);
+  expect(index(lines)).toMatchObject(index(recorded[name] ?? []));
 }
 
 const succeeded = (result: unknown) => ({ state: 'succeeded', status: { result } });

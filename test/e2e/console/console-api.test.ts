@@ -194,7 +194,7 @@ test('the retryOf filter finds an edited rerun', async () => {
   await tasksOf(`retryOf=${again}`, 0);
   const task = { handler: 'add', retryOf: taskId };
   expect(await it.ask('/schedules/again', { cron: '@daily', task }, 'PUT')).toMatchObject({
-    detail: expect.stringContaining('"retryOf"'),
+    detail: expect.stringContaining('retryOf'),
   });
 });
 

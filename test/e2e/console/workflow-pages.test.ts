@@ -95,7 +95,7 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
     const row = (name: string) =>
       page.getByRole('row').filter({ has: page.getByRole('rowheader', { name: new RegExp(`^${name}`) }) });
     await row('index').getByText('no space left on disk').waitFor();
-    await row('tell').getByText('index did not succeed').waitFor();
+    await row('tell').getByText('it needs index, which has not succeeded').waitFor();
     await row('shrink').getByRole('link', { name: '3 succeeded' }).waitFor();
     isBroken = false;
     await press('r');

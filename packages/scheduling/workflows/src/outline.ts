@@ -170,7 +170,8 @@ function inferWithoutTasks({ name, step, status, upstream }: Evidence): Verdict 
 
 function skipped(why: SkipReason, upstream: readonly StepSummary[]): Verdict {
   const cause = why === 'upstream_failed' ? upstream.find((other) => isUnsuccessful(toOutcome(other))) : undefined;
-  return { state: 'skipped', why, message: cause === undefined ? SKIP_MESSAGES[why] : `${cause.name} did not succeed` };
+  const message = cause === undefined ? SKIP_MESSAGES[why] : `it needs ${cause.name}, which has not succeeded`;
+  return { state: 'skipped', why, message };
 }
 
 function toOutcome({ state, why, startedAt }: StepSummary): StepOutcome {

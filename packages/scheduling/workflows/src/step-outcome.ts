@@ -9,7 +9,7 @@ import { isRecord, type Step, StepError } from './workflow.ts';
 export type SkipReason = 'condition' | 'not_needed' | 'upstream_failed' | 'stopped';
 
 export const SKIP_MESSAGES: Readonly<Record<SkipReason, string>> = {
-  condition: 'the condition is false',
+  condition: 'its condition was not met',
   not_needed: 'no dependency started and failed',
   upstream_failed: 'a dependency did not succeed',
   stopped: 'another step failed or the workflow was cancelled',

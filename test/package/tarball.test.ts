@@ -101,6 +101,14 @@ await reeve.close();
     expect(copy).toBe(asModule);
   });
 
+  test('runs a handler under test from the CommonJS copy', async () => {
+    user.write(
+      'unit.cjs',
+      "require('reeve/testing').runHandler(() => 1, null).then((run) => console.log(run.outcome));",
+    );
+    expect(await user.succeed('node', '--no-experimental-require-module', 'unit.cjs')).toBe('succeeded\n');
+  });
+
   describe.each(['typescript', 'typescript-5'])('has types that %s accepts', (compiler) => {
     test.each([
       ['node16', 'node16'],

@@ -41,6 +41,9 @@ export async function bundle(): Promise<readonly Metafile[]> {
     build({
       ...common,
       format: 'cjs',
+      // Without code splitting, a module that is also imported dynamically is initialized lazily. With "sideEffects": false,
+      // esbuild drops that initialization where the module is reached through `export *`.
+      ignoreAnnotations: true,
       banner: { js: MODULE_URL },
       define: { 'import.meta.url': '$moduleUrl' },
       entryPoints: LIBRARY,

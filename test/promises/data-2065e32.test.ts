@@ -171,7 +171,10 @@ describe('a log written by 2065e32 (if this fails, see CONTRIBUTING.md)', () => 
       await start('master', 'master', ...RETAIN_ALL);
       await start('worker', 'worker', ...handlers, '--concurrency', '20', ...placement);
       await start('operator', '--namespace', 'images', 'worker', ...handlers, '--slots', '1');
-      await start('worker', 'agent', '--host', 'old-host', '--data-dir', agentData, '--listen', '127.0.0.1');
+      const host = ['--host', 'old-host', '--data-dir', agentData, '--listen', '127.0.0.1'];
+      const agent = await start('worker', 'agent', ...host, '--stop-workers', '2s');
+      // A killed agent would leave its worker running.
+      atTestEnd(async () => void (await agent.stop(20_000)));
     }, 180_000);
 
     test('API keys and idempotency keys are remembered', async () => {

@@ -1,3 +1,5 @@
+import { availableParallelism } from 'node:os';
+
 const project = {
   testEnvironment: '<rootDir>/test/jest/environment.js',
   extensionsToTreatAsEsm: ['.ts'],
@@ -32,8 +34,8 @@ function defineProject(displayName, patterns, excluded = [SOAK]) {
 export default {
   // Only detects hangs. A loaded machine can slow a test down many times over.
   testTimeout: 60_000,
-  // Tests with real processes spend much of their time waiting.
-  maxWorkers: '150%',
+  // Tests with real processes spend much of their time waiting. Jest reads '150%' as 150 workers.
+  maxWorkers: Math.ceil(availableParallelism() * 1.5),
   // Node does not free the ES modules of finished test files.
   workerIdleMemoryLimit: '1GB',
   globalSetup: '<rootDir>/test/jest/print-seed.js',

@@ -7,11 +7,11 @@ const LEVELS = ['info', 'warn', 'error'] as const;
 export type LogLine = {
   readonly call: Node;
   readonly level: (typeof LEVELS)[number];
-  /** The events that the line may carry; `undefined` when it names none, or not as it should. */
+  /** The events that the call may log; `undefined` when it has no valid event. */
   readonly events: readonly string[] | undefined;
 };
 
-/** The lines of info, warn and error level that a module writes: calls of such a method with facts and a message. */
+/** Finds the info, warn and error log calls of a module. */
 export function* logLines(node: Node): Generator<LogLine> {
   const line = node.type === 'CallExpression' ? lineOf(node) : undefined;
   if (line !== undefined) yield line;
@@ -34,7 +34,7 @@ function eventsOf(facts: unknown): string[] | undefined {
   return isNode(event) ? namesIn(event.value) : undefined;
 }
 
-/** A literal, a choice between literals, or `facts.event`: the event of a line that is handed on. */
+/** An event is a literal, a choice between literals, or `facts.event` of a forwarded log line. */
 function namesIn(value: unknown): string[] | undefined {
   if (!isNode(value)) return undefined;
   if (value.type === 'MemberExpression') return nameOf(value.property) === 'event' ? [] : undefined;

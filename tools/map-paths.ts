@@ -28,7 +28,7 @@ export function anchorsIn(markdown: string): Set<string> {
   return new Set([...headings].map(([, heading = '']) => anchorFor(heading)));
 }
 
-/** What `pattern` finds outside of fenced blocks and is dead. */
+/** Returns the matches of `pattern` outside fenced blocks whose target does not exist. */
 function dead(markdown: string, pattern: RegExp, isDead: (path: string) => boolean): DeadPath[] {
   const found: DeadPath[] = [];
   let fenced = false;

@@ -2,10 +2,10 @@ import { children, isNode, type Node, nameOf } from './syntax.ts';
 
 const TIMERS = new Set(['setTimeout', 'setInterval']);
 const NODE_TIMERS = /^(node:)?timers(\/promises)?$/;
-/** Where the timers are that can wait for any length. */
+/** The modules whose timers support any delay. */
 const OUR_TIMERS = new Set(['@reeve/base/timers', './timers.ts']);
 
-/** Uses of Node's own timers, which fire at once when they are to wait for longer than 24.8 days. */
+/** Finds uses of Node's own timers, which fire at once for delays over 24.8 days. */
 export function rawTimers(module: Node): Node[] {
   const imports = [...children(module)].filter(({ type }) => type === 'ImportDeclaration');
   const ours = new Set(imports.filter((node) => OUR_TIMERS.has(nameOf(node.source) ?? '')).flatMap(importedNames));
@@ -17,7 +17,7 @@ function hasTimer(declaration: Node): boolean {
   return importedNames(declaration).some((name) => TIMERS.has(name));
 }
 
-/** The names that a module has where they are imported from. */
+/** The original names of the imports. */
 function importedNames({ specifiers }: Node): string[] {
   return (specifiers as Node[]).flatMap(({ imported, local }) => nameOf(imported) ?? nameOf(local) ?? []);
 }

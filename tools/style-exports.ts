@@ -53,7 +53,7 @@ function isDocumented(path: string, name: string, load: Load): boolean {
   if (found?.kind === 'here') return found.documented;
   if (found?.kind === 'elsewhere') {
     const target = resolve(path, found.from);
-    // What another package exports is documented there.
+    // A re-export is documented in its own package.
     return target === undefined || isDocumented(target, found.name, load);
   }
   const targets = (module?.stars ?? []).map((from) => resolve(path, from)).filter((target) => target !== undefined);

@@ -27,23 +27,25 @@ npm run bench -- tabs
 npm run bench -- [--tasks 50000] [--reps 3] [--masters 1] [--slots CORES] [--peer 'COMMAND']
                 [--worker processes|shared|program]
 
-Every write is synced to disk before it is acknowledged. --worker says where handlers run: each in a process of its own, many in
-one that they share, or in the program that the worker is a part of. --peer runs another platform's benchmark in the same run and
-prints the ratio; the command prints rows {"mode":"drain…","metric":"throughput","value":16000}.
+Every write is synced to disk before it is acknowledged. --worker selects where handlers run: isolated processes, a shared
+process, or the worker's own process. --peer runs another system's benchmark in the same run and prints the ratio; that command
+must print rows such as {"mode":"drain…","metric":"throughput","value":16000}.
 
-failover kills the leader of three members, and says how long it took until a new client could write.
+failover kills the leader of three members and measures the time until a new client can write.
 
-schedules measures what schedules cost that are not due, a new primary with them, and many that are due at one moment.
+schedules measures the cost of idle schedules, a master failover with them, and many schedules that are due at once.
 
-waiting runs so many tasks of a second at once in one worker. crash kills primaries and workers, and says how long it took until
-tasks went on.
+waiting runs many concurrent one-second tasks in one worker.
 
-backlog measures a worker at rest, then so many tasks that wait: memory, and how fast they are worked off.
+crash kills primaries and workers and measures the time until tasks run again.
 
-console measures the web console with so many tasks: memory, how fast it answers, and a coordinator that stands still.
-tabs counts what a coordinator is asked while a page of it is open in one browser, and in twenty.
+backlog measures an idle worker, then the memory use and drain rate of a large backlog.
 
-fairness measures a task of one namespace while so many of another are submitted and worked off.
+console measures the web console's memory use, response times, and recovery after a coordinator stall.
+
+tabs counts the coordinator requests that one and twenty open console pages cause.
+
+fairness measures the latency of a task in one namespace while another namespace is under load.
 
 services measures ${chapterNames.join(', ')} beside Curator on Apache ZooKeeper, each side in its turn: median / p99, and
 how many times better the first side is than the second. --sides are two or more of ${Object.keys(sideKinds).join(', ')}.`;

@@ -67,7 +67,7 @@ export interface Violation {
 export interface Payload {
   /** How long an attempt takes. */
   readonly ms?: number;
-  /** The first so many attempts throw. */
+  /** The number of initial attempts that throw. */
   readonly failures?: number;
   readonly saves?: boolean;
   /** The attempt runs until it is aborted, unless its story has released the task. */

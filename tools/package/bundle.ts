@@ -11,10 +11,10 @@ import { PROJECT } from './project.ts';
 const REQUIRE =
   "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url ?? process.execPath);";
 
-/** What a CommonJS module says in place of `import.meta.url`. */
+/** The CommonJS replacement for `import.meta.url`. */
 const MODULE_URL = "const $moduleUrl = require('node:url').pathToFileURL(__filename).href;";
 
-/** Writes the JavaScript of the package and returns what went into it. */
+/** Writes the JavaScript bundles and returns their metafiles. */
 export async function bundle(): Promise<readonly Metafile[]> {
   const common = {
     absWorkingDir: ROOT,
@@ -76,7 +76,7 @@ function checkDynamicImports({ inputs }: Metafile): void {
   }
 }
 
-/** What users install beside the package. */
+/** The runtime dependencies, which are not bundled. */
 function dependencies(): string[] {
   const manifest = JSON.parse(readFileSync(`${ROOT}/package.json`, 'utf8')) as Manifest;
   return Object.keys(manifest.dependencies);

@@ -9,13 +9,13 @@ import { PROJECT, workspaceSources } from './project.ts';
 const EMITTED = join(OUT, 'types');
 /** A module that a declaration names: `from '…'` or `import('…')`. */
 const SPECIFIER = /(\bfrom |\bimport\()(['"])([^'"]+)\2/g;
-/** TypeScript 7 loads no `@types` that nobody names. */
+/** TypeScript 7 loads `@types` packages only when they are referenced. */
 const NODE_TYPES = '/// <reference types="node" />';
 const SOURCE_MAP = /\n\/\/# sourceMappingURL=.*\s*$/;
 
 /**
- * Writes the types of the package: those files that its entries reach, once for ES modules and once for CommonJS, as
- * TypeScript judges a declaration file by the manifest beside it. Names of packages of the workspace become paths.
+ * Writes the declaration files that the entry points reach. It writes them for ES modules and for CommonJS, because
+ * TypeScript takes the module format from the nearest package.json. Workspace package names become relative paths.
  */
 export function declare(): void {
   const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
@@ -23,7 +23,7 @@ export function declare(): void {
   if (status !== 0) throw new PackageError('the types of the package cannot be written');
   const files = reached(Object.values(LIBRARY));
   rmSync(EMITTED, { recursive: true });
-  // Beside the declarations alone: modules find what they start by the manifest of the package.
+  // This package.json must not be above the JavaScript, which resolves its subpath imports through the root one.
   write(join(OUT, 'cjs/types/package.json'), '{ "type": "commonjs" }\n');
   for (const [folder, ending] of [
     ['', '.d.ts'],
@@ -43,7 +43,7 @@ interface Declaration {
   readonly text: string;
 }
 
-/** The declarations of these sources and of all that they name, by source. */
+/** Collects the declarations of these sources and their transitive imports. */
 function reached(sources: readonly string[]): ReadonlyMap<string, Declaration> {
   const paths = workspaceSources();
   const found = new Map<string, Declaration>();

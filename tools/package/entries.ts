@@ -1,10 +1,10 @@
-/** The checkout: npm starts its scripts there. */
+/** The repository root, where npm runs its scripts. */
 export const ROOT = process.cwd();
 
 /** Where the package is built. */
 export const OUT = `${ROOT}/dist`;
 
-/** What a program may import, `index` as `reeve`, the others as `reeve/<name>`, and the source of each. */
+/** The library's entry points and their sources: `index` is `reeve`, the others are `reeve/<name>`. */
 export const LIBRARY: Readonly<Record<string, string>> = {
   index: 'apps/library/src/index.ts',
   handlers: 'packages/scheduling/sdk/src/handlers.ts',
@@ -15,7 +15,7 @@ export const LIBRARY: Readonly<Record<string, string>> = {
   discovery: 'packages/coordination/discovery/src/index.ts',
 };
 
-/** The command, and what it starts by path: each stands in `imports` of the manifest. */
+/** The CLI and the programs that it spawns. Each has an entry in `imports` of package.json. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   cli: 'apps/cli/src/main.ts',
   'crash-watcher': 'apps/cli/src/crash-watcher.ts',
@@ -23,7 +23,7 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   'demo-handlers': 'apps/cli/src/demo/handlers.ts',
 };
 
-/** What runs tasks, in a folder of its own: frames below it are left out of the stacks of user code. */
+/** The runner processes. Stack frames in their directory are trimmed from the errors of tasks. */
 export const RUNNERS: Readonly<Record<string, string>> = {
   'runner/handlers-main': 'apps/worker/src/runner/handlers-main.ts',
   'runner/commands-main': 'apps/worker/src/runner/commands-main.ts',

@@ -5,10 +5,10 @@ import { join, resolve } from 'node:path';
 import { ROOT } from './entries.ts';
 import { PackageError } from './package-error.ts';
 
-/** What only a checkout has a use for. npm would ask users to allow the scripts. */
+/** Fields that only a checkout needs. npm would ask users to allow the scripts. */
 const OF_THE_CHECKOUT = ['scripts', 'devDependencies', 'packageManager'];
 
-/** Packs what is built, as users install it, into this folder. Returns the path of the tarball. */
+/** Packs the build into this directory and returns the path of the tarball. */
 export function pack(folder: string): string {
   const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as Manifest;
   const published = Object.fromEntries(Object.entries(manifest).filter(([name]) => !OF_THE_CHECKOUT.includes(name)));

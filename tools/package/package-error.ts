@@ -1,4 +1,4 @@
-/** The package cannot be built as its users need it. */
+/** The npm package cannot be built. */
 export class PackageError extends Error {
   override readonly name = 'PackageError';
 }

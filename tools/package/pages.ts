@@ -4,7 +4,7 @@ import type { Metafile } from 'esbuild';
 import { OUT, ROOT } from './entries.ts';
 import { PackageError } from './package-error.ts';
 
-/** Writes the pages of the console, and returns what went into them. */
+/** Bundles the console's pages and returns the metafile. */
 export function bundlePages(): Metafile {
   const report = `${OUT}/pages.json`;
   const argv = [`${ROOT}/apps/console-web/build.mjs`, `${OUT}/pages`, report];

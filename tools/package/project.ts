@@ -4,12 +4,13 @@ import { OUT, ROOT } from './entries.ts';
 
 const FOLDERS = ['packages/foundation', 'packages/coordination', 'packages/scheduling', 'apps'];
 
-/** The settings of compiler and bundler: those of `tsconfig.package.json`, and where the sources of the workspace are. */
+/**
+ * The generated tsconfig for the compiler and the bundler: `tsconfig.package.json` plus the workspace's source paths.
+ */
 export const PROJECT = join(OUT, 'tsconfig.json');
 
 /**
- * The source behind each name that a package of the workspace exports, such as `@reeve/sdk/handlers`. Where npm has installed
- * only what the root declares, nothing else leads there.
+ * Maps each workspace export, such as `@reeve/sdk/handlers`, to its source. An install from git has no workspace links.
  */
 export function workspaceSources(): Readonly<Record<string, string>> {
   const found = FOLDERS.flatMap((folder) => readdirSync(join(ROOT, folder)).map((name) => `${folder}/${name}`))

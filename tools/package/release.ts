@@ -7,7 +7,7 @@ import { ROOT } from './entries.ts';
 import { pack } from './pack.ts';
 import { PackageError } from './package-error.ts';
 
-/** All that has to succeed, in this order. */
+/** The steps of a release, in order. */
 const CHECKS = [
   ['bash', '.ci/run'],
   ['npm', 'run', 'test:soak'],

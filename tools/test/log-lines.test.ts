@@ -6,17 +6,17 @@ function lines(text: string): unknown[] {
   return [...logLines(parse(text))].map(({ level, events }) => [level, events]);
 }
 
-test('a line names its event in its facts', () => {
+test('logLines() reads the event from the fields', () => {
   const text = "this.#logger.warn({ event: 'disk_full', ...facts }, 'the disk is full');";
   expect(lines(text)).toEqual([['warn', ['disk_full']]]);
 });
 
-test('a line may choose between events', () => {
+test('logLines() reads both events of a conditional', () => {
   const text = "logger.info({ event: a ? 'b' : c ? 'd' : 'e' }, text);";
   expect(lines(text)).toEqual([['info', ['b', 'd', 'e']]]);
 });
 
-test('a line that is handed on keeps its event', () => {
+test('logLines() accepts the event of a forwarded line', () => {
   expect(lines('logger.error({ ...facts, event: facts.event }, message);')).toEqual([['error', []]]);
 });
 
@@ -25,11 +25,11 @@ test.each([
   ['the facts are elsewhere', "logger.warn(facts, 'x');"],
   ['it is computed', "logger.warn({ event: name }, 'x');"],
   ['it is no lower_snake_case', "logger.warn({ event: 'Disk full' }, 'x');"],
-])('a line has no event when %s', (_, text) => {
+])('logLines() reports no event when %s', (_, text) => {
   expect(lines(text)).toEqual([['warn', undefined]]);
 });
 
-test('debug lines, the console and other calls are no such lines', () => {
+test('logLines() ignores debug lines, the console and other calls', () => {
   expect(lines("logger.debug({}, 'x'); console.info('a', 'b'); audit.error(record); f.info; info({}, 'x');")).toEqual(
     [],
   );

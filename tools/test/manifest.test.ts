@@ -14,7 +14,7 @@ interface Manifest {
 const read = (path: string): Manifest => JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest;
 const published = read('package.json');
 
-// Who installs from the repository gets what the root declares, and nothing else: the package is built from that.
+// An install from git builds the package with only the root's dependencies.
 test('the root declares each library that a package of the product needs, in the same version', () => {
   const needed = ['packages/foundation', 'packages/coordination', 'packages/scheduling', 'apps']
     .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}/package.json`))

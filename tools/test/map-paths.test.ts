@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { anchorsIn, deadLinks, deadPaths } from '../map-paths.ts';
 
-test('a path in backticks must exist', () => {
+test('deadPaths() reports a path in backticks that does not exist', () => {
   const known = new Set(['packages/a', 'STYLE.md']);
   const text = 'See `packages/a`, `STYLE.md`.\nAnd `packages/b/src/c.ts`, `docs/d.md`, `GONE.md`.';
   expect(deadPaths(text, (path) => known.has(path))).toEqual([
@@ -11,7 +11,7 @@ test('a path in backticks must exist', () => {
   ]);
 });
 
-test('code, znodes and fenced blocks are no paths', () => {
+test('deadPaths() ignores code, znodes and fenced blocks', () => {
   const text = 'Call `plan(tasks)` on `/reeve/tasks` with `@reeve/wire`.\n```\n`packages/gone`\n```\n';
   expect(deadPaths(text, () => false)).toEqual([]);
 });

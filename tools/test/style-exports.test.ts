@@ -32,13 +32,13 @@ test('a plain comment, an empty one, and one that belongs to something else do n
   expect(undocumented({ 'index.ts': '/** b */\nconst b = 1;\nexport const a = b;' })).toHaveLength(1);
 });
 
-test('a directive may stand between comment and declaration, and one overload may speak for all', () => {
+test('a directive may come between comment and declaration, and one comment covers all overloads', () => {
   expect(undocumented({ 'index.ts': '/** A. */\n// lint: reason\nexport const a = 1;' })).toEqual([]);
   const overloads =
     '/** F. */\nexport function f(a: 1): 1;\nexport function f(a: 2): 2;\nexport function f(a: 1 | 2) { return a; }';
   expect(undocumented({ 'index.ts': overloads })).toEqual([]);
 });
 
-test('what comes from another package is documented there', () => {
+test('a re-export from another package needs no comment', () => {
   expect(undocumented({ 'index.ts': "export { a } from '@reeve/base';" })).toEqual([]);
 });

@@ -61,11 +61,11 @@ describe('--from rejects invalid input before submitting', () => {
     const failure = await readAll('-', lines.join('\n')).catch((error: Error) => error.message.split('\n'));
     expect(failure).toEqual([
       expect.stringMatching(/^standard input: line 2: `priority` .* got 5000/),
-      expect.stringMatching(/^standard input: line 4: "my queue" is not a queue/),
+      expect.stringMatching(/^standard input: line 4: Invalid queue name "my queue"/),
       expect.stringMatching(/^standard input: line 5: `retries` .* got -1/),
-      expect.stringMatching(/^standard input: line 6: a task that runs once cannot have retries/),
-      expect.stringMatching(/^standard input: line 7: "42" is not a task id/),
-      expect.stringMatching(/^standard input: line 8: the command is empty/),
+      expect.stringMatching(/^standard input: line 6: An at-most-once task cannot have retries/),
+      expect.stringMatching(/^standard input: line 7: Invalid task id "42"/),
+      expect.stringMatching(/^standard input: line 8: The command is empty/),
       expect.stringMatching(/^standard input: line 9 is not JSON/),
     ]);
   });

@@ -106,7 +106,7 @@ test('workers of a fleet take tasks on a drained host as long as there is no oth
   await own.leave();
 });
 
-test('what runs of a fleet goes on when a newer release has written what it should be', async () => {
+test("keeps a fleet's workers running when a newer release has written its definition", async () => {
   const { client, places, join, apply, runs } = await open();
   await join('h1');
   await apply('a');
@@ -139,7 +139,7 @@ test('nothing is kept of a host that is gone', async () => {
   expect(await stage.client.getChildren(places.folder('host-plans'))).toEqual(['h2']);
 });
 
-test('a fleet that was deleted is made anew only when a primary has seen that', async () => {
+test('recreates a deleted fleet only after a primary has seen the deletion', async () => {
   const { client, places, join, apply, runs, master, stage } = await open();
   await join('h1');
   await apply('f');

@@ -309,7 +309,7 @@ describe('a usage error', () => {
     ['an unknown option', ['submit', 'a', '--quue', 'q'], 'Did you mean --queue?'],
     ['an extra argument', ['status', 'now'], 'too many arguments'],
     ['a missing id', ['tasks', 'get'], "missing required argument 'id'"],
-    ['an invalid id', ['tasks', 'get', 'x'], '"x" is not a task id'],
+    ['an invalid id', ['tasks', 'get', 'x'], 'Invalid task id "x"'],
     ['an invalid duration', ['submit', 'a', '--delay', 'soon'], 'Invalid duration "soon"'],
     ['an invalid number', ['submit', 'a', '--priority', 'high'], 'between -1000 and 1000'],
     ['an invalid state', ['tasks', 'list', '--state', 'done'], 'waiting, running, succeeded'],
@@ -340,7 +340,7 @@ describe('a usage error', () => {
   test('is printed as JSON with --json', async () => {
     const { code, stderr } = await run(['tasks', 'get', 'x', '--json']);
     expect(code).toBe(2);
-    expect(JSON.parse(stderr)).toMatchObject({ error: { code: 'invalid_task', message: '"x" is not a task id' } });
+    expect(JSON.parse(stderr)).toMatchObject({ error: { code: 'invalid_task', message: 'Invalid task id "x".' } });
   });
 });
 

@@ -32,7 +32,7 @@ test.each(REFUSALS)('a denied %s of %s names the role %s and suggests "%s"', (op
   });
 });
 
-test('a process without any role is told the role it needs', () => {
+test('the error for a process without any role names the role that it needs', () => {
   const error = new ClientError(
     { code: 'no_auth', op: 'getData', path: '/reeve/access', outcome: 'failed' },
     'refused',

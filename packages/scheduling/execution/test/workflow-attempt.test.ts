@@ -454,7 +454,7 @@ describe('a nested workflow', () => {
   test.each([
     [0, { workflow: inner }],
     [1, { workflow: inner, resumes: [first] }],
-  ])('is told which run to resume by run %d of its parent', async (redriven, expected) => {
+  ])('receives the run to resume from run %d of its parent', async (redriven, expected) => {
     const world = new World();
     world.redriven = redriven;
     world.left.set(first.taskId, { ...finished, outcome: 'failed' });

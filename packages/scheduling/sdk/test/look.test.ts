@@ -170,7 +170,7 @@ describe('cancel() and retry()', () => {
     await expect(task.describe()).rejects.toMatchObject({ code: 'task_unknown' });
     await expect(task.cancel()).rejects.toMatchObject({ code: 'task_unknown' });
     await expect(task.retry()).rejects.toMatchObject({ code: 'task_unknown' });
-    expect(() => reeve.task('x')).toThrow('"x" is not a task id');
+    expect(() => reeve.task('x')).toThrow('Invalid task id "x"');
   });
 
   test('cancel() records a request, and rejects a finished task', async () => {

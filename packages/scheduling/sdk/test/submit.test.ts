@@ -90,7 +90,10 @@ describe('submit()', () => {
     expect((await (await submit(taskId)).describe()).spec).toMatchObject({ retryOf: taskId });
     await submit(taskId);
     await expect(submit(newTaskId())).rejects.toMatchObject({ code: 'task_exists' });
-    await expect(submit(id)).rejects.toMatchObject({ code: 'invalid_task', message: 'a task cannot repeat itself' });
+    await expect(submit(id)).rejects.toMatchObject({
+      code: 'invalid_task',
+      message: 'A task cannot be a rerun of itself.',
+    });
   });
 
   test('recognizes a resubmitted task that was moved to another queue', async () => {
@@ -145,31 +148,31 @@ describe('submit()', () => {
   });
 
   test.each<[TaskRequest, string]>([
-    [{ handler: '' }, 'the name of the handler is empty'],
-    [{ handler: 'a', queue: 'no spaces' }, '"no spaces" is not a queue'],
+    [{ handler: '' }, 'The handler name is empty'],
+    [{ handler: 'a', queue: 'no spaces' }, 'Invalid queue name "no spaces"'],
     [{ handler: 'a', priority: 1_001 }, '`priority` must be an integer'],
     [{ handler: 'a', timeoutMs: -1 }, '`timeoutMs` must be an integer'],
     [{ handler: 'a', delayMs: Number.NaN }, '`delayMs` must be an integer'],
     [{ handler: 'a', delayMs: 8.7e15 }, '`delayMs` must be an integer'],
     [{ handler: 'a', retries: 1.5 }, '`retries` must be an integer'],
-    [{ handler: 'a', retries: 1, repeat: 'once' }, 'runs once cannot have retries'],
-    [{ handler: 'a', keys: ['customer'] }, '"customer" is not a key'],
+    [{ handler: 'a', retries: 1, repeat: 'once' }, 'cannot have retries'],
+    [{ handler: 'a', keys: ['customer'] }, 'Invalid concurrency key "customer"'],
     [{ handler: 'a', keys: ['a:1', 'a:2', 'a:3', 'a:4', 'a:5'] }, 'at most 4 keys'],
     [{ handler: 'a', memoryMb: 0 }, '`memoryMb` must be an integer'],
-    [{ handler: 'a', tags: { 'no spaces': 'x' } }, '"no spaces" is "x", and no tag'],
-    [{ handler: 'a', tags: { customer: '' } }, '"customer" is "", and no tag'],
-    [{ handler: 'a', tags: { customer: 'x'.repeat(257) } }, 'and no tag'],
+    [{ handler: 'a', tags: { 'no spaces': 'x' } }, 'Invalid tag "no spaces" with the value "x"'],
+    [{ handler: 'a', tags: { customer: '' } }, 'Invalid tag "customer" with the value ""'],
+    [{ handler: 'a', tags: { customer: 'x'.repeat(257) } }, 'Invalid tag'],
     [
       { handler: 'a', tags: Object.fromEntries([...'abcdefghijklmnopq'].map((name) => [name, '1'])) },
       'at most 16 tags',
     ],
-    [{ handler: 'a', on: { '': 'a' } }, 'on: "" is "a", and no label'],
-    [{ handler: 'a', on: null as never }, 'on is null'],
+    [{ handler: 'a', on: { '': 'a' } }, 'Invalid label "" with the value "a"'],
+    [{ handler: 'a', on: null as never }, 'on must be an object of labels; got null'],
     [{ handler: 'a', on: Object.fromEntries([...'abcdefghi'].map((name) => [name, ''])) }, 'at most 8 labels'],
-    [{ argv: [] }, 'the command is empty'],
-    [{ handler: 'a', id: 'x' }, '"x" is not a task id'],
-    [{ handler: 'a', retryOf: 'x' }, '"x" is not a task id'],
-    [{ handler: 'a', retryOf: null as never }, '"null" is not a task id'],
+    [{ argv: [] }, 'The command is empty'],
+    [{ handler: 'a', id: 'x' }, 'Invalid task id "x"'],
+    [{ handler: 'a', retryOf: 'x' }, 'Invalid task id "x"'],
+    [{ handler: 'a', retryOf: null as never }, 'Invalid task id null'],
     [{ handler: 'a', payload: 'x'.repeat(300_000) }, 'Store a large payload elsewhere'],
   ])('rejects %j', async (request, message) => {
     await expect(reeve.submitAll([request])).rejects.toMatchObject({
@@ -188,14 +191,18 @@ describe('submit()', () => {
     ['a directory that is none', (sdk) => sdk.submitCommand(['a'], { cwd: 7 as never }), 'cwd: '],
     ['another way to repeat', (sdk) => sdk.submitCommand(['a'], { repeat: 'Once' as never }), 'repeat: '],
     ['a number as text', (sdk) => sdk.submit('a', 1, { priority: '5' as never }), '`priority` must be an integer'],
-    ['one key instead of a list', (sdk) => sdk.submit('a', 1, { keys: 'b' as never }), 'keys is "b"'],
+    [
+      'one key instead of a list',
+      (sdk) => sdk.submit('a', 1, { keys: 'b' as never }),
+      'keys must be an array; got "b"',
+    ],
     [
       'a label without a value',
       (sdk) => sdk.submit('a', 1, { on: { zone: undefined as never } }),
       '"zone" is undefined',
     ],
     ['labels in a map', (sdk) => sdk.submit('a', 1, { on: new Map([['zone', 'a']]) as never }), 'an object of labels'],
-    ['a function as payload', (sdk) => sdk.submit('a', () => 1), 'a function cannot be the payload'],
+    ['a function as payload', (sdk) => sdk.submit('a', () => 1), 'must be a JSON value; got a function'],
     [
       'a handler without a name',
       (sdk) => sdk.submit(handler({ run: () => 1 }) as never, 1),

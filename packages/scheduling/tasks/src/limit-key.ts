@@ -2,7 +2,7 @@
 export const KEYS_MAX = 4;
 /** The format of a concurrency key, for messages. */
 export const LIMIT_KEY_RULE =
-  'a family and a value, such as customer:42: letters, digits, ".", "_", "-", then ":" and at most 256 characters';
+  'the form family:value, such as customer:42 (family: up to 64 letters, digits, ".", "_" and "-"; value: up to 256 characters)';
 /** Keys of this family have a fixed limit of 1. */
 const SERIAL = 'serial';
 const LIMIT_KEY = /^[A-Za-z0-9._-]{1,64}:[^\p{Cc}\u2028\u2029]{1,256}$/u;

@@ -5,7 +5,7 @@ export type Tags = Readonly<Record<string, string>>;
 export const TAGS_MAX = 16;
 /** The format of a tag, for messages. */
 export const TAG_RULE =
-  'a name and a value, such as customer=42: letters, digits, ".", "_", "-", at most 64, then 1 to 256 characters';
+  'a name of up to 64 letters, digits, ".", "_" and "-", and a string of 1 to 256 characters, such as customer=42';
 
 const TAG_NAME = /^[A-Za-z0-9._-]{1,64}$/;
 const TAG_VALUE = /^[^\p{Cc}\u2028\u2029]{1,256}$/u;

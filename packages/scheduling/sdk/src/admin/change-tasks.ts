@@ -7,89 +7,88 @@ import type { TaskId } from '@reeve/tasks';
 import { getSession } from '../connection/session-access.ts';
 import type { Reeve } from '../reeve.ts';
 
-/** Tasks that are changed between two reports of progress. */
+/** The number of tasks changed between two progress reports. */
 const STEP = 200;
 const IN_FLIGHT = 16;
 
-/** What to do to tasks, how, and for whom. */
+/** A bulk change and its settings. */
 export interface ChangeOrder {
   readonly do: Change;
-  /** Where tasks are moved to. */
+  /** The target queue of a move. */
   readonly to?: string | undefined;
   readonly perSecond?: number | undefined;
   readonly reason?: string | undefined;
-  /** Who wants it. */
+  /** The author, for the audit trail. */
   readonly by: string;
 }
 
-/** The tasks of a change. */
 export interface ChosenTasks {
-  /** Known before the first is changed: what comes meanwhile is not among them. */
+  /** Fixed before the first change, so tasks that are submitted meanwhile are not affected. */
   readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
-  /** Those of some that are still as they were chosen: a slow change takes hours, and others go on meanwhile. */
+  /** Returns those that still match. A rate-limited change can take hours, and tasks change meanwhile. */
   readonly stillFitting: (taskIds: readonly TaskId[]) => Promise<readonly TaskId[]>;
 }
 
-/** How far a change is: of `tasks` in all. */
+/** The progress of a bulk change. */
 export interface ChangeProgress {
   readonly done: number;
-  /** Changed by others meanwhile. */
+  /** Changed by another client meanwhile. */
   readonly skipped: number;
-  /** Another task has their unique key. */
+  /** Another task holds their unique key. */
   readonly failed: number;
   readonly tasks: number;
 }
 
-/** What ends a change early. */
 export interface ChangeSignals {
-  /** Gives up what is under way. */
+  /** Aborts the requests in flight. */
   readonly signal: AbortSignal;
-  /** Begins nothing more, and reports what was done. */
+  /** Stops after the requests in flight, and reports the progress. */
   readonly stop?: AbortSignal;
 }
 
 /**
- * Changes tasks, and tells how far it is. Broken off, the same order goes on: what is done is not chosen again.
+ * Applies a bulk change and yields its progress. Repeating an interrupted change continues it, as changed tasks stop
+ * matching.
  */
 export async function* changeTasks(
   reeve: Reeve,
   { taskIds, stillFitting, ...order }: ChangeOrder & ChosenTasks,
   { signal, stop = signal }: ChangeSignals,
 ): AsyncGenerator<ChangeProgress> {
-  const told = { done: 0, skipped: 0, failed: 0 };
+  const counts = { done: 0, skipped: 0, failed: 0 };
   const { perSecond = Number.POSITIVE_INFINITY } = order;
   const size = Math.min(STEP, perSecond);
   for (let start = 0; start < taskIds.length && !stop.aborted; start += size) {
     const startedAt = performance.now();
     const chosen = taskIds.slice(start, start + size);
     const fitting = await stillFitting(chosen);
-    told.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ reeve, taskIds: fitting, order, signal, stop, told });
-    yield { ...told, tasks: taskIds.length };
+    counts.skipped += chosen.length - fitting.length;
+    await CHANGES[order.do]({ reeve, taskIds: fitting, order, signal, stop, counts });
+    yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
   }
-  if (taskIds.length === 0) yield { ...told, tasks: 0 };
+  if (taskIds.length === 0) yield { ...counts, tasks: 0 };
 }
 
 interface Step extends Required<ChangeSignals> {
   readonly reeve: Reeve;
   readonly taskIds: readonly TaskId[];
   readonly order: ChangeOrder;
-  readonly told: { done: number; skipped: number; failed: number };
+  readonly counts: { done: number; skipped: number; failed: number };
 }
 
-async function retryAll({ reeve, taskIds, order, signal, stop, told }: Step): Promise<void> {
+async function retryAll({ reeve, taskIds, order, signal, stop, counts }: Step): Promise<void> {
   await eachLimited(taskIds, IN_FLIGHT, async (taskId) => {
     if (stop.aborted) return;
     try {
       await reeve.task(taskId).retry({ signal, by: order.by });
-      told.done += 1;
+      counts.done += 1;
     } catch (error) {
       const code = codeOf(error);
-      // Somebody else was faster, or its time of retention is over.
-      if (code === 'task_not_finished' || code === 'task_unknown') told.skipped += 1;
-      else if (code === 'key_taken') told.failed += 1;
+      // Another client retried the task first, or retention deleted it.
+      if (code === 'task_not_finished' || code === 'task_unknown') counts.skipped += 1;
+      else if (code === 'key_taken') counts.failed += 1;
       else throw error;
     }
   });
@@ -113,13 +112,13 @@ async function deleteAll(step: Step): Promise<void> {
 
 type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
 
-async function inStore({ reeve, taskIds, signal, told }: Step, work: StoreWork): Promise<void> {
+async function inStore({ reeve, taskIds, signal, counts }: Step, work: StoreWork): Promise<void> {
   const { link, layout } = getSession(reeve);
   const changed = await link.runGuarded((client, request) => work(new TaskChangesStore(client, layout), request), {
     signal,
   });
-  told.done += changed.length;
-  told.skipped += taskIds.length - changed.length;
+  counts.done += changed.length;
+  counts.skipped += taskIds.length - changed.length;
 }
 
 const CHANGES = { retry: retryAll, cancel: cancelAll, move: moveAll, delete: deleteAll };

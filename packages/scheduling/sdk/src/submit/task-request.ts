@@ -32,46 +32,46 @@ import { invalid, within } from './invalid-task.ts';
 import { notifyOf } from './notify-url.ts';
 import { uniqueOf } from './unique-options.ts';
 
-/** A task for a handler, by name. */
+/** A task for a handler that is given by name. */
 export interface HandlerRequest extends SubmitOptions {
   readonly handler: string;
-  /** Anything that JSON can carry; null unless given. */
+  /** Any JSON value. Default: null. */
   readonly payload?: unknown;
 }
 
-/** A task that runs a command, without a shell unless `shell` is given. */
+/** A task that runs a command. No shell is involved unless `shell` is set. */
 export interface CommandRequest extends SubmitOptions {
-  /** The program and its arguments; with `shell`, the arguments `$0 $1 …` of the line. */
+  /** The program and its arguments. With `shell`, the values of `$0`, `$1` and so on. */
   readonly argv: readonly string[];
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** A line for `/bin/sh -c`. */
+  /** A command line for `/bin/sh -c`. */
   readonly shell?: string;
 }
 
-/** A task to submit: for a handler, or a command. The id, unless given, is made when it is submitted. */
+/** A task to submit: a handler call or a command. */
 export type TaskRequest = HandlerRequest | CommandRequest;
 
 interface Abortable {
-  /** Fires to give up submitting: the task may have been submitted or not. */
+  /** Aborts the submit. The task may or may not have been stored. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Options of submitting a task for a handler: when, where and how often it runs. */
+/** The options for submitting a task for a handler. */
 export type SubmitHandlerOptions = SubmitOptions & Abortable;
 
-/** Options of submitting a command. */
+/** The options for submitting a command. */
 export type SubmitCommandOptions = Omit<CommandRequest, 'argv'> & Abortable;
 
-/** The specification of a new task, with every default filled in. Throws `invalid_task` when something is not legal. */
+/** Validates a request and fills in the defaults. @throws ReeveError `invalid_task` */
 export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   if (typeof request !== 'object' || request === null)
     throw invalid(`Invalid task ${shown(request)}.`, 'Pass an object with "handler" or "argv".');
   const task = resolveOptions(request) as TaskRequest;
-  const work = workOf(task);
+  const work = parseWork(task);
   const plain: TaskSpec = {
     work,
-    queue: queueOf(task.queue ?? SPEC_DEFAULTS.queue),
+    queue: parseQueue(task.queue ?? SPEC_DEFAULTS.queue),
     priority: within(task.priority ?? SPEC_DEFAULTS.priority, {
       name: 'priority',
       min: -PRIORITY_MAX,
@@ -79,16 +79,16 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
     }),
     notBefore: toNotBefore(task, now),
     timeoutMs: duration(task.timeoutMs ?? SPEC_DEFAULTS.timeoutMs, 'timeoutMs'),
-    retry: policyOf(task),
+    retry: parseRetryPolicy(task),
     repeat: task.repeat ?? SPEC_DEFAULTS.repeat,
     submittedAt: now,
   };
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
-    throw invalid(`trace is ${shown(task.trace)}, but must be "link" or "child"`);
-  const more = moreOf(task, work);
-  const full = more === undefined ? plain : { ...plain, ...more };
+    throw invalid(`Invalid trace ${shown(task.trace)}.`, 'Use "link" or "child".');
+  const rare = parseRareOptions(task, work);
+  const full = rare === undefined ? plain : { ...plain, ...rare };
   const spec = task.debounce === undefined ? full : withDebounce(full, task);
-  return checked(work.kind === 'handler' ? markExplicit(spec, task) : spec);
+  return validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
 }
 
 /** Records options such as `retries: 0`, so that the handler's defaults do not replace them. */
@@ -98,125 +98,137 @@ function markExplicit(spec: TaskSpec, { retries, backoffMs, backoffMaxMs, timeou
   return explicit.length === 0 ? spec : { ...spec, explicit };
 }
 
-/** What few tasks ask for. A spread costs more than all else here, and most tasks have none of it. */
-function moreOf(task: TaskRequest, work: Work): Partial<TaskSpec> | undefined {
+/** Parses the rare options. Most tasks have none, and an object spread would dominate the cost of a submit. */
+function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | undefined {
   const { keys, unique, on, memoryMb, tags, notify, retryOf } = task;
-  // Whoever says null finds out below what that means.
+  // A null value passes this test and is rejected by its parser.
   const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
   if (isPlain && tags === undefined && notify === undefined && retryOf === undefined) return undefined;
-  const found = { ...tagsOf(tags), ...notifyOf(notify), ...repeatedBy(task) };
-  return { ...keysOf(keys ?? []), ...uniqueOf(unique, work), ...demandsOf(task), ...found };
+  const found = { ...tagsOf(tags), ...notifyOf(notify), ...parseRetryOf(task) };
+  return { ...parseKeys(keys ?? []), ...uniqueOf(unique, work), ...parseDemands(task), ...found };
 }
 
-function repeatedBy({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {
+function parseRetryOf({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {
   if (retryOf === undefined) return {};
   if (retryOf !== id) return { retryOf: taskIdOf(retryOf) };
-  throw invalid('a task cannot repeat itself', 'Leave the id out, or use "reeve tasks retry" to run that one again.');
+  throw invalid('A task cannot be a rerun of itself.', 'Omit "id", or use "reeve tasks retry" to run that task again.');
 }
 
-function checked(spec: TaskSpec): TaskSpec {
-  // Whoever has no types finds out here, not when the task has failed.
-  const fault = validateSpec(spec);
-  if (fault !== undefined) throw invalid(fault.replace(/^work\./, ''));
+function validated(spec: TaskSpec): TaskSpec {
+  // Callers without type checking get the error at submit time, not as a failed task.
+  const problem = validateSpec(spec);
+  if (problem !== undefined) throw invalid(problem.replace(/^work\./, ''));
   return spec;
 }
 
-/** `text` as a task id. Throws `invalid_task` when it is none. */
+/** Validates a task id. @throws ReeveError `invalid_task` */
 export function taskIdOf(text: string): TaskId {
   if (typeof text === 'string' && isTaskId(text)) return text;
-  throw invalid(`"${text}" is not a task id`, 'A task id is a UUID version 7 in lower case, as submit prints it.');
+  throw invalid(
+    `Invalid task id ${shown(text)}.`,
+    'Use a lowercase UUIDv7, as "submit" prints it. To deduplicate by your own key, use "unique".',
+  );
 }
 
-function workOf(task: TaskRequest): Work {
+function parseWork(task: TaskRequest): Work {
   if ('handler' in task) {
-    if (task.handler === '') throw invalid('the name of the handler is empty');
-    return { kind: 'handler', handler: task.handler, payload: payloadOf(task.payload) };
+    if (task.handler === '') throw invalid('The handler name is empty.');
+    return { kind: 'handler', handler: task.handler, payload: parsePayload(task.payload) };
   }
-  if (task.argv?.length === 0 && task.shell === undefined) throw invalid('the command is empty');
+  if (task.argv?.length === 0 && task.shell === undefined)
+    throw invalid('The command is empty.', 'Give "argv" or "shell".');
   return {
     kind: 'command',
     argv: task.argv,
     ...(task.cwd === undefined ? {} : { cwd: task.cwd }),
-    ...(task.env === undefined ? {} : { env: variablesOf(task.env) }),
+    ...(task.env === undefined ? {} : { env: parseEnv(task.env) }),
     ...(task.shell === undefined ? {} : { shell: task.shell }),
   };
 }
 
-/** JSON leaves these out without a word. */
-function payloadOf(payload: unknown): unknown {
+/** JSON would drop a function or a symbol silently. */
+function parsePayload(payload: unknown): unknown {
   if (typeof payload !== 'function' && typeof payload !== 'symbol') return payload ?? null;
-  throw invalid(`a ${typeof payload} cannot be the payload: JSON does not carry it`);
+  throw invalid(`The payload must be a JSON value; got a ${typeof payload}.`);
 }
 
-/** Without those that are `undefined`, as in `{ ...process.env, DEBUG: undefined }`: they are not set. */
-function variablesOf(env: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+/** Drops undefined variables, as in `{ ...process.env, DEBUG: undefined }`. */
+function parseEnv(env: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   const isPlain = typeof env === 'object' && env !== null && !(Symbol.iterator in env);
   return isPlain ? Object.fromEntries(Object.entries(env).filter(([, value]) => value !== undefined)) : env;
 }
 
-function queueOf(queue: string): string {
+function parseQueue(queue: string): string {
   if (isQueueName(queue)) return queue;
-  throw invalid(`"${queue}" is not a queue`, `Use ${QUEUE_NAME_RULE}.`);
+  throw invalid(`Invalid queue name ${shown(queue)}.`, `Use ${QUEUE_NAME_RULE}.`);
 }
 
-function keysOf(keys: readonly string[]): Pick<TaskSpec, 'keys'> {
-  if (!Array.isArray(keys)) throw invalid(`keys is ${shown(keys)}, but must be an array`);
-  const wrong = keys.find((key) => !isLimitKey(key));
-  if (wrong !== undefined) throw invalid(`${JSON.stringify(wrong)} is not a key`, `A key is ${LIMIT_KEY_RULE}.`);
-  const different = [...new Set(keys)];
-  if (different.length > KEYS_MAX) throw invalid(`a task has at most ${KEYS_MAX} keys, not ${different.length}`);
-  return different.length === 0 ? {} : { keys: different };
+function parseKeys(keys: readonly string[]): Pick<TaskSpec, 'keys'> {
+  if (!Array.isArray(keys)) throw invalid(`keys must be an array; got ${shown(keys)}.`, "Example: ['customer:42'].");
+  const invalidItem = keys.find((key) => !isLimitKey(key));
+  if (invalidItem !== undefined)
+    throw invalid(`Invalid concurrency key ${shown(invalidItem)}.`, `Use ${LIMIT_KEY_RULE}.`);
+  const distinct = [...new Set(keys)];
+  if (distinct.length > KEYS_MAX) throw invalid(`A task can have at most ${KEYS_MAX} keys; got ${distinct.length}.`);
+  return distinct.length === 0 ? {} : { keys: distinct };
 }
 
-function demandsOf({ on, memoryMb }: TaskRequest): Pick<TaskSpec, 'on' | 'memoryMb'> {
+function parseDemands({ on, memoryMb }: TaskRequest): Pick<TaskSpec, 'on' | 'memoryMb'> {
   return {
-    ...(on !== undefined && labelsOf(on)),
+    ...(on !== undefined && parseLabels(on)),
     ...(memoryMb !== undefined && { memoryMb: within(memoryMb, { name: 'memoryMb', min: 1, max: MEMORY_MB_MAX }) }),
   };
 }
 
-function labelsOf(on: Readonly<Record<string, string>>): Pick<TaskSpec, 'on'> {
+function parseLabels(on: Readonly<Record<string, string>>): Pick<TaskSpec, 'on'> {
   if (typeof on !== 'object' || on === null || Symbol.iterator in on)
-    throw invalid(`on is ${shown(on)}, but must be an object of labels`, "Say it like { zone: 'a' }.");
-  // In one order, whoever writes them: tasks that ask for the same wait together.
+    throw invalid(`on must be an object of labels; got ${shown(on)}.`, "Example: { zone: 'a' }.");
+  // Sorted, so that tasks with the same labels share a ready queue.
   const labels = Object.entries(on).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  const wrong = labels.find(([name, value]) => !isLabel(name, value));
-  if (wrong !== undefined)
-    throw invalid(`on: ${JSON.stringify(wrong[0])} is ${shown(wrong[1])}, and no label`, `A label is ${LABEL_RULE}.`);
-  if (labels.length > LABELS_MAX) throw invalid(`a task asks for at most ${LABELS_MAX} labels, not ${labels.length}`);
+  const invalidItem = labels.find(([name, value]) => !isLabel(name, value));
+  if (invalidItem !== undefined)
+    throw invalid(
+      `Invalid label ${shown(invalidItem[0])} with the value ${shown(invalidItem[1])}.`,
+      `Use ${LABEL_RULE}.`,
+    );
+  if (labels.length > LABELS_MAX)
+    throw invalid(`A task can require at most ${LABELS_MAX} labels; got ${labels.length}.`);
   return labels.length === 0 ? {} : { on: Object.fromEntries(labels) };
 }
 
-/** What a task is found by. Throws `invalid_task` when something is no tag. */
+/** Validates and sorts tags. @throws ReeveError `invalid_task` */
 export function tagsOf(tags: Tags = {}): Pick<TaskSpec, 'tags'> {
   if (typeof tags !== 'object' || tags === null || Symbol.iterator in tags)
-    throw invalid(`tags is ${shown(tags)}, but must be an object of texts`, "Say it like { customer: '42' }.");
+    throw invalid(`tags must be an object of strings; got ${shown(tags)}.`, "Example: { customer: '42' }.");
   const all = Object.entries(tags);
-  const wrong = all.find(([name, value]) => !isTag(name, value));
-  if (wrong !== undefined)
-    throw invalid(`tags: ${JSON.stringify(wrong[0])} is ${shown(wrong[1])}, and no tag`, tagAdvice(wrong[1]));
-  if (all.length > TAGS_MAX) throw invalid(`a task has at most ${TAGS_MAX} tags, not ${all.length}`);
+  const invalidItem = all.find(([name, value]) => !isTag(name, value));
+  if (invalidItem !== undefined)
+    throw invalid(
+      `Invalid tag ${shown(invalidItem[0])} with the value ${shown(invalidItem[1])}.`,
+      tagAdvice(invalidItem[1]),
+    );
+  if (all.length > TAGS_MAX) throw invalid(`A task can have at most ${TAGS_MAX} tags; got ${all.length}.`);
   return all.length === 0 ? {} : { tags: sortTags(all) };
 }
 
 function tagAdvice(value: unknown): string {
-  return typeof value === 'number' ? `Make it a text: '${value}'.` : `A tag is ${TAG_RULE}.`;
+  return typeof value === 'number' ? `A tag must be a string, such as '${value}'.` : `Use ${TAG_RULE}.`;
 }
 
-function policyOf(task: TaskRequest): RetryPolicy {
+function parseRetryPolicy(task: TaskRequest): RetryPolicy {
   const { retries = 0, backoffMs, backoffMaxMs } = task;
   if (retries === 0 && backoffMs === undefined && backoffMaxMs === undefined) return SPEC_DEFAULTS.retry;
   if (task.repeat === 'once' && retries > 0)
-    throw invalid('a task that runs once cannot have retries', 'Leave one of the two out.');
+    throw invalid('An at-most-once task cannot have retries.', 'Remove "once" or "retries".');
   return {
     attemptsMax: within(retries, { name: 'retries', min: 0, max: RETRIES_MAX }) + 1,
     backoffMs: duration(backoffMs ?? SPEC_DEFAULTS.retry.backoffMs, 'backoffMs'),
-    // Whoever asks for a longer first wait gets it.
+    // An explicit first delay raises the default maximum.
     backoffMaxMs: duration(backoffMaxMs ?? Math.max(SPEC_DEFAULTS.retry.backoffMaxMs, backoffMs ?? 0), 'backoffMaxMs'),
   };
 }
 
-/** The last moment that a date can say, milliseconds since the epoch. */
+/** The latest time that a `Date` can hold. */
 const DATE_MS_MAX = 8.64e15;
 
 function toNotBefore({ delayMs = 0, runAt }: TaskRequest, now: number): number {

@@ -135,7 +135,7 @@ describe('reeve lock', () => {
     await stands(2, `locks/${name}`);
     expect(await ended(run('lock', '--revoke', name))).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining('asked 1'),
+      stdout: expect.stringContaining('Asked 1'),
     });
     expect(await ended(holder)).toMatchObject({ code: 7, stdout: expect.stringContaining('ends') });
     expect(await ended(next)).toEqual(said('next\n'));
@@ -145,7 +145,7 @@ describe('reeve lock', () => {
     const shared = () => run('lock', '--shared', '--revocable', name, ...sh(STOPS_ON_SIGNAL));
     const readers = [shared(), shared()];
     await Promise.all(readers.map((reader) => reader.line(/begins/)));
-    expect(await ended(run('lock', '--revoke', name))).toMatchObject({ stdout: expect.stringContaining('asked 2') });
+    expect(await ended(run('lock', '--revoke', name))).toMatchObject({ stdout: expect.stringContaining('Asked 2') });
     for (const reader of readers) expect(await ended(reader)).toMatchObject({ code: 7 });
   });
 

@@ -199,7 +199,7 @@ describe('submit()', () => {
     [
       'a label without a value',
       (sdk) => sdk.submit('a', 1, { on: { zone: undefined as never } }),
-      '"zone" is undefined',
+      '"zone" with the value undefined',
     ],
     ['labels in a map', (sdk) => sdk.submit('a', 1, { on: new Map([['zone', 'a']]) as never }), 'an object of labels'],
     ['a function as payload', (sdk) => sdk.submit('a', () => 1), 'must be a JSON value; got a function'],

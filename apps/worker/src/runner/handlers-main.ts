@@ -22,12 +22,13 @@ async function start(): Promise<void> {
   const signals = new StopSignals();
   startWatchdog();
   const handlers = await loadHandlers(settings.modules, hooks);
+  const runOptions = collectRunOptions(handlers);
   const options = { handlers, hooks, reporter, settings, signals, exit };
   const runner = settings.isShared === true ? new SharedRunner(options) : new IsolatedRunner(options, ledger);
   process.on('uncaughtException', (thrown, origin) => runner.onUncaught(thrown, origin));
   captureOutput(() => runner.currentAttempt);
   process.exit = (code) => runner.onProcessExit(Number(code ?? process.exitCode ?? 0));
-  reporter.report({ kind: 'ready', handlers: [...handlers.keys()], runOptions: collectRunOptions(handlers) });
+  reporter.report({ kind: 'ready', handlers: [...handlers.keys()], runOptions });
   readMessages(
     (message) => runner.receive(message),
     () => runner.onDisconnect(),

@@ -4,7 +4,7 @@
 export type { ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export type { ChildOptions, SubmitChild } from './handlers/handler.ts';
-export { mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
+export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
 export { warnUnknownOptions } from './options/warnings.ts';
 export { ReeveError } from './reeve-error.ts';
 export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { applyHandlerDefaults, decodeSpec, encodeSpec } from '@reeve/tasks';
 import * as z from 'zod';
 import { type HandlerDefaults, handler, newTaskId, type SubmitOptions } from '../src/index.ts';
-import { mergeDefaults, toAttemptOptions } from '../src/options/handler-defaults.ts';
+import { checkHandler, mergeDefaults, toAttemptOptions } from '../src/options/handler-defaults.ts';
 import { toRerunOptions } from '../src/options/task-options.ts';
 import { buildSchedule } from '../src/schedules/schedule-request.ts';
 import { checkedName } from '../src/submit/handler-name.ts';
@@ -49,18 +49,18 @@ describe('handler defaults', () => {
   });
 
   test.each([5, { retries: -1 }, { backoff: 'soon' }, { once: true, retries: 1 }, { runAt: 1 }])(
-    'handler() rejects %j',
+    'checkHandler() rejects %j',
     (wrong) => {
-      const declare = () => handler({ name: 'h', defaults: wrong as HandlerDefaults, run });
+      const declare = () => checkHandler(handler({ defaults: wrong as HandlerDefaults, run }), 'h');
       expect(declare).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
     },
   );
 
-  test('handler() warns once about a task option outside of defaults', () => {
+  test('checkHandler() warns once about a task option outside of defaults', () => {
     const warn = spyOnWarnings();
     const parts = { run, retries: 3 };
-    handler(parts);
-    handler(parts);
+    checkHandler(handler(parts), 'h');
+    checkHandler(handler(parts), 'h');
     expect(warn.mock.calls).toEqual([[expect.stringContaining('under "defaults"'), expect.anything()]]);
   });
 });

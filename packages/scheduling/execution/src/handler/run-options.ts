@@ -1,5 +1,5 @@
 import type { Handler } from '@reeve/sdk/handlers';
-import { toAttemptOptions } from '@reeve/sdk/in-handler';
+import { checkHandler, toAttemptOptions } from '@reeve/sdk/in-handler';
 import type { AttemptOptions } from '@reeve/tasks';
 
 /** The options of a handler that affect scheduling within a worker. */
@@ -18,6 +18,7 @@ export interface HandlerRunOptions {
 export type RunOptionsByHandler = Readonly<Record<string, HandlerRunOptions>>;
 
 export function collectRunOptions(handlers: ReadonlyMap<string, Handler>): RunOptionsByHandler {
+  for (const [name, handler] of handlers) checkHandler(handler, name);
   const all = [...handlers].map(([name, { isolate, concurrency, defaults }]): [string, HandlerRunOptions] => [
     name,
     {

@@ -1,8 +1,5 @@
 import type { ScheduleTick, TaskId } from '@reeve/tasks';
-import { checkDefaults } from '../options/handler-defaults.ts';
 import type { HandlerDefaults } from '../options/submit-options.ts';
-import { OPTION_NAMES } from '../options/task-options.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
@@ -113,12 +110,6 @@ export interface HandlerParts<Input, Payload, Result> {
 /** A function that runs one attempt. */
 export type HandlerFunction<Payload = unknown, Result = unknown> = HandlerParts<Payload, Payload, Result>['run'];
 
-const HANDLER_OPTIONS = {
-  of: 'handler()',
-  known: ['name', 'payload', 'result', 'defaults', 'isolate', 'concurrency', 'run'] satisfies (keyof Handler)[],
-  nested: { under: 'defaults', names: OPTION_NAMES },
-};
-
 // A global symbol, so that two copies of this package recognize each other's handlers.
 const mark = Symbol.for('reeve.handler');
 
@@ -173,10 +164,11 @@ export function handler<Input, Payload, Result>(
   }
   // A class instance inherits `run`, which a spread would drop, and needs its own `this` for private fields.
   const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
-  // The other fields of an instance are its own state.
-  if (!isInstance) warnUnknownOptions(parts, HANDLER_OPTIONS);
-  if (parts.defaults !== undefined) checkDefaults(parts.defaults, parts.name);
-  return { ...parts, ...(isInstance && { run: parts.run.bind(parts) }), [mark]: true };
+  return {
+    ...parts,
+    ...(isInstance && { run: parts.run.bind(parts), [Symbol.for('reeve.handler.instance')]: true }),
+    [mark]: true,
+  };
 }
 
 /** Whether a value was created by `handler()`. */

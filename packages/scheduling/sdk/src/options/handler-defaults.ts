@@ -1,10 +1,13 @@
 import type { AttemptOptions } from '@reeve/tasks';
 import { RETRIES_MAX } from '@reeve/tasks/task';
+import type { Handler } from '../handlers/handler.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { shown } from '../submit/argument-checks.ts';
 import { invalid, within } from '../submit/invalid-task.ts';
 import { resolveOptions } from './resolve-options.ts';
 import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
+import { OPTION_NAMES } from './task-options.ts';
+import { warnUnknownOptions } from './warnings.ts';
 
 /** An option of a submit, and the defaults that it replaces besides its own because they cannot be combined. */
 const REPLACES: Readonly<Partial<Record<keyof TaskOptions, readonly (keyof TaskOptions)[]>>> = {
@@ -36,8 +39,26 @@ export function toAttemptOptions(defaults: HandlerDefaults): AttemptOptions {
   return Object.fromEntries(given);
 }
 
+const HANDLER_OPTIONS = {
+  of: 'handler()',
+  known: ['name', 'payload', 'result', 'defaults', 'isolate', 'concurrency', 'run'] satisfies (keyof Handler)[],
+  nested: { under: 'defaults', names: OPTION_NAMES },
+};
+
+/**
+ * Validates a handler's options when a worker loads it. `handler()` does not, so that `reeve/handlers` loads without the
+ * option table.
+ *
+ * @throws ReeveError `invalid_argument`
+ */
+export function checkHandler(handler: Handler, name: string): void {
+  // The other fields of a class instance are its own state.
+  if (!(Symbol.for('reeve.handler.instance') in handler)) warnUnknownOptions(handler, HANDLER_OPTIONS);
+  if (handler.defaults !== undefined) checkDefaults(handler.defaults, name);
+}
+
 /** Validates the defaults that a worker applies. A submit validates the others. @throws ReeveError `invalid_argument` */
-export function checkDefaults(defaults: HandlerDefaults, name: string | undefined): void {
+function checkDefaults(defaults: HandlerDefaults, name: string): void {
   try {
     if (typeof defaults !== 'object' || defaults === null)
       throw invalid(`Expected an object; got ${shown(defaults)}.`, "Example: defaults: { retries: 5, backoff: '2s' }.");
@@ -49,7 +70,7 @@ export function checkDefaults(defaults: HandlerDefaults, name: string | undefine
       throw invalid('An at-most-once task cannot have retries.', 'Remove "once" or "retries".');
   } catch (cause) {
     if (!(cause instanceof ReeveError)) throw cause;
-    const message = `Invalid defaults of ${name === undefined ? 'a handler' : `handler ${shown(name)}`}: ${cause.message}`;
+    const message = `Invalid defaults of handler ${shown(name)}: ${cause.message}`;
     throw new ReeveError({ ...cause.facts, code: 'invalid_argument' }, message, { cause });
   }
 }

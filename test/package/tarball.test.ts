@@ -60,7 +60,10 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
   test('validates a config value against its schema', async () => {
     await user.succeed('npx', 'reeve', 'config', 'set', 'limits/customer/atOnce=2');
     const invalid = await user.run('npx', 'reeve', 'config', 'set', 'limits/customer/atOnce=many', '--json');
-    expect(JSON.parse(invalid.stderr)).toMatchObject({ error: { code: 'value_invalid' } });
+    // npx may print its own warnings first.
+    expect(JSON.parse(invalid.stderr.slice(invalid.stderr.indexOf('{')))).toMatchObject({
+      error: { code: 'value_invalid' },
+    });
   });
 
   test.each(['1.1.0', '1.9.0'])('traces through the OpenTelemetry API %s of an application', async (version) => {

@@ -1,6 +1,6 @@
-import type { Handler } from '@reeve/sdk/handlers';
 import { checkHandler, toAttemptOptions } from '@reeve/sdk/in-handler';
 import type { AttemptOptions } from '@reeve/tasks';
+import type { HostedHandler } from './run-handler.ts';
 
 /** The options of a handler that affect scheduling within a worker. */
 export interface HandlerRunOptions {
@@ -17,8 +17,9 @@ export interface HandlerRunOptions {
 /** By handler name. Handlers without any of these options are omitted. */
 export type RunOptionsByHandler = Readonly<Record<string, HandlerRunOptions>>;
 
-export function collectRunOptions(handlers: ReadonlyMap<string, Handler>): RunOptionsByHandler {
-  for (const [name, handler] of handlers) checkHandler(handler, name);
+export function collectRunOptions(handlers: ReadonlyMap<string, HostedHandler>): RunOptionsByHandler {
+  // The worker has attached the first two; the application did not declare them.
+  for (const [name, { middleware: _, onFailure: __, ...declared }] of handlers) checkHandler(declared, name);
   const all = [...handlers].map(([name, { isolate, concurrency, defaults }]): [string, HandlerRunOptions] => [
     name,
     {

@@ -104,7 +104,10 @@ test("with trace: child, an attempt's span is a child of the submit span, also f
   const spans = [...(await spansOf('run default', 2)), ...(await spansOf('submit default', 2))];
   expect(new Set(spans.map((span) => span.spanContext().traceId)).size).toBe(1);
   const wrong = it.reeve.submit('add', null, { trace: 'parent' as never });
-  await expect(wrong).rejects.toMatchObject({ code: 'invalid_task', message: expect.stringContaining('Invalid trace "parent"') });
+  await expect(wrong).rejects.toMatchObject({
+    code: 'invalid_task',
+    message: expect.stringContaining('Invalid trace "parent"'),
+  });
 });
 
 test('a failed attempt records its error, and a child task links to the attempt that submitted it', async () => {

@@ -132,7 +132,7 @@ describe.each([
     await eventually(isReaped, { what: 'the container goes with its last child' });
   });
 
-  test('rejects a non-empty target unless it is told to overwrite it', async () => {
+  test('rejects a non-empty target unless overwriting is requested', async () => {
     const words = [...superUser, '--from-data-dir', source.dataDirectory];
     const refused = await migrate(source, target, ...words);
     expect(refused.code).toBe(5);

@@ -105,7 +105,7 @@ describe('child tasks', () => {
   );
 
   test(
-    'are submitted anew when a finished parent is retried',
+    'are submitted again when a finished parent is retried',
     async () => {
       const before = notes().length;
       await parent.retry();

@@ -37,7 +37,7 @@ const keysAre = (keys: readonly object[]) =>
   );
 
 describe('concurrency keys', () => {
-  test('are listed with their running and waiting counts, whoever set the limit', async () => {
+  test('are listed with their running and waiting counts, wherever the limit was set', async () => {
     const serial = { key: 'serial:a/b', limit: 1, running: 1, ready: 1 };
     await keysAre([serial]);
     const set = new TestProcess(reeve('config', 'set', 'limits/customer/atOnce=5', '--connect', connect), {});

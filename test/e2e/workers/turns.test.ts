@@ -79,7 +79,7 @@ describe('an HTTP worker', () => {
     expect(body).toContain(`reeve_attempts_total{${labels}} 1\n`);
   });
 
-  test('is told again to abort a task if that response was lost', async () => {
+  test('receives the abort request again if the response was lost', async () => {
     const asked = { ...worker, leaseMs: 40_000, queues: ['unheard'] };
     const { workerId, lease } = await first.ask<Registered>('/workers', asked);
     const turn = (say: object) => first.ask<TurnAnswer>(`/workers/${workerId}/turn`, { waitMs: 10_000, ...say });
@@ -92,7 +92,7 @@ describe('an HTTP worker', () => {
       expect(await turn({ lease: given.lease, free: 0, running })).toMatchObject({ stop });
   });
 
-  test("is told about unknown attempts, and cannot report on another worker's", async () => {
+  test("receives the list of unknown attempts, and cannot report on another worker's", async () => {
     const [one, other] = await Promise.all([1, 2].map(() => first.ask<Registered>('/workers', worker)));
     const turn = (id = '', lease = '', more = {}) =>
       first.ask<Record<string, unknown>>(`/workers/${id}/turn`, { lease, free: 0, ...more });

@@ -154,7 +154,9 @@ describe('TLS between members', () => {
     const host = await start(1);
     const named = await start(2, second, 'DNS:localhost');
     named.dial(1);
-    await eventually(() => named.warnings.join().includes('has no server.N line yet'), { what: 'it is told why' });
+    await eventually(() => named.warnings.join().includes('has no server.N line yet'), {
+      what: 'the warning about the missing server line',
+    });
     expect(host.links).toEqual([]);
     named.peers.stop();
     await (await start(2, second)).follow(host);
@@ -234,7 +236,7 @@ describe('member ids', () => {
     await eventually(
       () => twin.warnings.join().includes('rejected this one (the peer): the peer expected a different'),
       {
-        what: 'the other is told why',
+        what: 'a warning on the other server',
       },
     );
   });

@@ -18,7 +18,15 @@ import {
   SpecCache,
 } from '@reeve/task-store';
 import { FleetStore, readDrainedHosts } from '@reeve/task-store/fleets';
-import { coordinatorClock, encodePrimary, Layout, namespaceAt, type PrimaryRecord, type TaskId } from '@reeve/tasks';
+import {
+  coordinatorClock,
+  encodePrimary,
+  Layout,
+  MASTER_FEATURES,
+  namespaceAt,
+  type PrimaryRecord,
+  type TaskId,
+} from '@reeve/tasks';
 import { BoundsController } from '../controllers/bounds-controller.ts';
 import type { EventType } from '../controllers/controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
@@ -423,7 +431,8 @@ export class MasterSession {
 
   #record(): PrimaryRecord {
     const { name, clock, rank } = this.#settings;
-    return { masterId: name, host: hostname(), pid: process.pid, since: clock.now(), rank, knows: 'batches' };
+    const support = { knows: 'batches', features: MASTER_FEATURES } as const;
+    return { masterId: name, host: hostname(), pid: process.pid, since: clock.now(), rank, ...support };
   }
 }
 

@@ -1,6 +1,7 @@
 import { CodedError, isNestedDeeper, jsonProblem } from '@reeve/base';
 import type { Stat, Znode } from '@reeve/client';
 import type { ZodError } from 'zod';
+import { toSpecVersion } from './features.ts';
 import { isQueueName } from './queue-name.ts';
 import { schemas } from './schemas.ts';
 import {
@@ -27,8 +28,10 @@ import type { UniqueRecord } from './unique-key.ts';
 
 export { RECORD_BYTES_MAX } from './task.ts';
 
-/** The record version that this release writes, and the newest that it reads. */
+/** The version of every record, except specs that use a newer field. */
 export const PAYLOAD_VERSION = 1;
+
+const SPEC_VERSION_MAX = 2;
 
 /**
  * The maximum nesting depth when reading. New records are limited to less, but earlier releases stored deeper ones.
@@ -58,7 +61,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
   const { work, queue, priority, notBefore, timeoutMs, retry, explicit, repeat, submittedAt } = spec;
   const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
   return toBytes({
-    v: PAYLOAD_VERSION,
+    v: toSpecVersion(spec),
     work,
     queue: queue === SPEC_DEFAULTS.queue ? undefined : queue,
     priority: priority === 0 ? undefined : priority,
@@ -126,9 +129,9 @@ function toSpec(raw: Raw): TaskSpec {
 /** A manual change to a waiting task: a new queue, or the removal of its delay. */
 export type SpecChange = { readonly queue: string } | { readonly notBefore: 0 };
 
-/** Applies a manual change to an encoded spec, preserving fields from later releases. */
+/** Applies a manual change to an encoded spec, preserving its version and fields from later releases. */
 export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer {
-  const { v: _, moved, ...raw } = open('spec', data);
+  const { moved, ...raw } = open('spec', data);
   return encode({ ...raw, ...change, moved: (isCount(moved) ? moved : 0) + 1 });
 }
 
@@ -272,14 +275,15 @@ function open(record: RecordName, data: Uint8Array | null): Raw {
   if (data === null) throw new RecordError({ code: 'record_invalid', record, issue: 'it has no data' });
   const raw = parse(record, data);
   const version = raw.v;
-  if (typeof version === 'number' && version > PAYLOAD_VERSION) {
+  const versionMax = record === 'spec' ? SPEC_VERSION_MAX : PAYLOAD_VERSION;
+  if (typeof version === 'number' && version > versionMax) {
     throw new RecordError({
       code: 'record_newer',
       record,
-      issue: `it has version ${version}, and this release supports ${PAYLOAD_VERSION}`,
+      issue: `it has version ${version}, and this release supports ${versionMax}`,
     });
   }
-  if (version !== PAYLOAD_VERSION) {
+  if (version !== PAYLOAD_VERSION && version !== versionMax) {
     throw new RecordError({ code: 'record_invalid', record, issue: `its version is ${JSON.stringify(version)}` });
   }
   return raw;

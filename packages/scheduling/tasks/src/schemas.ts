@@ -197,6 +197,7 @@ const worker = z.object({
   logs: z.string().exactOptional(),
   takes: z.literal('batches').exactOptional(),
   workflows: z.literal('run').exactOptional(),
+  features: z.array(z.string()).exactOptional(),
 });
 
 const primary = z.object({
@@ -206,6 +207,7 @@ const primary = z.object({
   since: z.number(),
   rank: count.exactOptional(),
   knows: z.literal('batches').exactOptional(),
+  features: z.array(z.string()).exactOptional(),
   failing: z.object({ terms: count, reason: z.string() }).exactOptional(),
 });
 

@@ -301,6 +301,8 @@ export interface WorkerRecord {
   readonly takes?: 'batches';
   /** `run`: it runs workflows, which need no loaded handler. */
   readonly workflows?: 'run';
+  /** The features that it supports. Workers of earlier releases list none. */
+  readonly features?: readonly string[];
 }
 
 /** A worker's host and release, kept for after it is gone. */
@@ -350,6 +352,8 @@ export interface PrimaryRecord {
   readonly rank?: number;
   /** `batches`: it treats the tasks in a batch as assigned. */
   readonly knows?: 'batches';
+  /** The features that it supports. Masters of earlier releases list none. */
+  readonly features?: readonly string[];
   /** Present while the terms of this master keep failing. */
   readonly failing?: PrimaryFailure;
 }

@@ -104,7 +104,7 @@ describe('invalid records', () => {
     ['100,000 levels', Buffer.from('['.repeat(100_000)), 'record_invalid', 'it has more than 3000 levels'],
     ['a list', bytes([1]), 'record_invalid', 'it is not a JSON object'],
     ['no version', bytes({ work: {} }), 'record_invalid', 'its version is undefined'],
-    ['a later version', bytes({ v: 2 }), 'record_newer', 'it has version 2, and this release supports 1'],
+    ['a later version', bytes({ v: 3 }), 'record_newer', 'it has version 3, and this release supports 2'],
     ['a missing field', bytes({ v: 1, submittedAt: 1 }), 'record_invalid', /^work: /],
     ['a field of another type', bytes({ ...raw(), priority: 'high' }), 'record_invalid', /^priority: /],
     ['a priority out of range', bytes({ ...raw(), priority: 1001 }), 'record_invalid', /^priority: /],
@@ -130,3 +130,10 @@ describe('invalid records', () => {
 function raw() {
   return { v: 1, work: { kind: 'handler', handler: 'echo', payload: 1 }, submittedAt: 1, retry: SPEC_DEFAULTS.retry };
 }
+
+test('changedSpec() keeps version 2, which only specs may have', () => {
+  const moved = changedSpec(bytes({ ...raw(), v: 2 }), { queue: 'other' });
+  expect(JSON.parse(moved.toString())).toMatchObject({ v: 2, queue: 'other' });
+  expect(decodeSpec(moved).queue).toBe('other');
+  expect(() => decodePrimary(bytes({ v: 2 }))).toThrow('it has version 2, and this release supports 1');
+});

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import type { WorkerRecord } from '@reeve/tasks';
+import { WORKER_FEATURES, type WorkerRecord } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 
 export type WorkerState = Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'>;
@@ -11,7 +11,13 @@ export function workerRecord(settings: WorkerSettings, { handlers, startedAt, ph
     ...(handlers.length > 0 ? (['handlers'] as const) : []),
     ...(commands === 'allowed' ? (['commands'] as const) : []),
   ];
-  const own = { host: hostname(), pid: process.pid, announces: 'starts', takes: 'batches' } as const;
+  const own = {
+    host: hostname(),
+    pid: process.pid,
+    announces: 'starts',
+    takes: 'batches',
+    features: WORKER_FEATURES,
+  } as const;
   const memory = memoryMaxMb === undefined ? {} : { memoryMb: memoryMaxMb };
   const logs = taskLogs?.address === undefined ? {} : { logs: taskLogs.address };
   return { ...own, slots, queues, handlers, runs, phase, labels, ...memory, ...logs, fleet, startedAt };

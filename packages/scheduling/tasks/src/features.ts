@@ -1,0 +1,23 @@
+import type { TaskSpec } from './task.ts';
+
+/** A capability that masters or workers of earlier releases lack. Each process lists its own in its record. */
+export type Feature = 'deadlines' | 'deferrals' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources';
+
+/** The features that a master of this release supports. */
+export const MASTER_FEATURES: readonly Feature[] = [];
+
+/** The features that a worker of this release supports. */
+export const WORKER_FEATURES: readonly Feature[] = [];
+
+/** Spec fields that a reader must not ignore. A spec that has one is version 2, which earlier releases skip. */
+const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = [];
+
+/** Whether the master or worker with this record supports the feature. */
+export function hasFeature(record: { readonly features?: readonly string[] }, feature: Feature): boolean {
+  return record.features?.includes(feature) ?? false;
+}
+
+/** Returns the lowest record version that can hold the spec. */
+export function toSpecVersion(spec: TaskSpec): 1 | 2 {
+  return VERSION_2_FIELDS.some((field) => spec[field] !== undefined) ? 2 : 1;
+}

@@ -7,7 +7,7 @@ import type { Reeve } from '@reeve/sdk';
 import { type ConnectOptions, connect, type TaskChange } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';
-import { type OpenTasks, surveyOf, TaskIndex } from '@reeve/task-index';
+import { type OpenTasks, surveyRows, TaskIndex } from '@reeve/task-index';
 import type { FastifyInstance } from 'fastify';
 import { Registry } from 'prom-client';
 import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
@@ -193,7 +193,7 @@ function createOverviewCache(
       );
       const coordinators = caches.coordinators.latest();
       const now = Date.now();
-      const survey = surveyOf(index.rows, now);
+      const survey = surveyRows(index.rows, now);
       open = survey.open;
       const detailed = detailedReasons.latest() ?? new Map();
       return {

@@ -201,16 +201,16 @@ describe('an API key', () => {
 
   test('stays listed for 30 days after it expires', async () => {
     const direct = await openReeve({ connect });
-    const { link, layout } = getSession(direct);
+    const { connection, layout } = getSession(direct);
     const names = async () =>
-      (await link.run((client) => new TokenStore(client, layout.root).list())).map(({ name }) => name);
+      (await connection.run((client) => new TokenStore(client, layout.root).list())).map(({ name }) => name);
     const day = 24 * 3_600_000;
     for (const [name, days] of [
       ['lately', 29],
       ['long-ago', 31],
     ] as const) {
       const grant = { may: ['read' as const], expiresAt: Date.now() - days * day };
-      await link.run((client) => new TokenStore(client, layout.root).create({ name, key: name, ...grant }));
+      await connection.run((client) => new TokenStore(client, layout.root).create({ name, key: name, ...grant }));
     }
     const isRemoved = async () => {
       await it.ask('/tokens');
@@ -317,10 +317,10 @@ test('every acknowledged change is audited, even if the console is killed immedi
 test('a key created elsewhere works immediately, despite the cache', async () => {
   const elsewhere = await openReeve({ connect });
   atTestEnd(() => elsewhere.close());
-  const { link, layout } = getSession(elsewhere);
+  const { connection, layout } = getSession(elsewhere);
   for (const name of ['first', 'second', 'third']) {
     const token = { name: `at-once-${name}`, key: newKey(), may: ['read'] as const, createdBy: 'a test' };
-    await link.run((client) => new TokenStore(client, layout.root).create(token));
+    await connection.run((client) => new TokenStore(client, layout.root).create(token));
     expect((await answerTo(token.key, ['GET', '/tasks'])).status).toBe(200);
   }
 });

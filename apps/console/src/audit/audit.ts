@@ -93,8 +93,8 @@ export class Audit {
   }
 
   #withStore<T>(work: (store: AuditStore) => Promise<T>): Promise<T> {
-    const { link, layout } = getSession(this.#reeve);
-    return link.run((client) => work(new AuditStore(client, layout.root)), { timeoutMs: WRITE_MS_MAX });
+    const { connection, layout } = getSession(this.#reeve);
+    return connection.run((client) => work(new AuditStore(client, layout.root)), { timeoutMs: WRITE_MS_MAX });
   }
 }
 

@@ -7,7 +7,7 @@ import {
   readPausesAndLimits,
   readQueueLateness,
 } from '@reeve/sdk/following';
-import { keyLoadsOf, type TaskIndex } from '@reeve/task-index';
+import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
@@ -49,13 +49,13 @@ export class ClusterCaches {
 
   /** @param index receives the workers' releases and supplies the concurrency keys of tasks */
   constructor(reeve: Reeve, { connect = '', tls }: Pick<ConnectOptions, 'connect' | 'tls'>, index: TaskIndex) {
-    const { link, layout } = getSession(reeve);
+    const { connection, layout } = getSession(reeve);
     const deadline = { timeoutMs: READ_MS_MAX };
     this.membership = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.membership,
       read: () =>
-        link.run(async (client, request) => {
+        connection.run(async (client, request) => {
           const membership = new MembershipReader(client, layout, request);
           const [workers, masters, primary, pausesAndLimits, lateness] = await Promise.all([
             membership.workers(),
@@ -78,7 +78,7 @@ export class ClusterCaches {
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.keys,
       read: async () => {
-        const [limits] = await link.run(
+        const [limits] = await connection.run(
           // Unreadable limits count as no limits, so the second read is what detects an outage.
           (client, request) =>
             Promise.all([
@@ -87,7 +87,7 @@ export class ClusterCaches {
             ]),
           deadline,
         );
-        return summarizeLimitedKeys(keyLoadsOf(index.rows, Date.now()), limits);
+        return summarizeLimitedKeys(countKeyLoads(index.rows, Date.now()), limits);
       },
     });
     let since: number | undefined;
@@ -106,7 +106,7 @@ export class ClusterCaches {
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.fleets,
       read: () =>
-        link.run(async (client) => {
+        connection.run(async (client) => {
           const store = new FleetStore(client, layout.root);
           return { fleets: await store.fleets(), hosts: await store.hosts() };
         }, deadline),

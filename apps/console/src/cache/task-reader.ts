@@ -90,8 +90,8 @@ export class TaskReader {
   }
 
   async #read(unread: readonly UnreadTask[], signal: AbortSignal): Promise<void> {
-    const { link, layout } = getSession(this.#reeve);
+    const { connection, layout } = getSession(this.#reeve);
     const index = this.#index;
-    await link.run((client, request) => readUnread(client, { index, unread, layout, request }), { signal });
+    await connection.run((client, request) => readUnread(client, { index, unread, layout, request }), { signal });
   }
 }

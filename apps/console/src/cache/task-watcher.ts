@@ -69,7 +69,7 @@ export class TaskWatcher {
 
   async #follow(): Promise<void> {
     const { signal } = this.#stopping;
-    const { link, layout } = getSession(this.#options.reeve);
+    const { connection, layout } = getSession(this.#options.reeve);
     const onRewritten = (taskId: TaskId) => {
       this.#options.index.rewritten(taskId);
       this.#options.onRewritten(taskId);
@@ -78,7 +78,7 @@ export class TaskWatcher {
     const onEvent = (event: WatchedEvent) => this.#versions.count(event);
     for (let failures = 1; !signal.aborted; failures += 1) {
       try {
-        for await (const change of new ChangeFeed(link, layout, { signal, onRewritten, onEvent }).read()) {
+        for await (const change of new ChangeFeed(connection, layout, { signal, onRewritten, onEvent }).read()) {
           failures = 1;
           this.#apply(change);
           this.#options.onChange(change);
@@ -125,7 +125,7 @@ export class TaskWatcher {
     this.#phase = 'comparing';
     this.#touched = new Set();
     try {
-      await getSession(reeve).link.run((client, request) => this.#readNames(client, request), { signal });
+      await getSession(reeve).connection.run((client, request) => this.#readNames(client, request), { signal });
       logger.debug({ tasks: index.size, bucketsListed: this.#staleBuckets.size }, 'listed all tasks');
       this.#staleBuckets.clear();
     } catch (error) {

@@ -50,12 +50,12 @@ export class WorkerWatcher {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const { link } = getSession(this.#options.reeve);
-    const call = link.call({ signal });
+    const { connection } = getSession(this.#options.reeve);
+    const call = connection.call({ signal });
     while (!signal.aborted) {
       try {
         // A mirror lasts for one session. The reconnecting client supplies the next one.
-        const client = await link.repeat(call, async (live) => live);
+        const client = await connection.repeat(call, async (live) => live);
         await this.#followSession(client, signal);
       } catch (error) {
         if (signal.aborted) break;

@@ -150,7 +150,7 @@ export class AlertNotifier {
   }
 
   #withStore<T>(work: (store: NotifyStore) => Promise<T>): Promise<T> {
-    const { link, layout } = getSession(this.#options.reeve);
-    return link.run((client) => work(new NotifyStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
+    const { connection, layout } = getSession(this.#options.reeve);
+    return connection.run((client) => work(new NotifyStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }

@@ -40,8 +40,8 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
 }
 
 function cacheSecrets(reeve: Reeve): Sender['secrets'] {
-  const { link, layout } = getSession(reeve);
-  const read = () => link.run((client) => new NotifyStore(client, layout.root).secrets());
+  const { connection, layout } = getSession(reeve);
+  const read = () => connection.run((client) => new NotifyStore(client, layout.root).secrets());
   const cache = new CachedValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
   return async () => {
     const { secret, before } = (await cache.get()).value;

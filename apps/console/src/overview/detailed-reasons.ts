@@ -36,8 +36,8 @@ export async function readDetailedReasons(
     .slice(0, KINDS_MAX);
   const detailed = new Map<TaskKind, WaitingReason>();
   if (stuck.length === 0) return detailed;
-  const { link, layout } = getSession(reeve);
-  const reasons = await link.run(
+  const { connection, layout } = getSession(reeve);
+  const reasons = await connection.run(
     async (client, request) => {
       const store = new TaskStore(client, layout);
       const found = await Promise.all(stuck.map(({ oldest }) => store.describe(oldest, request)));

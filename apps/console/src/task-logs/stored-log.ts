@@ -12,15 +12,15 @@ export interface StoredLog {
 export function readStoredLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>): StoredLog | undefined {
   const text =
     status === undefined
-      ? (retry?.log ?? outputOf(retry?.lastError))
-      : (status.log ?? outputOf(status.error ?? status.result));
+      ? (retry?.log ?? findOutput(retry?.lastError))
+      : (status.log ?? findOutput(status.error ?? status.result));
   if (text === undefined || text === '') return undefined;
   const attempt = status?.attempts ?? retry?.attempts ?? 1;
   return { attempt, bytes: Buffer.from(text), part: text.startsWith('…') ? 'end' : 'all' };
 }
 
 /** A command's output is stored in its result or its error. */
-function outputOf(left: unknown): string | undefined {
+function findOutput(left: unknown): string | undefined {
   if (typeof left !== 'object' || left === null || !('stdout' in left || 'stderr' in left)) return undefined;
   const { stdout, stderr, stdoutTruncated, stderrTruncated } = left as Readonly<Record<string, unknown>>;
   // In a log, an ellipsis shows the reader where output is missing.

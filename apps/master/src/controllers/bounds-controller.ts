@@ -88,11 +88,11 @@ export class BoundsController implements Controller {
   async #publish(full: Fullness | undefined): Promise<void> {
     const { store, layout, logger } = this.#options;
     const path = layout.full;
-    const partsOf = (part: TransactionPart) => [part];
+    const toParts = (part: TransactionPart) => [part];
     const data = full === undefined ? null : encodeFullness(full);
-    const [refusal] = await store.write({ items: [{ op: 'setData', path, data }], partsOf });
+    const [refusal] = await store.write({ items: [{ op: 'setData', path, data }], toParts });
     if (full !== undefined) {
-      if (refusal !== undefined) await store.write({ items: [{ op: 'create', path, data }], partsOf });
+      if (refusal !== undefined) await store.write({ items: [{ op: 'create', path, data }], toParts });
       logger.info({ event: 'namespace_full', ...full }, 'namespace is full; rejecting new tasks');
     }
     this.#published = full?.bound ?? 'none';

@@ -104,9 +104,9 @@ export class NoticeController implements Controller {
       if (mark.spec?.kind === 'found' && mark.status?.kind === 'missing') this.#await(mark.name);
       else writes.push(this.#plan(mark));
     }
-    const refusals = await store.write({ items: writes, partsOf: ({ unmark, submit }) => [...unmark, ...submit] });
+    const refusals = await store.write({ items: writes, toParts: ({ unmark, submit }) => [...unmark, ...submit] });
     const duplicates = writes.filter((_, at) => refusals[at]?.code === 'node_exists');
-    const again = await store.write({ items: duplicates, partsOf: ({ unmark }) => unmark });
+    const again = await store.write({ items: duplicates, toParts: ({ unmark }) => unmark });
     const isStale = ({ unmark }: MarkWrite, refusal: Refusal | undefined) =>
       refusal !== undefined && unmark[refusal.part]?.op === 'check';
     const stale = [

@@ -1,7 +1,7 @@
 import type { Acl, Coordination } from '@reeve/client';
 import { accessPath } from './access-path.ts';
 import { decodeAccess } from './access-record.ts';
-import { aclOf, classifyPath, type RoleHolders } from './rights.ts';
+import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
 import { withRoleCheck } from './role-check.ts';
 
 const INNER = /^namespaces\/[^/]+\//;
@@ -89,7 +89,7 @@ class Rules {
     const kind = classifyPath(path);
     const known = this.#lists.get(kind);
     if (known !== undefined) return known;
-    const acl = aclOf(this.#holders, kind);
+    const acl = buildAcl(this.#holders, kind);
     this.#lists.set(kind, acl);
     return acl;
   }

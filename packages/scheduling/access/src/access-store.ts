@@ -4,7 +4,7 @@ import { AccessError } from './access-error.ts';
 import { accessPath } from './access-path.ts';
 import { type AccessRecord, decodeAccess, encodeAccess, NO_ROLES } from './access-record.ts';
 import { adviceOnRole } from './missing-role.ts';
-import { aclOf, classifyPath, type RoleHolders } from './rights.ts';
+import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
 import type { Role } from './roles.ts';
 import { walkZnodes } from './znode-walk.ts';
 
@@ -56,7 +56,7 @@ export class AccessStore {
    * @throws AccessError `scheme_unknown`
    */
   async grant(role: Role, identities: readonly string[], options?: RequestOptions): Promise<AccessRecord> {
-    await this.#tryAcl(aclOf({ viewer: identities }, ''), async () => {}, options);
+    await this.#tryAcl(buildAcl({ viewer: identities }, ''), async () => {}, options);
     return this.#change((record) => {
       const holders = [...new Set([...(record.roles[role] ?? []), ...identities])].toSorted();
       return { ...record, roles: { ...record.roles, [role]: holders } };
@@ -70,7 +70,7 @@ export class AccessStore {
    */
   async assign(roles: RoleHolders, options: RequestOptions = {}): Promise<AccessRecord> {
     const next = (record: AccessRecord) => withOperator({ ...record, roles });
-    await this.#tryAcl(aclOf(next(NO_ROLES).roles, ''), async () => {}, options);
+    await this.#tryAcl(buildAcl(next(NO_ROLES).roles, ''), async () => {}, options);
     await this.#verifyOperator(roles, options);
     return this.#change(next, options);
   }
@@ -167,7 +167,7 @@ export class AccessStore {
   /** Verifies that the caller is an operator, by reading a temporary znode that only operators may read. */
   async #verifyOperator(roles: RoleHolders, options: RequestOptions): Promise<void> {
     try {
-      const acl = aclOf({ operator: roles.operator ?? [] }, '');
+      const acl = buildAcl({ operator: roles.operator ?? [] }, '');
       await this.#tryAcl(acl, (path) => this.#client.getData(path, options), options);
     } catch (error) {
       throw codeOf(error) === 'no_auth' ? await this.#notAnOperator(options) : error;
@@ -200,13 +200,13 @@ export class AccessStore {
 
   async #makeFolders(roles: RoleHolders, options: RequestOptions): Promise<void> {
     for (const folder of FOLDERS) {
-      const acl = aclOf(roles, classifyPath(folder));
+      const acl = buildAcl(roles, classifyPath(folder));
       await this.#client.create(`${this.#root}/${folder}`, null, { ...options, acl }).catch(unlessCode('node_exists'));
     }
   }
 
   async #updateAcl(path: string, roles: RoleHolders, options: RequestOptions): Promise<AclUpdate> {
-    const wanted = aclOf(roles, classifyPath(path.slice(this.#root.length + 1)));
+    const wanted = buildAcl(roles, classifyPath(path.slice(this.#root.length + 1)));
     try {
       const found = await this.#readAcl(path, options);
       if (found === undefined) return 'gone';

@@ -114,7 +114,7 @@ export function mayDo(role: Role, letter: Letter, kind: string): boolean {
 }
 
 /** Builds the ACL for znodes of a kind. */
-export function aclOf(holders: RoleHolders, kind: string): readonly Acl[] {
+export function buildAcl(holders: RoleHolders, kind: string): readonly Acl[] {
   const permsByIdentity = new Map<string, number>();
   for (const role of ROLES) {
     const letters = (Object.keys(BITS) as Letter[]).filter((letter) => mayDo(role, letter, kind));

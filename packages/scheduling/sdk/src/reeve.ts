@@ -75,7 +75,7 @@ const CONNECT_OPTIONS = Object.keys({
 
 /** A connection to Reeve for submitting, tracking and querying tasks. Create it with `connect`. */
 export class Reeve {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
@@ -88,29 +88,29 @@ export class Reeve {
   readonly namespaces: Namespaces;
 
   constructor(
-    link: ReconnectingClient,
+    connection: ReconnectingClient,
     layout: Layout,
     ownTask: string | undefined,
     middleware: readonly SubmitMiddleware[] = [],
   ) {
-    keepSession(this, { link, layout });
-    this.#link = link;
+    keepSession(this, { connection, layout });
+    this.#connection = connection;
     this.#layout = layout;
     this.#middleware = middleware;
-    this.#submitter = new Submitter(link, layout, () => currentTask(ownTask));
-    this.schedules = new Schedules(link, layout);
+    this.#submitter = new Submitter(connection, layout, () => currentTask(ownTask));
+    this.schedules = new Schedules(connection, layout);
     this.workflows = new Workflows({
-      link,
+      connection,
       layout,
       submit: (handler, payload, options) => this.submit(handler, payload, options),
       task: (taskId) => this.task(taskId),
       list: (options) => this.list(options),
     });
-    this.namespaces = new Namespaces(link, namespaceAt(layout.root)?.root ?? layout.root);
+    this.namespaces = new Namespaces(connection, namespaceAt(layout.root)?.root ?? layout.root);
     this.#handles = {
-      link,
+      connection,
       layout,
-      finalStatuses: new FinalStatuses(link, layout),
+      finalStatuses: new FinalStatuses(connection, layout),
       caller: () => currentTask(ownTask),
     };
   }
@@ -177,7 +177,7 @@ export class Reeve {
 
   /** Returns one page of tasks, newest first. */
   list({ signal, timeoutMs, ...query }: ListOptions & CallOptions = {}): Promise<TaskPage> {
-    return this.#link.run((client, request) => new TaskLister(client, this.#layout, request).page(query), {
+    return this.#connection.run((client, request) => new TaskLister(client, this.#layout, request).page(query), {
       signal,
       timeoutMs,
     });
@@ -185,27 +185,33 @@ export class Reeve {
 
   /** Streams the state changes of all tasks or of `taskIds`, until `signal` is aborted. */
   watch(options: WatchOptions = {}): AsyncGenerator<TaskChange> {
-    return new ChangeFeed(this.#link, this.#layout, options).read();
+    return new ChangeFeed(this.#connection, this.#layout, options).read();
   }
 
   /** Lists the connected workers. */
   workers(options?: CallOptions): Promise<readonly WorkerSummary[]> {
-    return this.#link.run((client, request) => new MembershipReader(client, this.#layout, request).workers(), options);
+    return this.#connection.run(
+      (client, request) => new MembershipReader(client, this.#layout, request).workers(),
+      options,
+    );
   }
 
   /** Lists the primary and standby masters. */
   masters(options?: CallOptions): Promise<readonly MasterSummary[]> {
-    return this.#link.run((client, request) => new MembershipReader(client, this.#layout, request).masters(), options);
+    return this.#connection.run(
+      (client, request) => new MembershipReader(client, this.#layout, request).masters(),
+      options,
+    );
   }
 
   /** Returns the cluster status: the primary, workers, task counts, and why tasks are waiting. */
   status(options?: CallOptions): Promise<Overview> {
-    return this.#link.run((client, request) => new OverviewReader(client, this.#layout, request).read(), options);
+    return this.#connection.run((client, request) => new OverviewReader(client, this.#layout, request).read(), options);
   }
 
   /** Closes the connection. Pending operations reject with `closed`. Idempotent. */
   close(): Promise<void> {
-    return this.#link.close();
+    return this.#connection.close();
   }
 
   async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<TaskHandle> {
@@ -249,26 +255,26 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   const { auth, tls } = resolveSecurity(options);
   const secure = tls === undefined ? {} : { tls };
   const layout = new Layout(root);
-  const link = new ReconnectingClient({
+  const connection = new ReconnectingClient({
     open: () =>
       openAt(layout.root, (aclOf) => openSession({ servers, sessionTimeoutMs, auth, ...secure, logger, aclOf })),
     connect: servers,
     root: layout.root,
     timeoutMs,
   });
-  await link.open();
-  await requireNamespace(link, layout, resolveNamespace(options));
-  return new Reeve(link, layout, process.env.REEVE_TASK_ID, [...middleware]);
+  await connection.open();
+  await requireNamespace(connection, layout, resolveNamespace(options));
+  return new Reeve(connection, layout, process.env.REEVE_TASK_ID, [...middleware]);
 }
 
 /** Fails on connect for a mistyped namespace, instead of accepting tasks that never run. */
-async function requireNamespace(link: ReconnectingClient, layout: Layout, namespace: string): Promise<void> {
+async function requireNamespace(connection: ReconnectingClient, layout: Layout, namespace: string): Promise<void> {
   const place = namespaceAt(layout.root);
   if (namespace === NAMESPACE_DEFAULT || place === undefined) return;
   try {
-    await link.run((client, request) => new NamespaceStore(client, place.root, request).existing(namespace));
+    await connection.run((client, request) => new NamespaceStore(client, place.root, request).existing(namespace));
   } catch (error) {
-    await link.close();
+    await connection.close();
     throw error;
   }
 }

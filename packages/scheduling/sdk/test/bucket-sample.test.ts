@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { type BucketSize, sampleOf } from '../src/query/bucket-sample.ts';
+import { type BucketSize, sampleBuckets } from '../src/query/bucket-sample.ts';
 
 const size = (name: string, asked: number, finished: number): BucketSize => ({ name, asked, finished });
 const unfinished = {
@@ -18,7 +18,7 @@ test.each<[string, readonly BucketSize[], readonly string[], number]>([
   ['where one has more than that, that one', [size('a', 500, 250), size('b', 500, 250)], ['a'], 2],
   ['where there is nothing, none', [size('a', 5, 5)], [], 1],
 ])('%s', (_, sizes, names, factor) => {
-  const sample = sampleOf(sizes, unfinished);
+  const sample = sampleBuckets(sizes, unfinished);
   expect([...sample.names]).toEqual(names);
   expect(sample.factor).toBe(factor);
 });

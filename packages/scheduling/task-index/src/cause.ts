@@ -20,7 +20,7 @@ const NUMBERS = /(?<!\b(?:code|status|signal|error) )(?<![\d.])\d+(?:\.\d+)*/gi;
 const SPACE = /\s+/g;
 
 /** Normalizes an error by masking the parts that vary between tasks. */
-export function causeOf({ code, message }: Pick<TaskError, 'code' | 'message'>): Cause {
+export function toCause({ code, message }: Pick<TaskError, 'code' | 'message'>): Cause {
   const common = firstLine(message)
     .replace(UUIDS, '…')
     .replace(PATHS, '…')

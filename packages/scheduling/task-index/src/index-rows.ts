@@ -1,5 +1,5 @@
 import { BUCKETS, type TaskError, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { asWorded, type Cause, causeOf } from './cause.ts';
+import { asWorded, type Cause, toCause } from './cause.ts';
 import { readTimestamp, readWords, WORDS, writeWords } from './id-words.ts';
 import { Interned } from './interned.ts';
 import { payloadSearchText } from './payload-text.ts';
@@ -135,7 +135,7 @@ export class IndexRows {
 
   /** Interns an error's cause. The cause keeps the exact message until two of its errors differ. */
   causeOf(error: TaskError): number {
-    const common = causeOf(error);
+    const common = toCause(error);
     const exact = asWorded(common, error);
     const number = this.causes.numberOf(exact);
     const known = this.causes.at(number);

@@ -17,7 +17,7 @@ export interface KeyLoads {
 }
 
 /** Counts tasks per key in one scan: a few milliseconds per million tasks, and skipped if no task has keys. */
-export function keyLoadsOf(rows: IndexRows, now: number): KeyLoads {
+export function countKeyLoads(rows: IndexRows, now: number): KeyLoads {
   const { size } = rows.keys;
   const [running, ready] = [new Uint32Array(size), new Uint32Array(size)];
   if (size > 1) countInto({ running, ready }, rows, now);

@@ -36,7 +36,7 @@ interface Tallies {
 }
 
 /** Summarizes the index. Totals come from the cells, but telling ready from delayed tasks takes a scan. */
-export function surveyOf(rows: IndexRows, now: number): Survey {
+export function surveyRows(rows: IndexRows, now: number): Survey {
   const { cells } = rows;
   const size = rows.kinds.size;
   const waiting = cells.tasksBy('kind', cellMask(rows, { state: ['waiting'] }));

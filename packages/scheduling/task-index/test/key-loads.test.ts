@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { keyLoadsOf, TaskIndex } from '../src/index.ts';
+import { countKeyLoads, TaskIndex } from '../src/index.ts';
 
 const NOW = 1_766_000_000_000;
 
@@ -30,7 +30,7 @@ describe('concurrency key loads', () => {
     learn(5, []);
     index.assigned(idOf(1), { workerId: 'w' }, NOW);
     index.ended(idOf(4), ENDED);
-    const sorted = () => keyLoadsOf(index.rows, NOW).keys.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+    const sorted = () => countKeyLoads(index.rows, NOW).keys.toSorted((a, b) => (a.key < b.key ? -1 : 1));
     expect(sorted()).toEqual([
       { key: 'api:x', running: 0, ready: 1 },
       { key: 'customer:1', running: 1, ready: 1 },
@@ -49,12 +49,12 @@ describe('concurrency key loads', () => {
       index.learnSpec(idOf(number), specWith([`serial:${number}`]));
     };
     for (let number = 0; number < 70_000; number += 1) open(number);
-    const { keys, uncounted } = keyLoadsOf(index.rows, NOW);
+    const { keys, uncounted } = countKeyLoads(index.rows, NOW);
     expect(uncounted).toBeGreaterThan(0);
     expect(keys.length + uncounted).toBe(70_000);
     for (let number = 0; number < 70_000; number += 1) index.ended(idOf(number), ENDED);
     open(70_001);
-    expect(keyLoadsOf(index.rows, NOW)).toEqual({
+    expect(countKeyLoads(index.rows, NOW)).toEqual({
       keys: [{ key: 'serial:70001', running: 0, ready: 1 }],
       uncounted: 0,
     });

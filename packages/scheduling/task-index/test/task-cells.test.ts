@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import fc from 'fast-check';
 import { DenseNumbers } from '../src/dense-numbers.ts';
-import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks, surveyOf, TaskIndex } from '../src/index.ts';
+import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks, surveyRows, TaskIndex } from '../src/index.ts';
 import { NO_CELL, TaskCells } from '../src/task-cells.ts';
 import { STATE_NUMBERS } from '../src/task-row.ts';
 
@@ -114,7 +114,7 @@ describe('index counts', () => {
       expect(index.count({ host: ['h1'], queue: ['queue-0'], state: ['failed'] })).toBe(
         count(({ host, queue, state }) => host === 'h1' && queue === 'queue-0' && state === 'failed'),
       );
-      const { counts, open } = surveyOf(index.rows, NOW);
+      const { counts, open } = surveyRows(index.rows, NOW);
       expect(counts).toMatchObject({ waiting: inState('waiting'), running: inState('running'), lost: 0 });
       expect(open.reduce((sum, { ready }) => sum + ready, 0)).toBe(
         count(({ state, handler }) => state === 'waiting' && handler !== undefined),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { bucketOf, newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import fc from 'fast-check';
-import { causeOf, failuresSince, groupTasks, surveyOf, TaskIndex } from '../src/index.ts';
+import { failuresSince, groupTasks, surveyRows, TaskIndex, toCause } from '../src/index.ts';
 
 const NOW = 1_766_000_000_000;
 
@@ -338,7 +338,7 @@ describe('filters', () => {
   const links = { parent: idOf(2, NOW + 2), retryOf: idOf(0, NOW) };
   add(3, specOf('mail', { work, tags: { customer: '421', region: 'eu' }, ...links }));
   index.learnRelease('w2', '4f2a');
-  const { id: noSpace } = causeOf({ code: 'handler_failed', message: 'no space on /var/x.png' });
+  const { id: noSpace } = toCause({ code: 'handler_failed', message: 'no space on /var/x.png' });
 
   test.each([
     [{}, [3, 2, 1, 0]],
@@ -390,7 +390,7 @@ describe('filters', () => {
 });
 
 test('causes mask the parts that vary between tasks', () => {
-  const id = (message: string) => causeOf({ code: 'handler_failed', message }).id;
+  const id = (message: string) => toCause({ code: 'handler_failed', message }).id;
   expect(id('ENOSPC: no space, write /tmp/a/1.png at 03:12')).toBe(id('ENOSPC: no space, write /srv/b/2.jpg at 17:01'));
   expect(id(`task ${idOf(1)} is late`)).toBe(id(`task ${idOf(2)} is late`));
   expect(id('exited with code 3')).not.toBe(id('exited with code 17'));
@@ -461,7 +461,7 @@ test('a survey separates ready from delayed tasks', () => {
   index.assigned(running, { workerId: 'w' }, NOW);
   const kind = { handler: 'a', queue: 'default', repeat: 'repeatable', attemptsMax: 1 };
   const open = { kind, ready: 1, delayed: 1, running: 1, readySince: NOW, oldest: ready };
-  expect(surveyOf(index.rows, NOW + 1)).toMatchObject({ counts: { waiting: 2, running: 1 }, open: [open] });
+  expect(surveyRows(index.rows, NOW + 1)).toMatchObject({ counts: { waiting: 2, running: 1 }, open: [open] });
 });
 
 test('rates count each task once, at the time of the event', () => {

@@ -58,11 +58,11 @@ export class BatchStore {
     );
     const items = workerIds.filter((_, at) => exists[at] !== true);
     // Check that the worker is alive: a dead worker's folders may already be cleaned up, and a new one would leak.
-    const partsOf = (workerId: string) => [
+    const toParts = (workerId: string) => [
       { op: 'check' as const, path: layout.worker(workerId) },
       { op: 'create' as const, path: layout.batchesOf(workerId), data: null },
     ];
-    await this.#primary.write({ items, partsOf });
+    await this.#primary.write({ items, toParts });
   }
 
   /** Assigns a batch to a worker. Rejected if the worker is gone. */
@@ -73,7 +73,7 @@ export class BatchStore {
     const batch = { ...given, name: `${this.#primary.epoch}-${this.#given}` };
     const path = this.#layout.batch(batch.workerId, batch.name);
     const data = encodeBatch({ taskIds: batch.taskIds });
-    const [refusal] = await this.#primary.write({ items: [path], partsOf: () => [{ op: 'create', path, data }] });
+    const [refusal] = await this.#primary.write({ items: [path], toParts: () => [{ op: 'create', path, data }] });
     return refusal === undefined ? batch : 'refused';
   }
 
@@ -97,7 +97,7 @@ export class BatchStore {
       const parts = [remove, ...this.#assignSingly(batch, leftOf(batch))];
       if (measureParts(this.#client, parts) > ITEM_BYTES_MAX) results.set(batch, 'too_large');
       else {
-        const [refusal] = await this.#primary.write({ items: [batch], partsOf: () => parts });
+        const [refusal] = await this.#primary.write({ items: [batch], toParts: () => parts });
         results.set(batch, refusal === undefined ? 'dissolved' : 'refused');
       }
     });
@@ -114,10 +114,10 @@ export class BatchStore {
 
   /** Deletes batches, which leaves their remaining tasks unassigned. */
   async remove(batches: readonly GivenBatch[]): Promise<void> {
-    const partsOf = ({ workerId, name }: GivenBatch) => [
+    const toParts = ({ workerId, name }: GivenBatch) => [
       { op: 'delete' as const, path: this.#layout.batch(workerId, name) },
     ];
-    await this.#primary.write({ items: batches, partsOf });
+    await this.#primary.write({ items: batches, toParts });
   }
 }
 

@@ -115,20 +115,20 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
   const [first] = items;
   if (first?.completion.batch !== undefined && first.form === 'create') {
     const check = { op: 'check', path: layout.batch(first.workerId, first.completion.batch) } as const;
-    const partsOf = (item: Item) => [outcomePart(layout, item)];
+    const toParts = (item: Item) => [outcomePart(layout, item)];
     try {
-      return await writeMulti(client, { items, partsOf, prefix: [...prefix, check] }, options);
+      return await writeMulti(client, { items, toParts, prefix: [...prefix, check] }, options);
     } catch (error) {
       const facts = failedMultiPart(error);
       if (facts?.failedPart !== prefix.length || facts.code !== 'no_node') throw error;
     }
   }
   // Write the outcome before deleting the assignment, so that watchers never see a finished task as waiting.
-  const partsOf = (item: Item): TransactionPart[] => [
+  const toParts = (item: Item): TransactionPart[] => [
     outcomePart(layout, item),
     { op: 'delete', path: layout.assignment(item.workerId, item.completion.taskId) },
   ];
-  return writeMulti(client, { items, partsOf, prefix }, options);
+  return writeMulti(client, { items, toParts, prefix }, options);
 }
 
 function outcomePart(layout: Layout, { completion, form }: Item): TransactionPart {
@@ -175,10 +175,10 @@ async function removeLeftovers(target: Target, refusals: Refusals): Promise<void
   );
   if (items.length === 0) return;
   const { client, layout, prefix, options } = target;
-  const partsOf = ({ completion, workerId }: OwnedCompletion) => [
+  const toParts = ({ completion, workerId }: OwnedCompletion) => [
     // Without the status, the assignment may belong to a new run.
     { op: 'check' as const, path: layout.status(completion.taskId) },
     { op: 'delete' as const, path: layout.assignment(workerId, completion.taskId) },
   ];
-  await writeMulti(client, { items, partsOf, ...(prefix && { prefix }) }, options);
+  await writeMulti(client, { items, toParts, ...(prefix && { prefix }) }, options);
 }

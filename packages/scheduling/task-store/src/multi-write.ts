@@ -17,7 +17,7 @@ const refusalCodes: ReadonlySet<string> = new Set(['node_exists', 'no_node', 'ba
 /** Items to write. Each item's operations are atomic, and share a multi with as many other items as fit. */
 export interface MultiWrite<T> {
   readonly items: readonly T[];
-  partsOf(item: T): readonly TransactionPart[];
+  toParts(item: T): readonly TransactionPart[];
   /** Starts every multi, for example with a fence. If it is rejected, the whole write fails with that error. */
   readonly prefix?: readonly TransactionPart[];
   /** Sends one multi at a time, so that the items commit in order even when the connection breaks. */
@@ -99,11 +99,11 @@ export function failedMultiPart(error: unknown): { readonly code: string; readon
 }
 
 /** Lazily splits the items into groups that fit into one multi. */
-function* splitIntoMultis<T>(client: Coordination, { items, partsOf }: MultiWrite<T>): Generator<readonly Written[]> {
+function* splitIntoMultis<T>(client: Coordination, { items, toParts }: MultiWrite<T>): Generator<readonly Written[]> {
   let chunk: Written[] = [];
   let bytes = 0;
   for (let index = 0; index < items.length; index += 1) {
-    const parts = partsOf(items[index] as T);
+    const parts = toParts(items[index] as T);
     const size = measureParts(client, parts);
     if (chunk.length > 0 && (chunk.length === BATCH_ITEMS_MAX || bytes + size > MULTI_BYTES_TARGET)) {
       yield chunk;

@@ -101,7 +101,7 @@ export class PrimaryStore {
    * task with the same deduplication key may have replaced it.
    */
   assign(decisions: readonly Decision[], options?: RequestOptions & { readonly specs?: SpecCache }): Promise<Refusals> {
-    const partsOf = ({ taskId, workerId, assignment, unstarted }: Decision): TransactionPart[] => [
+    const toParts = ({ taskId, workerId, assignment, unstarted }: Decision): TransactionPart[] => [
       {
         op: 'create',
         path: this.#layout.assignment(workerId, taskId),
@@ -109,7 +109,7 @@ export class PrimaryStore {
       },
       ...(unstarted === undefined ? [] : [{ op: 'delete' as const, path: this.#layout.unstarted(unstarted, taskId) }]),
     ];
-    return this.write({ items: decisions, partsOf }, options);
+    return this.write({ items: decisions, toParts }, options);
   }
 
   /** Completes attempts on behalf of lost workers. Use `provesGone` to interpret a refusal. */
@@ -120,20 +120,20 @@ export class PrimaryStore {
 
   /** Deletes assignments that never started. Their tasks wait again, with no attempt counted. */
   async takeBack(keys: readonly AssignmentKey[], options?: RequestOptions): Promise<void> {
-    const partsOf = ({ workerId, taskId }: AssignmentKey) => [
+    const toParts = ({ workerId, taskId }: AssignmentKey) => [
       { op: 'delete' as const, path: this.#layout.assignment(workerId, taskId) },
     ];
-    await this.write({ items: keys, partsOf }, options);
+    await this.write({ items: keys, toParts }, options);
   }
 
   /** Finishes waiting tasks, such as cancelled ones, and deletes their cancellation requests. */
   endWaiting(tasks: readonly WaitingCompletion[], options?: RequestOptions): Promise<Refusals> {
     const layout = this.#layout;
-    const partsOf = ({ taskId, status, hasCancelRequest }: WaitingCompletion): TransactionPart[] => [
+    const toParts = ({ taskId, status, hasCancelRequest }: WaitingCompletion): TransactionPart[] => [
       { op: 'create', path: layout.status(taskId), data: encodeStatus(status) },
       ...(hasCancelRequest ? [{ op: 'delete' as const, path: layout.cancel(taskId) }] : []),
     ];
-    return this.write({ items: tasks, partsOf }, options);
+    return this.write({ items: tasks, toParts }, options);
   }
 
   /** Writes cancellation requests into assignments. Workers see a `data_changed` event. */
@@ -157,12 +157,12 @@ export class PrimaryStore {
       const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(requests[i]) });
       open.push({ key, path: this.#layout.assignment(key.workerId, key.taskId), data, version: read.version });
     }
-    const partsOf = ({ key, path, data, version }: Relay): TransactionPart[] => [
+    const toParts = ({ key, path, data, version }: Relay): TransactionPart[] => [
       // A manual retry deletes the request with the run that it was meant for.
       { op: 'check', path: this.#layout.cancel(key.taskId) },
       { op: 'setData', path, data, version },
     ];
-    const refusals = await this.write({ items: open, partsOf }, options);
+    const refusals = await this.write({ items: open, toParts }, options);
     return open.filter((_, i) => refusals[i]?.code === 'bad_version').map(({ key }) => key);
   }
 
@@ -175,35 +175,35 @@ export class PrimaryStore {
       const guard = view.finished ? [{ op: 'check' as const, path: layout.status(view.taskId) }] : [];
       return leftovers(layout, view).map((path) => [...guard, { op: 'delete', path }]);
     });
-    await this.write({ items, partsOf: (parts) => parts }, options);
+    await this.write({ items, toParts: (parts) => parts }, options);
   }
 
   /** Requests the cancellation of tasks. An existing request is kept. */
   async requestCancels(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
-    const partsOf = (taskId: TaskId) => [{ op: 'create' as const, path: this.#layout.cancel(taskId), data: null }];
-    await this.write({ items: taskIds, partsOf }, options);
+    const toParts = (taskId: TaskId) => [{ op: 'create' as const, path: this.#layout.cancel(taskId), data: null }];
+    await this.write({ items: taskIds, toParts }, options);
   }
 
   /** Deletes finished tasks with all their records. A task that is no longer finished is kept. */
   sweep(views: readonly TaskView[], options?: RequestOptions): Promise<Refusals> {
     const layout = this.#layout;
-    const partsOf = (view: TaskView): TransactionPart[] => {
+    const toParts = (view: TaskView): TransactionPart[] => {
       // Delete the status last, or the task would appear to be waiting.
       const task = view.hasSpec ? [layout.task(view.taskId)] : [];
       const paths = [...task, ...leftovers(layout, view), layout.status(view.taskId)];
       return paths.map((path) => ({ op: 'delete', path }));
     };
-    return this.write({ items: views, partsOf }, options);
+    return this.write({ items: views, toParts }, options);
   }
 
   /** Deletes the folders of dead workers, unless they are not empty. */
   async removeFolders(workerIds: readonly string[], options?: RequestOptions): Promise<void> {
-    const partsOf = (path: string) => [{ op: 'delete' as const, path }];
+    const toParts = (path: string) => [{ op: 'delete' as const, path }];
     const batches = workerIds.map((workerId) => this.#layout.batchesOf(workerId));
-    const refusals = await this.write({ items: batches, partsOf }, options);
+    const refusals = await this.write({ items: batches, toParts }, options);
     // Delete the assignment folder last, because finding it triggers the cleanup of both.
     const left = workerIds.filter((_, at) => refusals[at]?.code !== 'not_empty');
-    await this.write({ items: left.map((workerId) => this.#layout.assignmentsOf(workerId)), partsOf }, options);
+    await this.write({ items: left.map((workerId) => this.#layout.assignmentsOf(workerId)), toParts }, options);
   }
 
   /** Reads the unread records of waiting tasks in bulk. */

@@ -77,7 +77,7 @@ export async function changeRuns(
     }
     const writes = await change.plan([...runs.values()].filter(({ taskId }) => !guard.applied.has(taskId)));
     for (const { run } of writes) guard.inDoubt.set(run.taskId, run);
-    const refusals = await writeMulti(client, { items: writes, partsOf: ({ parts }) => parts }, request);
+    const refusals = await writeMulti(client, { items: writes, toParts: ({ parts }) => parts }, request);
     for (const [at, { run }] of writes.entries()) {
       guard.inDoubt.delete(run.taskId);
       if (refusals[at] === undefined) guard.applied.add(run.taskId);

@@ -29,10 +29,10 @@ export async function sweepKeys(search: KeySearch, options?: RequestOptions): Pr
   if (suspects.length === 0) return hashes.length;
   const found = [...(await readKeys(client, { layout, hashes: suspects }, options))];
   const stale = found.filter(([, { task, takenUntil = 0 }]) => task === 'gone' && takenUntil <= now);
-  const partsOf = ([hash, { marks, version }]: readonly [string, FoundKey]) => [
+  const toParts = ([hash, { marks, version }]: readonly [string, FoundKey]) => [
     ...marks.map((taskId) => ({ op: 'delete' as const, path: layout.unstarted(hash, taskId) })),
     { op: 'delete' as const, path: layout.unique(hash), version },
   ];
-  await store.write({ items: stale, partsOf }, options);
+  await store.write({ items: stale, toParts }, options);
   return hashes.length;
 }

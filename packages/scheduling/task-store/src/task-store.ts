@@ -69,8 +69,8 @@ export class TaskStore {
   async submit(tasks: readonly NewTask[], options?: RequestOptions): Promise<readonly TaskId[]> {
     const items = tasks.map(({ taskId, spec }) => ({ taskId: checkedId(taskId), spec, data: specBytes(taskId, spec) }));
     const ordered = tasks.some(({ spec }) => hasSerialKey(spec));
-    const partsOf = (item: NewTask & { data: Buffer }) => newTaskParts(this.#layout, item, item.data);
-    const refusals = await writeMulti(this.#client, { items, partsOf, ordered }, options);
+    const toParts = (item: NewTask & { data: Buffer }) => newTaskParts(this.#layout, item, item.data);
+    const refusals = await writeMulti(this.#client, { items, toParts, ordered }, options);
     if (refusals.some((refusal) => refusal?.part === 1))
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
     this.#checkFolders(refusals);
@@ -82,8 +82,8 @@ export class TaskStore {
     items: readonly (Subscription & { readonly taskId: TaskId })[],
     options?: RequestOptions,
   ): Promise<void> {
-    const partsOf = (item: (typeof items)[number]) => [subscriptionMark(this.#layout, item.taskId, item)];
-    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
+    const toParts = (item: (typeof items)[number]) => [subscriptionMark(this.#layout, item.taskId, item)];
+    const refusals = await writeMulti(this.#client, { items, toParts }, options);
     if (refusals.some((refusal) => refusal?.code === 'no_node'))
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
   }

@@ -111,10 +111,10 @@ export class UniqueStore {
   /** Writes tasks with their keys. Returns the indexes of those that now exist. */
   async #write(claims: readonly (Claim & { readonly at: number })[], options?: RequestOptions): Promise<Set<number>> {
     const write = (ends?: 'primary') => {
-      const partsOf = (claim: Claim) => claimParts(this.#layout, { ...claim, ends });
+      const toParts = (claim: Claim) => claimParts(this.#layout, { ...claim, ends });
       return writeMulti(
         this.#client,
-        { items: claims, partsOf, ordered: claims.some(({ spec }) => hasSerialKey(spec)) },
+        { items: claims, toParts, ordered: claims.some(({ spec }) => hasSerialKey(spec)) },
         options,
       );
     };

@@ -120,7 +120,7 @@ export class WorkerStore {
       if (started === undefined) return 'announced';
       const write = { path: this.#layout.assignment(this.workerId, taskId), data: encodeAssignment(begun) };
       const items = [{ op: 'setData' as const, ...write, version: found.version }];
-      const [refusal] = await writeMulti(this.#client, { items, partsOf: (part) => [part] }, options);
+      const [refusal] = await writeMulti(this.#client, { items, toParts: (part) => [part] }, options);
       if (refusal === undefined) return 'announced';
     }
   }
@@ -234,14 +234,14 @@ export class WorkerStore {
     const layout = this.#layout;
     const owner = batch === undefined ? layout.assignment(this.workerId, taskId) : layout.batch(this.workerId, batch);
     const write = { path: layout.checkpoint(taskId), data: encodeCheckpoint(record) };
-    const partsOf = (op: 'setData' | 'create'): TransactionPart[] => [
+    const toParts = (op: 'setData' | 'create'): TransactionPart[] => [
       { op: 'check', path: owner },
       { op, ...write },
     ];
     // A concurrent save may create the checkpoint between the first two tries.
     for (const op of ['setData', 'create', 'setData'] as const) {
       if (!isActive()) return 'taken';
-      const [refusal] = await writeMulti(this.#client, { items: [op], partsOf }, options);
+      const [refusal] = await writeMulti(this.#client, { items: [op], toParts }, options);
       if (refusal === undefined) return 'saved';
       if (refusal.part === 0) break;
     }
@@ -252,10 +252,10 @@ export class WorkerStore {
   /** Publishes the progress of this worker's tasks in an ephemeral znode. */
   async tellProgress(record: ProgressRecord, options?: RequestOptions): Promise<void> {
     const write = { path: this.#layout.progressOf(this.workerId), data: encodeProgress(record) };
-    const partsOf = (part: TransactionPart) => [part];
-    const [refusal] = await writeMulti(this.#client, { items: [{ op: 'setData', ...write }], partsOf }, options);
+    const toParts = (part: TransactionPart) => [part];
+    const [refusal] = await writeMulti(this.#client, { items: [{ op: 'setData', ...write }], toParts }, options);
     if (refusal === undefined) return;
-    await writeMulti(this.#client, { items: [{ op: 'create', mode: 'ephemeral', ...write }], partsOf }, options);
+    await writeMulti(this.#client, { items: [{ op: 'create', mode: 'ephemeral', ...write }], toParts }, options);
   }
 
   /** Reads only the assignments, for example to see `cancel` after a `data_changed` event. */
@@ -336,7 +336,7 @@ export class WorkerStore {
   async handBack(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
     await writeMulti(
       this.#client,
-      { items: taskIds, partsOf: (id) => [{ op: 'delete', path: this.#layout.assignment(this.workerId, id) }] },
+      { items: taskIds, toParts: (id) => [{ op: 'delete', path: this.#layout.assignment(this.workerId, id) }] },
       options,
     );
   }
@@ -345,7 +345,7 @@ export class WorkerStore {
   async unregister(options?: RequestOptions): Promise<void> {
     await writeMulti(
       this.#client,
-      { items: [this.#layout.worker(this.workerId)], partsOf: (path) => [{ op: 'delete', path }] },
+      { items: [this.#layout.worker(this.workerId)], toParts: (path) => [{ op: 'delete', path }] },
       options,
     );
   }

@@ -88,7 +88,7 @@ test('writeMulti() splits by the encoded size that the client reports', async ()
   const sizes: number[] = [];
   const client = { partBytes: () => 2_200, multi: async (parts: unknown[]) => sizes.push(parts.length) };
   const items = Array.from({ length: 500 }, (_, n) => layout.task(idOf(n)));
-  await writeMulti(client as unknown as Coordination, { items, partsOf: (path) => [{ op: 'create', path }] });
+  await writeMulti(client as unknown as Coordination, { items, toParts: (path) => [{ op: 'create', path }] });
   expect(sizes).toEqual([238, 238, 24]);
 });
 

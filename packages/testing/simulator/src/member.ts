@@ -268,7 +268,7 @@ export class Member implements DiskListener, LinkOwner {
 
   /** Runs the checkers that an event may concern. */
   #watch(event: ReplicaEvent): void {
-    const type = typeOf(event);
+    const type = findOpType(event);
     if (type === snapshotType) this.#world.emptied(this);
     else if (type === newLeaderType) this.#named(event);
     if (mayCommit(event)) this.#world.stepped(this);
@@ -447,14 +447,14 @@ export class Member implements DiskListener, LinkOwner {
 }
 
 /** A message's type is its first byte. */
-function typeOf(event: ReplicaEvent): number | undefined {
+function findOpType(event: ReplicaEvent): number | undefined {
   return event.kind === 'zab' && event.event.kind === 'message' ? event.event.bytes[event.event.start] : undefined;
 }
 
 /** Whether an event can commit a transaction. Most cannot, and reading the replica's status is expensive. */
 function mayCommit(event: ReplicaEvent): boolean {
   if (event.kind !== 'zab') return event.kind === 'persisted' || event.kind === 'journal_failed';
-  const type = typeOf(event);
+  const type = findOpType(event);
   return type === undefined ? event.event.kind !== 'notified' : !quietTypes.has(type);
 }
 

@@ -74,7 +74,7 @@ export class World implements MemberWorld, ClientWorld {
       },
     });
     this.leaders = new Leaders(report);
-    this.membership = { version: 0, members: membersOf(setup) };
+    this.membership = { version: 0, members: listMembers(setup) };
     for (const { id } of this.membership.members) this.#add(id);
     for (const member of this.members.values()) member.start();
     for (let i = 1; i <= setup.clients; i += 1) this.addClient(`c${i}`);
@@ -233,7 +233,7 @@ export class World implements MemberWorld, ClientWorld {
   }
 }
 
-function membersOf({ participants, observers }: Setup): EnsembleMember[] {
+function listMembers({ participants, observers }: Setup): EnsembleMember[] {
   const members: EnsembleMember[] = [];
   for (let id = 1; id <= participants + observers; id += 1) {
     const role = id <= participants ? 'participant' : 'observer';

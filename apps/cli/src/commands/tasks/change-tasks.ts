@@ -85,8 +85,8 @@ async function withChangesStore({ signal }: Context, reeve: Reeve, work: StoreWo
     import('@reeve/sdk/following'),
     import('@reeve/task-store'),
   ]);
-  const { link, layout } = getSession(reeve);
-  return link.runGuarded((client, request) => work(new Store(client, layout), request), { signal });
+  const { connection, layout } = getSession(reeve);
+  return connection.runGuarded((client, request) => work(new Store(client, layout), request), { signal });
 }
 
 /** Builds the error for a task whose state does not allow the change. @throws ReeveError `task_unknown` */

@@ -34,10 +34,10 @@ async function readHandlers(context: Context): Promise<readonly HandlerSummary[]
   const { signal } = context;
   const { handlersOf, readHandlerPauses, getSession } = await import('@reeve/sdk/following');
   return withReeve(context, async (reeve) => {
-    const { link, layout } = getSession(reeve);
+    const { connection, layout } = getSession(reeve);
     const [workers, pauses] = await Promise.all([
       reeve.workers({ signal }),
-      link.run((client, request) => readHandlerPauses(client, layout, request), { signal }),
+      connection.run((client, request) => readHandlerPauses(client, layout, request), { signal }),
     ]);
     return handlersOf(workers, pauses);
   });

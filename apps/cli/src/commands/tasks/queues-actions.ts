@@ -26,12 +26,12 @@ export async function listQueues(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   const { readQueueLateness, readQueueLimits, readQueuePauses, getSession } = await import('@reeve/sdk/following');
   const queues = await withReeve(context, async (reeve) => {
-    const { link, layout } = getSession(reeve);
+    const { connection, layout } = getSession(reeve);
     const [{ queues: open }, limits, lateness, pauses] = await Promise.all([
       reeve.status({ signal }),
-      link.run((client, request) => readQueueLimits(client, layout, request), { signal }),
-      link.run((client, request) => readQueueLateness(client, layout, request), { signal }),
-      link.run((client, request) => readQueuePauses(client, layout, request), { signal }),
+      connection.run((client, request) => readQueueLimits(client, layout, request), { signal }),
+      connection.run((client, request) => readQueueLateness(client, layout, request), { signal }),
+      connection.run((client, request) => readQueuePauses(client, layout, request), { signal }),
     ]);
     const settled = new Set([...pauses.keys(), ...limits.keys(), ...lateness.keys()]);
     const idle = [...settled].filter((name) => open.every(({ queue }) => queue !== name));

@@ -64,10 +64,13 @@ export function keyLines(context: Context): (request: TaskRequest, line: number)
 
 /** @throws ReeveError `task_exists` if the task that holds the key differs from the request */
 export async function requireSame({ state, signal }: Context, request: TaskRequest, taskId: TaskId): Promise<void> {
-  const { link, layout } = getSession(state.reeve);
-  const [stored] = await link.run((client, options) => new TaskStore(client, layout).readSpecs([taskId], options), {
-    signal,
-  });
+  const { connection, layout } = getSession(state.reeve);
+  const [stored] = await connection.run(
+    (client, options) => new TaskStore(client, layout).readSpecs([taskId], options),
+    {
+      signal,
+    },
+  );
   if (stored?.kind !== 'found' || isSame(stored.value, buildSpec(request, 0))) return;
   const advice = 'Use a new Idempotency-Key for each distinct request.';
   const message = `This Idempotency-Key was already used for a different task: ${taskId}.`;

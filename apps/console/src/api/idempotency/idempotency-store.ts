@@ -71,8 +71,8 @@ export class IdempotencyStore {
   }
 
   #withClient<T>(work: (client: Coordination, directory: string) => Promise<T>): Promise<T> {
-    const { link, layout } = getSession(this.#reeve);
-    return link.run((client) => work(client, `${layout.root}/idempotency`), { timeoutMs: TIMEOUT_MS });
+    const { connection, layout } = getSession(this.#reeve);
+    return connection.run((client) => work(client, `${layout.root}/idempotency`), { timeoutMs: TIMEOUT_MS });
   }
 }
 

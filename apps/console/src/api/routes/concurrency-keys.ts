@@ -49,8 +49,8 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
     about: ({ params: { name }, body }) => ({ key: name, ...body }),
     run: async ({ state, caller, params: { name = '' }, body: { limit }, signal }) => {
       const setting = requireSetting(name);
-      const { link, layout } = getSession(state.reeve);
-      const limits = await link.run(
+      const { connection, layout } = getSession(state.reeve);
+      const limits = await connection.run(
         async (client, request) => {
           const change = { setting, limit: limit === false ? ('none' as const) : limit, by: formatAuthor(caller) };
           await limitKeys(client, layout, { ...change, ...request });

@@ -31,8 +31,8 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
     response: responses.handlerSettings,
     about: ({ params: { name }, body }) => ({ handler: name, ...body }),
     run: async ({ state, caller, params: { name: handler = '' }, body: { paused }, signal }) => {
-      const { link, layout } = getSession(state.reeve);
-      const updated = await link.run(
+      const { connection, layout } = getSession(state.reeve);
+      const updated = await connection.run(
         async (client, request) => {
           const change = { of: { handler }, by: formatAuthor(caller), ...request };
           if (paused === false) await resumeTasks(client, layout, change);

@@ -45,8 +45,8 @@ export const HOST_ROUTES: readonly ApiRoute[] = [
     about: ({ params: { name }, body }) => ({ host: name, ...body }),
     run: async ({ state, caller, params: { name: host = '' }, body: { drain: requested }, signal }) => {
       const drain = requested === false ? undefined : buildDrain(requested, formatAuthor(caller));
-      const { link, layout } = getSession(state.reeve);
-      await link.run((client, request) => drainHost({ client, layout, request }, host, drain), { signal });
+      const { connection, layout } = getSession(state.reeve);
+      await connection.run((client, request) => drainHost({ client, layout, request }, host, drain), { signal });
       state.caches.membership.expire();
       state.caches.fleets.expire();
       state.overview.expire();

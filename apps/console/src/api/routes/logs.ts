@@ -70,10 +70,10 @@ function follows({ query: { follow } }: LogRequest): boolean {
 
 function buildSources(context: LogRequest): LogSources {
   const { state, params } = context;
-  const { link, layout } = getSession(state.reeve);
+  const { connection, layout } = getSession(state.reeve);
   const token = () =>
     readShared(context, 'token for logs', (options) =>
-      link.run(
+      connection.run(
         (client) => new FleetStore(client, layout.root).ensureToken(randomBytes(LOG_TOKEN_BYTES).toString('hex')),
         options,
       ),

@@ -73,9 +73,9 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
           `Invalid queue name "${excerpt(queue)}": must be ${QUEUE_NAME_RULE}.`,
         );
       requireQueue(caller, queue);
-      const { link, layout } = getSession(state.reeve);
+      const { connection, layout } = getSession(state.reeve);
       const by = formatAuthor(caller);
-      const updated = await link.run(
+      const updated = await connection.run(
         (client, request) => changeQueue({ client, layout }, { queue, by, ...request }, body),
         { signal },
       );

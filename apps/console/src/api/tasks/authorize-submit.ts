@@ -54,11 +54,11 @@ function requireUnrestricted(caller: Caller): void {
 async function checkReplaced({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
   const { unique } = buildSpec(request, 0);
   if (unique?.ifTaken !== 'replace') return;
-  const { link, layout } = getSession(state.reeve);
+  const { connection, layout } = getSession(state.reeve);
   const read = async (client: Coordination, options: RequestOptions) => {
     const holder = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
     return holder?.task === 'waiting' ? new TaskStore(client, layout).readSpecs([holder.taskId], options) : [];
   };
-  const [replaced] = await link.run(read, { signal });
+  const [replaced] = await connection.run(read, { signal });
   if (replaced?.kind === 'found') requireQueue(caller, replaced.value.queue);
 }

@@ -75,7 +75,7 @@ export class ConsoleLinks {
   }
 
   #withStore<T>(work: (store: LinkStore) => Promise<T>): Promise<T> {
-    const { link, layout } = getSession(this.#reeve);
-    return link.run((client) => work(new LinkStore(client, layout.root)), { timeoutMs: TIMEOUT_MS });
+    const { connection, layout } = getSession(this.#reeve);
+    return connection.run((client) => work(new LinkStore(client, layout.root)), { timeoutMs: TIMEOUT_MS });
   }
 }

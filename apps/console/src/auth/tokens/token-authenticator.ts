@@ -113,8 +113,8 @@ export class TokenAuthenticator {
   }
 
   #withStore<T>(work: (store: TokenStore) => Promise<T>): Promise<T> {
-    const { link, layout } = getSession(this.#reeve);
-    return link.run((client) => work(new TokenStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
+    const { connection, layout } = getSession(this.#reeve);
+    return connection.run((client) => work(new TokenStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }
 

@@ -223,10 +223,10 @@ export class FleetController implements Controller {
         .flatMap((name) => this.#deletion('fleet-states', name)),
     ];
     if (items.length === 0) return;
-    const partsOf = ({ folder, name, part }: Item) => [
+    const toParts = ({ folder, name, part }: Item) => [
       { ...part, path: this.#paths.path(folder, name) } as TransactionPart,
     ];
-    await this.#options.store.write({ items, partsOf });
+    await this.#options.store.write({ items, toParts });
     // Read everything again: rejected items have changed, and written ones have a new version.
     for (const { folder, name } of items) this.#changed.add(this.#paths.path(folder, name));
   }

@@ -31,7 +31,7 @@ import type { PrimaryCount } from '../../election/master-count.ts';
 import type { Controller } from '../controller.ts';
 import { countTicks } from './count-ticks.ts';
 import { findKeyHolder, readScheduleContext, type ScheduleContext } from './schedule-context.ts';
-import { findAlreadyCreated, partsOf, type ScheduleWrite, type TickTask } from './schedule-write.ts';
+import { findAlreadyCreated, type ScheduleWrite, type TickTask, toParts } from './schedule-write.ts';
 
 /** Maximum number of schedules per batch. The primary's other work runs between batches. */
 const BATCH_SIZE = 100;
@@ -236,7 +236,7 @@ export class ScheduleController implements Controller {
     const { store, state } = this.#options;
     const tasks = writes.flatMap(({ made }) => made);
     state.beginSubmit(tasks);
-    const refusals = await store.write({ items: writes, partsOf: (write) => partsOf(this.#paths, write) });
+    const refusals = await store.write({ items: writes, toParts: (write) => toParts(this.#paths, write) });
     state.endSubmit(tasks);
     const again: ScheduleWrite[] = [];
     for (const [at, write] of writes.entries()) {

@@ -34,7 +34,7 @@ const PARTS_BEFORE_TASKS = 2;
 /**
  * Builds the transaction that advances the cursor and creates the tasks, if the definition and cursor are unchanged.
  */
-export function partsOf(
+export function toParts(
   paths: SchedulePaths,
   { entry, record, made, paused }: ScheduleWrite,
 ): readonly TransactionPart[] {

@@ -113,10 +113,13 @@ async function deleteAll(step: Step): Promise<void> {
 type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
 
 async function inStore({ reeve, taskIds, signal, counts }: Step, work: StoreWork): Promise<void> {
-  const { link, layout } = getSession(reeve);
-  const changed = await link.runGuarded((client, request) => work(new TaskChangesStore(client, layout), request), {
-    signal,
-  });
+  const { connection, layout } = getSession(reeve);
+  const changed = await connection.runGuarded(
+    (client, request) => work(new TaskChangesStore(client, layout), request),
+    {
+      signal,
+    },
+  );
   counts.done += changed.length;
   counts.skipped += taskIds.length - changed.length;
 }

@@ -107,11 +107,11 @@ export class RetryScope {
   }
 
   async #readWithAncestors(taskIds: readonly TaskId[], signal: AbortSignal): Promise<void> {
-    const { link, layout } = getSession(this.#reeve);
+    const { connection, layout } = getSession(this.#reeve);
     for (let unread = [...new Set(taskIds)]; unread.length > 0; ) {
       for (const some of chunk(unread, READ_MAX)) {
         const paths = some.map((taskId) => layout.task(taskId));
-        const results = await link.run((client, request) => readAll(client, paths, request), { signal });
+        const results = await connection.run((client, request) => readAll(client, paths, request), { signal });
         for (const [at, result] of results.entries()) {
           this.#members.set(some[at] as TaskId, 'data' in result ? toMember(result) : undefined);
         }

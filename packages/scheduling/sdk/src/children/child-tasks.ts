@@ -32,16 +32,20 @@ interface Submission {
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
 export class ChildTasks {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
 
   constructor({ client, root, connect }: ChildTasksOptions) {
     const layout = new Layout(root);
     const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'The worker lost its session.'));
-    this.#link = new ReconnectingClient({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
-    this.#submitter = new Submitter(this.#link, layout, () => undefined);
-    this.#handles = { link: this.#link, layout, finalStatuses: new FinalStatuses(this.#link, layout) };
+    this.#connection = new ReconnectingClient({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
+    this.#submitter = new Submitter(this.#connection, layout, () => undefined);
+    this.#handles = {
+      connection: this.#connection,
+      layout,
+      finalStatuses: new FinalStatuses(this.#connection, layout),
+    };
   }
 
   /** Executes a handler's request. `signal` aborts waits. Never rejects. */
@@ -56,7 +60,7 @@ export class ChildTasks {
 
   /** Aborts all waits. Does not close the client. */
   async close(): Promise<void> {
-    await this.#link.close();
+    await this.#connection.close();
   }
 
   #do(parent: Parent, request: ChildRequest, signal: AbortSignal): Promise<unknown> {

@@ -8,12 +8,12 @@ const PARENTS_MAX = 100;
 
 /** Caches the tags of parent tasks, which their children inherit. */
 export class ParentTags {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #cache = new Map<TaskId, Tags>();
 
-  constructor(link: ReconnectingClient, layout: Layout) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
     this.#layout = layout;
   }
 
@@ -21,7 +21,7 @@ export class ParentTags {
   async of(parent: TaskId, options: CallOptions): Promise<Tags> {
     const known = this.#cache.get(parent);
     if (known !== undefined) return known;
-    const [spec] = await this.#link.run(
+    const [spec] = await this.#connection.run(
       (client, request) => new TaskStore(client, this.#layout).readSpecs([parent], request),
       options,
     );

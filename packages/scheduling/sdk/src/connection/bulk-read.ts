@@ -18,6 +18,6 @@ export interface BulkRead {
 }
 
 /** Returns the child names of a read, or none if the znode does not exist. */
-export function namesOf(result: ReadResult | undefined): readonly string[] {
+export function toChildNames(result: ReadResult | undefined): readonly string[] {
   return result !== undefined && 'children' in result ? result.children : [];
 }

@@ -1,6 +1,6 @@
 import { isNamespaceName, NAMESPACE_DEFAULT, NAMESPACE_NAME_RULE, namespaceRoot } from '@reeve/tasks/namespace-name';
 import { ReeveError } from '../reeve-error.ts';
-import { requireText, shown } from '../submit/argument-checks.ts';
+import { quoteValue, requireText } from '../submit/argument-checks.ts';
 
 /** The connection options that an application has set. */
 export interface ConnectionTarget {
@@ -34,5 +34,5 @@ export function resolveNamespace({ namespace }: ConnectionTarget): string {
   const name: unknown = namespace ?? (process.env.REEVE_NAMESPACE || NAMESPACE_DEFAULT);
   if (isNamespaceName(name)) return name;
   const advice = `Use ${NAMESPACE_NAME_RULE}.`;
-  throw new ReeveError({ code: 'invalid_argument', advice }, `Invalid namespace name ${shown(name)}.`);
+  throw new ReeveError({ code: 'invalid_argument', advice }, `Invalid namespace name ${quoteValue(name)}.`);
 }

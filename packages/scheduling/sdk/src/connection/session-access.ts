@@ -3,7 +3,7 @@ import type { ReconnectingClient } from './reconnecting-client.ts';
 
 /** The internals of a connection. */
 export interface ReeveSession {
-  readonly link: ReconnectingClient;
+  readonly connection: ReconnectingClient;
   readonly layout: Layout;
 }
 

@@ -68,11 +68,11 @@ export class NamespaceRemoval {
       const unfinished = asked.filter((taskId) => !finished.has(taskId));
       if (unfinished.length > 0) return unfinished.length;
       // The check fails for a task that is being retried concurrently, because its status is gone.
-      const partsOf = (taskId: (typeof asked)[number]) => [
+      const toParts = (taskId: (typeof asked)[number]) => [
         { op: 'check' as const, path: this.#layout.status(taskId) },
         { op: 'delete' as const, path: this.#layout.task(taskId) },
       ];
-      await writeMulti(this.#client, { items: asked, partsOf }, this.#request);
+      await writeMulti(this.#client, { items: asked, toParts }, this.#request);
       if (await removed(this.#client, folder, this.#request)) return 0;
     }
   }

@@ -22,7 +22,7 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { readBucketSizes } from '../query/bucket-sizes.ts';
 import type { NamespaceLead } from '../query/overview.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { shown } from '../submit/argument-checks.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
 import { readLead } from './namespace-primaries.ts';
 import { namesIn } from './remove-tree.ts';
 
@@ -57,11 +57,11 @@ const READS_IN_FLIGHT = 8;
 
 /** Manages namespaces. Each has its own tasks, workers and schedules. All methods are idempotent. */
 export class Namespaces {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #root: string;
 
-  constructor(link: ReconnectingClient, root: string) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, root: string) {
+    this.#connection = connection;
     this.#root = root;
   }
 
@@ -74,7 +74,7 @@ export class Namespaces {
    */
   async create(name: string, options?: CallOptions): Promise<CreatedNamespace> {
     checkName(name);
-    return this.#link.run(async (client, request) => {
+    return this.#connection.run(async (client, request) => {
       const store = new NamespaceStore(client, this.#root, request);
       const result = await store.create(name);
       const stored = await store.existing(name);
@@ -90,7 +90,7 @@ export class Namespaces {
 
   /** Lists all namespaces, starting with the default one. */
   async list(options?: CallOptions): Promise<readonly NamespaceReport[]> {
-    return this.#link.run(async (client, request) => {
+    return this.#connection.run(async (client, request) => {
       const store = new NamespaceStore(client, this.#root, request);
       const names = await store.names();
       const found = new Map<string, NamespaceReport>();
@@ -105,7 +105,7 @@ export class Namespaces {
   /** Returns one namespace. Rejects with `namespace_unknown`. */
   async get(name: string, options?: CallOptions): Promise<NamespaceReport> {
     checkName(name);
-    return this.#link.run(async (client, request) => {
+    return this.#connection.run(async (client, request) => {
       const store = new NamespaceStore(client, this.#root, request);
       return this.#buildReport(client, await store.known(name), request);
     }, options);
@@ -122,9 +122,9 @@ export class Namespaces {
     if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot have limits.`);
     for (const [bound, max] of Object.entries(change)) {
       if (max === null || max === undefined || (Number.isSafeInteger(max) && max > 0)) continue;
-      throw invalidArgument(`Invalid \`${bound}\` limit ${shown(max)}: expected a positive integer or null.`);
+      throw invalidArgument(`Invalid \`${bound}\` limit ${quoteValue(max)}: expected a positive integer or null.`);
     }
-    await this.#link.run(
+    await this.#connection.run(
       (client, request) => new NamespaceStore(client, this.#root, request).limit(name, change),
       options,
     );
@@ -142,14 +142,14 @@ export class Namespaces {
     checkName(name);
     if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot be deleted.`);
     if (confirm !== name) {
-      throw invalidArgument(`\`confirm\` must be the namespace name ${shown(name)}; got ${shown(confirm)}.`);
+      throw invalidArgument(`\`confirm\` must be the namespace name ${quoteValue(name)}; got ${quoteValue(confirm)}.`);
     }
     const { NamespaceRemoval } = await import('./namespace-removal.ts');
-    const call = this.#link.call(options);
+    const call = this.#connection.call(options);
     const place = { root: this.#root, namespace: name };
     try {
-      await this.#link.repeat(call, (client) => new NamespaceStore(client, this.#root, call.request).known(name));
-      await this.#link.repeat(call, (client) => new NamespaceRemoval(client, place, call.request).run());
+      await this.#connection.repeat(call, (client) => new NamespaceStore(client, this.#root, call.request).known(name));
+      await this.#connection.repeat(call, (client) => new NamespaceRemoval(client, place, call.request).run());
     } finally {
       call.dispose();
     }
@@ -204,7 +204,7 @@ async function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
 /** @throws ReeveError `invalid_argument` */
 function checkName(name: unknown): void {
   if (!isNamespaceName(name))
-    throw invalidArgument(`Invalid namespace name ${shown(name)}: use ${NAMESPACE_NAME_RULE}.`);
+    throw invalidArgument(`Invalid namespace name ${quoteValue(name)}: use ${NAMESPACE_NAME_RULE}.`);
 }
 
 function invalidArgument(message: string): ReeveError {

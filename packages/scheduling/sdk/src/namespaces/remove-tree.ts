@@ -21,8 +21,8 @@ export async function removeTree(client: Coordination, path: string, request: Re
 /** Deletes sibling znodes and their subtrees. */
 async function removeAll(client: Coordination, paths: readonly string[], request: RequestOptions): Promise<void> {
   for (const path of await findNonEmptyBuckets(client, paths, request)) await removeTree(client, path, request);
-  const partsOf = (path: string) => [{ op: 'delete' as const, path }];
-  const refusals = await writeMulti(client, { items: paths, partsOf }, request);
+  const toParts = (path: string) => [{ op: 'delete' as const, path }];
+  const refusals = await writeMulti(client, { items: paths, toParts }, request);
   for (const [at, refusal] of refusals.entries()) {
     if (refusal?.code === 'not_empty') await removeTree(client, paths[at] as string, request);
   }

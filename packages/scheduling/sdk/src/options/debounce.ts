@@ -1,5 +1,5 @@
 import { debounceLimitKey, isUniqueKey, KEYS_MAX, type TaskSpec, UNIQUE_KEY_RULE } from '@reeve/tasks';
-import { shown } from '../submit/argument-checks.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { hashUniqueKey } from '../submit/unique-options.ts';
 import { parseDurationOption } from './resolve-options.ts';
@@ -31,14 +31,15 @@ export function withDebounce(spec: TaskSpec, options: TaskOptions): TaskSpec {
 
 function parseDebounce({ debounce, unique, delayMs, runAt }: TaskOptions) {
   if (typeof debounce !== 'object' || debounce === null)
-    throw invalid(`\`debounce\` must be an object; got ${shown(debounce)}.`, EXAMPLE);
+    throw invalid(`\`debounce\` must be an object; got ${quoteValue(debounce)}.`, EXAMPLE);
   const unknown = Object.keys(debounce).find((field) => !FIELDS.includes(field));
-  if (unknown !== undefined) throw invalid(`Unknown field ${shown(unknown)} in \`debounce\`.`, EXAMPLE);
+  if (unknown !== undefined) throw invalid(`Unknown field ${quoteValue(unknown)} in \`debounce\`.`, EXAMPLE);
   const conflict = unique !== undefined ? 'unique' : delayMs ? 'delay' : runAt !== undefined ? 'runAt' : undefined;
   if (conflict !== undefined)
     throw invalid(`A task cannot have both "debounce" and "${conflict}".`, 'Remove one of them.');
   const { key, wait, maxWait } = debounce;
-  if (!isUniqueKey(key)) throw invalid(`Invalid debounce.key ${shown(key)}.`, `Use ${UNIQUE_KEY_RULE}. ${EXAMPLE}`);
+  if (!isUniqueKey(key))
+    throw invalid(`Invalid debounce.key ${quoteValue(key)}.`, `Use ${UNIQUE_KEY_RULE}. ${EXAMPLE}`);
   const waitMs = parseDurationOption(wait, 'debounce.wait');
   const maxWaitMs = maxWait === undefined ? undefined : parseDurationOption(maxWait, 'debounce.maxWait');
   if (maxWaitMs !== undefined && maxWaitMs < waitMs)

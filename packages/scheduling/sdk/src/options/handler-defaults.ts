@@ -2,7 +2,7 @@ import type { AttemptOptions } from '@reeve/tasks';
 import { RETRIES_MAX } from '@reeve/tasks/task';
 import type { Handler } from '../handlers/handler.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { shown } from '../submit/argument-checks.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid, within } from '../submit/invalid-task.ts';
 import { resolveOptions } from './resolve-options.ts';
 import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
@@ -61,7 +61,10 @@ export function checkHandler(handler: Handler, name: string): void {
 function checkDefaults(defaults: HandlerDefaults, name: string): void {
   try {
     if (typeof defaults !== 'object' || defaults === null)
-      throw invalid(`Expected an object; got ${shown(defaults)}.`, "Example: defaults: { retries: 5, backoff: '2s' }.");
+      throw invalid(
+        `Expected an object; got ${quoteValue(defaults)}.`,
+        "Example: defaults: { retries: 5, backoff: '2s' }.",
+      );
     const options: TaskOptions = resolveOptions(defaults);
     const single = (['id', 'runAt', 'retryOf'] as const).find((option) => options[option] !== undefined);
     if (single !== undefined) throw invalid(`"${single}" describes a single task.`, 'Pass it to submit().');
@@ -70,7 +73,7 @@ function checkDefaults(defaults: HandlerDefaults, name: string): void {
       throw invalid('An at-most-once task cannot have retries.', 'Remove "once" or "retries".');
   } catch (cause) {
     if (!(cause instanceof ReeveError)) throw cause;
-    const message = `Invalid defaults of handler ${shown(name)}: ${cause.message}`;
+    const message = `Invalid defaults of handler ${quoteValue(name)}: ${cause.message}`;
     throw new ReeveError({ ...cause.facts, code: 'invalid_argument' }, message, { cause });
   }
 }

@@ -1,5 +1,5 @@
 import { DURATION_MS_MAX, nearest, parseDurationMs, parseMebibytes } from '@reeve/base';
-import { shown } from '../submit/argument-checks.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
 import { type AliasKind, isAlias, OPTION_ALIASES, OPTION_NAMES, TASK_OPTIONS } from './task-options.ts';
@@ -36,7 +36,7 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
     const value: unknown = options[name];
     if (CANONICAL.has(name) || value === undefined) continue;
     if (!isAlias(name)) {
-      warnOnce(`Unknown task option ${shown(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
+      warnOnce(`Unknown task option ${quoteValue(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
       continue;
     }
     resolved ??= { ...options } as Record<string, unknown>;
@@ -66,7 +66,7 @@ export function parseDurationOption(value: unknown, name: string): number {
   const ms = typeof value === 'string' ? parseDurationMs(value) : value;
   if (typeof ms === 'number' && Number.isInteger(ms) && ms >= 0 && ms <= DURATION_MS_MAX) return ms;
   throw invalid(
-    `Invalid ${name} ${shown(value)}.`,
+    `Invalid ${name} ${quoteValue(value)}.`,
     "Use a duration of at most ten years, such as '30s', '5m' or '1h30m', or whole milliseconds.",
   );
 }
@@ -75,9 +75,9 @@ function convert(kind: AliasKind, value: unknown, name: string): unknown {
   if (kind === 'duration') return parseDurationOption(value, name);
   if (kind === 'once') {
     if (typeof value === 'boolean') return value ? 'once' : 'repeatable';
-    throw invalid(`Invalid ${name} ${shown(value)}.`, 'Use true or false.');
+    throw invalid(`Invalid ${name} ${quoteValue(value)}.`, 'Use true or false.');
   }
   const mebibytes = typeof value === 'string' ? parseMebibytes(value) : value;
   if (typeof mebibytes === 'number') return mebibytes;
-  throw invalid(`Invalid ${name} ${shown(value)}.`, "Use a size such as '512M' or '2G', or a number of MiB.");
+  throw invalid(`Invalid ${name} ${quoteValue(value)}.`, "Use a size such as '512M' or '2G', or a number of MiB.");
 }

@@ -1,5 +1,5 @@
 import { nearest } from '@reeve/base';
-import { shown } from '../submit/argument-checks.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
 
 /** Bounds the memory of a process that passes ever new names. */
 const WARNINGS_MAX = 100;
@@ -51,6 +51,6 @@ export function warnUnknownOptions(options: object, { of, known, nested }: Known
     const meant = BULLMQ_NAMES[of]?.get(name) ?? nearest(name.slice(0, 200), known);
     const suggestion = meant === undefined ? '' : `Did you mean "${meant}"?`;
     const advice = nested?.names.includes(name) ? `Move it under "${nested.under}".` : suggestion;
-    warnOnce(`Unknown option ${shown(name)} of ${of} is ignored. ${advice}`);
+    warnOnce(`Unknown option ${quoteValue(name)} of ${of} is ignored. ${advice}`);
   }
 }

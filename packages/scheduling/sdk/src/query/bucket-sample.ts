@@ -35,7 +35,7 @@ export const FINISHED: Sampling = {
 };
 
 /** Picks the first non-empty buckets that fit the budget, and at least one. */
-export function sampleOf(sizes: readonly BucketSize[], { count, cost }: Sampling): BucketSample {
+export function sampleBuckets(sizes: readonly BucketSize[], { count, cost }: Sampling): BucketSample {
   const names = new Set<string>();
   let [all, seen, spent] = [0, 0, 0];
   for (const size of sizes) {

@@ -46,10 +46,10 @@ export class MatchingTasks {
 
   /** Yields all candidates in batches. */
   async *all(signal: AbortSignal): AsyncGenerator<TaskIndex> {
-    const { link, layout } = this.#session;
+    const { connection, layout } = this.#session;
     for (const names of chunk(buckets, BUCKETS_PER_SCAN)) {
       const open = new Set<TaskId>();
-      const taskIds = await link.run(
+      const taskIds = await connection.run(
         async (client, request) => {
           const found: TaskId[] = [];
           for await (const bucket of scanBuckets(client, { layout, request }, names)) {
@@ -72,8 +72,8 @@ export class MatchingTasks {
     open: ReadonlySet<TaskId> = new Set(),
   ): Promise<TaskIndex> {
     await this.#loadReleases(signal);
-    const { link } = this.#session;
-    return link.run((client, request) => this.#read(client, { taskIds, open, request }), { signal });
+    const { connection } = this.#session;
+    return connection.run((client, request) => this.#read(client, { taskIds, open, request }), { signal });
   }
 
   async #read(client: Coordination, { taskIds, open, request }: ToRead): Promise<TaskIndex> {

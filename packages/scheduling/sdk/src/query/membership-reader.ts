@@ -1,7 +1,7 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import { readBatchedTasks } from '@reeve/task-store';
 import { decodePrimary, isNotificationWorker, type Layout, type PrimaryRecord, type WorkerRecord } from '@reeve/tasks';
-import { bulkRead, namesOf } from '../connection/bulk-read.ts';
+import { bulkRead, toChildNames } from '../connection/bulk-read.ts';
 import { decodeWorkerAnnouncement } from '../watch/worker-change.ts';
 
 /** A connected worker. */
@@ -67,7 +67,7 @@ export class MembershipReader {
       const record = results[2 * at];
       if (record === undefined || !('data' in record)) return [];
       const inBatches = batched.filter((owner) => owner === workerId).length;
-      const assigned = namesOf(results[2 * at + 1]).length + inBatches;
+      const assigned = toChildNames(results[2 * at + 1]).length + inBatches;
       return [withDrain({ workerId, assigned, ...decodeWorkerAnnouncement(record.data) })];
     });
   }
@@ -119,7 +119,7 @@ export class MembershipReader {
 
   async #names(path: string): Promise<readonly string[]> {
     const [folder] = await this.#read([{ op: 'getChildren', path }]);
-    return namesOf(folder);
+    return toChildNames(folder);
   }
 
   #read(parts: Parameters<Coordination['multiRead']>[0]): Promise<readonly ReadResult[]> {

@@ -2,7 +2,7 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
 import { buckets, type Layout, taskIdTime } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
-import { type BucketSample, type BucketSize, FINISHED, sampleOf, UNFINISHED } from './bucket-sample.ts';
+import { type BucketSample, type BucketSize, FINISHED, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import { MembershipReader } from './membership-reader.ts';
 import type { LostWorker, Overview, QueueSummary, TaskCounts } from './overview.ts';
@@ -37,7 +37,7 @@ export class OverviewReader {
       scanAssignments(this.#client, this.#scan),
       readBucketSizes(this.#client, this.#scan),
     ]);
-    const [unfinished, finished] = [sampleOf(sizes, UNFINISHED), sampleOf(sizes, FINISHED)];
+    const [unfinished, finished] = [sampleBuckets(sizes, UNFINISHED), sampleBuckets(sizes, FINISHED)];
     const tally = await this.#tally({ unfinished, finished }, running);
     const { factor } = unfinished;
     const waiting = tally.waiting.toSorted((a, b) => (a.taskId < b.taskId ? -1 : 1));

@@ -1,7 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
 import type { TaskId, TaskSpec } from '@reeve/tasks';
-import { sampleOf, UNFINISHED } from './bucket-sample.ts';
+import { sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import { type Running, type ScanOptions, scanBuckets } from './task-scan.ts';
 
@@ -26,7 +26,7 @@ export async function readPossibleChildren(
   running: Running,
 ): Promise<readonly TaskSpec[]> {
   const [oldest] = [...running.keys()].toSorted();
-  const { names } = sampleOf(await readBucketSizes(client, scan), UNFINISHED);
+  const { names } = sampleBuckets(await readBucketSizes(client, scan), UNFINISHED);
   const found: TaskId[] = [];
   for await (const { asked, finished } of scanBuckets(client, scan, [...names])) {
     for (const taskId of asked) {

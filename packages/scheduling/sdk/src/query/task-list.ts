@@ -3,8 +3,8 @@ import { type TaskDescription, TaskStore } from '@reeve/task-store';
 import { type Layout, type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { shown } from '../submit/argument-checks.ts';
-import { tagsOf, taskIdOf } from '../submit/task-request.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
+import { parseTags, taskIdOf } from '../submit/task-request.ts';
 import { type Bucket, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
 
 /** The state of a task: `waiting`, `running` (including about to start), or its outcome. */
@@ -70,7 +70,7 @@ export class TaskLister {
     const limit = checkedLimit(options.limit ?? LIMIT_DEFAULT);
     checkState(options.state);
     if (options.parent !== undefined) taskIdOf(options.parent);
-    if (options.tags !== undefined) tagsOf(options.tags);
+    if (options.tags !== undefined) parseTags(options.tags);
     const running = await scanAssignments(this.#client, { layout: this.#layout, request: this.#request });
     const taskIds = await this.#newestIds(options, running);
     const tasks: TaskSummary[] = [];
@@ -193,7 +193,7 @@ const STATES: Readonly<Record<TaskState, true>> = {
 /** For JavaScript callers, because an unknown state would silently match nothing. */
 function checkState(state: TaskState | undefined): void {
   if (state === undefined || Object.hasOwn(STATES, state)) return;
-  const message = `Invalid \`state\` ${shown(state)}: expected one of ${Object.keys(STATES).join(', ')}.`;
+  const message = `Invalid \`state\` ${quoteValue(state)}: expected one of ${Object.keys(STATES).join(', ')}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
@@ -201,6 +201,6 @@ function checkedLimit(limit: number): number {
   if (Number.isInteger(limit) && limit >= 1 && limit <= LIMIT_MAX) return limit;
   throw new ReeveError(
     { code: 'invalid_argument' },
-    `Invalid \`limit\` ${shown(limit)}: expected an integer between 1 and ${LIMIT_MAX}.`,
+    `Invalid \`limit\` ${quoteValue(limit)}: expected an integer between 1 and ${LIMIT_MAX}.`,
   );
 }

@@ -2,7 +2,7 @@ import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { readBatchedTasks } from '@reeve/task-store';
 import { buckets, type Layout, type TaskId } from '@reeve/tasks';
-import { bulkRead, namesOf } from '../connection/bulk-read.ts';
+import { bulkRead, toChildNames } from '../connection/bulk-read.ts';
 
 /** The number of buckets listed per request. With a million tasks, each listing is about 160 kB. */
 const FOLDERS_PER_READ = 16;
@@ -59,5 +59,5 @@ export async function listFolders(
 ): Promise<readonly (readonly TaskId[])[]> {
   const parts = paths.map((path) => ({ op: 'getChildren', path }) as const);
   const results = await bulkRead(client, { parts, perRequest: FOLDERS_PER_READ, request });
-  return results.map((result) => namesOf(result) as readonly TaskId[]);
+  return results.map((result) => toChildNames(result) as readonly TaskId[]);
 }

@@ -13,18 +13,18 @@ const SINGLE_WATCHES_MAX = 8;
 
 /** Waits for the final statuses of tasks. */
 export class FinalStatuses {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #follower: StatusFollower;
   readonly #monitor: WaitMonitor;
   /** Tasks with their own watch. A watch outlives a caller that gives up, and is reused by the next one. */
   readonly #armed = new Map<TaskId, SingleWatch>();
 
-  constructor(link: ReconnectingClient, layout: Layout) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
     this.#layout = layout;
-    this.#follower = new StatusFollower(link, layout);
-    this.#monitor = new WaitMonitor(link, layout);
+    this.#follower = new StatusFollower(connection, layout);
+    this.#monitor = new WaitMonitor(connection, layout);
   }
 
   /** Waits for the final status of a task. Rejects when the task is deleted or the wait is deadlocked. */
@@ -63,7 +63,7 @@ export class FinalStatuses {
     };
     this.#armed.set(taskId, watch);
     try {
-      await this.#link.repeat(call, async (client) => {
+      await this.#connection.repeat(call, async (client) => {
         const onEvent = ({ content }: WatchedEvent) => fire(content && decodeStatusEvent(content));
         const stat = await client.exists(this.#layout.status(taskId), { ...call.request, watch: onEvent });
         // Fire the watch, because other callers that share it may have read before the status existed.
@@ -78,7 +78,7 @@ export class FinalStatuses {
   }
 
   async #read(taskId: TaskId, call: Call): Promise<TaskStatus | undefined> {
-    const [status] = await this.#link.repeat(call, (client) =>
+    const [status] = await this.#connection.repeat(call, (client) =>
       new TaskStore(client, this.#layout).readStatuses([taskId], call.request),
     );
     if (status?.kind === 'unreadable') throw status.error;

@@ -21,7 +21,7 @@ interface Awaited {
  * there are waiters, across sessions.
  */
 export class StatusFollower {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #awaited = new Map<TaskId, Awaited>();
   /** Awaited tasks that may have a status: announced, or not read since the watch was set. */
@@ -29,8 +29,8 @@ export class StatusFollower {
   #wake = deferred();
   #isFollowing = false;
 
-  constructor(link: ReconnectingClient, layout: Layout) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
     this.#layout = layout;
   }
 
@@ -70,7 +70,7 @@ export class StatusFollower {
   /** Never rejects. A failure is passed to all waiters. */
   async #follow(): Promise<void> {
     this.#isFollowing = true;
-    const call = this.#link.call({});
+    const call = this.#connection.call({});
     try {
       while (this.#awaited.size > 0) await this.#followSession(call);
     } catch (error) {
@@ -99,7 +99,7 @@ export class StatusFollower {
   }
 
   #arm(call: Call): Promise<ArmedWatch> {
-    return this.#link.repeat(call, (client) =>
+    return this.#connection.repeat(call, (client) =>
       armWatch(client, {
         path: this.#layout.statuses,
         request: call.request,
@@ -140,7 +140,7 @@ export class StatusFollower {
 
   async #check(call: Call): Promise<void> {
     const taskIds = this.#takeUnchecked();
-    const statuses = await this.#link.repeat(call, (client) =>
+    const statuses = await this.#connection.repeat(call, (client) =>
       new TaskStore(client, this.#layout).readStatuses(taskIds, call.request),
     );
     for (const [at, status] of statuses.entries()) {

@@ -14,7 +14,7 @@ import type { Wait } from './wait-monitor.ts';
 
 /** The state shared by all handles of one connection. */
 export interface HandleContext {
-  readonly link: ReconnectingClient;
+  readonly connection: ReconnectingClient;
   readonly layout: Layout;
   readonly finalStatuses: FinalStatuses;
   /** The task whose attempt is calling, if any. */
@@ -48,7 +48,7 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   async finished({ signal, timeoutMs }: CallOptions = {}): Promise<TaskStatus> {
     const waiter = this.#context.caller?.();
     if (this.joined) await this.#describe({ signal, timeoutMs });
-    const call = this.#context.link.call({ signal, timeoutMs });
+    const call = this.#context.connection.call({ signal, timeoutMs });
     // Inside a handler, this frees the slot during the wait.
     const endWait = waitForTask();
     try {
@@ -89,8 +89,8 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   }
 
   async #describe(options?: CallOptions): Promise<TaskDescription> {
-    const { link, layout } = this.#context;
-    const found = await link.run(
+    const { connection, layout } = this.#context;
+    const found = await connection.run(
       (client, request) => new TaskStore(client, layout).describe(this.taskId, request),
       options,
     );
@@ -99,8 +99,8 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   }
 
   #explain(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | typeof NO_PRIMARY> {
-    const { link, layout } = this.#context;
-    return link.run(async (client, request) => {
+    const { connection, layout } = this.#context;
+    return connection.run(async (client, request) => {
       const [reason] = await explainTasks(client, { layout, request }, [task]);
       return reason as WaitingReason | typeof NO_PRIMARY;
     }, options);
@@ -110,8 +110,8 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
     work: (store: TaskChangesStore, request: GuardedOptions) => Promise<T>,
     options?: CallOptions,
   ): Promise<T> {
-    const { link, layout } = this.#context;
-    return link.runGuarded((client, request) => work(new TaskChangesStore(client, layout), request), options);
+    const { connection, layout } = this.#context;
+    return connection.runGuarded((client, request) => work(new TaskChangesStore(client, layout), request), options);
   }
 }
 

@@ -19,7 +19,7 @@ export interface TaskFate {
 }
 
 /** Summarizes the state of tasks. Omits tasks that no longer exist. */
-export async function fatesOf(
+export async function readTaskFates(
   client: Coordination,
   scan: ScanOptions,
   taskIds: readonly TaskId[],

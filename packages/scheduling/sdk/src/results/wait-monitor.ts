@@ -34,13 +34,13 @@ interface Progress {
  * so that a short wait costs no request, and a deletion is noticed even when its event was lost with a connection.
  */
 export class WaitMonitor {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #waits = new Map<Wait, Progress>();
   #isTicking = false;
 
-  constructor(link: ReconnectingClient, layout: Layout) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
     this.#layout = layout;
   }
 
@@ -67,7 +67,8 @@ export class WaitMonitor {
       due.set(wait, progress);
     }
     // The waits report connection errors themselves, and the next check tries again.
-    if (due.size > 0) await this.#link.run((client, request) => this.#check(client, due, request)).catch(() => {});
+    if (due.size > 0)
+      await this.#connection.run((client, request) => this.#check(client, due, request)).catch(() => {});
     this.#scheduleTick();
   }
 

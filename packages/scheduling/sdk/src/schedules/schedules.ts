@@ -5,7 +5,7 @@ import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { fatesOf } from '../results/task-fates.ts';
+import { readTaskFates } from '../results/task-fates.ts';
 import {
   type BackfilledTick,
   type BackfillOptions,
@@ -54,11 +54,11 @@ type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T
 
 /** Manages schedules, which submit tasks at recurring times. */
 export class Schedules {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
 
-  constructor(link: ReconnectingClient, layout: Layout) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
     this.#layout = layout;
   }
 
@@ -224,7 +224,7 @@ export class Schedules {
   }
 
   #run<T>(options: CallOptions | undefined, work: Work<T>): Promise<T> {
-    return this.#link.run(async (client: Coordination, request: RequestOptions) => {
+    return this.#connection.run(async (client: Coordination, request: RequestOptions) => {
       // Applications without schedules do not load these modules.
       const [library, stores] = await Promise.all([import('@reeve/schedules'), import('@reeve/task-store/schedules')]);
       const scan = { client, layout: this.#layout, request };
@@ -243,7 +243,7 @@ async function buildReports(
   found: readonly StoredSchedule[],
   { library, scan, ticks }: ReportContext,
 ): Promise<readonly ScheduleReport[]> {
-  const fates = await fatesOf(scan.client, scan, [...new Set(found.flatMap(listRelevantTasks))]);
+  const fates = await readTaskFates(scan.client, scan, [...new Set(found.flatMap(listRelevantTasks))]);
   const now = Date.now();
   return found.map((stored) => buildReport(stored, { library, now, ticks, fates }));
 }

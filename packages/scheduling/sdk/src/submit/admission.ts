@@ -8,13 +8,13 @@ const CACHE_MS = 100;
 
 /** Checks the namespace quota before a submit. The default namespace has none. */
 export class Admission {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #namespace: string | undefined;
   #openUntil = 0;
 
-  constructor(link: ReconnectingClient, layout: Layout) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
     this.#layout = layout;
     this.#namespace = namespaceAt(layout.root)?.namespace;
   }
@@ -23,7 +23,7 @@ export class Admission {
   async check(options: CallOptions): Promise<void> {
     const namespace = this.#namespace;
     if (namespace === undefined || performance.now() < this.#openUntil) return;
-    await this.#link.run(async (client, request) => {
+    await this.#connection.run(async (client, request) => {
       const [found] = await client.multiRead([{ op: 'getData', path: this.#layout.full }], request);
       if (found === undefined || !('data' in found) || found.data === null) return;
       throw new TaskStoreError({ code: 'namespace_full', namespace, ...decodeFullness(found.data) });

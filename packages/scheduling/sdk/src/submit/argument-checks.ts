@@ -4,7 +4,7 @@ import { ReeveError } from '../reeve-error.ts';
 /** @throws ReeveError `invalid_argument` unless it is a number of milliseconds */
 export function requireMilliseconds(value: unknown, name: string): void {
   if (typeof value === 'number' && !Number.isNaN(value)) return;
-  throw invalidArgument(`\`${name}\` must be a number of milliseconds; got ${shown(value)}.`);
+  throw invalidArgument(`\`${name}\` must be a number of milliseconds; got ${quoteValue(value)}.`);
 }
 
 /** @throws ReeveError `invalid_argument` unless the value is an `AbortSignal` or undefined */
@@ -17,13 +17,13 @@ export function requireSignal(value: unknown): void {
 /** @throws ReeveError `invalid_argument` unless the value is a string or undefined */
 export function requireText(value: unknown, name: string): void {
   if (value === undefined || typeof value === 'string') return;
-  throw invalidArgument(`\`${name}\` must be a string; got ${shown(value)}.`);
+  throw invalidArgument(`\`${name}\` must be a string; got ${quoteValue(value)}.`);
 }
 
 /** @throws ReeveError `invalid_argument` unless the value is an object */
 export function requireOptions(value: unknown, advice: string): void {
   if (typeof value === 'object' && value !== null) return;
-  throw invalidArgument(`Expected an options object; got ${shown(value)}.`, { advice });
+  throw invalidArgument(`Expected an options object; got ${quoteValue(value)}.`, { advice });
 }
 
 function isObject(value: unknown, member: string): boolean {
@@ -37,7 +37,7 @@ function invalidArgument(message: string, more: { readonly advice?: string } = {
 const SHOWN_MAX = 200;
 
 /** Formats a value for an error message, truncated to 200 characters. */
-export function shown(value: unknown): string {
+export function quoteValue(value: unknown): string {
   const text = String(value);
   const excerpt = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
   return typeof value === 'string' ? JSON.stringify(excerpt) : excerpt;

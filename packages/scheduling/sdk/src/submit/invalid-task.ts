@@ -1,5 +1,5 @@
 import { ReeveError } from '../reeve-error.ts';
-import { shown } from './argument-checks.ts';
+import { quoteValue } from './argument-checks.ts';
 
 /** Creates an `invalid_task` error. */
 export function invalid(message: string, advice?: string): ReeveError {
@@ -13,5 +13,5 @@ export function within(
 ): number {
   const { name, min, max } = bounds;
   if (Number.isInteger(value) && value >= min && value <= max) return value;
-  throw invalid(`\`${name}\` must be an integer between ${min} and ${max}; got ${shown(value)}.`);
+  throw invalid(`\`${name}\` must be an integer between ${min} and ${max}; got ${quoteValue(value)}.`);
 }

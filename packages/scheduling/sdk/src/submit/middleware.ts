@@ -3,7 +3,7 @@ import { SPEC_DEFAULTS } from '@reeve/tasks';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
-import { shown } from './argument-checks.ts';
+import { quoteValue } from './argument-checks.ts';
 import { checkTask } from './submitter.ts';
 import type { CommandRequest, HandlerRequest, TaskRequest } from './task-request.ts';
 
@@ -31,7 +31,7 @@ export function requireMiddleware(value: unknown): void {
   if (Array.isArray(value) && value.every((one) => typeof one === 'function')) return;
   throw new ReeveError(
     { code: 'invalid_argument', advice: 'Example: middleware: [async (task, next) => next()].' },
-    `\`middleware\` must be an array of functions; got ${shown(value)}.`,
+    `\`middleware\` must be an array of functions; got ${quoteValue(value)}.`,
   );
 }
 

@@ -1,5 +1,5 @@
 import { NOTIFY_URL_MAX, type TaskSpec } from '@reeve/tasks';
-import { shown } from './argument-checks.ts';
+import { quoteValue } from './argument-checks.ts';
 import { invalid } from './invalid-task.ts';
 
 /**
@@ -13,11 +13,11 @@ export function isNotifyUrl(text: unknown): text is string {
 }
 
 /** Validates and normalizes the `notify` option. @throws ReeveError `invalid_task` */
-export function notifyOf(notify: string | undefined): Pick<TaskSpec, 'notify'> {
+export function parseNotify(notify: string | undefined): Pick<TaskSpec, 'notify'> {
   if (notify === undefined) return {};
   if (isNotifyUrl(notify)) return { notify: new URL(notify).href };
   const advice =
     `Use an HTTP(S) URL without credentials of at most ${NOTIFY_URL_MAX} characters, such as ` +
     'https://example.com/hook.';
-  throw invalid(`Invalid \`notify\` URL ${shown(notify)}.`, advice);
+  throw invalid(`Invalid \`notify\` URL ${quoteValue(notify)}.`, advice);
 }

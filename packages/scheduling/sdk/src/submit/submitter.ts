@@ -16,12 +16,12 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { Admission } from './admission.ts';
-import { shown } from './argument-checks.ts';
+import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { submitTraced } from './tracing.ts';
-import { thenOf, type UniqueThen } from './unique-options.ts';
+import { parseUniqueThen, type UniqueThen } from './unique-options.ts';
 import { type OrderedCallOptions, type Placed, submitUnique } from './unique-submitter.ts';
 
 /** Options for `submitMany` and `submitAll`. */
@@ -54,7 +54,7 @@ const BATCH_MAX = 10_000;
 
 /** Builds and writes tasks. Ids are generated on the client, so an unacknowledged write can be repeated safely. */
 export class Submitter {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #admission: Admission;
   readonly #parentTags: ParentTags;
@@ -62,11 +62,11 @@ export class Submitter {
   readonly #parent: () => TaskId | undefined;
 
   /** @param parent returns the task whose attempt is submitting, if any */
-  constructor(link: ReconnectingClient, layout: Layout, parent: () => TaskId | undefined) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout, parent: () => TaskId | undefined) {
+    this.#connection = connection;
     this.#layout = layout;
-    this.#admission = new Admission(link, layout);
-    this.#parentTags = new ParentTags(link, layout);
+    this.#admission = new Admission(connection, layout);
+    this.#parentTags = new ParentTags(connection, layout);
     this.#parent = parent;
   }
 
@@ -151,7 +151,7 @@ export class Submitter {
     const others = unique.length === 0 ? tasks : tasks.filter((task) => !isUnique(task));
     const existing =
       others.length === 0 ? new Map<TaskId, DuplicateOrigin>() : await this.#submitOthers(others, options);
-    const places = { link: this.#link, layout: this.#layout };
+    const places = { connection: this.#connection, layout: this.#layout };
     const found = unique.length === 0 ? [] : await submitUnique(places, unique, options);
     const joined = new Map(unique.flatMap(({ taskId }, i) => (found[i]?.how === 'joined' ? [[taskId, found[i]]] : [])));
     const isOld = (task: OwnTask) => (isUnique(task) ? !joined.has(task.taskId) : existing.has(task.taskId));
@@ -168,7 +168,7 @@ export class Submitter {
   /** Submits tasks without deduplication keys. Returns those whose id already existed. */
   async #submitOthers(tasks: readonly NewTask[], options: CallOptions): Promise<ReadonlyMap<TaskId, DuplicateOrigin>> {
     let tries = 0;
-    const existing = await this.#link.run((client, request) => {
+    const existing = await this.#connection.run((client, request) => {
       tries += 1;
       return new TaskStore(client, this.#layout).submit(tasks, request);
     }, options);
@@ -186,7 +186,7 @@ export class Submitter {
     options: CallOptions,
   ): Promise<ReadonlySet<TaskId>> {
     const taskIds = tasks.map((task) => task.taskId);
-    const specs = await this.#link.run(
+    const specs = await this.#connection.run(
       (client, request) => new TaskStore(client, this.#layout).readSpecs(taskIds, request),
       options,
     );
@@ -247,7 +247,7 @@ function groupInOrder(tasks: readonly OwnTask[]): readonly (readonly OwnTask[])[
 
 function newTask(request: TaskRequest): OwnTask {
   const spec = buildSpec(request, Date.now());
-  const ifTaken = thenOf(request.unique);
+  const ifTaken = parseUniqueThen(request.unique);
   const spans = request.trace;
   if (request.id === undefined) return { taskId: newTaskId(), spec, id: 'made', ifTaken, spans };
   return { taskId: taskIdOf(request.id), spec, id: 'given', ifTaken, spans };
@@ -282,7 +282,7 @@ function idTakenError(taskId: TaskId): ReeveError {
 
 function duplicateError({ spec }: NewTask, taskId: TaskId): ReeveError {
   const advice = 'Wait for that task to finish, or join it by setting `unique.then` (--unique-then) to "join".';
-  const message = `The deduplication key ${shown(spec.unique?.key)} is held by task ${taskId}.`;
+  const message = `The deduplication key ${quoteValue(spec.unique?.key)} is held by task ${taskId}.`;
   return new ReeveError({ code: 'task_duplicate', taskId, advice }, message);
 }
 
@@ -311,7 +311,7 @@ async function* toBatches(
 export function resolveBatchMax(options: SubmitManyOptions): number {
   const batchMax = options.batchMax ?? BATCH_DEFAULT;
   if (Number.isInteger(batchMax) && batchMax >= 1 && batchMax <= BATCH_MAX) return batchMax;
-  const message = `\`batchMax\` must be an integer between 1 and ${BATCH_MAX}; got ${shown(batchMax)}.`;
+  const message = `\`batchMax\` must be an integer between 1 and ${BATCH_MAX}; got ${quoteValue(batchMax)}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 

@@ -27,10 +27,10 @@ import {
 import { withDebounce } from '../options/debounce.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
-import { shown } from './argument-checks.ts';
+import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
-import { notifyOf } from './notify-url.ts';
-import { uniqueOf } from './unique-options.ts';
+import { parseNotify } from './notify-url.ts';
+import { parseUnique } from './unique-options.ts';
 
 /** A task for a handler that is given by name. */
 export interface HandlerRequest extends SubmitOptions {
@@ -66,7 +66,7 @@ export type SubmitCommandOptions = Omit<CommandRequest, 'argv'> & Abortable;
 /** Validates a request and fills in the defaults. @throws ReeveError `invalid_task` */
 export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   if (typeof request !== 'object' || request === null)
-    throw invalid(`Invalid task ${shown(request)}.`, 'Pass an object with "handler" or "argv".');
+    throw invalid(`Invalid task ${quoteValue(request)}.`, 'Pass an object with "handler" or "argv".');
   const task = resolveOptions(request) as TaskRequest;
   const work = parseWork(task);
   const plain: TaskSpec = {
@@ -84,7 +84,7 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
     submittedAt: now,
   };
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
-    throw invalid(`Invalid trace ${shown(task.trace)}.`, 'Use "link" or "child".');
+    throw invalid(`Invalid trace ${quoteValue(task.trace)}.`, 'Use "link" or "child".');
   const rare = parseRareOptions(task, work);
   const full = rare === undefined ? plain : { ...plain, ...rare };
   const spec = task.debounce === undefined ? full : withDebounce(full, task);
@@ -104,8 +104,8 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   // A null value passes this test and is rejected by its parser.
   const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
   if (isPlain && tags === undefined && notify === undefined && retryOf === undefined) return undefined;
-  const found = { ...tagsOf(tags), ...notifyOf(notify), ...parseRetryOf(task) };
-  return { ...parseKeys(keys ?? []), ...uniqueOf(unique, work), ...parseDemands(task), ...found };
+  const found = { ...parseTags(tags), ...parseNotify(notify), ...parseRetryOf(task) };
+  return { ...parseKeys(keys ?? []), ...parseUnique(unique, work), ...parseDemands(task), ...found };
 }
 
 function parseRetryOf({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {
@@ -125,7 +125,7 @@ function validated(spec: TaskSpec): TaskSpec {
 export function taskIdOf(text: string): TaskId {
   if (typeof text === 'string' && isTaskId(text)) return text;
   throw invalid(
-    `Invalid task id ${shown(text)}.`,
+    `Invalid task id ${quoteValue(text)}.`,
     'Use a lowercase UUIDv7, as "submit" prints it. To deduplicate by your own key, use "unique".',
   );
 }
@@ -160,14 +160,15 @@ function parseEnv(env: Readonly<Record<string, string>>): Readonly<Record<string
 
 function parseQueue(queue: string): string {
   if (isQueueName(queue)) return queue;
-  throw invalid(`Invalid queue name ${shown(queue)}.`, `Use ${QUEUE_NAME_RULE}.`);
+  throw invalid(`Invalid queue name ${quoteValue(queue)}.`, `Use ${QUEUE_NAME_RULE}.`);
 }
 
 function parseKeys(keys: readonly string[]): Pick<TaskSpec, 'keys'> {
-  if (!Array.isArray(keys)) throw invalid(`keys must be an array; got ${shown(keys)}.`, "Example: ['customer:42'].");
+  if (!Array.isArray(keys))
+    throw invalid(`keys must be an array; got ${quoteValue(keys)}.`, "Example: ['customer:42'].");
   const invalidItem = keys.find((key) => !isLimitKey(key));
   if (invalidItem !== undefined)
-    throw invalid(`Invalid concurrency key ${shown(invalidItem)}.`, `Use ${LIMIT_KEY_RULE}.`);
+    throw invalid(`Invalid concurrency key ${quoteValue(invalidItem)}.`, `Use ${LIMIT_KEY_RULE}.`);
   const distinct = [...new Set(keys)];
   if (distinct.length > KEYS_MAX) throw invalid(`A task can have at most ${KEYS_MAX} keys; got ${distinct.length}.`);
   return distinct.length === 0 ? {} : { keys: distinct };
@@ -182,13 +183,13 @@ function parseDemands({ on, memoryMb }: TaskRequest): Pick<TaskSpec, 'on' | 'mem
 
 function parseLabels(on: Readonly<Record<string, string>>): Pick<TaskSpec, 'on'> {
   if (typeof on !== 'object' || on === null || Symbol.iterator in on)
-    throw invalid(`on must be an object of labels; got ${shown(on)}.`, "Example: { zone: 'a' }.");
+    throw invalid(`on must be an object of labels; got ${quoteValue(on)}.`, "Example: { zone: 'a' }.");
   // Sorted, so that tasks with the same labels share a ready queue.
   const labels = Object.entries(on).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const invalidItem = labels.find(([name, value]) => !isLabel(name, value));
   if (invalidItem !== undefined)
     throw invalid(
-      `Invalid label ${shown(invalidItem[0])} with the value ${shown(invalidItem[1])}.`,
+      `Invalid label ${quoteValue(invalidItem[0])} with the value ${quoteValue(invalidItem[1])}.`,
       `Use ${LABEL_RULE}.`,
     );
   if (labels.length > LABELS_MAX)
@@ -197,14 +198,14 @@ function parseLabels(on: Readonly<Record<string, string>>): Pick<TaskSpec, 'on'>
 }
 
 /** Validates and sorts tags. @throws ReeveError `invalid_task` */
-export function tagsOf(tags: Tags = {}): Pick<TaskSpec, 'tags'> {
+export function parseTags(tags: Tags = {}): Pick<TaskSpec, 'tags'> {
   if (typeof tags !== 'object' || tags === null || Symbol.iterator in tags)
-    throw invalid(`tags must be an object of strings; got ${shown(tags)}.`, "Example: { customer: '42' }.");
+    throw invalid(`tags must be an object of strings; got ${quoteValue(tags)}.`, "Example: { customer: '42' }.");
   const all = Object.entries(tags);
   const invalidItem = all.find(([name, value]) => !isTag(name, value));
   if (invalidItem !== undefined)
     throw invalid(
-      `Invalid tag ${shown(invalidItem[0])} with the value ${shown(invalidItem[1])}.`,
+      `Invalid tag ${quoteValue(invalidItem[0])} with the value ${quoteValue(invalidItem[1])}.`,
       tagAdvice(invalidItem[1]),
     );
   if (all.length > TAGS_MAX) throw invalid(`A task can have at most ${TAGS_MAX} tags; got ${all.length}.`);
@@ -241,7 +242,7 @@ function toNotBefore({ delayMs = 0, runAt }: TaskRequest, now: number): number {
   const at = toTimestamp(runAt);
   if (at !== undefined) return at > now ? at : 0;
   throw invalid(
-    `Invalid runAt ${shown(runAt)}.`,
+    `Invalid runAt ${quoteValue(runAt)}.`,
     "Use a Date, milliseconds since the epoch, or a time with an offset, such as '2030-01-31T09:00:00+01:00'.",
   );
 }

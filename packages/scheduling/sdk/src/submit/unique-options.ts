@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { isUniqueKey, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
-import { shown } from './argument-checks.ts';
+import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 
 /** Deduplication: at most one unfinished task per key. */
@@ -44,15 +44,15 @@ const THENS = ['join', 'refuse', 'replace'] as const satisfies readonly UniqueTh
 const HASH_DIGITS = 40;
 
 /** Converts the `unique` option to its stored form. @throws ReeveError `invalid_task` */
-export function uniqueOf(given: UniqueOptions | string | undefined, work: Work): Pick<TaskSpec, 'unique'> {
+export function parseUnique(given: UniqueOptions | string | undefined, work: Work): Pick<TaskSpec, 'unique'> {
   if (given === undefined) return {};
   const { key, scope = 'handler', while: until = 'unfinished', forMs = 0, replaceWithinMs } = normalize(given);
   if (!isUniqueKey(key))
-    throw invalid(`Invalid deduplication key ${shown(key)}.`, `A deduplication key is ${UNIQUE_KEY_RULE}.`);
+    throw invalid(`Invalid deduplication key ${quoteValue(key)}.`, `A deduplication key is ${UNIQUE_KEY_RULE}.`);
   requireOneOf(scope, { name: 'unique.scope', allowed: SCOPES });
   requireOneOf(until, { name: 'unique.while', allowed: WHILES });
   within(forMs, { name: 'unique.forMs', min: 0, max: Number.MAX_SAFE_INTEGER - Date.now() });
-  const isReplacing = thenOf(given) === 'replace';
+  const isReplacing = parseUniqueThen(given) === 'replace';
   if (replaceWithinMs !== undefined) {
     within(replaceWithinMs, { name: 'unique.replaceWithinMs', min: 0, max: Number.MAX_SAFE_INTEGER - Date.now() });
     if (!isReplacing)
@@ -75,7 +75,7 @@ export function uniqueOf(given: UniqueOptions | string | undefined, work: Work):
 }
 
 /** Returns the validated `then` option. @throws ReeveError `invalid_task` */
-export function thenOf(given: UniqueOptions | string | undefined): UniqueThen {
+export function parseUniqueThen(given: UniqueOptions | string | undefined): UniqueThen {
   const options = given === undefined ? undefined : normalize(given);
   return requireOneOf(options?.then ?? 'join', { name: 'unique.then', allowed: THENS });
 }
@@ -83,7 +83,7 @@ export function thenOf(given: UniqueOptions | string | undefined): UniqueThen {
 function normalize(given: UniqueOptions | string): UniqueOptions {
   if (typeof given === 'string') return { key: given };
   if (typeof given === 'object' && given !== null) return given;
-  throw invalid(`\`unique\` must be a string or an object with a \`key\`; got ${shown(given)}.`);
+  throw invalid(`\`unique\` must be a string or an object with a \`key\`; got ${quoteValue(given)}.`);
 }
 
 /** Normalizes Unicode, so that every process maps a key to the same znode. */
@@ -99,5 +99,5 @@ function requireOneOf<T extends string>(
   { name, allowed }: { readonly name: string; readonly allowed: readonly T[] },
 ): T {
   if (allowed.includes(value)) return value;
-  throw invalid(`\`${name}\` must be one of ${allowed.join(', ')}; got ${shown(value)}.`);
+  throw invalid(`\`${name}\` must be one of ${allowed.join(', ')}; got ${quoteValue(value)}.`);
 }

@@ -25,13 +25,13 @@ const contention: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 
 /** Submits tasks with deduplication keys, retrying conflicts until each one is created or has joined another task. */
 export async function submitUnique(
-  { link, layout }: { readonly link: ReconnectingClient; readonly layout: Layout },
+  { connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout },
   tasks: readonly (UniqueTask & { readonly ifTaken: UniqueThen })[],
   options: OrderedCallOptions,
 ): Promise<readonly Placed[]> {
   // Declared outside the retried work, so that decided outcomes survive a lost connection.
   const placed = new Map<TaskId, Placed>();
-  await link.run(async (client, _request, call) => {
+  await connection.run(async (client, _request, call) => {
     if (options.earlier !== undefined) await options.earlier;
     const store = new UniqueStore(client, layout);
     for (let failedRounds = 0; ; ) {
@@ -52,7 +52,7 @@ export async function submitUnique(
     return [{ taskId: holder.taskId, url, hash }];
   });
   if (subscriptions.length > 0)
-    await link.run((client, request) => new TaskStore(client, layout).subscribe(subscriptions, request), options);
+    await connection.run((client, request) => new TaskStore(client, layout).subscribe(subscriptions, request), options);
   return tasks.map(({ taskId }) => placed.get(taskId) as Placed);
 }
 

@@ -38,7 +38,7 @@ const BATCH_MAX = 500;
 
 /** Streams task changes in commit order, across sessions. */
 export class ChangeFeed {
-  readonly #link: ReconnectingClient;
+  readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #options: FeedOptions;
   readonly #taskIds: ReadonlySet<TaskId> | undefined;
@@ -50,8 +50,8 @@ export class ChangeFeed {
   #overflow = false;
   #wake = deferred();
 
-  constructor(link: ReconnectingClient, layout: Layout, options: FeedOptions) {
-    this.#link = link;
+  constructor(connection: ReconnectingClient, layout: Layout, options: FeedOptions) {
+    this.#connection = connection;
     this.#layout = layout;
     this.#options = options;
     this.#taskIds = options.taskIds === undefined ? undefined : new Set([options.taskIds].flat().map(taskIdOf));
@@ -61,7 +61,7 @@ export class ChangeFeed {
 
   async *read(): AsyncGenerator<TaskChange> {
     const { signal } = this.#options;
-    const call = this.#link.call({ signal });
+    const call = this.#connection.call({ signal });
     try {
       for (;;) {
         const armed = await this.#arm(call);
@@ -80,7 +80,7 @@ export class ChangeFeed {
   }
 
   #arm(call: Call): Promise<ArmedWatch> {
-    return this.#link.repeat(call, (client) =>
+    return this.#connection.repeat(call, (client) =>
       armWatch(client, {
         path: this.#layout.root,
         request: call.request,
@@ -158,13 +158,13 @@ export class ChangeFeed {
   }
 
   async #assignedBy({ path, workerId, at }: BatchGiven, call: Call): Promise<readonly TaskChange[]> {
-    const taskIds = await this.#link.repeat(call, (client) => readBatchAt(client, path, call.request));
+    const taskIds = await this.#connection.repeat(call, (client) => readBatchAt(client, path, call.request));
     const wanted = taskIds.filter((taskId) => this.#taskIds?.has(taskId) !== false);
     return wanted.map((taskId) => ({ kind: 'assigned', taskId, at, workerId }));
   }
 
   async #readProgress({ workerId }: ProgressTold, call: Call): Promise<readonly TaskChange[]> {
-    const [record] = await this.#link.repeat(call, (client) =>
+    const [record] = await this.#connection.repeat(call, (client) =>
       new TaskStore(client, this.#layout).readProgress([workerId], call.request),
     );
     return record === undefined || this.#progress === undefined ? [] : this.#progress.changesIn(record, workerId);
@@ -185,7 +185,7 @@ export class ChangeFeed {
   async #readStatuses(taskIds: readonly TaskId[], call: Call): Promise<ReadonlyMap<TaskId, TaskStatus>> {
     const found = new Map<TaskId, TaskStatus>();
     if (taskIds.length === 0) return found;
-    const readings = await this.#link.repeat(call, (client) =>
+    const readings = await this.#connection.repeat(call, (client) =>
       new TaskStore(client, this.#layout).readStatuses(taskIds, call.request),
     );
     for (const [at, reading] of readings.entries()) {

@@ -31,7 +31,7 @@ export interface RetryWorkflowOptions extends RetryOptions {
 }
 
 export interface WorkflowsOptions {
-  readonly link: ReconnectingClient;
+  readonly connection: ReconnectingClient;
   readonly layout: Layout;
   readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<TaskHandle>;
   readonly task: (taskId: string) => TaskHandle;
@@ -115,12 +115,12 @@ export class Workflows {
   }
 
   async #remove(tasks: readonly ChildTask[], options: CallOptions): Promise<void> {
-    const { link, layout } = this.#options;
+    const { connection, layout } = this.#options;
     for (const taskIds of chunk(
       tasks.map(({ taskId }) => taskId),
       PAGE_SIZE,
     ))
-      await link.runGuarded(
+      await connection.runGuarded(
         (client, request) => new TaskChangesStore(client, layout).remove(taskIds, request),
         options,
       );

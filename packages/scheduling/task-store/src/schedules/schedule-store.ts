@@ -115,7 +115,7 @@ export class ScheduleStore {
   }
 
   async #try(parts: Parameters<Coordination['multi']>[0]): Promise<WriteResult> {
-    const [refusal] = await writeMulti(this.#client, { items: [parts], partsOf: (own) => own }, this.#request);
+    const [refusal] = await writeMulti(this.#client, { items: [parts], toParts: (own) => own }, this.#request);
     if (refusal === undefined) return 'written';
     const isFolderMissing = refusal.code === 'no_node' && parts[refusal.part]?.op === 'create';
     return isFolderMissing ? 'not_initialised' : 'changed_meanwhile';

@@ -9,7 +9,7 @@ type Proposal = Extract<Message, { kind: 'propose' }>;
 
 /** Delivers a forged message to a member. */
 export function forge(member: BrokenMember, link: LinkId, message: Message): void {
-  const bytes = bytesOf(message);
+  const bytes = toBytes(message);
   soon(member, () =>
     member.step({ kind: 'zab', event: { kind: 'message', link, bytes, start: 0, end: bytes.length } }),
   );
@@ -34,7 +34,7 @@ function messageEvent(link: LinkId, bytes: Buffer): ReplicaEvent {
   return { kind: 'zab', event: { kind: 'message', link, bytes, start: 0, end: bytes.length } };
 }
 
-function bytesOf(message: Message): Buffer {
+function toBytes(message: Message): Buffer {
   const writer = new Writer();
   writeMessage(writer, message);
   return writer.take().subarray(LENGTH_BYTES);

@@ -118,7 +118,7 @@ export class SimulatedMaster {
       }));
       this.#ask(standing, 'multiRead', parts, (told) => {
         const results = told.body as readonly MultiResult[];
-        const line = results.flatMap((result, at) => candidateOf(result, parts[at]?.path ?? ''));
+        const line = results.flatMap((result, at) => toCandidates(result, parts[at]?.path ?? ''));
         this.#step(namespace, standing, line);
       });
     });
@@ -213,7 +213,7 @@ export class SimulatedMaster {
   }
 }
 
-function candidateOf(result: MultiResult, path: string): Candidate[] {
+function toCandidates(result: MultiResult, path: string): Candidate[] {
   if (result.op !== 'getData') return [];
   const { masterId, rank } = decodePrimary(result.data);
   const { ephemeralOwner: owner, ctime: since } = result.stat;

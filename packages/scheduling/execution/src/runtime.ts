@@ -13,3 +13,4 @@ export * from './handler/running-attempt.ts';
 export * from './handler/stall-watch.ts';
 export { type LogRecord, writeToWorkerLog } from './handler/task-logger.ts';
 export * from './handler/worker-hooks.ts';
+export type { Journal, LoadedJournal } from './journal/journal.ts';

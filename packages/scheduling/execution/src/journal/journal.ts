@@ -1,0 +1,41 @@
+import type { JournalEntry, RetryPolicy, WakeConditions } from '@reeve/tasks';
+
+/** The state of a durable task at the start of an attempt. */
+export interface LoadedJournal {
+  /** In the order in which they were first recorded. */
+  readonly entries: readonly JournalEntry[];
+  /** The run that began this journal. A manual retry keeps it, and a fresh one changes it. */
+  readonly run: number;
+  /** The task's retry policy. */
+  readonly retry: RetryPolicy;
+}
+
+/**
+ * The storage behind a durable handler or workflow, for one attempt. The caller enforces the limits on entries. Calls
+ * are retried until they succeed, and never settle once the attempt has finished or no longer owns the task.
+ */
+export interface Journal {
+  /** Call it first, and once. Rejects if the stored journal cannot be read. */
+  load(): Promise<LoadedJournal>;
+  /** The coordinators' clock. */
+  now(): number;
+  /**
+   * Aborted when the task is cancelled, and before `load` resolves if it already was. The attempt continues, so that it
+   * can clean up. The task finishes as `cancelled` whatever the attempt returns.
+   */
+  readonly cancellation: AbortSignal;
+  /** Creates or replaces the entry with this name, in one fenced write. */
+  record(entry: JournalEntry): Promise<void>;
+  /**
+   * Decides a signal wait, if it can be decided now: consumes the oldest matching signal that was sent before `wakeAt`,
+   * or else records the timeout. Returns the recorded entry, or undefined if the wait goes on. Records nothing then.
+   */
+  receive(entry: JournalEntry): Promise<JournalEntry | undefined>;
+  /** Resolves when one of the conditions may hold, or when `signal` is aborted. Writes nothing. */
+  wait(conditions: WakeConditions, signal?: AbortSignal): Promise<void>;
+  /**
+   * Ends the attempt without settling the handler's promise. The handler runs again from the top when one of the
+   * conditions holds. No step, `record` or `receive` may be in flight.
+   */
+  suspend(conditions: WakeConditions): void;
+}

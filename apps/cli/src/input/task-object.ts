@@ -1,7 +1,7 @@
 import { CodedError, DURATION_MS_MAX, messageOf, nearest } from '@reeve/base';
 import type { ReeveFacts, SubmitOptions, TaskRequest } from '@reeve/sdk';
 import { buildOptionSchemas, OPTION_ALIASES } from '@reeve/sdk/options';
-import { resolveOptions } from '@reeve/sdk/requests';
+import { resolveOptions, warnOnce } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { quote } from '../cli-error.ts';
 import { parseDuration } from './duration.ts';
@@ -49,8 +49,11 @@ export function readTask(value: unknown): Parsed<TaskRequest> {
   if ('problem' in read) return read;
   const task: Record<string, unknown> = 'handler' in value ? { ...read.value } : { argv: [], ...read.value };
   // In files, an alias takes precedence over the canonical name.
-  for (const [alias, { of }] of Object.entries(OPTION_ALIASES))
-    if (task[alias] !== undefined && task[alias] !== false) delete task[of];
+  for (const [alias, { of }] of Object.entries(OPTION_ALIASES)) {
+    if (task[alias] === undefined || task[alias] === false || task[of] === undefined) continue;
+    warnOnce(`Task option "${of}" is ignored because "${alias}" is set too.`);
+    delete task[of];
+  }
   if (task.once === false) delete task.once;
   try {
     return { value: resolveOptions(task) as unknown as TaskRequest };

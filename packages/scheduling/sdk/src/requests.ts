@@ -1,6 +1,7 @@
 /** Request validation without the rest of the SDK, which keeps CLI start-up fast. */
 
 export { resolveOptions } from './options/resolve-options.ts';
+export { warnOnce } from './options/warnings.ts';
 export { checkSchedules } from './schedules/schedule-apply.ts';
 export { checkTask, isSame } from './submit/submitter.ts';
 export { buildSpec, taskIdOf } from './submit/task-request.ts';

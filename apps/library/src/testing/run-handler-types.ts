@@ -1,4 +1,4 @@
-import type { AsJson, AttemptContext, Middleware, TaskError, WorkerDefinition } from '@reeve/sdk';
+import type { AsJson, HandlerContext, Middleware, TaskError, WorkerDefinition } from '@reeve/sdk';
 import type { ChildHandlers, SubmittedChild } from './child-answers.ts';
 
 /** Options of `runHandler()`. */
@@ -26,7 +26,7 @@ export interface RunHandlerOptions {
   readonly middleware?: readonly Middleware[] | undefined;
   /** Overrides fields of the handler's context. */
   readonly context?:
-    | Partial<Pick<AttemptContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'tags'>>
+    | Partial<Pick<HandlerContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'tags'>>
     | undefined;
 }
 

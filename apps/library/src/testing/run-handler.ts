@@ -1,8 +1,9 @@
 import {
-  type AttemptContext,
   checkTask,
   defineWorker,
   type Handler,
+  type HandlerContext,
+  type HandlerDefinition,
   type HandlerFunction,
   type HandlerParts,
   isWorkerDefinition,
@@ -31,12 +32,12 @@ export async function runHandler<Input, Payload, Result>(
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;
 export async function runHandler<Payload, Result>(
-  handler: HandlerParts<Payload, Payload, Result>,
+  handler: HandlerDefinition<Payload, Payload, Result>,
   payload: Payload,
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;
 export async function runHandler<Payload, Result>(
-  handler: (payload: Payload, context: AttemptContext) => Result | Promise<Result>,
+  handler: (payload: Payload, context: HandlerContext) => Result | Promise<Result>,
   payload: Payload,
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;

@@ -1,6 +1,15 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { check, handler, handlersOf, isHandler } from '../src/index.ts';
+import {
+  type AttemptContext,
+  check,
+  type HandlerFunction,
+  type HandlerParts,
+  handler,
+  handlersOf,
+  isHandler,
+  newTaskId,
+} from '../src/index.ts';
 
 const resize = handler({
   name: 'resize',
@@ -60,4 +69,26 @@ describe('check()', () => {
   test('returns the value unchanged without a schema', async () => {
     expect(await check(undefined, 7)).toEqual({ ok: true, value: 7 });
   });
+});
+
+test('a hand-built AttemptContext of release 1.0 compiles, and is enough to call a handler function', () => {
+  const lines: unknown[] = [];
+  const context: AttemptContext = {
+    taskId: newTaskId(),
+    attempt: 2,
+    queue: 'default',
+    workerId: 'w',
+    fence: 1,
+    signal: new AbortController().signal,
+    save: async () => {},
+    progress: () => {},
+    log: (line) => lines.push(line),
+    submit: () => Promise.reject(new Error('no children')),
+  };
+  const run: HandlerFunction<string> = (text, { log, attempt }) => log(`${text} ${attempt}`);
+  const parts: HandlerParts<string, string, unknown> = { run };
+  run('a', context);
+  parts.run('b', context);
+  handler(parts).run('c', context);
+  expect(lines).toEqual(['a 2', 'b 2', 'c 2']);
 });

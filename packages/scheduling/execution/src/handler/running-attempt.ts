@@ -1,6 +1,6 @@
 import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
-import type { AttemptContext, FailedAttempt, MiddlewareContext, TaskLogger } from '@reeve/sdk/handlers';
+import type { FailedAttempt, HandlerContext, MiddlewareContext, TaskLogger } from '@reeve/sdk/handlers';
 import type { ScheduleTick, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
@@ -81,7 +81,7 @@ export class RunningAttempt implements MiddlewareContext {
     return work.kind === 'handler' ? work.payload : undefined;
   }
 
-  get tags(): AttemptContext['tags'] {
+  get tags(): HandlerContext['tags'] {
     return this.message.tags ?? {};
   }
 
@@ -97,11 +97,11 @@ export class RunningAttempt implements MiddlewareContext {
     return this.#controller.signal;
   }
 
-  get save(): AttemptContext['save'] {
+  get save(): HandlerContext['save'] {
     return (state) => this.#stateSaver.save(state);
   }
 
-  get progress(): AttemptContext['progress'] {
+  get progress(): HandlerContext['progress'] {
     return (fraction, note) => {
       if (this.ended) return;
       this.#progress ??= new ProgressReporter(this.message.n, this.#send);
@@ -109,13 +109,13 @@ export class RunningAttempt implements MiddlewareContext {
     };
   }
 
-  get log(): AttemptContext['log'] {
+  get log(): HandlerContext['log'] {
     return (...values) => {
       if (!this.ended) this.output.write('log', `${format(...values)}\n`);
     };
   }
 
-  get submit(): AttemptContext['submit'] {
+  get submit(): HandlerContext['submit'] {
     this.#children ??= new ChildSubmitter(this, (call, request) =>
       this.#send({ kind: 'ask', n: this.message.n, call, request }),
     );

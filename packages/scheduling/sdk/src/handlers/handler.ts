@@ -46,14 +46,8 @@ export interface SubmitChild {
   (handler: string, payload?: unknown, options?: ChildOptions): Promise<TaskHandle>;
 }
 
-/** The second argument of a handler: information about the attempt, and functions to call while it runs. */
+/** The part of `HandlerContext` that a test can build by hand. It never gains a required member. */
 export interface AttemptContext extends TaskContext {
-  /** The name of the handler. */
-  readonly handler: string;
-  /** The tags that the task was submitted with. */
-  readonly tags: Readonly<Record<string, string>>;
-  /** A pino-style logger bound to the task: `logger.info({ to }, 'email sent')`. */
-  readonly logger: TaskLogger;
   /**
    * Saves a checkpoint for the next attempt: at most 64 KiB of JSON, replacing the previous one. It is durable once the
    * promise resolves. Rejects with `state_invalid`, or with `attempt_over` if this attempt no longer owns the task.
@@ -83,7 +77,17 @@ export interface AttemptContext extends TaskContext {
   readonly submit: SubmitChild;
 }
 
-/** The definition of a handler, as passed to `handler()`. */
+/** The second argument of a handler: information about the attempt, and functions to call while it runs. */
+export interface HandlerContext extends AttemptContext {
+  /** The name of the handler. */
+  readonly handler: string;
+  /** The tags that the task was submitted with. */
+  readonly tags: Readonly<Record<string, string>>;
+  /** A pino-style logger bound to the task: `logger.info({ to }, 'email sent')`. */
+  readonly logger: TaskLogger;
+}
+
+/** The options of a handler, and a `run` function that needs only an `AttemptContext`. */
 export interface HandlerParts<Input, Payload, Result> {
   /** The name that tasks refer to. Defaults to the export name. Required for submitting by reference. */
   readonly name?: string;
@@ -107,7 +111,13 @@ export interface HandlerParts<Input, Payload, Result> {
   run(payload: Payload, context: AttemptContext): Result | Promise<Result>;
 }
 
-/** A function that runs one attempt. */
+/** The argument of `handler()`. */
+export interface HandlerDefinition<Input, Payload, Result> extends HandlerParts<Input, Payload, Result> {
+  /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
+  run(payload: Payload, context: HandlerContext): Result | Promise<Result>;
+}
+
+/** A function that runs one attempt, and needs only an `AttemptContext`. */
 export type HandlerFunction<Payload = unknown, Result = unknown> = HandlerParts<Payload, Payload, Result>['run'];
 
 // A global symbol, so that two copies of this package recognize each other's handlers.
@@ -146,16 +156,16 @@ export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payloa
  * });
  */
 export function handler<Input, Payload, Result>(
-  parts: HandlerParts<Input, Payload, Result> & Named & { readonly payload: Schema<Input, Payload> },
+  parts: HandlerDefinition<Input, Payload, Result> & Named & { readonly payload: Schema<Input, Payload> },
 ): DeclaredHandler<Input, Payload, Result>;
 export function handler<Payload, Result>(
-  parts: HandlerParts<Payload, Payload, Result> & Named,
+  parts: HandlerDefinition<Payload, Payload, Result> & Named,
 ): DeclaredHandler<Payload, Payload, Result>;
 export function handler<Input, Payload, Result>(
-  parts: HandlerParts<Input, Payload, Result>,
+  parts: HandlerDefinition<Input, Payload, Result>,
 ): Handler<Input, Payload, Result>;
 export function handler<Input, Payload, Result>(
-  parts: HandlerParts<Input, Payload, Result>,
+  parts: HandlerDefinition<Input, Payload, Result>,
 ): Handler<Input, Payload, Result> {
   // Fail early for JavaScript callers; otherwise every attempt would fail.
   if (typeof parts?.run !== 'function') {

@@ -74,6 +74,10 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     unique,
     on,
     memoryMb,
+    needs: spec.needs,
+    startWithinMs: spec.startWithinMs,
+    deadlineMs: spec.deadlineMs,
+    shard: spec.shard,
     tags,
     schedule,
     parent,
@@ -112,6 +116,10 @@ function toSpec(raw: Raw): TaskSpec {
     unique: raw.unique,
     on: raw.on,
     memoryMb: raw.memoryMb,
+    needs: raw.needs,
+    startWithinMs: raw.startWithinMs,
+    deadlineMs: raw.deadlineMs,
+    shard: raw.shard,
     tags: raw.tags,
     schedule: raw.schedule,
     parent: raw.parent,
@@ -343,6 +351,10 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
     unique !== undefined ||
     on !== undefined ||
     memoryMb !== undefined ||
+    spec.needs !== undefined ||
+    spec.startWithinMs !== undefined ||
+    spec.deadlineMs !== undefined ||
+    spec.shard !== undefined ||
     (tags !== undefined && !isTexts(tags)) ||
     schedule !== undefined ||
     parent !== undefined ||
@@ -366,6 +378,10 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
       | 'unique'
       | 'on'
       | 'memoryMb'
+      | 'needs'
+      | 'startWithinMs'
+      | 'deadlineMs'
+      | 'shard'
       | 'tags'
       | 'schedule'
       | 'parent'

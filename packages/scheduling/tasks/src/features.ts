@@ -1,7 +1,8 @@
 import type { TaskSpec } from './task.ts';
+import { parseFanOutKind } from './workflow-handler.ts';
 
 /** A capability that masters or workers of earlier releases lack. Each process lists its own in its record. */
-export type Feature = 'deadlines' | 'deferrals' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources';
+export type Feature = 'deadlines' | 'deferrals' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources' | 'shards';
 
 /** The features that a master of this release supports. */
 export const MASTER_FEATURES: readonly Feature[] = [];
@@ -10,7 +11,7 @@ export const MASTER_FEATURES: readonly Feature[] = [];
 export const WORKER_FEATURES: readonly Feature[] = [];
 
 /** Spec fields that a reader must not ignore. A spec that has one is version 2, which earlier releases skip. */
-const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = [];
+const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = ['needs', 'shard'];
 
 /** Whether the master or worker with this record supports the feature. */
 export function hasFeature(record: { readonly features?: readonly string[] }, feature: Feature): boolean {
@@ -19,5 +20,6 @@ export function hasFeature(record: { readonly features?: readonly string[] }, fe
 
 /** Returns the lowest record version that can hold the spec. */
 export function toSpecVersion(spec: TaskSpec): 1 | 2 {
+  if (spec.work.kind === 'handler' && parseFanOutKind(spec.work.handler) !== undefined) return 2;
   return VERSION_2_FIELDS.some((field) => spec[field] !== undefined) ? 2 : 1;
 }

@@ -27,4 +27,4 @@ export { offers, type TaskRequirements, toRequirements } from './task-requiremen
 export * from './unique-key.ts';
 export * from './unique-parts.ts';
 export * from './worker-demands.ts';
-export { parseWorkflowName, workflowHandler } from './workflow-handler.ts';
+export * from './workflow-handler.ts';

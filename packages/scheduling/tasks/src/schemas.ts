@@ -27,6 +27,7 @@ import { isLabel, LABEL_RULE, LABELS_MAX } from './worker-demands.ts';
 const count = z.int().min(0);
 export const queueName = z.string().regex(QUEUE_NAME, QUEUE_NAME_RULE);
 const strings = z.record(z.string(), z.string());
+const resources = z.record(z.string(), z.number().min(0));
 
 const work = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('handler'), handler: z.string().min(1), payload: z.unknown() }),
@@ -78,6 +79,10 @@ const spec = z.object({
     .refine((on) => Object.keys(on).length <= LABELS_MAX, `a task may require at most ${LABELS_MAX} labels`)
     .exactOptional(),
   memoryMb: z.int().min(1).max(MEMORY_MB_MAX).exactOptional(),
+  needs: resources.exactOptional(),
+  startWithinMs: count.exactOptional(),
+  deadlineMs: count.exactOptional(),
+  shard: z.object({ index: count, count }).exactOptional(),
   // Not validated strictly: nothing depends on them, and a later release may allow more.
   tags: strings.exactOptional(),
   schedule: tick.exactOptional(),
@@ -125,6 +130,7 @@ const error = z.object({
   stdout: z.string().exactOptional(),
   stderr: z.string().exactOptional(),
   steps: z.record(z.string(), z.object({ state: z.string(), message: z.string().exactOptional() })).exactOptional(),
+  hosts: z.record(z.string(), z.object({ outcome: z.string(), message: z.string().exactOptional() })).exactOptional(),
 });
 
 const history = z.array(
@@ -191,6 +197,8 @@ const worker = z.object({
   phase: z.enum(['accepting', 'draining']),
   labels: strings,
   memoryMb: count.exactOptional(),
+  resources: resources.exactOptional(),
+  devices: z.record(z.string(), z.array(z.string())).exactOptional(),
   fleet: z.string(),
   startedAt: z.number(),
   announces: z.literal('starts').exactOptional(),

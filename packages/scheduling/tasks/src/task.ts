@@ -63,6 +63,19 @@ export interface ScheduleTick {
   readonly reason: 'tick' | 'run' | 'backfill';
 }
 
+/** Amounts of counted resources by name, such as `{ cpu: 4, memory: 16384 }`. Sizes are in MiB. */
+export type Resources = Readonly<Record<string, number>>;
+
+/** The ids of a worker's devices by resource name, such as `{ gpu: ['0', '1'] }`. */
+export type Devices = Readonly<Record<string, readonly string[]>>;
+
+/** One part of a sharded task. */
+export interface Shard {
+  /** From 0 to `count` - 1. */
+  readonly index: number;
+  readonly count: number;
+}
+
 /** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual moves change it after submission. */
 export interface TaskSpec {
   readonly work: Work;
@@ -92,6 +105,14 @@ export interface TaskSpec {
   readonly on?: Readonly<Record<string, string>>;
   /** The memory per task that its worker must offer, in MiB. */
   readonly memoryMb?: number;
+  /** The resources that it holds on its worker while it runs. */
+  readonly needs?: Resources;
+  /** It expires unless its first attempt starts within this time after it is due. */
+  readonly startWithinMs?: number;
+  /** It is cancelled unless it finishes within this time after it is due. */
+  readonly deadlineMs?: number;
+  /** Its part of a sharded task. */
+  readonly shard?: Shard;
   /** Up to 16 searchable tags. */
   readonly tags?: Tags;
   /** The schedule and tick that submitted it. */
@@ -145,6 +166,8 @@ export interface TaskError {
   readonly stderr?: string;
   /** For a workflow: how each step finished (`succeeded`, `failed`, or the reason why it was skipped). */
   readonly steps?: Readonly<Record<string, { readonly state: string; readonly message?: string }>>;
+  /** For a broadcast: the outcome on each host. */
+  readonly hosts?: Readonly<Record<string, { readonly outcome: string; readonly message?: string }>>;
 }
 
 /** A cause or member of a thrown error. One `TaskError` holds at most 16 of these. */
@@ -291,6 +314,10 @@ export interface WorkerRecord {
   readonly labels: Readonly<Record<string, string>>;
   /** The memory available to each task in MiB, if known. */
   readonly memoryMb?: number;
+  /** The resources that its tasks share, including the number of each kind of device. */
+  readonly resources?: Resources;
+  /** The resources that are devices. A task holds whole devices. */
+  readonly devices?: Devices;
   readonly fleet: string;
   readonly startedAt: number;
   /** `starts`: it removes `started` from an assignment before it starts the attempt. */

@@ -13,3 +13,17 @@ export function workflowHandler(workflow: string): string {
 export function parseWorkflowName(handler: string): string | undefined {
   return handler.startsWith(PREFIX) ? handler.slice(PREFIX.length) : undefined;
 }
+
+/** A workflow that Reeve builds from one task: it runs the task once per shard, or once on each host. */
+export type FanOutKind = 'shards' | 'hosts';
+
+/** Returns the handler name of a fan-out. The name of a user's workflow has no colon, so the two cannot collide. */
+export function fanOutHandler(kind: FanOutKind, name: string): string {
+  return `${PREFIX}${kind}:${name}`;
+}
+
+/** Returns the kind of fan-out that a handler name stands for, or undefined for any other handler. */
+export function parseFanOutKind(handler: string): FanOutKind | undefined {
+  if (!handler.startsWith(PREFIX)) return undefined;
+  return (['shards', 'hosts'] as const).find((kind) => handler.startsWith(`${kind}:`, PREFIX.length));
+}

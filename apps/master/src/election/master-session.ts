@@ -192,7 +192,11 @@ export class MasterSession {
     await this.#access.follow(this.#client, this.#settings.root);
     await initialise(this.#client, this.#layout);
     await addFolders(this.#client, new SchedulePaths(this.#settings.root).folders);
-    await addPlainFolders(this.#client, new FleetPaths(this.#settings.root).folders);
+    await addPlainFolders(this.#client, [
+      ...new FleetPaths(this.#settings.root).folders,
+      this.#layout.steps,
+      this.#layout.signals,
+    ]);
     // Agents may lack the permission to create it.
     await new FleetStore(this.#client, this.#settings.root).ensureToken(randomBytes(TOKEN_BYTES).toString('hex'));
     // A term must not start before the limits are known.

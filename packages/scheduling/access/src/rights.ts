@@ -55,6 +55,16 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'retries/*/*': { master: 'w', worker: 'w' },
     // Masters cancel tasks that a newer run of the same schedule replaces.
     'cancels/*': { master: 'cd', submitter: 'c' },
+    // A repeated request may add `force` or `cascade`.
+    'cancels/*/*': { master: 'w', submitter: 'w' },
+    steps: { worker: 'c' },
+    'steps/*': { master: 'd', worker: 'c' },
+    'steps/*/*': { master: 'd', worker: 'cdw' },
+    'steps/*/*/*': { worker: 'w' },
+    signals: { submitter: 'c' },
+    'signals/*': { master: 'd', submitter: 'c' },
+    // Senders raise the folder's version, which makes the limit on pending signals exact.
+    'signals/*/*': { master: 'd', submitter: 'cw', worker: 'd' },
     'checkpoints/*': { master: 'd', worker: 'c' },
     'checkpoints/*/*': { worker: 'w' },
     progress: { master: 'd', worker: 'cd' },

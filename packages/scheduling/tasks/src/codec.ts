@@ -10,6 +10,8 @@ import {
   type CancellationRequest,
   type CheckpointRecord,
   type Fullness,
+  type JournalEntry,
+  type JournalRecord,
   type NamespaceRecord,
   PRIORITY_MAX,
   type PrimaryRecord,
@@ -18,6 +20,7 @@ import {
   type Records,
   type RetryPolicy,
   type RetryRecord,
+  type SignalRecord,
   SPEC_DEFAULTS,
   type TaskSpec,
   type TaskStatus,
@@ -81,6 +84,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     tags,
     schedule,
     parent,
+    attached: spec.attached,
     retryOf,
     by,
     notify,
@@ -123,6 +127,7 @@ function toSpec(raw: Raw): TaskSpec {
     tags: raw.tags,
     schedule: raw.schedule,
     parent: raw.parent,
+    attached: raw.attached,
     retryOf: raw.retryOf,
     by: raw.by,
     notify: raw.notify,
@@ -252,6 +257,30 @@ export function decodeCheckpoint(data: Uint8Array | null): CheckpointRecord {
   return validate('checkpoint', open('checkpoint', data));
 }
 
+export function encodeJournal(record: JournalRecord): Buffer {
+  return encode(record);
+}
+
+export function decodeJournal(data: Uint8Array | null): JournalRecord {
+  return validate('journal', open('journal', data));
+}
+
+export function encodeStep(record: JournalEntry): Buffer {
+  return encode(record);
+}
+
+export function decodeStep(data: Uint8Array | null): JournalEntry {
+  return validate('step', open('step', data));
+}
+
+export function encodeSignal(record: SignalRecord): Buffer {
+  return encode(record);
+}
+
+export function decodeSignal(data: Uint8Array | null): SignalRecord {
+  return validate('signal', open('signal', data));
+}
+
 export function encodeCancellation(record: CancellationRequest): Buffer {
   return encode(record);
 }
@@ -358,6 +387,7 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
     (tags !== undefined && !isTexts(tags)) ||
     schedule !== undefined ||
     parent !== undefined ||
+    spec.attached !== undefined ||
     retryOf !== undefined ||
     (by !== undefined && typeof by !== 'string') ||
     notify !== undefined ||
@@ -385,6 +415,7 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
       | 'tags'
       | 'schedule'
       | 'parent'
+      | 'attached'
       | 'retryOf'
       | 'by'
       | 'notify'

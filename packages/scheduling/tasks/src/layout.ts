@@ -17,6 +17,17 @@ export type PathKind =
   | { readonly kind: 'worker' | 'assignments' | 'progress'; readonly workerId: string }
   | { readonly kind: 'assignment'; readonly workerId: string; readonly taskId: TaskId };
 
+/** A task's folder of steps or signals, or a znode in it. */
+export interface JournalPath {
+  readonly kind: 'steps' | 'signals';
+  readonly taskId: TaskId;
+  /** Undefined for the folder itself. */
+  readonly child: string | undefined;
+}
+
+/** The bucketed folders that hold a folder per task. Their buckets are created on first use. */
+export const JOURNAL_FOLDERS = ['steps', 'signals'] as const;
+
 /** The bucketed folders whose children are named by task id. */
 export const BUCKET_FOLDERS = ['tasks', 'statuses', 'retries', 'cancels', 'checkpoints'] as const;
 
@@ -42,6 +53,8 @@ export class Layout {
   readonly retries: string;
   readonly cancels: string;
   readonly checkpoints: string;
+  readonly steps: string;
+  readonly signals: string;
   readonly progress: string;
   readonly uniques: string;
   /** Markers of tasks that need a completion notification. */
@@ -61,6 +74,8 @@ export class Layout {
     this.retries = `${root}/retries`;
     this.cancels = `${root}/cancels`;
     this.checkpoints = `${root}/checkpoints`;
+    this.steps = `${root}/steps`;
+    this.signals = `${root}/signals`;
     this.progress = `${root}/progress`;
     this.uniques = `${root}/uniques`;
     this.notices = `${root}/notices`;
@@ -87,6 +102,16 @@ export class Layout {
   /** The checkpoint for a task's next attempt. */
   checkpoint(taskId: TaskId): string {
     return `${this.checkpoints}/${bucketOf(taskId)}/${taskId}`;
+  }
+
+  /** The journal of a durable task. */
+  stepsOf(taskId: TaskId): string {
+    return `${this.steps}/${bucketOf(taskId)}/${taskId}`;
+  }
+
+  /** The pending signals of a task, and a receipt for every signal that it was sent. */
+  signalsOf(taskId: TaskId): string {
+    return `${this.signals}/${bucketOf(taskId)}/${taskId}`;
   }
 
   /** The progress of a worker's tasks. */
@@ -137,6 +162,15 @@ export class Layout {
     if (!path.startsWith(this.batches)) return undefined;
     const [workerId, name] = path.slice(this.batches.length + 1).split('/');
     return name === undefined ? undefined : workerId;
+  }
+
+  /** Parses a path below `steps` or `signals`. Returns undefined for buckets and unrelated paths. */
+  locateJournal(path: string): JournalPath | undefined {
+    const kind = JOURNAL_FOLDERS.find((folder) => path.startsWith(this[folder]));
+    if (kind === undefined) return undefined;
+    const [rest, bucket, name, child] = path.slice(this[kind].length).split('/');
+    const taskId = name as TaskId | undefined;
+    return rest === '' && taskId !== undefined && bucket === bucketOf(taskId) ? { kind, taskId, child } : undefined;
   }
 
   /** Parses a path. Returns undefined for folders and unrelated paths. */

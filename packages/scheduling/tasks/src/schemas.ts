@@ -8,6 +8,8 @@ import {
   type CheckpointRecord,
   type ErrorDetail,
   type Fullness,
+  type JournalEntry,
+  type JournalRecord,
   MEMORY_MB_MAX,
   type NamespaceRecord,
   PRIORITY_MAX,
@@ -16,6 +18,7 @@ import {
   type RecordName,
   type Records,
   type RetryRecord,
+  type SignalRecord,
   type TaskSpec,
   type TaskStatus,
   type WorkerRecord,
@@ -87,6 +90,7 @@ const spec = z.object({
   tags: strings.exactOptional(),
   schedule: tick.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
+  attached: z.boolean().exactOptional(),
   retryOf: z.string().refine(isTaskId).exactOptional(),
   by: z.string().exactOptional(),
   notify: z.string().exactOptional(),
@@ -146,7 +150,12 @@ const history = z.array(
   }),
 );
 
-const cancellation = z.object({ by: z.string().exactOptional(), reason: z.string().exactOptional() });
+const cancellation = z.object({
+  by: z.string().exactOptional(),
+  reason: z.string().exactOptional(),
+  force: z.literal(true).exactOptional(),
+  cascade: z.literal(true).exactOptional(),
+});
 
 const status = z.object({
   outcome: z.enum(['succeeded', 'failed', 'cancelled', 'lost', 'expired']),
@@ -164,11 +173,21 @@ const status = z.object({
   parent: z.string().refine(isTaskId).exactOptional(),
 });
 
+const taskIds = z.array(z.string().refine(isTaskId));
+
+const wakeConditions = z.object({
+  until: z.number().exactOptional(),
+  signals: z.array(z.string()).exactOptional(),
+  anyOf: taskIds.exactOptional(),
+  allOf: taskIds.exactOptional(),
+});
+
 const retry = z.object({
   attempts: count,
   workersLost: count,
   workersStopped: count.exactOptional(),
   notBefore: count,
+  suspended: wakeConditions.exactOptional(),
   lastError: error.exactOptional(),
   log: z.string().exactOptional(),
   history: history.exactOptional(),
@@ -243,6 +262,24 @@ const unique = z.object({
 
 const checkpoint = z.object({ state: z.unknown(), attempt: count });
 
+const journal = z.object({ submittedAt: z.number(), firstRun: z.int(), run: z.int() });
+
+const signal = z.object({ name: z.string(), payload: z.unknown().exactOptional(), by: z.string().exactOptional() });
+
+const step = z.object({
+  name: z.string(),
+  kind: z.enum(['step', 'sleep', 'signal']),
+  state: z.enum(['pending', 'succeeded', 'failed']),
+  value: z.unknown().exactOptional(),
+  error: error.exactOptional(),
+  wakeAt: z.number().exactOptional(),
+  failures: count.exactOptional(),
+  signals: z.array(z.string()).exactOptional(),
+  signal: signal.exactOptional(),
+  startedAt: z.number(),
+  finishedAt: z.number().exactOptional(),
+});
+
 const progress = z.object({
   tasks: z.record(z.string(), z.object({ fraction: z.number(), note: z.string().exactOptional(), at: z.number() })),
 });
@@ -260,6 +297,9 @@ export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
   fullness: exactly<Fullness>()(fullness),
   unique: exactly<UniqueRecord>()(unique),
   checkpoint: exactly<CheckpointRecord>()(checkpoint),
+  journal: exactly<JournalRecord>()(journal),
+  step: exactly<JournalEntry>()(step),
+  signal: exactly<SignalRecord>()(signal.extend({ submittedAt: z.number() })),
   progress: exactly<ProgressRecord>()(progress),
   cancellation: exactly<CancellationRequest>()(
     cancellation.extend({ replacedBy: z.string().refine(isTaskId).exactOptional() }),

@@ -119,6 +119,10 @@ export interface TaskSpec {
   readonly schedule?: ScheduleTick;
   /** The task that submitted it. */
   readonly parent?: TaskId;
+  /**
+   * `true`: it is cancelled with its parent. `false`: it never is. Otherwise only a cancellation with `cascade` reaches it.
+   */
+  readonly attached?: boolean;
   /** The task that it reruns with changes. The original is left unchanged. */
   readonly retryOf?: TaskId;
   /** Who submitted it, if given. */
@@ -234,6 +238,10 @@ export interface PastAttempt {
 export interface Cancellation {
   readonly by?: string;
   readonly reason?: string;
+  /** Skips the clean-up steps of a durable handler or workflow. */
+  readonly force?: true;
+  /** Also cancels the task's descendants. */
+  readonly cascade?: true;
 }
 
 /** A cancellation request as stored. */
@@ -252,6 +260,8 @@ export interface RetryRecord {
   readonly workersStopped?: number;
   /** The earliest start of the next attempt, on the coordinators' clock. */
   readonly notBefore: number;
+  /** Present if the task is suspended. It may then resume before `notBefore`. */
+  readonly suspended?: WakeConditions;
   readonly lastError?: TaskError;
   /** The tail of the last attempt's handler output, at most `LOG_BYTES_MAX`. */
   readonly log?: string;
@@ -347,6 +357,71 @@ export interface CheckpointRecord {
   readonly state: unknown;
   /** The attempt that saved it. */
   readonly attempt: number;
+}
+
+/** A signal as a wait receives it. */
+export interface ReceivedSignal {
+  readonly name: string;
+  readonly payload?: unknown;
+  /** Who sent it, if given. */
+  readonly by?: string;
+}
+
+/**
+ * A step, sleep or signal wait of a durable task, stored in the znode `steps/<bucket>/<taskId>/<hash of name>`. Times
+ * are milliseconds since the epoch on the coordinators' clock.
+ */
+export interface JournalEntry {
+  /** Unique within the task. */
+  readonly name: string;
+  readonly kind: 'step' | 'sleep' | 'signal';
+  /**
+   * `pending`: a wait that is not decided, or a step that waits for its next try. A sleep needs no second write, so it
+   * may stay `pending` after `wakeAt`. An entry in another state never changes, but a manual retry deletes `failed` ones.
+   */
+  readonly state: 'pending' | 'succeeded' | 'failed';
+  /** The result of a step. */
+  readonly value?: unknown;
+  /** The final error if it has failed, or the error of a pending step's last try. */
+  readonly error?: TaskError;
+  /** When a sleep ends, a signal wait times out, or a step is tried again. */
+  readonly wakeAt?: number;
+  /** Number of failed tries of a step. */
+  readonly failures?: number;
+  /** The signal names that a wait accepts. */
+  readonly signals?: readonly string[];
+  /** The signal that decided a wait. A wait that has succeeded without one has timed out. */
+  readonly signal?: ReceivedSignal;
+  readonly startedAt: number;
+  readonly finishedAt?: number;
+}
+
+/** What a suspended task waits for. It resumes when any one condition holds, or when it is cancelled. */
+export interface WakeConditions {
+  /** The earliest timer, on the coordinators' clock. */
+  readonly until?: number;
+  /** A signal with one of these names is pending. */
+  readonly signals?: readonly string[];
+  /** One of these tasks has finished. */
+  readonly anyOf?: readonly TaskId[];
+  /** All of these tasks have finished. */
+  readonly allOf?: readonly TaskId[];
+}
+
+/** The owner of a journal, stored in the znode `steps/<bucket>/<taskId>`. */
+export interface JournalRecord {
+  /** The task's `submittedAt`, which tells it apart from a deleted task with the same id. */
+  readonly submittedAt: number;
+  /** The run that began the journal. The ids of children derive from it. */
+  readonly firstRun: number;
+  /** The run that last loaded the journal. */
+  readonly run: number;
+}
+
+/** A signal that has not been consumed, stored in the znode `signals/<bucket>/<taskId>/<name>~<hash of id>`. */
+export interface SignalRecord extends ReceivedSignal {
+  /** The `submittedAt` of the task that it was sent to. */
+  readonly submittedAt: number;
 }
 
 /** A task's progress, as reported by its handler. */
@@ -473,6 +548,9 @@ export interface Records {
   readonly fullness: Fullness;
   readonly unique: UniqueRecord;
   readonly checkpoint: CheckpointRecord;
+  readonly journal: JournalRecord;
+  readonly step: JournalEntry;
+  readonly signal: SignalRecord;
   readonly progress: ProgressRecord;
   readonly cancellation: CancellationRequest;
 }

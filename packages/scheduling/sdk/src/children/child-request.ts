@@ -14,6 +14,7 @@ export type ChildRequest =
       readonly task: HandlerRequest;
       readonly mark?: ChildMark;
       readonly trace?: TraceContext;
+      readonly attached?: boolean;
     }
   /** A workflow step, which may be a command. */
   | {
@@ -21,6 +22,7 @@ export type ChildRequest =
       readonly task: TaskRequest;
       readonly mark: ChildMark;
       readonly schedule?: ScheduleTick;
+      readonly attached?: boolean;
     }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }

@@ -28,6 +28,7 @@ interface Submission {
   readonly mark?: ChildMark;
   readonly trace?: TraceContext;
   readonly schedule?: ScheduleTick;
+  readonly attached?: boolean;
 }
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
@@ -95,10 +96,10 @@ export class ChildTasks {
     return new SubmittedTask(taskId, this.#handles);
   }
 
-  async #submit(parent: Parent, { task, mark, trace, schedule }: Submission): Promise<ChildPlacement> {
+  async #submit(parent: Parent, { task, mark, trace, schedule, attached }: Submission): Promise<ChildPlacement> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
     try {
-      return await this.#submitter.submitChild(task, { parent: parent.taskId, child, trace, schedule });
+      return await this.#submitter.submitChild(task, { parent: parent.taskId, child, trace, schedule, attached });
     } catch (error) {
       throw mark !== undefined && isTaken(error) ? outOfOrder(error) : error;
     }

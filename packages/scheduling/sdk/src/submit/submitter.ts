@@ -39,6 +39,8 @@ export interface SubmitManyOptions {
 /** The parent of a child task, and its derived id unless the request has an explicit one. */
 export interface ChildPlan {
   readonly parent: TaskId;
+  /** See `TaskSpec.attached`. */
+  readonly attached?: boolean | undefined;
   /** `by key`: any existing task with this id counts as the child. `by content`: it must have the same spec. */
   readonly child: { readonly taskId: TaskId; readonly same: 'by key' | 'by content' } | undefined;
   /** The span in which the handler submits the child. */
@@ -76,9 +78,12 @@ export class Submitter {
   }
 
   /** Submits a child task, which an earlier attempt of the parent may already have submitted. */
-  async submitChild(request: TaskRequest, { parent, child, trace, schedule }: ChildPlan): Promise<Placed> {
+  async submitChild(request: TaskRequest, { parent, child, trace, schedule, attached }: ChildPlan): Promise<Placed> {
     const own = newTask(request);
-    const task = schedule === undefined ? own : { ...own, spec: { ...own.spec, schedule } };
+    const task = {
+      ...own,
+      spec: { ...own.spec, ...(schedule && { schedule }), ...(attached !== undefined && { attached }) },
+    };
     const known = child && ({ taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' } as const);
     const [placed] = await this.#submitNow([{ ...withTrace(trace, task), ...known }], {}, parent);
     return placed as Placed;

@@ -7,5 +7,4 @@ export type AgentFacts =
   | { readonly code: 'secret_missing'; readonly variable: string; readonly file: string }
   | { readonly code: 'agent_options_invalid'; readonly option: string };
 
-/** An error in the agent. */
 export class AgentError extends CodedError<AgentFacts> {}

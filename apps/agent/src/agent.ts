@@ -24,7 +24,6 @@ const POLL_MS = 250;
 const CLEANUP_MS_MAX = 3_000;
 /** Never a valid host name. */
 const INVALID_HOST = ' ';
-/** Backoff for registering this host. */
 const registerBackoff: Backoff = { baseMs: 500, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
 
 export interface RunningAgent {

@@ -88,7 +88,6 @@ export class TokenServer {
   }
 }
 
-/** Sends a plain text response. */
 export function sendText(response: ServerResponse, status: number, text: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' });
   response.end(text);

@@ -25,7 +25,6 @@ export interface CliFacts {
   readonly exitCode: ExitCode;
   /** How to fix the problem. Printed on the second line. */
   readonly advice?: string;
-  /** The affected task. */
   readonly taskId?: string;
 }
 

@@ -17,7 +17,6 @@ export interface Report {
   readonly taskId?: string;
 }
 
-/** SDK error codes. */
 const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   invalid_task: EXIT_CODES.usage,
   invalid_schedule: EXIT_CODES.usage,
@@ -61,7 +60,6 @@ const PROCESS_CODES: Readonly<Record<string, ExitCode>> = {
   connection_loss: EXIT_CODES.unreachable,
 };
 
-/** Recipe error codes. */
 const RECIPE_CODES: Readonly<Record<RecipeFacts['code'], ExitCode>> = {
   session_over: EXIT_CODES.lost,
   lost: EXIT_CODES.lost,

@@ -21,7 +21,6 @@ export interface Line {
   readonly current: string;
 }
 
-/** The completions at the cursor. */
 export interface Completions {
   /** `open`: add no trailing space. `files`: let the shell complete file names. */
   readonly mode: 'words' | 'open' | 'files';

@@ -2,7 +2,6 @@ import { Argument, type Command } from 'commander';
 import { type Act, examples } from '../commands/action.ts';
 import { COMPLETION_SCRIPTS } from './scripts.ts';
 
-/** `reeve completion`. */
 export function addCompletion(program: Command, act: Act): void {
   program
     .command('completion')

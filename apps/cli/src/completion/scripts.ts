@@ -58,5 +58,4 @@ end
 complete -c reeve -f -a '(__reeve_complete)'
 `;
 
-/** The completion script for each shell. */
 export const COMPLETION_SCRIPTS = { bash: BASH, zsh: ZSH, fish: FISH } as const;

@@ -20,7 +20,6 @@ export interface ClusterOptions {
   readonly directory: string;
   /** Slots per worker. */
   readonly slots: number;
-  /** The number of coordinators. */
   readonly coordinators: number;
   /** Aborted when the demo is interrupted. */
   readonly stop: AbortSignal;

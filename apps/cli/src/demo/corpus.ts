@@ -28,7 +28,6 @@ const FILE_BYTES_MAX = 256 * 1024;
 const DIRECTORIES_MAX = 20_000;
 const skipped: ReadonlySet<string> = new Set(['.git', '.turbo', 'reeve-data']);
 
-/** The installation directory of Reeve. */
 const installDirectory = () => fileURLToPath(new URL('..', import.meta.resolve('#reeve')));
 
 /** Finds up to 600 text files in `directory`, or by default in the installations of Reeve and then Node.js. */

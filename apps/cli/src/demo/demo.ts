@@ -12,7 +12,6 @@ import { type Verification, verify } from './verification.ts';
 export interface DemoOptions {
   /** Where to find text files. Defaults to Reeve's own installation. */
   readonly directory: string | undefined;
-  /** The number of coordinators. */
   readonly coordinators: number;
   readonly signal: AbortSignal;
   /** Called once the files have been found. */

@@ -8,7 +8,6 @@ const PORT_MAX = 32_767;
 /** Number of random ports to try before letting the system choose. */
 const TRIES = 100;
 
-/** Returns `count` ports that are currently free. */
 export function freePorts(host: string, count: number): Promise<readonly number[]> {
   const some = () => Array.from({ length: TRIES }, () => randomInt(PORT_MIN, PORT_MAX + 1));
   return Promise.all(Array.from({ length: count }, () => getPort({ host, port: some() })));

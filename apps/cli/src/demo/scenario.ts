@@ -28,19 +28,16 @@ export interface ScenarioOptions {
   readonly onEvent: (event: DemoEvent) => void;
 }
 
-/** Recovery times. */
 export interface Recovery {
   /** From killing the primary to the first assignment by its successor. */
   readonly failoverMs: number;
   /** From killing a worker until its last task is reassigned. */
   readonly reassignmentMs: number;
-  /** The number of reassigned tasks. */
   readonly reassigned: number;
   /** From killing the coordinator to the first successful request. */
   readonly outageMs: number;
 }
 
-/** The outcome of the scenario. */
 export interface ScenarioResult {
   readonly taskIds: readonly TaskId[];
   /** The final status of each task, in the order of the files. */

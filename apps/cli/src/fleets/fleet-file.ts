@@ -6,7 +6,6 @@ import { quote, usageError } from '../cli-error.ts';
 import { durationField, memoryField, type Parsed, readAs } from '../input/task-object.ts';
 import { readYaml, textBelow } from '../input/yaml.ts';
 
-/** A fleet as defined in a fleet file. */
 export interface FleetFile {
   readonly name: string;
   readonly spec: FleetSpec;

@@ -18,5 +18,4 @@ export function parseAddress(text: string): Address {
   throw usageError(`Invalid address ${quote(text)}`, 'Examples: 10.0.0.7:8080, host.example:80, [::1]:8080.');
 }
 
-/** Parser for an address option. */
 export const address = optionValue(parseAddress);

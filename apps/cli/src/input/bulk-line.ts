@@ -19,7 +19,6 @@ export function parseBulkLine(text: string, place: LineLocation): TaskRequest {
   throw invalidTaskFile(`${place.source}: line ${place.line} ${read.problem}`);
 }
 
-/** Creates the error for an invalid task file. */
 export function invalidTaskFile(message: string): CliError {
   const advice = 'Write one task per line, such as {"handler": "resize", "payload": {…}} or {"argv": ["ls", "-l"]}.';
   return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, message);

@@ -27,7 +27,6 @@ function pad(count: number): string {
   return String(count).padStart(2, '0');
 }
 
-/** Parser for a duration option. */
 export const duration = optionValue(parseDuration);
 
 /** Heartbeats cannot keep a shorter session alive. */

@@ -25,7 +25,6 @@ export function addQueues(text: string, before: readonly string[] = []): readonl
   return [...new Set([...before, ...parseQueues(text)])];
 }
 
-/** Parser for a namespace name. */
 export const namespaceName = optionValue((text) => {
   if (isNamespaceName(text)) return text;
   throw usageError(`Invalid namespace name ${quote(text)}`, `Use ${NAMESPACE_NAME_RULE}.`);

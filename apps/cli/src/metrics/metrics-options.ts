@@ -2,7 +2,6 @@ import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { port } from '../input/numbers.ts';
 
-/** Parsed metrics options. */
 export interface RawMetrics {
   readonly metricsPort?: number;
   readonly metricsHost?: string;

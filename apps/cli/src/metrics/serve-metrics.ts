@@ -8,7 +8,6 @@ const IDLE_MS = 30_000;
 /** The result of `/healthz`. */
 export type Health = { readonly status: 'ok' } | { readonly status: 'unavailable'; readonly reason: string };
 
-/** The metrics and health of a process. */
 export interface ProcessMetrics {
   readonly registry: Registry;
   /** Updates the gauges before each scrape. */

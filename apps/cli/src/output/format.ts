@@ -5,7 +5,6 @@ import type { Colors } from './colors.ts';
 
 type State = TaskSummary['state'];
 
-/** Returns the color of a task state. */
 export function paintState(state: State, colors: Colors): (text: string) => string {
   const paints: Readonly<Record<State, (text: string) => string>> = {
     waiting: colors.yellow,
@@ -43,7 +42,6 @@ export function tagsText(tags: TaskSpec['tags'] = {}): string | undefined {
   return texts.length === 0 ? undefined : texts.join(', ');
 }
 
-/** Quotes a word for a POSIX shell. */
 function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -3,7 +3,6 @@ import type { Comparison, MigrateOptions, MigrationReport } from '@reeve/migrati
 /** Maximum number of differences to list. */
 const SHOWN_MAX = 100;
 
-/** Formats a migration report. */
 export function reportLines(report: MigrationReport, mode: MigrateOptions['mode']): string {
   const { created, dataSet, aclSet, deleted, counterPairs, znodes, ephemerals, passes } = report;
   const would = mode === 'rehearse' ? 'would be ' : '';

@@ -3,9 +3,7 @@ import type { Report } from '../report-error.ts';
 
 /** An IPC message from a child to the `reeve` that started it. */
 export type ToParent =
-  /** The child is ready. */
   | { readonly kind: 'ready'; readonly facts: Readonly<Record<string, unknown>> }
-  /** The child failed. */
   | { readonly kind: 'failed'; readonly report: Report }
   /** What to clean up if the child dies. */
   | { readonly kind: 'resources'; readonly resources: ProcessResources }

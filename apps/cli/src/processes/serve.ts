@@ -15,7 +15,6 @@ export interface Service {
   stop(): Promise<void>;
   /** Aborted with the error if the service fails. */
   readonly failed?: AbortSignal;
-  /** Timeout for `stop`. */
   readonly stopMsMax: number;
 }
 

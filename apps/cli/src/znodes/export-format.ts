@@ -9,7 +9,6 @@ import { type DataText, fromDataText, toDataText } from './data-text.ts';
 /** The current format version. */
 const VERSION = 1;
 
-/** One znode of an export. */
 export interface ExportedZnode {
   /** Relative to the export root. Empty for the root itself. */
   readonly path: string;
@@ -18,7 +17,6 @@ export interface ExportedZnode {
   readonly acl: readonly Acl[] | undefined;
 }
 
-/** The header of an export. */
 export interface ExportHead {
   /** The root of the export. */
   readonly path: string;
@@ -42,7 +40,6 @@ export function headLine({ path, exportedAt }: ExportHead): string {
   return JSON.stringify({ kind: 'reeve-znodes', version: VERSION, path, exportedAt });
 }
 
-/** The line of one znode. */
 export function znodeLine({ path, data, acl }: ExportedZnode): string {
   const list = acl?.map(({ perms, id }) => `${id.scheme}:${id.id}:${permsText(perms)}`);
   return JSON.stringify({ path, ...toDataText(data), ...(list !== undefined && { acl: list }) });

@@ -16,7 +16,6 @@ export type ApiErrorCode =
   | 'token_exists'
   | 'token_unknown';
 
-/** HTTP status for each error code. */
 export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   invalid_task: 400,
   invalid_argument: 400,

@@ -18,7 +18,6 @@ export interface Principal {
   readonly claim: string;
 }
 
-/** Returns the caller for a link kind. */
 export function findLinkCaller(kind: string): Principal | undefined {
   return Object.hasOwn(LINK_CALLERS, kind) ? { caller: LINK_CALLERS[kind as LinkKind], claim: kind } : undefined;
 }

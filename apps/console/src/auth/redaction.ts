@@ -9,7 +9,6 @@ type TaskError = NonNullable<Status['error']>;
 /** Fields that require the "payloads" right. */
 const REDACTED_FIELDS = ['payload', 'result', 'log'];
 
-/** Redacts a task for the caller. */
 export function redactTask({ may }: Caller, report: TaskReport): object {
   if (may.includes('payloads')) return report;
   const { spec, status, retry } = report;
@@ -22,7 +21,6 @@ export function redactTask({ may }: Caller, report: TaskReport): object {
   };
 }
 
-/** Redacts the task of a schedule for the caller. */
 export function redactSchedule({ may }: Caller, report: ScheduleReport): ScheduleReport | object {
   if (may.includes('payloads')) return report;
   const omitted = report.task.notify === undefined ? ['payload'] : ['payload', 'notify'];

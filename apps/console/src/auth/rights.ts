@@ -12,5 +12,4 @@ export const RIGHT_MEANINGS = {
 export type Right = keyof typeof RIGHT_MEANINGS;
 
 export const RIGHTS = Object.keys(RIGHT_MEANINGS) as readonly Right[];
-/** The rights of a read-only link. */
 export const READ_ONLY_RIGHTS: readonly Right[] = ['read', 'payloads'];

@@ -3,7 +3,6 @@ import { parseWorkflowName } from '@reeve/tasks';
 
 export interface WorkflowRuns {
   readonly name: string;
-  /** Number of runs by state. */
   readonly runs: Readonly<Partial<Record<IndexedState, number>>>;
   readonly latest: IndexedTask;
 }

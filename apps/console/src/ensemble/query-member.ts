@@ -9,13 +9,11 @@ const TIMEOUT_MS = 3_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 const DEFAULT_PORT = 2181;
 
-/** A coordinator's client address. */
 export interface ClientAddress {
   readonly host: string;
   readonly port: number;
 }
 
-/** Parses the addresses in a connect string. */
 export function parseAddresses(connectString: string): ClientAddress[] {
   const [hosts = ''] = connectString.split('/');
   return hosts.split(',').map((text) => {

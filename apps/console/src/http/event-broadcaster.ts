@@ -36,7 +36,6 @@ export class EventBroadcaster {
   #timer: NodeJS.Timeout | undefined;
   #version = -1;
   #ticks = 0;
-  /** The last overview sent. */
   #lastOverview: Overview | undefined;
   /** Subscribers that have not received a full overview yet. */
   readonly #newcomers = new Set<Subscriber>();

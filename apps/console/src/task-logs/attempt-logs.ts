@@ -23,7 +23,6 @@ export interface LogPiece {
   readonly total: number;
 }
 
-/** Returns the number of attempts that have started. */
 export function countStartedAttempts({ status, assignment, retry }: TaskReport): number {
   return status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
 }

@@ -4,7 +4,6 @@ export interface TestServerOptions {
   readonly handlers: readonly string[];
 }
 
-/** The test server's message to the test. */
 export type FromTestServer =
   | { readonly kind: 'ready'; readonly connect: string }
   | { readonly kind: 'failed'; readonly message: string };

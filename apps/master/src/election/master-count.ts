@@ -20,7 +20,6 @@ export type PrimaryCount =
 /** A metric event with its namespace. */
 export type MasterCount = PrimaryCount & { readonly namespace: string };
 
-/** The result of a tick. */
 export type TickResult = 'submitted' | 'missed' | 'overlap' | 'too_late' | 'paused';
 
 const OTHER = 'other';

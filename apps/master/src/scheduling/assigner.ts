@@ -49,7 +49,6 @@ export class Assigner {
     await this.#dissolve(this.#options.cluster.batches.of(taskIds));
   }
 
-  /** Dissolves expired batches. */
   async dissolveExpired(): Promise<void> {
     const { cluster, clock } = this.#options;
     this.isDissolving = true;

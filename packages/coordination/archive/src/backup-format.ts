@@ -17,7 +17,6 @@ export const SECTION_HEAD_BYTES = 16;
 const KINDS = ['facts', 'secret', 'slice', 'end'] as const;
 export type SectionKind = (typeof KINDS)[number];
 
-/** The metadata of a backup. */
 export interface BackupFacts {
   /** The backup contains exactly the changes up to and including this zxid. */
   readonly zxid: number;

@@ -8,7 +8,6 @@ import { ArchiveError, isSystemError } from './archive-error.ts';
 
 const BUFFERED_BYTES_MAX = 1024 * 1024;
 
-/** The destination of a backup. */
 export interface BackupSink {
   write(bytes: Buffer): Promise<void>;
 }

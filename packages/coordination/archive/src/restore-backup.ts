@@ -14,7 +14,6 @@ import { ArchiveError } from './archive-error.ts';
 import { type LoadedBackup, readBackup } from './backup-reader.ts';
 import { listDirectory } from './data-directory.ts';
 
-/** The destination of a restore. */
 export interface RestoreTarget {
   readonly dataDirectory: string;
   /** The coordinator's log directory. It must be empty too. */

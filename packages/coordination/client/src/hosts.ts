@@ -10,7 +10,6 @@ export interface Host {
   readonly port: number;
 }
 
-/** A parsed connect string. */
 export interface ConnectString {
   readonly hosts: readonly Host[];
   /** The chroot path, or an empty string for no chroot. */

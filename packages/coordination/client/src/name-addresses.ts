@@ -22,7 +22,6 @@ export class NameAddresses {
     return this.#count;
   }
 
-  /** The `lookup` option for a socket. */
   readonly lookup = (name: string, options: LookupOptions, found: LookupCallback): void => {
     this.#lookup(name, { ...options, all: true }, (error, addresses) => {
       const [first, ...others] = error === null ? this.#leastRecentlyTriedFirst(addresses) : [];

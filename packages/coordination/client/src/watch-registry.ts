@@ -9,7 +9,6 @@ export type OneShotKind = 'data' | 'children' | 'absent';
 interface Persistent {
   /** The number of listeners per mode, including those whose registration is in flight. */
   readonly wanted: Record<AddWatchMode, number>;
-  /** The registered handles and the mode of each. */
   readonly handles: Map<WatchHandle, AddWatchMode>;
   /** The number of reads in flight whose one-shot watch relies on this watch. */
   reserved: number;

@@ -3,7 +3,6 @@ import { readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { makeDirectory } from './make-directory.ts';
 
-/** An open file of a `Disk`. */
 export interface DiskFile {
   /** Writes all of `bytes` at `position`. In `durable` mode, resolves once they are synced. */
   write(bytes: Uint8Array, position: number): Promise<void>;

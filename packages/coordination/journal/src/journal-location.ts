@@ -1,7 +1,6 @@
 import type { Logger } from '@reeve/base';
 import type { Disk } from './disk.ts';
 
-/** The location of a journal. */
 export interface JournalLocation {
   readonly disk: Disk;
   /** Contains the snapshots. */

@@ -62,7 +62,6 @@ export interface SegmentEnd {
   readonly tornBytes: number;
 }
 
-/** A batch and its position. */
 export interface LocatedBatch {
   readonly entries: readonly Entry[];
   /** The last zxid before this batch. */

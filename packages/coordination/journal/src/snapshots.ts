@@ -32,7 +32,6 @@ export interface SnapshotLocation {
   readonly dataDirectory: string;
 }
 
-/** Options of `writeSnapshot`. */
 export interface SnapshotJob extends SnapshotPace {
   /**
    * Resolves once the log is durable up to a zxid, so that a snapshot never contains changes that a crash could lose.

@@ -16,7 +16,6 @@ export interface Comparison {
   readonly differences: readonly Difference[];
 }
 
-/** Options of `compareTrees`. */
 export interface CompareOptions extends ScopeOptions {
   readonly source: Coordination;
   readonly target: Coordination;

@@ -44,7 +44,6 @@ export class Copier {
     this.#origins = await this.#context.readOrigins?.();
   }
 
-  /** Copies the given subtrees. */
   async copy(roots: readonly string[]): Promise<void> {
     const { source, scope } = this.#context;
     await walk(source, roots, scope, (record) => this.#visit(record));

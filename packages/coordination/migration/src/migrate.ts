@@ -11,7 +11,6 @@ import { Scope, type ScopeOptions } from './scope.ts';
 import { isEphemeral, readZnode, walk } from './side.ts';
 import { DryRunTarget, LiveTarget, type Target, type WriteCounts } from './target.ts';
 
-/** Options of `migrate`. */
 export interface MigrateOptions extends ScopeOptions {
   readonly source: Coordination;
   readonly target: Coordination;
@@ -29,7 +28,6 @@ export interface MigrateOptions extends ScopeOptions {
   readonly onProgress: (count: number) => void;
 }
 
-/** The result of a migration. */
 export interface MigrationReport extends Readonly<WriteCounts> {
   readonly passes: number;
   /** `changing` if the last pass still found changes. */

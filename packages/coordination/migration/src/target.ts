@@ -184,7 +184,6 @@ async function orMissing(write: Promise<unknown>, missing: () => void): Promise<
   }
 }
 
-/** Returns the path of the failed operation. */
 function failedPath(error: unknown): string | undefined {
   const facts = error instanceof Error && 'facts' in error ? (error.facts as { readonly path?: string }) : undefined;
   return facts?.path === undefined || facts.path === '' ? undefined : facts.path;

@@ -30,7 +30,6 @@ export class Authenticator {
     connection.prove({ scheme: 'x509', id: subject });
   }
 
-  /** Handles an auth request. */
   auth(connection: Connection, xid: number, request: RequestOf<'auth'>): void {
     if (authenticate(connection, request, this.#options) === 'failed') {
       return this.#deny(connection, { xid, op: 'other', error: 'auth_failed' });

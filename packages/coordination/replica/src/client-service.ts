@@ -14,7 +14,6 @@ export interface Frame {
  * no clients.
  */
 export interface ClientService {
-  /** Opens a new session. */
   open(connection: Connection, request: ConnectRequest, timeoutMs: number): void;
   /** Reattaches a connection to an existing session. */
   reopen(connection: Connection, request: ConnectRequest, timeoutMs: number): void;

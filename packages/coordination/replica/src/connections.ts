@@ -46,7 +46,6 @@ export class Connections {
     this.#byId.set(connection.id, connection);
   }
 
-  /** Attaches a connection to its session. */
   attach(connection: Connection, session: Session): void {
     session.connection = connection.id;
     connection.sessionId = session.id;

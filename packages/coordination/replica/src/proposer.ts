@@ -35,7 +35,6 @@ export interface ReplyTarget {
   readonly origin: Origin | undefined;
 }
 
-/** A client's write request. */
 export interface WriteRequest extends ReplyTarget {
   readonly client: Preparation['requester'];
   readonly xid: number;

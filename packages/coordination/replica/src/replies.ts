@@ -25,7 +25,6 @@ import type { Proposal } from './connection.ts';
 
 const NO_PASSWORD = Buffer.alloc(16);
 
-/** The contents of a watch notification. */
 export interface WatchNotification {
   readonly type: WatchEventType;
   readonly path: string;
@@ -66,12 +65,10 @@ export function writeNotification(writer: Writer, { type, path, zxid, content }:
   writer.endFrame(frame);
 }
 
-/** The fields of a connect response. */
 export interface ConnectResponse {
   readonly timeoutMs: number;
   readonly sessionId: SessionId;
   readonly password: Buffer;
-  /** Whether the session is read-only. */
   readonly readOnly: boolean;
 }
 

@@ -5,7 +5,6 @@ import type { Connections } from './connections.ts';
 import type { ConnectionId, JournalFault } from './event.ts';
 import type { Session, Sessions } from './sessions.ts';
 
-/** The status of one connection. */
 export interface ConnectionStatus {
   readonly id: ConnectionId;
   readonly address: string;
@@ -67,7 +66,6 @@ export interface StatusSources {
   readonly service: 'reading' | 'any';
 }
 
-/** Builds the status of a replica. */
 export function buildStatus(parts: StatusSources): ReplicaStatus {
   const { tree, watches, connections, sessions, outstanding, pendingZnodes, fault, zab, service } = parts;
   return {

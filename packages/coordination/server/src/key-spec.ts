@@ -17,7 +17,6 @@ export function key<T>(read: (text: string) => T | undefined, allowed: string): 
   return { read, allowed };
 }
 
-/** An integer in the given unit and range. */
 export function integer(unit: string, min: number, max = Number.MAX_SAFE_INTEGER): KeySpec<number> {
   const range = max === Number.MAX_SAFE_INTEGER ? `at least ${min}` : `from ${min} to ${max}`;
   return key(

@@ -54,7 +54,6 @@ type ThrottleConfig = {
 
 const DEFAULT_WEIGHTS = { new: 3, local: 1, renewal: 2 } as const;
 
-/** Builds the throttling settings. */
 export function throttleConfig(values: ThrottleValues): ThrottleConfig {
   const backlog = values.clientPortListenBacklog ?? -1;
   return {

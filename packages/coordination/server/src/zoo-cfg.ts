@@ -25,13 +25,11 @@ export interface ConfigWarning {
   readonly message: string;
 }
 
-/** A parsed zoo.cfg. */
 export interface ZooCfg {
   readonly config: CoordinatorConfig;
   readonly warnings: readonly ConfigWarning[];
 }
 
-/** Options of `parseZooCfg`. */
 export interface ZooCfgOptions {
   /** Overrides `java.security.auth.login.config`. */
   readonly jaasFile?: string | undefined;

@@ -46,7 +46,6 @@ export const accessList: Codec<AccessList> = {
   decode: (reader) => sharedList(aclList.decode(reader)),
 };
 
-/** Whether an entry is for `world:anyone`. */
 export function isWorld(entry: Acl): boolean {
   return entry.id.scheme === 'world' && entry.id.id === 'anyone';
 }

@@ -1,10 +1,8 @@
-/** An IPv4 network. */
 export interface Network {
   readonly address: number;
   readonly mask: number;
 }
 
-/** Whether an address lies in a network. */
 export function isWithin(address: number, network: Network): boolean {
   return ((address ^ network.address) & network.mask) === 0;
 }

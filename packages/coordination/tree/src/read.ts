@@ -5,7 +5,6 @@ import type { Tree } from './tree.ts';
 import type { WatcherId, Watches } from './watches.ts';
 import { writeStat, type Znode } from './znode.ts';
 
-/** The context of a read. */
 export interface ReadContext {
   readonly tree: Tree;
   readonly watches: Watches;

@@ -63,7 +63,6 @@ export class Tree {
     return buildPath(this.#store, znode.id);
   }
 
-  /** Number of znodes. */
   get size(): number {
     return this.#store.size + 1;
   }
@@ -100,7 +99,6 @@ export class Tree {
     return this.#ephemerals.keys();
   }
 
-  /** Number of ephemerals. */
   get ephemerals(): number {
     return this.#store.owners.size;
   }

@@ -13,7 +13,6 @@ export const SASL_URI = `zookeeper/${SASL_REALM}`;
 /** Longer messages are rejected. RFC 2831 allows 2048 bytes for a challenge and 4096 for a response. */
 const SASL_MESSAGE_BYTES_MAX = 4096;
 
-/** The inputs of a proof. */
 export interface SaslProof {
   readonly user: string;
   readonly password: string;
@@ -40,7 +39,6 @@ export function saslProof(side: 'client' | 'server', proof: SaslProof, md5: Md5)
   return md5(Buffer.from(`${ha1}:${nonce}:${FIRST_USE}:${cnonce}:auth:${ha2}`)).toString('hex');
 }
 
-/** Builds the server's challenge. */
 export function saslChallenge(nonce: string): Buffer {
   return Buffer.from(`realm="${SASL_REALM}",nonce="${nonce}",charset=utf-8,algorithm=md5-sess`);
 }

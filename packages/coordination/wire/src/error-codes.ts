@@ -1,4 +1,3 @@
-/** A protocol error. */
 export interface ErrorRow {
   readonly code: number;
   /** Whether the same request may succeed if it is retried. Retrying a write is only safe if it is idempotent. */
@@ -50,7 +49,6 @@ export const ERRORS = {
   throttled_op: { code: -127, retryable: true, message: 'the server throttled the request' },
 } as const satisfies Record<string, ErrorRow>;
 
-/** The name of a protocol error. */
 export type ErrorName = keyof typeof ERRORS;
 
 const names = new Map<number, ErrorName>(

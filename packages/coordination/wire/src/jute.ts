@@ -9,7 +9,6 @@ export interface Codec<T> {
   decode(reader: Reader): T;
 }
 
-/** The value type of a codec. */
 export type ValueOf<C> = C extends Codec<infer T> ? T : never;
 
 /** jute `int`: 32 bits, signed. */
@@ -73,7 +72,6 @@ export function vector<T>(element: Codec<T>): Codec<readonly T[]> {
 
 /** The codecs of a record's fields, in wire order. */
 export type Fields = Readonly<Record<string, Codec<unknown>>>;
-/** A record's codec and its fields. */
 export interface RecordCodec<F extends Fields> extends Codec<RecordOf<F>> {
   readonly fields: F;
 }

@@ -26,9 +26,7 @@ export const existsRequest = withLast(record({ path: recurring, watch: bool }), 
 export const pathAndWatch = record({ path: recurring, watch: bool });
 /** getACL, sync, deleteContainer, getAllChildrenNumber. */
 export const pathOnly = record({ path: ustring });
-/** setData. */
 export const setDataRequest = record({ path: recurring, data, version: int });
-/** setACL. */
 export const setAclRequest = record({ path: ustring, acl: aclList, version: int });
 /** checkWatches, removeWatches; `type` is a `WatcherType`. */
 export const pathAndType = record({ path: ustring, type: int });
@@ -37,13 +35,10 @@ export const pathAndType = record({ path: ustring, type: int });
  * stat. ZooKeeper ignores it.
  */
 export const addWatchRequest = withLast(record({ path: ustring, mode: int }), 'content', bool);
-/** auth. */
 export const authRequest = record({ type: int, scheme: ustring, auth: buffer });
 /** sasl, both directions. */
 export const saslToken = record({ token: buffer });
-/** getEphemerals. */
 export const getEphemeralsRequest = record({ prefixPath: ustring });
-/** reconfig. */
 export const reconfigRequest = record({
   joiningServers: ustring,
   leavingServers: ustring,
@@ -79,19 +74,15 @@ export const pathAndStatReply = record({ path: ustring, stat });
 export const statReply = record({ stat });
 /** getData, reconfig. */
 export const dataReply = dataAndStat;
-/** getACL. */
 export const aclReply = record({ acl: aclList, stat });
-/** getChildren. */
 export const childrenReply = record({ children: paths });
 /** getChildren2. */
 export const childrenAndStatReply = record({ children: paths, stat });
-/** getEphemerals. */
 export const ephemeralsReply = record({ ephemerals: paths });
 /** getAllChildrenNumber. */
 export const totalReply = record({ totalNumber: int });
 /** addWatch, and the failed operations of a multi. */
 export const errorReply = record({ err: int });
-/** whoAmI. */
 export const whoAmIReply = record({ clientInfo: vector(clientInfo) });
 
 export const requestHeader = record({ xid: int, type: int });

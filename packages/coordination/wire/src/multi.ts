@@ -29,7 +29,6 @@ type Row = { code: number; request: RecordCodec<Fields>; reply: Codec<unknown> |
 type Table = Readonly<Record<string, Row>>;
 type PartOf<T extends Table> = { [K in keyof T]: { readonly op: K } & ValueOf<T[K]['request']> }[keyof T];
 
-/** One operation of a multi. */
 export type MultiPart = PartOf<typeof writes>;
 /** One operation of a multiRead. Its `watch` flag is ignored. */
 export type MultiReadPart = PartOf<typeof reads>;

@@ -76,7 +76,6 @@ function encodedOpenAcl(): Buffer {
   return writer.take();
 }
 
-/** The type of znode to create. */
 export type CreateMode =
   | 'persistent'
   | 'ephemeral'

@@ -27,7 +27,6 @@ export class Span {
     target.set(new Uint8Array(this.store, this.start, this.length), at);
   }
 
-  /** Returns a `Buffer` view. */
   view(): Buffer {
     return Buffer.from(this.store, this.start, this.length);
   }

@@ -28,7 +28,6 @@ const names = new Map(Object.entries(EVENT_TYPES).map(([name, code]) => [code, n
 /** `KeeperState.SyncConnected`. */
 export const SYNC_CONNECTED = 3;
 
-/** A watch event on the wire. */
 export interface WatchEvent {
   readonly type: WatchEventType;
   /** A `Watcher.Event.KeeperState`. Normally `SYNC_CONNECTED`. */
@@ -52,7 +51,6 @@ export const watchEvent: Codec<WatchEvent> = record({ type: eventType, state: in
 
 /** The two modes of addWatch (AddWatchMode). */
 export const ADD_WATCH_MODES = { persistent: 0, persistent_recursive: 1 } as const;
-/** A mode of addWatch. */
 export type AddWatchMode = keyof typeof ADD_WATCH_MODES;
 
 /** The kinds of watch that checkWatches and removeWatches select (`Watcher.WatcherType`). */

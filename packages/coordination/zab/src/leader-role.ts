@@ -138,7 +138,6 @@ export class LeaderRole implements Role {
     };
   }
 
-  /** Proposes an entry. */
   propose(entry: Entry, origin: Origin | undefined, membership: Membership | undefined): void {
     invariant(this.#phase === 'established', 'only an established leader proposes');
     invariant(entry.zxid === this.nextZxid, 'proposals are numbered without gaps');

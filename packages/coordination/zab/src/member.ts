@@ -21,7 +21,6 @@ export class Member {
   readonly tally = new Tally();
   /** Advanced only by events. */
   nowMs = 0;
-  /** The election round. */
   round = 0;
   /** Consecutive failed attempts to lead or follow. */
   failures = 0;

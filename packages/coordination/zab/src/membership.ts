@@ -1,7 +1,6 @@
 /** A member's id, 1 to 255: ZooKeeper's `myid`. */
 export type MemberId = number;
 
-/** One member of the ensemble. */
 export interface EnsembleMember {
   readonly id: MemberId;
   /** Participants vote in elections and on proposals. Observers only follow. */

@@ -239,7 +239,6 @@ export function beginProposal(writer: Writer, head: MessageOfKind<'propose'>): n
   return start;
 }
 
-/** Writes a proposal with its payload. */
 export function writeProposal(writer: Writer, head: MessageOfKind<'propose'>, payload: Buffer): void {
   const start = beginProposal(writer, head);
   writer.copy(payload, 0, payload.length);
@@ -271,7 +270,6 @@ export function writeSnapshotEnd(writer: Writer, lastZxidSeen: number): void {
 /** The minimum encoded size of a member: id, role and the length of its specification. */
 const MEMBER_BYTES_MIN = 12;
 
-/** Encodes a membership. */
 export function writeMembership(writer: Writer, { version, members }: Membership): void {
   writer.long(version);
   writer.int(members.length);

@@ -9,7 +9,6 @@ export interface Vote {
   readonly zxid: number;
 }
 
-/** An election notification. */
 export interface Notification {
   readonly from: MemberId;
   readonly vote: Vote;

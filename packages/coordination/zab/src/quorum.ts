@@ -1,6 +1,5 @@
 import type { MemberId, Membership } from './membership.ts';
 
-/** Returns the ids of the voting members. */
 function participantIds(membership: Membership): MemberId[] {
   return membership.members.filter((member) => member.role === 'participant').map((member) => member.id);
 }

@@ -152,7 +152,6 @@ export class RecentLog {
     return reader.reset(this.#chunkAt(index), start, start + this.#lengthAt(index));
   }
 
-  /** Writes an entry as a proposal. */
   writeProposal(index: number, writer: Writer): void {
     const zxid = this.zxidAt(index);
     const head = { kind: 'propose', zxid, origin: this.originAt(index), membership: this.membershipOf(zxid) } as const;

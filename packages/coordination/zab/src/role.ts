@@ -29,7 +29,6 @@ export type Transition =
   | { readonly to: 'learning'; readonly election: Election }
   | { readonly to: 'failed'; readonly failure: Failure; readonly why: string };
 
-/** A newly opened link. */
 export interface OpenedLink {
   readonly link: LinkId;
   readonly peer: MemberId;

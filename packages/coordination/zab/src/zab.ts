@@ -140,7 +140,6 @@ export class Zab {
     this.#carrying = undefined;
   }
 
-  /** Returns the replication status. */
   status(nowMs: number): ZabStatus {
     const member = this.#member;
     member.nowMs = Math.max(member.nowMs, nowMs);

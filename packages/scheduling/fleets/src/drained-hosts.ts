@@ -11,7 +11,6 @@ export interface DrainedHost {
   readonly planned: ReadonlySet<string>;
 }
 
-/** Drained hosts by name. */
 export type DrainedHosts = ReadonlyMap<string, DrainedHost>;
 
 interface WorkerLocation {
@@ -39,7 +38,6 @@ export function toCoordinatorTime({ drain }: Records['host'], writtenAt: number)
   return { drain: { ...drain, since: writtenAt, until: writtenAt + drain.until - drain.since } };
 }
 
-/** Extracts the worker name from a worker id. */
 export function workerName({ workerId }: Pick<WorkerLocation, 'workerId'>): string {
   return workerId.slice(0, -SUFFIX_LENGTH);
 }

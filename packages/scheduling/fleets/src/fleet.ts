@@ -109,7 +109,6 @@ export type WorkerPhase = 'starting' | 'healthy' | 'failing' | 'stopping';
 export interface WorkerProcess extends PlannedWorker {
   readonly phase: WorkerPhase;
   readonly pid?: number;
-  /** The number of unexpected exits. */
   readonly exits: number;
   /** Why the worker is not healthy, with its last log lines. */
   readonly reason?: string;
@@ -153,7 +152,6 @@ export function isDrained({ drain }: { readonly drain?: HostDrain | undefined },
   return drain !== undefined && (drain.until === undefined || drain.until > now);
 }
 
-/** Returns the current revision. */
 export function latestRevision({ revisions }: FleetRecord): FleetRevision {
   return revisions.at(-1) as FleetRevision;
 }

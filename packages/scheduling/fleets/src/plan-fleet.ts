@@ -40,7 +40,6 @@ export interface FleetPlan {
   readonly back?: FleetRevision;
 }
 
-/** A worker and its host. */
 export type PlannedMember = PlannedWorker & Pick<Member, 'host'>;
 
 /** The number of attempts on new workers that `failuresMax` is checked against. */

@@ -4,7 +4,6 @@ import { buckets } from '@reeve/tasks';
 /** The parent znodes of schedule definitions and tick records. */
 export const SCHEDULE_FOLDERS = ['schedules', 'ticks'] as const;
 
-/** The znode paths of schedules. */
 export class SchedulePaths {
   readonly #root: string;
   readonly #schedules: string;

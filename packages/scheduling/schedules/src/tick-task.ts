@@ -40,7 +40,6 @@ export function backfillTaskId({ name, czxid, at }: Parameters<typeof tickTaskId
   return newTaskId(at, hashBytes(`${name} ${czxid} ${at} backfill ${nth}`, TASK_ID_RANDOM_BYTES));
 }
 
-/** Builds the spec of a scheduled task. */
 export function buildTickSpec(schedule: Schedule, tick: ScheduleTick, now: number): TaskSpec {
   const keys = [...(schedule.task.keys ?? []), ...(schedule.overlap === 'allow' ? [] : [serialKey(schedule.name)])];
   const { keys: _, ...task } = schedule.task;

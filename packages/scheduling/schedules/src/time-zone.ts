@@ -79,7 +79,6 @@ function offsets(format: Intl.DateTimeFormat): OffsetAt {
   };
 }
 
-/** Returns the wall-clock time of an instant. */
 function toWallTime(format: Intl.DateTimeFormat, instant: number): number {
   const parts = new Map(format.formatToParts(instant).map(({ type, value }) => [type, Number(value)]));
   const part = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;

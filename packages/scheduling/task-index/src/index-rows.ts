@@ -32,7 +32,6 @@ const DROPPED_KEYS_MIN = 5_000;
 export const OTHER_KEYS: readonly string[] = ['(others)'];
 const OTHER_CAUSE: Cause = { id: 'others', code: 'others', message: 'further causes' };
 
-/** The decoded values of a cell. */
 export interface CellValues {
   readonly state: IndexedState;
   readonly kind: TaskKind | undefined;
@@ -63,7 +62,6 @@ export class IndexRows {
   #deleted = 0;
   #droppedKeys = 0;
 
-  /** Number of tasks. */
   get tasks(): number {
     return this.#order.length - this.#deleted;
   }
@@ -90,12 +88,10 @@ export class IndexRows {
     return { row, how: 'added' };
   }
 
-  /** Returns a row's state number. */
   stateAt(row: number): number {
     return this.cells.state[this.columns.cell[row] as number] as number;
   }
 
-  /** Decodes a row's cell. */
   valuesAt(row: number): CellValues {
     const { state, kind, worker, cause } = this.cells.at(this.columns.cell[row] as number);
     return {

@@ -44,7 +44,6 @@ export class RowTexts {
     return offset < 0 ? undefined : this.#chunks[Math.floor(offset / CHUNK_BYTES)]?.textAt(offset % CHUNK_BYTES);
   }
 
-  /** Removes a row's text. */
   remove(row: number): void {
     for (const search of this.#searches.values()) search.forget(row);
     const offset = (this.#offsets[row] ?? 0) - 1;

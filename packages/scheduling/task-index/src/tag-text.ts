@@ -28,7 +28,6 @@ export function encodeLink(link: TaskLink, taskId: string): string {
   return `${DELIMITER}${LINKS[link]}${taskId}${DELIMITER}`;
 }
 
-/** Decodes the tags from a search text. */
 export function decodeTags(text: string): Tags {
   const isTagText = (one: string) => one !== '' && !LINK_NAMES.some((link) => one.startsWith(LINKS[link]));
   const texts = text.split(DELIMITER).filter(isTagText);

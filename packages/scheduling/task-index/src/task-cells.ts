@@ -3,7 +3,6 @@ import { STATE_NUMBERS } from './task-row.ts';
 
 /** The dimensions by which tasks are counted. Each value is a state number or an interned number. */
 const DIMENSIONS = ['state', 'kind', 'worker', 'cause'] as const;
-/** One dimension of a cell. */
 export type Dimension = (typeof DIMENSIONS)[number];
 /** The values that all tasks in a cell share. */
 export type Cell = Readonly<Record<Dimension, number>>;

@@ -9,7 +9,6 @@ import { type IndexedState, STATES, type TaskKind } from './task-row.ts';
 
 /** The attributes by which tasks can be grouped. */
 export const GROUP_KEYS = ['state', 'queue', 'handler', 'command', 'schedule', 'cause', 'worker', 'host'] as const;
-/** An attribute to group by. */
 export type GroupKey = (typeof GROUP_KEYS)[number];
 
 /** Tasks with equal values for the group keys. */

@@ -1,4 +1,3 @@
-/** The size of a chunk. */
 export const CHUNK_BYTES = 4 * 1024 * 1024;
 /** The maximum text size, limited by its two-byte length field. */
 export const TEXT_BYTES_MAX = 65_535;

@@ -3,7 +3,6 @@ import type { IndexRows } from './index-rows.ts';
 import { selectRows } from './row-filter.ts';
 import { withValue } from './row-selection.ts';
 
-/** A task and its unread records. */
 export interface UnreadTask {
   readonly taskId: TaskId;
   readonly parts: readonly UnreadPart[];

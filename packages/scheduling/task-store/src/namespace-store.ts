@@ -27,10 +27,8 @@ export interface StoredNamespace {
 /** A partial update of a namespace's bounds. `null` removes a bound. */
 export type BoundsChange = { readonly [Bound in keyof NamespaceBounds]: number | null | undefined };
 
-/** The record of an ordinary namespace. */
 export const IN_USE: NamespaceRecord = { phase: 'in_use' };
 
-/** The record of a new namespace. */
 const NEW_NAMESPACE: NamespaceRecord = { ...IN_USE, roles: 'to_inherit' };
 
 /** The result of reading a znode that may be a namespace. */

@@ -130,7 +130,6 @@ export class TaskStore {
     };
   }
 
-  /** Reads the spec of each task. */
   async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => toSpecResult(result));

@@ -1,7 +1,6 @@
 /** The namespace at the root itself, which always exists. */
 export const NAMESPACE_DEFAULT = 'default';
 
-/** A valid namespace name. */
 export const NAMESPACE_NAME = /^(?!\.{1,2}$)[A-Za-z0-9._-]{1,64}$/;
 
 /** The format of a namespace name, for messages. */

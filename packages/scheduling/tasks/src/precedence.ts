@@ -1,6 +1,5 @@
 import { hash32 } from '@reeve/base';
 
-/** A master's candidate in the election. */
 export interface ElectionCandidate {
   readonly masterId: string;
   /** Lower ranks lead. Masters of earlier releases have no rank, and never yield. */
@@ -9,7 +8,6 @@ export interface ElectionCandidate {
   readonly since: number;
 }
 
-/** One master's view of the election. */
 export interface ElectionView {
   /** All candidates in order, the primary first. */
   readonly line: readonly ElectionCandidate[];

@@ -1,4 +1,3 @@
-/** A valid queue name. */
 export const QUEUE_NAME = /^[A-Za-z0-9._-]{1,128}$/;
 
 /** The format of a queue name, for messages. */

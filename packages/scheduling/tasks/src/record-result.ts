@@ -1,6 +1,5 @@
 import type { RecordError } from './codec.ts';
 
-/** The result of reading one record. */
 export type RecordResult<T> =
   | {
       readonly kind: 'found';

@@ -10,14 +10,12 @@ const LABEL_TEXT = /^[^\p{Cc}\u2028\u2029]{0,256}$/u;
 /** A task's requirements on its worker, besides the queue and handler. */
 export type WorkerDemands = Pick<TaskSpec, 'on' | 'memoryMb'>;
 
-/** The labels and memory that a worker offers. */
 export type WorkerOffer = Pick<WorkerRecord, 'labels' | 'memoryMb'>;
 
 export function isLabel(name: string, value: unknown): value is string {
   return name !== '' && LABEL_TEXT.test(name) && typeof value === 'string' && LABEL_TEXT.test(value);
 }
 
-/** Whether a worker has all required labels. */
 export function hasLabels({ labels }: Pick<WorkerOffer, 'labels'>, { on }: Pick<WorkerDemands, 'on'>): boolean {
   return on === undefined || Object.entries(on).every(([name, value]) => labels[name] === value);
 }

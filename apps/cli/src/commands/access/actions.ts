@@ -35,7 +35,6 @@ export async function changeAccess(
   });
 }
 
-/** `reeve access list`. */
 export async function listAccess(context: Context): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const { output } = context;
@@ -48,7 +47,6 @@ export async function listAccess(context: Context): Promise<ExitCode> {
   });
 }
 
-/** `reeve access check`. */
 export async function checkAccess(context: Context, identity: string): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const record = await store.read({ signal });
@@ -68,7 +66,6 @@ export async function checkAccess(context: Context, identity: string): Promise<E
   });
 }
 
-/** `reeve access apply`. */
 export async function applyAccess(context: Context, { roles }: { readonly roles?: string }): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
   return withAccess(context, async (store, signal) => {

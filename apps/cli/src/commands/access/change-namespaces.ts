@@ -4,19 +4,16 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { prompt } from '../../input/prompt.ts';
 import { formatLimits } from './show-namespaces.ts';
 
-/** Parsed options of `reeve namespaces delete`. */
 export interface RawDeleteNamespace {
   readonly confirm?: string;
 }
 
-/** Parsed options of `reeve namespaces limit`. */
 export interface RawLimitNamespace {
   readonly tasks?: number | null;
   readonly bytes?: number | null;
   readonly workers?: number | null;
 }
 
-/** `reeve namespaces create`. */
 export async function createNamespace(context: Context, name: string): Promise<ExitCode> {
   const { output, signal } = context;
   const created = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.create(name, { signal }));
@@ -24,7 +21,6 @@ export async function createNamespace(context: Context, name: string): Promise<E
   return EXIT_CODES.ok;
 }
 
-/** `reeve namespaces limit`. */
 export async function limitNamespace(context: Context, name: string, raw: RawLimitNamespace): Promise<ExitCode> {
   const { output, signal } = context;
   const { tasks, bytes, workers } = raw;
@@ -39,7 +35,6 @@ export async function limitNamespace(context: Context, name: string, raw: RawLim
   return EXIT_CODES.ok;
 }
 
-/** `reeve namespaces delete`. */
 export async function deleteNamespace(context: Context, name: string, raw: RawDeleteNamespace): Promise<ExitCode> {
   const { output, signal } = context;
   return withReeve(withoutNamespace(context), async ({ namespaces }) => {

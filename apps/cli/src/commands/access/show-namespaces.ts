@@ -6,7 +6,6 @@ import { ago, count, withThousands } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 
-/** `reeve namespaces list`. */
 export async function listNamespaces(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   const found = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.list({ signal }));
@@ -15,7 +14,6 @@ export async function listNamespaces(context: Context): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-/** `reeve namespaces get`. */
 export async function showNamespace(context: Context, name: string): Promise<ExitCode> {
   const { output, signal } = context;
   const report = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.get(name, { signal }));
@@ -54,7 +52,6 @@ function buildColumns({ colors }: Output): readonly Column<NamespaceReport>[] {
   ];
 }
 
-/** Formats the quotas of a namespace. */
 export function formatLimits({ bounds = {} }: NamespaceReport): string {
   const { tasks, bytes, workers } = bounds;
   const parts = [

@@ -14,7 +14,6 @@ export interface RawToken {
   readonly expires?: number;
 }
 
-/** `reeve token create`. */
 export async function createToken(context: Context, name: string, raw: RawToken): Promise<ExitCode> {
   const { isTokenName, newKey, TOKEN_NAME_RULE } = await import('@reeve/console/tokens');
   if (!isTokenName(name)) throw usageError(`Invalid API key name ${quote(name)}`, `Use ${TOKEN_NAME_RULE}.`);
@@ -29,7 +28,6 @@ export async function createToken(context: Context, name: string, raw: RawToken)
   return EXIT_CODES.ok;
 }
 
-/** `reeve token list`. */
 export async function listTokens(context: Context): Promise<ExitCode> {
   const { output } = context;
   const tokens = await withTokens(context, (store) => store.list());
@@ -39,14 +37,12 @@ export async function listTokens(context: Context): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-/** `reeve token revoke`. */
 export async function revokeToken(context: Context, name: string): Promise<ExitCode> {
   await withTokens(context, (store) => store.revoke(name));
   await context.output.show({ name, done: 'revoked' }, () => `${name}  revoked`);
   return EXIT_CODES.ok;
 }
 
-/** `reeve token audit`. */
 export async function showAudit(context: Context): Promise<ExitCode> {
   const { output } = context;
   const { AuditStore } = await import('@reeve/console/tokens');

@@ -12,7 +12,6 @@ export type CheckLevel = (typeof CHECK_LEVELS)[number];
 /** Exit codes by status (Monitoring Plugins guidelines, "Plugin Return Codes"). */
 const STATUS_EXIT_CODES = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const satisfies Record<string, ExitCode>;
 
-/** The result of a health check. */
 export interface CheckResult {
   readonly status: keyof typeof STATUS_EXIT_CODES;
   /** Most severe first. */

@@ -12,7 +12,6 @@ interface RawLink {
 
 const LOOPBACK = /^https?:\/\/(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
 
-/** `reeve console link`. */
 export function addConsoleLink(command: Command, act: Act): void {
   const link = command
     .command('link')

@@ -35,7 +35,6 @@ const MEBIBYTE = 1024 * 1024;
 /** On shutdown a master only waits for its in-flight writes. */
 const STOP_MS_MAX = 5_000;
 
-/** `reeve master`. */
 export function addMaster(program: Command, act: Act): void {
   const command = program
     .command('master')

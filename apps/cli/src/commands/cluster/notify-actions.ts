@@ -12,7 +12,6 @@ export interface RawSecret {
   readonly new?: true;
 }
 
-/** `reeve notify add`. */
 export async function addTarget(context: Context, name: string, url: string): Promise<ExitCode> {
   const { isTargetName, TARGET_NAME_RULE } = await import('@reeve/console/notify');
   if (!isTargetName(name)) throw usageError(`Invalid webhook name ${quote(name)}`, `Use ${TARGET_NAME_RULE}.`);
@@ -25,7 +24,6 @@ export async function addTarget(context: Context, name: string, url: string): Pr
   return EXIT_CODES.ok;
 }
 
-/** `reeve notify list`. */
 export async function listTargets(context: Context): Promise<ExitCode> {
   const { output } = context;
   const targets = await withStore(context, (store) => store.targets());
@@ -35,7 +33,6 @@ export async function listTargets(context: Context): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-/** `reeve notify remove`. */
 export async function removeTarget(context: Context, name: string): Promise<ExitCode> {
   if (!(await withStore(context, (store) => store.remove(name)))) {
     context.output.note(`Webhook ${quote(name)} not found.`);
@@ -45,7 +42,6 @@ export async function removeTarget(context: Context, name: string): Promise<Exit
   return EXIT_CODES.ok;
 }
 
-/** `reeve notify secret`. */
 export async function showSecret(context: Context, raw: RawSecret): Promise<ExitCode> {
   const { secret } = await withStore(context, (store) => (raw.new === true ? store.renewSecret() : store.secrets()));
   await context.output.show({ secret }, () => secret);

@@ -15,13 +15,11 @@ const WATCH_PAUSE_MS = 1_000;
 /** Maximum number of lost workers or waiting reasons to print. */
 const LINES_MAX = 10;
 
-/** Parsed options of `reeve status`. */
 interface RawStatus {
   readonly watch?: true;
   readonly check?: CheckLevel;
 }
 
-/** `reeve status`. */
 export function addStatus(program: Command, act: Act): void {
   const command = program
     .command('status')

@@ -57,7 +57,6 @@ const DRAIN_MS = 30_000;
 /** Extra time after draining, for in-flight writes and for handler processes to exit. */
 const STOP_MS_MAX = 15_000;
 
-/** `reeve worker`. */
 export function addWorker(program: Command, act: Act): void {
   const command = program
     .command('worker')

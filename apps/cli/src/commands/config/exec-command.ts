@@ -25,7 +25,6 @@ interface RawExec extends RawFollowing {
 
 const GRACE_MS = 10_000;
 
-/** `reeve config exec`. */
 export function addConfigExec(config: Command, act: Act, line: readonly string[] | undefined): void {
   const exec = config
     .command('exec')

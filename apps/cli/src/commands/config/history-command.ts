@@ -11,7 +11,6 @@ import { withConfig, withSettingsAndExamples } from './config-access.ts';
 
 const LINES = 20;
 
-/** `reeve config history`. */
 export function addConfigHistory(config: Command, act: Act): void {
   const history = config
     .command('history')

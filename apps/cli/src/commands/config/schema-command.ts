@@ -8,7 +8,6 @@ import { readPayload } from '../../input/json-input.ts';
 import type { Act } from '../action.ts';
 import { configOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
 
-/** `reeve config schema`. */
 export function addConfigSchema(config: Command, act: Act): void {
   const schema = config
     .command('schema')

@@ -11,7 +11,6 @@ import type { Act } from '../action.ts';
 import { withSettingsAndExamples } from './config-access.ts';
 import { type RawFollowing, startFollowing, withFollowOptions } from './follow-options.ts';
 
-/** `reeve config watch`. */
 export function addConfigWatch(config: Command, act: Act): void {
   const watch = config
     .command('watch')

@@ -17,7 +17,6 @@ interface RawRestore extends RawDataDirs {
   readonly verify?: true;
 }
 
-/** `reeve coordinator backup`. */
 export function addBackup(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('backup')
@@ -53,7 +52,6 @@ async function backUp(context: Context, raw: RawBackup): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-/** `reeve coordinator restore`. */
 export function addRestore(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('restore')

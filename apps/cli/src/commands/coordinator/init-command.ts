@@ -15,7 +15,6 @@ interface RawInit {
 const PUBLIC = /(^|\/)(ca\.pem|zoo\.cfg|myid|roles\.json)$/;
 const HOST = /^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9a-fA-F:]+$/;
 
-/** `reeve init DIRECTORY`. */
 export function addInit(program: Command, act: Act): void {
   withOutputOptions(
     program

@@ -19,7 +19,6 @@ interface RawInspect extends RawDataDirs {
   readonly tree?: true;
 }
 
-/** `reeve coordinator inspect`. */
 export function addInspect(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('inspect')

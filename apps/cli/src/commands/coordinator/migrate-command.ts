@@ -41,7 +41,6 @@ const SESSION_MS = 30_000;
 /** Large enough for a hundred znodes of maximum size in one reply. */
 const REPLY_BYTES_MAX = 256 * 1024 * 1024;
 
-/** `reeve migrate`. */
 export function addMigrate(program: Command, act: Act): void {
   const command = program
     .command('migrate')

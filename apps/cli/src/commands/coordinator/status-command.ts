@@ -26,7 +26,6 @@ const STATUS_EXIT_CODES = { whole: 0, degraded: 1, no_quorum: 2 } as const satis
 /** Polling interval of `--wait`. */
 const POLL_MS = 500;
 
-/** `reeve coordinator status`. */
 export function addCoordinatorStatus(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('status')

@@ -30,7 +30,6 @@ interface PackedFleet {
   readonly release: PackedRelease | undefined;
 }
 
-/** `reeve fleet apply`. */
 export async function applyFleets(context: Context, files: readonly string[], raw: RawApply): Promise<ExitCode> {
   const fleets = (await Promise.all(files.map(readFile))).flat();
   const wanted: PackedFleet[] = [];

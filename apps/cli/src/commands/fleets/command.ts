@@ -10,7 +10,6 @@ import type { RawApply } from './apply-fleets.ts';
 import type { RawRollback } from './change-fleets.ts';
 import type { RawLogs } from './fleet-logs.ts';
 
-/** `reeve fleet`. */
 export function addFleets(program: Command, act: Act): void {
   const fleet = program
     .command('fleet')

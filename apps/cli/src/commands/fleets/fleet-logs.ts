@@ -16,7 +16,6 @@ export interface RawLogs {
   readonly lines: number;
 }
 
-/** `reeve fleet logs`. */
 export async function fleetLogs(context: Context, name: string, raw: RawLogs): Promise<ExitCode> {
   const { signal } = context;
   return withFleets(context, async (store) => {

@@ -16,7 +16,6 @@ interface Host extends StoredHost {
   readonly workers: number;
 }
 
-/** `reeve hosts list`. */
 export async function listHosts(context: Context): Promise<ExitCode> {
   const { output } = context;
   const hosts = await withClient(context, (client) => readHosts(context, client));
@@ -26,7 +25,6 @@ export async function listHosts(context: Context): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-/** `reeve hosts drain`. */
 export function drainHosts(
   context: Context,
   names: readonly string[],
@@ -37,7 +35,6 @@ export function drainHosts(
   return changeHosts(context, names, { since, ...until, by: localIdentity(), ...(reason !== undefined && { reason }) });
 }
 
-/** `reeve hosts resume`. */
 export function resumeHosts(context: Context, names: readonly string[]): Promise<ExitCode> {
   return changeHosts(context, names, undefined);
 }

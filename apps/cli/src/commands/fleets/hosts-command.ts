@@ -9,7 +9,6 @@ interface RawDrain {
   readonly reason?: string;
 }
 
-/** `reeve hosts`. */
 export function addHosts(program: Command, act: Act): void {
   const hosts = program
     .command('hosts')

@@ -20,7 +20,6 @@ interface EnterLine {
   readonly line: readonly string[] | undefined;
 }
 
-/** `reeve barrier enter`. */
 export async function enterBarrier(context: Context, enter: EnterLine): Promise<ExitCode> {
   const { name, raw } = enter;
   const path = servicePath(context.settings.root, 'barriers', name);

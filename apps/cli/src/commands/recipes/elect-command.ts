@@ -10,7 +10,6 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { commandLine, type RawLockOptions, withSessionOptions } from './lock-options.ts';
 
-/** Parsed options of `reeve elect`. */
 interface RawElect extends RawLockOptions {
   readonly who?: true;
 }

@@ -11,7 +11,6 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { commandLine, type RawLockOptions, withSessionOptions, withWaitOptions } from './lock-options.ts';
 
-/** Parsed options of `reeve lock`. */
 interface RawLock extends RawLockOptions {
   readonly shared?: true;
   readonly who?: true;

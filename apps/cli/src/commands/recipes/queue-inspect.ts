@@ -10,19 +10,16 @@ import { type Column, renderTable } from '../../output/table.ts';
 
 const ITEMS_DEFAULT = 100;
 
-/** Parsed options of `reeve queue ls`. */
 export interface RawQueueLs {
   readonly limit?: number;
 }
 
-/** `reeve queue ls`. */
 export async function listQueue(context: Context, name: string | undefined, raw: RawQueueLs): Promise<ExitCode> {
   return withClient(context, (client) =>
     name === undefined ? listQueues(context, client) : listItems(context, client, { name, raw }),
   );
 }
 
-/** `reeve queue stats`. */
 export async function showQueueStats(context: Context, name: string): Promise<ExitCode> {
   const { output } = context;
   return withClient(context, async (client) => {

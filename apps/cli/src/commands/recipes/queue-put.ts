@@ -26,7 +26,6 @@ interface PutLine {
   readonly raw: RawPut;
 }
 
-/** `reeve queue put`. */
 export async function putIntoQueue(context: Context, line: PutLine): Promise<ExitCode> {
   const { name, raw } = line;
   const path = servicePath(context.settings.root, 'queues', name);

@@ -36,7 +36,6 @@ interface Consumer extends TakeLine {
   readonly failed: Queue;
 }
 
-/** `reeve queue take`. */
 export async function takeFromQueue(context: Context, take: TakeLine): Promise<ExitCode> {
   const { name, raw, line } = take;
   const path = servicePath(context.settings.root, 'queues', name);

@@ -14,7 +14,6 @@ import { commandLine, type RawLockOptions, withSessionOptions, withWaitOptions }
 
 const LEASES_MAX = 1_000_000;
 
-/** Parsed options of `reeve semaphore`. */
 interface RawSemaphore extends RawLockOptions {
   readonly leases?: number;
   readonly resize?: number;

@@ -39,7 +39,6 @@ export interface RawDelete {
   readonly cancelTasks?: true;
 }
 
-/** `reeve schedules list`. */
 export async function listSchedules(context: Context): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const reports = await withReeve(context, (reeve) => reeve.schedules.list({ signal }));
@@ -49,7 +48,6 @@ export async function listSchedules(context: Context): Promise<ExitCode | undefi
   return undefined;
 }
 
-/** `reeve schedules get`. */
 export async function getSchedule(context: Context, name: string): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const report = await withReeve(context, (reeve) => reeve.schedules.get(name, { signal }));
@@ -58,7 +56,6 @@ export async function getSchedule(context: Context, name: string): Promise<ExitC
   return undefined;
 }
 
-/** `reeve schedules next`. */
 export async function nextTicks(context: Context, name: string, ticks: number): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const { next, report } = await withReeve(context, async ({ schedules }) => ({
@@ -73,7 +70,6 @@ export async function nextTicks(context: Context, name: string, ticks: number): 
   return undefined;
 }
 
-/** `reeve schedules run`. */
 export async function runSchedule(context: Context, name: string, raw: RawRun): Promise<ExitCode> {
   const { output, signal } = context;
   return withReeve(context, async (reeve) => {
@@ -89,7 +85,6 @@ export async function runSchedule(context: Context, name: string, raw: RawRun): 
   });
 }
 
-/** `reeve schedules backfill`. */
 export async function backfillSchedule(context: Context, name: string, raw: RawBackfill): Promise<ExitCode> {
   const { output, signal } = context;
   const mode = raw.dryRun === true ? 'dry' : 'submit';
@@ -105,7 +100,6 @@ export async function backfillSchedule(context: Context, name: string, raw: RawB
   return EXIT_CODES.ok;
 }
 
-/** `reeve schedules pause`. */
 export function pauseSchedules(context: Context, names: readonly string[], { reason }: RawPause): Promise<ExitCode> {
   return changeSchedules(context, names, async ({ schedules }, name) => {
     const value = await schedules.pause(name, { signal: context.signal, ...(reason !== undefined && { reason }) });
@@ -113,7 +107,6 @@ export function pauseSchedules(context: Context, names: readonly string[], { rea
   });
 }
 
-/** `reeve schedules resume`. */
 export function resumeSchedules(context: Context, names: readonly string[], raw: RawResume): Promise<ExitCode> {
   const missed = raw.missed === true ? ('submit' as const) : undefined;
   return changeSchedules(context, names, async ({ schedules }, name) => {
@@ -124,7 +117,6 @@ export function resumeSchedules(context: Context, names: readonly string[], raw:
   });
 }
 
-/** `reeve schedules delete`. */
 export function deleteSchedules(
   context: Context,
   names: readonly string[],

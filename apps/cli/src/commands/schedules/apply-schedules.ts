@@ -17,7 +17,6 @@ export interface RawApply {
   readonly source?: string;
 }
 
-/** `reeve schedules apply`. */
 export async function applySchedules(context: Context, file: string, raw: RawApply): Promise<ExitCode> {
   const { output } = context;
   const requests = await readSchedules(await readCommentedText(file), inputName(file), output.warn);

@@ -38,7 +38,6 @@ interface Row extends Partial<ApplyReport> {
   readonly remark?: CrontabRemark;
 }
 
-/** `reeve schedules import crontab`. */
 export async function importCrontab(context: Context, file: string, raw: RawImportCrontab): Promise<ExitCode> {
   const { output } = context;
   const zone = zoneName(raw.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone);

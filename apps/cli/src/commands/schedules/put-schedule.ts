@@ -44,7 +44,6 @@ export interface ScheduleLine {
   readonly command: readonly string[] | undefined;
 }
 
-/** `reeve schedules put`. */
 export async function putSchedule(context: Context, line: ScheduleLine): Promise<ExitCode> {
   const { output, signal } = context;
   const request = await buildScheduleRequest(line, output.warn);

@@ -7,7 +7,6 @@ import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { servicesRoot } from './sessions.ts';
 
-/** `reeve service list`. */
 export function listInstances(context: Context, name: string | undefined): Promise<ExitCode | undefined> {
   return name === undefined ? listAll(context) : listOne(context, name);
 }

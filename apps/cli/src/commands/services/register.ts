@@ -36,7 +36,6 @@ interface RegisterRequest {
   readonly line: readonly string[] | undefined;
 }
 
-/** `reeve service register`. */
 export async function registerInstance(context: Context, request: RegisterRequest): Promise<ExitCode> {
   const { raw, line } = request;
   const { grace: graceMs = GRACE_MS } = raw;

@@ -15,7 +15,6 @@ export interface RawResolve {
   readonly wait?: number;
 }
 
-/** `reeve service resolve`. */
 export async function resolveService(context: Context, service: string, raw: RawResolve): Promise<ExitCode> {
   const { settings, output, signal } = context;
   const policy = preferring(policyOf(choosePolicy(raw)), raw.prefer);

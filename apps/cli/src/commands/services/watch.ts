@@ -12,7 +12,6 @@ import type { Output } from '../../output/output.ts';
 import { paintInstance } from './list.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 
-/** `reeve service watch`. */
 export async function watchService(context: Context, service: string | undefined): Promise<ExitCode> {
   const root = servicesRoot(context.settings);
   return withSessions(context, async (sessions) => {

@@ -39,7 +39,6 @@ export async function cancelTasks(context: Context, ids: readonly string[], raw:
   });
 }
 
-/** `reeve tasks start`. */
 export function startTasks(context: Context, ids: readonly string[]): Promise<ExitCode> {
   return changeTasks(context, ids, async (task) => {
     await task.start({ signal: context.signal });
@@ -47,7 +46,6 @@ export function startTasks(context: Context, ids: readonly string[]): Promise<Ex
   });
 }
 
-/** `reeve tasks retry`. */
 export async function retryTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
   if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
   const by = localIdentity();
@@ -57,7 +55,6 @@ export async function retryTasks(context: Context, ids: readonly string[], raw: 
   });
 }
 
-/** `reeve tasks move`. */
 export async function moveTasks(context: Context, ids: readonly string[], raw: RawMove): Promise<ExitCode> {
   if (isByFilter(ids, raw)) return changeMatching(context, 'move', raw);
   const { to } = raw;
@@ -68,7 +65,6 @@ export async function moveTasks(context: Context, ids: readonly string[], raw: R
   });
 }
 
-/** `reeve tasks delete`. */
 export async function deleteTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
   if (isByFilter(ids, raw)) return changeMatching(context, 'delete', raw);
   return changeTasks(context, ids, async (task, reeve) => {

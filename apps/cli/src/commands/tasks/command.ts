@@ -12,7 +12,6 @@ import { TASK_STATES, withFilter } from './filter-options.ts';
 import type { RawList } from './list-tasks.ts';
 import type { RawTaskLogs } from './task-logs.ts';
 
-/** `reeve tasks`. */
 export function addTasks(program: Command, act: Act): void {
   const tasks = program
     .command('tasks')

@@ -4,7 +4,6 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { renderTable } from '../../output/table.ts';
 import { pausedFor, pauseEach, type RawPause } from './pause-actions.ts';
 
-/** `reeve handlers list`. */
 export async function listHandlers(context: Context): Promise<ExitCode> {
   const { output } = context;
   const handlers = await readHandlers(context);

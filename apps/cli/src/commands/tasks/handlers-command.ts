@@ -4,7 +4,6 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawPause } from './pause-actions.ts';
 
-/** `reeve handlers`. */
 export function addHandlers(program: Command, act: Act): void {
   const handlers = program
     .command('handlers')

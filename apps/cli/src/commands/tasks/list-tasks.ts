@@ -21,7 +21,6 @@ const PAGE_MAX = 1_000;
 /** Maximum width of the payload, command and tags columns on a terminal. */
 const COLUMN_WIDTH_MAX = 40;
 
-/** `reeve tasks list`. */
 export async function listTasks(context: Context, raw: RawList): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const { state, queue, tag: tags } = raw;

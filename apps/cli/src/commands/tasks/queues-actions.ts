@@ -21,7 +21,6 @@ interface Queue extends QueueSummary {
   readonly paused?: QueuePause;
 }
 
-/** `reeve queues list`. */
 export async function listQueues(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   const { readQueueLateness, readQueueLimits, readQueuePauses, getSession } = await import('@reeve/sdk/following');
@@ -51,7 +50,6 @@ export async function listQueues(context: Context): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-/** `reeve queues set`. */
 export async function setQueues(
   context: Context,
   names: readonly string[],

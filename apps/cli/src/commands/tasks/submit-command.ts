@@ -15,7 +15,6 @@ import { toSubmittedId } from './submitted-id.ts';
 import { type RawTaskOptions, submitFlags, toSubmitOptions } from './task-options.ts';
 import { type RawWork, withWork, workFlags } from './work-options.ts';
 
-/** Parsed options of `reeve submit`. */
 interface RawSubmit extends RawTaskOptions, RawWork {
   readonly from?: string;
   readonly wait?: true;

@@ -15,7 +15,6 @@ import { fleetToken } from '../../fleets/fleet-access.ts';
 import { count } from '../../output/format.ts';
 import { LogPrinter } from '../../output/log-printer.ts';
 
-/** Parsed options of `reeve tasks logs`. */
 export interface RawTaskLogs {
   readonly follow?: true;
   readonly attempt?: number;
@@ -41,7 +40,6 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
   });
 }
 
-/** Prints the log of one task. */
 class TaskLogView {
   readonly #context: Context;
   readonly #sources: LogSources;

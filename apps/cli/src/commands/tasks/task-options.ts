@@ -131,7 +131,6 @@ const TASK_FLAGS = {
 
 const allFlags: readonly (readonly [string, TaskFlags<unknown>])[] = Object.entries(TASK_FLAGS);
 
-/** Creates the flags of all task options. */
 export function submitFlags(): readonly Option[] {
   return allFlags.flatMap(([, { flags }]) => flags());
 }

@@ -5,7 +5,6 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { describeProgress, describeState, describeStatus, paintState } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 
-/** `reeve tasks watch`. */
 export async function watchTasks(context: Context, ids: readonly string[]): Promise<ExitCode> {
   const { output, signal } = context;
   const open = new Set(ids.map(taskIdOf));

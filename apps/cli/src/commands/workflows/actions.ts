@@ -31,7 +31,6 @@ export interface RawRetryWorkflow {
   readonly from?: string;
 }
 
-/** `reeve workflows submit`. */
 export async function submitWorkflow(context: Context, file: string, raw: RawSubmitWorkflow): Promise<ExitCode> {
   const { signal, output } = context;
   const { name, workflow } = await readWorkflow(file, { name: raw.name, warn: output.warn });
@@ -51,7 +50,6 @@ export async function submitWorkflow(context: Context, file: string, raw: RawSub
   );
 }
 
-/** `reeve workflows get`. */
 export async function getWorkflow(context: Context, id: string): Promise<ExitCode> {
   const { output, signal } = context;
   const report = await withReeve(context, (reeve) => reeve.workflows.get(id, { signal }));
@@ -59,7 +57,6 @@ export async function getWorkflow(context: Context, id: string): Promise<ExitCod
   return EXIT_CODES.ok;
 }
 
-/** `reeve workflows retry`. */
 export async function retryWorkflow(context: Context, id: string, { from }: RawRetryWorkflow): Promise<ExitCode> {
   const { output, signal } = context;
   await withReeve(context, (reeve) => reeve.workflows.retry(id, { signal, from, by: localIdentity() }));

@@ -6,7 +6,6 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawRetryWorkflow, RawSubmitWorkflow } from './actions.ts';
 
-/** Adds `reeve workflows`. */
 export function addWorkflows(program: Command, act: Act): void {
   const workflows = program
     .command('workflows')

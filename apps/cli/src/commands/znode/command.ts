@@ -17,7 +17,6 @@ const depth = wholeNumber({ min: 0, max: 10_000 });
 const lines = wholeNumber({ min: 1, max: 10_000_000 });
 const DATA_ARGUMENT = 'Data: literal text, @FILE, or - for standard input';
 
-/** `reeve znode`. */
 export function addZnode(program: Command, act: Act, line?: readonly string[]): void {
   const znode = program
     .command('znode')

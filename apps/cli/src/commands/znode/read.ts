@@ -22,7 +22,6 @@ export interface RawLs {
   readonly long?: true;
 }
 
-/** `reeve znode ls`. */
 export async function listZnodes(context: Context, text: string, { long }: RawLs): Promise<ExitCode | undefined> {
   const path = znodePath(text);
   const { output, signal } = context;
@@ -68,7 +67,6 @@ export interface RawGet {
   readonly stat?: true;
 }
 
-/** `reeve znode get`. */
 export async function getZnode(
   context: Context,
   text: string,
@@ -102,7 +100,6 @@ export interface RawTree {
   readonly limit: number;
 }
 
-/** `reeve znode tree`. */
 export async function drawTree(
   context: Context,
   text: string,

@@ -45,7 +45,6 @@ interface Counts {
   hidden: number;
 }
 
-/** `reeve znode export`. */
 export async function exportZnodes(context: Context, text: string, { out }: RawExport): Promise<ExitCode | undefined> {
   const root = znodePath(text);
   const { output } = context;
@@ -97,7 +96,6 @@ function toExportLine({ path, znode, acl }: Visited, root: string): string {
   return znodeLine({ path: below, data: znode?.data ?? null, acl: own });
 }
 
-/** Writes a file atomically. */
 async function writeAtomically<T>(name: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
   const part = `${name}.part`;
   const file = await open(part, 'w').catch((error) => {
@@ -123,7 +121,6 @@ export interface RawImport {
   readonly dryRun?: true;
 }
 
-/** `reeve znode import`. */
 export async function importZnodes(context: Context, file: string, raw: RawImport): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const into = raw.into === undefined ? undefined : znodePath(raw.into);

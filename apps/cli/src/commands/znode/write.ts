@@ -26,7 +26,6 @@ export interface RawSet {
   readonly create?: true;
 }
 
-/** `reeve znode set`. */
 export async function setZnode(context: Context, [text, argument]: [string, string], raw: RawSet): Promise<undefined> {
   const path = znodePath(text);
   if (raw.create && raw.version !== undefined) throw usageError('--create cannot be combined with --version');
@@ -66,7 +65,6 @@ export interface Creation {
   readonly line: readonly string[] | undefined;
 }
 
-/** `reeve znode create`. */
 export async function createZnode(context: Context, creation: Creation): Promise<ExitCode | undefined> {
   const { raw, argument, line } = creation;
   const mode = chooseMode(creation);
@@ -164,7 +162,6 @@ export interface RawDelete {
   readonly version?: number;
 }
 
-/** `reeve znode delete`. */
 export async function deleteZnode(context: Context, text: string, raw: RawDelete): Promise<ExitCode | undefined> {
   const path = znodePath(text);
   if (path === '/' || path === '/zookeeper' || path.startsWith('/zookeeper/')) {

@@ -55,7 +55,6 @@ export function withLinks(links: readonly Link[], keys: readonly LinkKey[], now:
   return [...added.filter(({ hash }) => !hashes.has(hash)), ...links].slice(0, LINKS_MAX);
 }
 
-/** A request to redeem a link. */
 export interface RedeemRequest {
   readonly key: string;
   /** Request id, so that a retry after a lost reply still succeeds. */

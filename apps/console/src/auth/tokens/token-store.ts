@@ -6,7 +6,6 @@ import { readAll } from '@reeve/task-store';
 import * as z from 'zod';
 import { RIGHTS, type Right } from '../rights.ts';
 
-/** The permissions of a token. */
 export interface TokenGrant {
   readonly may: readonly Right[];
   /** Restricts the token to these queues. Absent means all queues. */

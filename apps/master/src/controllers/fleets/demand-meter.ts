@@ -5,7 +5,6 @@ import { meets } from '@reeve/tasks';
 /** The assumed task duration until one has finished. */
 const DEFAULT_RUN_MS = 1_000;
 
-/** An autoscaled fleet. */
 export interface ScaledFleet {
   readonly name: string;
   readonly spec: FleetSpec;

@@ -19,7 +19,6 @@ export interface ScheduleWrite {
   readonly paused?: Schedule;
 }
 
-/** A tick with its task. */
 export type TickTask = PlannedTick &
   NewTask & {
     /**

@@ -134,7 +134,6 @@ export class ConfigWatcher {
     if (update.changes.length > 0 || update.head !== undefined) this.#options.onUpdate(update);
   }
 
-  /** Reads the heads of the dirty scopes. */
   async #readDirtyHeads(): Promise<ReadonlyMap<string, Head | undefined>> {
     if (this.#scopeListDirty) await this.#listScopes();
     const scopes = [...this.#dirtyScopes];

@@ -30,7 +30,6 @@ export function encodeKey(key: string): string {
   return key.replaceAll('/', ZNODE_SEPARATOR);
 }
 
-/** Decodes a znode name to a key. */
 export function decodeKey(name: string): string {
   return name.replaceAll(ZNODE_SEPARATOR, '/');
 }

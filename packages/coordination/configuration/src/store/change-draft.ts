@@ -28,7 +28,6 @@ export interface DraftOptions {
   readonly schemas: Schemas;
 }
 
-/** The metadata of a publish. */
 export interface PublishFacts extends Authorship {
   readonly revision: number;
   readonly rollbackTo?: number;

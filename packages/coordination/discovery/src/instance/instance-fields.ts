@@ -3,7 +3,6 @@ import * as z from 'zod';
 /** Keeps sums of weights within a safe numeric range. */
 const WEIGHT_MAX = 1_000_000;
 
-/** Schemas of the instance fields. */
 export const instanceFields = {
   address: z.string().min(1),
   port: z.int().min(0).max(65_535),

@@ -22,7 +22,6 @@ export function parseUriSpec(text: string): readonly UriPart[] {
   return parts;
 }
 
-/** Formats parts as a template. */
 export function formatUriSpec(parts: readonly UriPart[]): string {
   return parts.map(({ value, variable: isVariable }) => (isVariable ? `{${value}}` : value)).join('');
 }

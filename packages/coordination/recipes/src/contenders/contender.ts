@@ -26,7 +26,6 @@ export type LossReason =
   /** The server rejected a request. See `cause`. */
   | 'refused';
 
-/** Events emitted by a `Contender`. */
 export type ContenderEvent =
   | { readonly kind: 'granted' }
   /** Another client set the znode's data. */

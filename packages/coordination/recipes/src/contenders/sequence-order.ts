@@ -11,7 +11,6 @@ export function sortContenders(children: readonly string[]): readonly string[] {
   return children.filter((name) => SEQUENCED.test(name)).sort((a, b) => parseSequence(a) - parseSequence(b));
 }
 
-/** Returns the sequence number of a znode name. */
 export function parseSequence(name: string): number {
   return Number(sequenceSuffix(name));
 }

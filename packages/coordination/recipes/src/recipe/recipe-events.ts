@@ -3,7 +3,6 @@ import { recipeError } from './recipe-error.ts';
 /** Default for `waitingMax`. */
 const WAITING_MAX = 1_024;
 
-/** Options of `EventHub`. */
 export interface HubOptions {
   /** Maximum number of buffered events per iterator. Default: 1,024. */
   readonly waitingMax?: number;

@@ -15,7 +15,6 @@ export interface Retrying {
   readonly stopped: AbortSignal;
 }
 
-/** Transient error codes. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'connection_loss',
   'deadline_exceeded',

@@ -11,7 +11,6 @@ export async function withdraw(client: Coordination, path: string, step: () => P
   }
 }
 
-/** Deletes a znode if it exists. */
 export async function deleteIfExists(client: Coordination, path: string): Promise<void> {
   try {
     await client.delete(path);

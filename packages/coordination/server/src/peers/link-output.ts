@@ -15,7 +15,6 @@ export interface SnapshotFrames {
   writeSnapshotEnd(writer: Writer, lastZxidSeen: number): void;
 }
 
-/** A snapshot transfer in progress. */
 interface SnapshotTransfer {
   readonly source: SnapshotSource;
   readonly slices: Iterator<Buffer>;

@@ -13,11 +13,9 @@ export class LinkTraffic {
   }
 }
 
-/** The state of one link. */
 export interface LinkFacts {
   readonly peer: MemberId;
   readonly origin: 'dialled' | 'accepted';
-  /** The remote address. */
   readonly address: string;
   readonly port: number;
   /** The connect time, in milliseconds since the epoch. */

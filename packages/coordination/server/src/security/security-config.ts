@@ -26,7 +26,6 @@ export interface TlsConfig {
   readonly versionMax: 'TLSv1.2' | 'TLSv1.3';
   /** Colon-separated OpenSSL cipher names. Default: Node's. */
   readonly ciphers: string | undefined;
-  /** The handshake timeout. */
   readonly handshakeMs: number;
   /** Maximum concurrent handshakes. Further connections are closed. */
   readonly handshakesMax: number;

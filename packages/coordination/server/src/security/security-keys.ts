@@ -121,7 +121,6 @@ export interface SecuritySettings {
   readonly identity: IdentityConfig;
 }
 
-/** Builds the security settings. */
 export function securitySettings(values: SecurityValues, open: PrefixedKeys): SecuritySettings {
   const unified = values['client.portUnification'] === 'yes';
   const isSecure = values.secureClientPort !== undefined || unified;

@@ -12,13 +12,11 @@ export function nameSize(length: number): number {
   return length + (length < LONG ? 1 : LONG_OCTETS);
 }
 
-/** Returns the name length of the block at `at`. */
 export function nameLengthAt(bytes: Buffer, at: number): number {
   const length = (bytes[at] as number) >>> LIFETIME_BITS;
   return length < LONG ? length : bytes.readUInt32BE(at + 1);
 }
 
-/** Returns the offset of the name's bytes. */
 export function nameStartAt(bytes: Buffer, at: number): number {
   return at + ((bytes[at] as number) >>> LIFETIME_BITS < LONG ? 1 : LONG_OCTETS);
 }

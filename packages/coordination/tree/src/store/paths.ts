@@ -39,7 +39,6 @@ export function addChild(store: ZnodeStore, parent: ZnodeId, path: string, initi
   return store.add(parent, lastName(parent, path), initial);
 }
 
-/** Builds the path of a znode. */
 export function buildPath(store: ZnodeStore, id: ZnodeId): string {
   if (id === ROOT) return '/';
   let length = 0;

@@ -39,7 +39,6 @@ export class Records {
     return free;
   }
 
-  /** Frees a record. */
   release(id: RecordId): void {
     this.setInt(id, 0, this.#free);
     this.#free = id;

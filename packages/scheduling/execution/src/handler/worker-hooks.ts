@@ -90,7 +90,6 @@ export class WorkerHooks {
   }
 }
 
-/** Logs a failed hook. */
 export function logHookFailure(logger: Logger, { hook, reason }: HookFailure): void {
   logger.error({ event: 'worker_hook_failed', hook, reason }, 'a hook of the worker definition failed');
 }

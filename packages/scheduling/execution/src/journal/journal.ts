@@ -6,7 +6,6 @@ export interface LoadedJournal {
   readonly entries: readonly JournalEntry[];
   /** The run that began this journal. A manual retry keeps it, and a fresh one changes it. */
   readonly run: number;
-  /** The task's retry policy. */
   readonly retry: RetryPolicy;
 }
 

@@ -6,7 +6,6 @@ export interface WorkerReport {
    */
   readonly state: 'working' | 'away' | 'failing' | 'stopping';
   readonly slots: number;
-  /** Number of running attempts. */
   readonly running: number;
   /** Number of unfinished at-most-once tasks. */
   readonly once: number;

@@ -29,7 +29,6 @@ export interface ChosenTasks {
   readonly stillFitting: (taskIds: readonly TaskId[]) => Promise<readonly TaskId[]>;
 }
 
-/** The progress of a bulk change. */
 export interface ChangeProgress {
   readonly done: number;
   /** Changed by another client meanwhile. */

@@ -182,7 +182,6 @@ const ALIAS_FORMS: Readonly<Record<AliasKind, string>> = {
   once: '',
 };
 
-/** The zod shape of all options. */
 export function buildOptionSchemas(z: Zod): OptionSchemas {
   const schemas = OPTION_NAMES.map((name) => {
     if (!isAlias(name)) {

@@ -14,7 +14,6 @@ export interface BucketStats {
 
 const NO_FOLDER: FolderStat = { cversion: 0, numChildren: 0, pzxid: 0 };
 
-/** Reads the stats of all buckets with one request. */
 export async function readBucketStats(
   client: Coordination,
   { layout, request }: ScanOptions,

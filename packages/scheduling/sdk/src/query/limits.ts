@@ -16,7 +16,6 @@ import {
   type WaitingTask,
 } from '@reeve/tasks';
 
-/** Reads the concurrency limits of queues. */
 export async function readQueueLimits(
   client: Coordination,
   layout: Layout,
@@ -27,7 +26,6 @@ export async function readQueueLimits(
   return new Map(queues.flatMap(([queue, { limit }]) => (limit === undefined ? [] : [[queue, limit] as const])));
 }
 
-/** Reads the paused queues. */
 export async function readQueuePauses(
   client: Coordination,
   layout: Layout,
@@ -45,7 +43,6 @@ export async function readQueueLateness(
   return new Map(Object.entries(await read(client, { layout, tree: 'late', reader: lateSettings, request })));
 }
 
-/** Reads the paused handlers. */
 export async function readHandlerPauses(
   client: Coordination,
   layout: Layout,

@@ -37,7 +37,6 @@ export interface PrimarySummary extends PrimaryRecord {
   readonly epoch: number;
 }
 
-/** The number of records per read. */
 const RECORDS_PER_READ = 100;
 
 /** Reads the connected workers and masters. */

@@ -1,7 +1,6 @@
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from './argument-checks.ts';
 
-/** Creates an `invalid_task` error. */
 export function invalid(message: string, advice?: string): ReeveError {
   return new ReeveError({ code: 'invalid_task', ...(advice === undefined ? {} : { advice }) }, message);
 }

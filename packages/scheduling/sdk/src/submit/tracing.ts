@@ -60,7 +60,6 @@ export interface TracedAttempt {
   readonly trace?: TraceContext | undefined;
 }
 
-/** The span of an attempt. */
 export interface AttemptSpan {
   /** Runs `work` with the span active. */
   readonly run: (work: () => void) => void;

@@ -34,7 +34,7 @@ export interface MasterOptions {
   readonly prefetchMs?: number;
   /** Maximum number of tasks queued at a worker beyond its slots. Default: 1,000. */
   readonly prefetchMax?: number;
-  /** Number of waiting tasks whose specs are read ahead. Priorities apply among these. Default: 100,000. */
+  /** Number of waiting tasks that a new primary reads at full speed, and the rest in the background. Default: 100,000. */
   readonly lookahead?: number;
   readonly logger?: Logger;
   /** Receives metric events from each namespace in which it is primary. */

@@ -207,7 +207,9 @@ export class Scheduler {
   #read(): boolean {
     let hasCacheHits = false;
     while (this.#reads < READS_IN_FLIGHT) {
-      const tasks = this.#state.takeUnread(TASKS_PER_READ, this.#lookahead);
+      // One read always proceeds, so that the whole backlog is read eventually.
+      const lookahead = this.#reads === 0 ? Number.POSITIVE_INFINITY : this.#lookahead;
+      const tasks = this.#state.takeUnread(TASKS_PER_READ, lookahead);
       if (tasks.length === 0) break;
       const known = this.#specs.getRecords(tasks);
       if (known === undefined) this.#readFromStore(tasks);

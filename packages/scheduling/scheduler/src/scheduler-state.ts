@@ -224,13 +224,13 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   /**
-   * Takes the next tasks to read, oldest first. Reading pauses while `lookahead` servable tasks are ready, unless
-   * workers have capacity that none of them can use.
+   * Takes the next tasks to read. New submissions are read at once. Inherited tasks yield to other work while
+   * `lookahead` servable tasks are ready, unless workers have capacity that none of them can use.
    */
   takeUnread(countMax: number, lookahead: number): readonly PendingTask[] {
     if (this.#backlog.unread === 0) return NONE;
-    if (this.#room === 'none' && !this.#backlog.serialOrder.awaitsReads && this.#hasEnoughReady(lookahead)) return NONE;
-    return this.#backlog.takeUnread(countMax);
+    const isUrgent = this.#room === 'left' || this.#backlog.serialOrder.awaitsReads || !this.#hasEnoughReady(lookahead);
+    return this.#backlog.takeUnread(countMax, isUrgent ? 'full' : 'background');
   }
 
   /** Applies the records read for a task. An unreadable task is set aside. */
@@ -249,11 +249,8 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #learnSpec(task: PendingTask, spec: StoredSpec): void {
+    if (task.isUnreadArrival) this.submitted.add(spec.value.queue);
     this.#backlog.learnSpec(task, spec);
-    if (task.arrival === 'to_count') {
-      task.arrival = 'earlier';
-      this.submitted.add(spec.value.queue);
-    }
     if (task.keys.length > 0) this.#concurrency.keysSeen(this.#cluster.tasks());
   }
 
@@ -386,9 +383,10 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #reread(view: TaskView): void {
-    const { arrival = 'earlier', arrivedAs = 0 } = view.pending ?? {};
+    const next = newPending(view);
+    if (view.pending !== undefined) next.replace(view.pending);
     this.#forget(view);
-    Object.assign(ensurePending(view), { arrival, arrivedAs });
+    view.pending = next;
     this.#onWaiting(view);
   }
 
@@ -455,7 +453,6 @@ export class SchedulerState implements ClusterStateListener {
 
   #arrived(task: PendingTask): void {
     this.#arrivals += 1;
-    task.arrival = 'to_count';
     task.arrivedAs = this.#arrivals;
   }
 
@@ -542,9 +539,12 @@ export class SchedulerState implements ClusterStateListener {
 const NONE: readonly never[] = [];
 
 function ensurePending(view: TaskView): PendingTask {
-  if (view.pending !== undefined) return view.pending;
+  view.pending ??= newPending(view);
+  return view.pending;
+}
+
+function newPending(view: TaskView): PendingTask {
   const task = new PendingTask(view.taskId);
   if (view.retried) task.retryWritten();
-  view.pending = task;
   return task;
 }

@@ -64,7 +64,10 @@ export class FakeTree {
   /** Reads all unread tasks. */
   read(): void {
     const { state } = this;
-    for (const task of state.takeUnread(10_000, 100_000)) state.learnTask(task, this.recordsOf(task));
+    const take = () => state.takeUnread(10_000, Number.POSITIVE_INFINITY);
+    for (let tasks = take(); tasks.length > 0; tasks = take()) {
+      for (const task of tasks) state.learnTask(task, this.recordsOf(task));
+    }
   }
 
   /** Reads the tasks assigned in an earlier term, to count them towards limits. */

@@ -237,51 +237,53 @@ describe('a requeued task', () => {
   });
 });
 
-describe('lookahead', () => {
+describe('reading specs', () => {
+  const take = (tree: FakeTree, countMax: number, lookahead: number) =>
+    tree.state.takeUnread(countMax, lookahead).map(({ taskId }) => taskId);
+
+  /** Returns a new primary that has read 10 of 30 inherited tasks and filled the only slot. */
+  function afterFailover(): FakeTree {
+    const tree = new FakeTree();
+    for (let n = 1; n <= 30; n += 1) tree.submit(idOf(n));
+    tree.worker('w', { slots: 1 });
+    for (const task of tree.state.takeUnread(10, 100)) tree.state.learnTask(task, tree.recordsOf(task));
+    tree.state.plan(limits, 50);
+    return tree;
+  }
+
   test('takes the oldest tasks first', () => {
     const tree = new FakeTree();
     for (const n of [30, 10, 20]) tree.submit(idOf(n));
-    expect(tree.state.takeUnread(2, 100).map(({ taskId }) => taskId)).toEqual([idOf(10), idOf(20)]);
+    expect(take(tree, 2, 100)).toEqual([idOf(10), idOf(20)]);
   });
 
-  test('stops when enough tasks are ready for the current workers', () => {
-    const tree = new FakeTree();
-    tree.worker('w', { slots: 1 });
-    for (let n = 1; n <= 10; n += 1) tree.submit(idOf(n));
-    tree.plan(50);
-    tree.submit(idOf(60));
-    tree.plan(60);
-    expect(tree.state.counts).toMatchObject({ unread: 0, served: 10 });
-    tree.submit(idOf(70));
-    expect(tree.state.takeUnread(10, 10)).toEqual([]);
-    expect(tree.state.takeUnread(10, 11)).toHaveLength(1);
+  test('an urgent task takes the next free slot behind a backlog larger than the lookahead', () => {
+    const tree = afterFailover();
+    tree.assign(idOf(1), 'w');
+    tree.submit(idOf(70), { priority: 100 });
+    for (const task of tree.state.takeUnread(5, 1)) tree.state.learnTask(task, tree.recordsOf(task));
+    tree.finish(idOf(1), 'w');
+    expect(tree.state.plan(limits, 80).decisions).toMatchObject([{ taskId: idOf(70) }]);
+    expect(tree.state.counts.unread).toBe(20);
   });
 
-  test('is bounded while there are no workers', () => {
-    const tree = new FakeTree();
-    for (let n = 1; n <= 30; n += 1) tree.submit(idOf(n));
-    tree.read();
-    tree.plan(50);
-    tree.submit(idOf(60));
-    expect(tree.state.takeUnread(10, 30)).toEqual([]);
-    tree.worker('w', { queues: ['mail'] });
-    expect(tree.state.takeUnread(10, 30)).toHaveLength(1);
+  test('inherited tasks yield once enough tasks are ready for the current workers', () => {
+    const tree = afterFailover();
+    expect(take(tree, 2, 9)).toEqual([]);
+    expect(take(tree, 2, 10)).toEqual([idOf(11), idOf(12)]);
   });
 
-  test('continues while workers have capacity that no ready task can use', () => {
-    const tree = new FakeTree();
-    tree.worker('w', { queues: ['mail'] });
-    tree.worker('busy', { slots: 1 });
-    for (let n = 1; n <= 20; n += 1) tree.submit(idOf(n));
-    tree.submit(idOf(99), { queue: 'mail' });
-    for (const task of tree.state.takeUnread(20, 100)) {
-      const value = tree.specs.get(task.taskId);
-      if (value === undefined) continue;
-      tree.state.learnTask(task, { spec: { kind: 'found', value, czxid: 1, ctime: 1, version: 0 } });
-    }
-    tree.state.plan(limits, 100);
-    // 19 ready tasks can only run on the busy worker, while the other is idle.
-    expect(tree.state.takeUnread(20, 5).map(({ taskId }) => taskId)).toEqual([idOf(99)]);
+  test('a stream of new tasks and the inherited tasks take turns', () => {
+    const tree = afterFailover();
+    for (let n = 61; n <= 69; n += 1) tree.submit(idOf(n));
+    expect([1, 2, 3, 4].flatMap(() => take(tree, 1, 1))).toEqual([61, 11, 62, 12].map((n) => idOf(n)));
+  });
+
+  test('inherited tasks do not yield while workers have capacity that no ready task can use', () => {
+    const tree = afterFailover();
+    tree.worker('idle', { queues: ['mail'] });
+    tree.state.plan(limits, 60);
+    expect(take(tree, 1, 1)).toEqual([idOf(11)]);
   });
 
   test('skips tasks that the primary submits itself, but counts their keys', () => {

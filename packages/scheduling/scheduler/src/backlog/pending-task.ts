@@ -46,7 +46,7 @@ interface AttemptHistory {
   readonly readingAt: number;
 }
 
-/** Shared by all tasks without attempts, which can be a million. */
+/** Shared by all tasks without attempts. */
 const UNTRIED: AttemptHistory = { attempts: 0, workersLost: 0, workersStopped: 0, writes: 0, readAt: 0, readingAt: 0 };
 
 export interface StoredSpec {
@@ -54,7 +54,24 @@ export interface StoredSpec {
   readonly czxid: number;
 }
 
-/** The primary's copy of an unfinished task: only the fields that placement needs. */
+/** The fields that most waiting tasks do not need. */
+class Details {
+  keys = NO_KEYS;
+  unstarted: string | undefined = undefined;
+  parkedUnder: string | undefined = undefined;
+  submission = UNORDERED;
+  history = UNTRIED;
+  reservedFor: WorkerLoad | undefined = undefined;
+  isOutdated = false;
+  wasRead = false;
+}
+
+const NO_DETAILS: Readonly<Details> = new Details();
+
+/**
+ * The primary's copy of an unfinished task: only the fields that placement needs. There can be millions, and each field
+ * costs 8 bytes in every one of them, so a field that only some tasks use belongs in `Details`.
+ */
 export class PendingTask {
   readonly taskId: TaskId;
   /** The submission time from its id. Breaks ties between equal priorities. */
@@ -62,38 +79,99 @@ export class PendingTask {
   stage: Stage = 'away';
   /** Its worker requirements, shared by all tasks of a ready queue. Undefined until its spec is read. */
   requirements: TaskRequirements | undefined = undefined;
-  /** Its concurrency keys. */
-  keys: readonly string[] = NO_KEYS;
-  /** The hash of its deduplication key, while that key still marks the task as never assigned. */
-  unstarted: string | undefined = undefined;
-  /** The key that blocks it while it is parked. */
-  parkedUnder: string | undefined = undefined;
-  /** `to_count` if it was submitted in this term and is not counted yet. */
-  arrival: 'earlier' | 'to_count' = 'earlier';
-  /** `outdated` if the spec was rewritten after it was read. */
-  spec: 'current' | 'outdated' = 'current';
   /** Its sequence number among the tasks submitted in this term; 0 for an inherited task. */
   arrivedAs = 0;
-  /** Kept only for tasks with keys. */
-  submission = UNORDERED;
   priority = 0;
-  notBefore = 0;
-  /** The reserved worker, while the assignment write is in flight. */
-  reservedFor: WorkerLoad | undefined = undefined;
-  #history = UNTRIED;
+  /** Undefined instead of 0, because V8 boxes a field in all instances once it holds only numbers and one is large. */
+  #notBefore: number | undefined = undefined;
+  #details = NO_DETAILS;
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;
     this.time = taskIdTime(taskId);
   }
 
+  /** Returns the task's own details, for writing. It is static because a private method costs a field per instance. */
+  static #edit(task: PendingTask): Details {
+    if (task.#details === NO_DETAILS) task.#details = new Details();
+    return task.#details;
+  }
+
   learnSpec({ value: spec, czxid }: StoredSpec, requirements: TaskRequirements): void {
-    if (spec.keys !== undefined) this.submission = { zxid: czxid, position: spec.position ?? 0 };
     this.requirements = requirements;
-    this.keys = spec.keys ?? NO_KEYS;
-    this.unstarted = spec.unique?.hash;
     this.priority = spec.priority;
     this.notBefore = Math.max(this.notBefore, spec.notBefore);
+    this.unstarted = spec.unique?.hash;
+    if (spec.keys === undefined) return;
+    const details = PendingTask.#edit(this);
+    details.keys = spec.keys;
+    details.submission = { zxid: czxid, position: spec.position ?? 0 };
+  }
+
+  /** Takes the place of an earlier copy of the same task, whose spec was rewritten. */
+  replace(earlier: PendingTask): void {
+    this.arrivedAs = earlier.arrivedAs;
+    if (!earlier.isUnreadArrival) PendingTask.#edit(this).wasRead = true;
+  }
+
+  /** Whether it was submitted in this term and its spec has never been read. */
+  get isUnreadArrival(): boolean {
+    return this.arrivedAs > 0 && this.requirements === undefined && !this.#details.wasRead;
+  }
+
+  /** When it is due, in milliseconds since the epoch; 0 without a delay. */
+  get notBefore(): number {
+    return this.#notBefore ?? 0;
+  }
+
+  set notBefore(time: number) {
+    this.#notBefore = time === 0 ? undefined : time;
+  }
+
+  /** Its concurrency keys. */
+  get keys(): readonly string[] {
+    return this.#details.keys;
+  }
+
+  /** Known only for tasks with keys. */
+  get submission(): Submission {
+    return this.#details.submission;
+  }
+
+  /** The hash of its deduplication key, while that key still marks the task as never assigned. */
+  get unstarted(): string | undefined {
+    return this.#details.unstarted;
+  }
+
+  set unstarted(hash: string | undefined) {
+    if (hash !== this.unstarted) PendingTask.#edit(this).unstarted = hash;
+  }
+
+  /** The key that blocks it while it is parked. */
+  get parkedUnder(): string | undefined {
+    return this.#details.parkedUnder;
+  }
+
+  set parkedUnder(key: string | undefined) {
+    PendingTask.#edit(this).parkedUnder = key;
+  }
+
+  /** `outdated` if the spec was rewritten after it was read. */
+  get spec(): 'current' | 'outdated' {
+    return this.#details.isOutdated ? 'outdated' : 'current';
+  }
+
+  set spec(state: 'current' | 'outdated') {
+    PendingTask.#edit(this).isOutdated = state === 'outdated';
+  }
+
+  /** The reserved worker, while the assignment write is in flight. */
+  get reservedFor(): WorkerLoad | undefined {
+    return this.#details.reservedFor;
+  }
+
+  set reservedFor(load: WorkerLoad | undefined) {
+    PendingTask.#edit(this).reservedFor = load;
   }
 
   /** Releases the worker reservation, after the assignment was written or abandoned. */
@@ -104,41 +182,44 @@ export class PendingTask {
   }
 
   get attempts(): number {
-    return this.#history.attempts;
+    return this.#details.history.attempts;
   }
 
   get workersLost(): number {
-    return this.#history.workersLost;
+    return this.#details.history.workersLost;
   }
 
   /** Whether its retry record changed after it was last read. */
   get retryUnread(): boolean {
-    return this.#history.writes !== this.#history.readAt;
+    const { writes, readAt } = this.#details.history;
+    return writes !== readAt;
   }
 
   /** Whether it has no retry record. Only such tasks go into batches. */
   get isUntried(): boolean {
-    return this.#history.writes === 0;
+    return this.#details.history.writes === 0;
   }
 
   retryWritten(): void {
-    this.#history = { ...this.#history, writes: this.#history.writes + 1 };
+    const details = PendingTask.#edit(this);
+    details.history = { ...details.history, writes: details.history.writes + 1 };
   }
 
   /** Marks the start of a read of its records. */
   beginReading(): void {
     this.stage = 'reading';
-    const { writes, readingAt } = this.#history;
-    if (readingAt !== writes) this.#history = { ...this.#history, readingAt: writes };
+    const { history } = this.#details;
+    const { writes, readingAt } = history;
+    if (readingAt !== writes) PendingTask.#edit(this).history = { ...history, readingAt: writes };
   }
 
   /** Applies the retry record as of `beginReading`; undefined if it no longer exists. */
   learnRetry(record: RetryRecord | undefined): void {
-    const { readingAt: readAt } = this.#history;
-    if (this.#history.readAt !== readAt) this.#history = { ...this.#history, readAt };
+    const details = PendingTask.#edit(this);
+    details.history = { ...details.history, readAt: details.history.readingAt };
     if (record === undefined) return;
     const { attempts, workersLost, workersStopped = 0 } = record;
-    this.#history = { ...this.#history, attempts, workersLost, workersStopped };
+    details.history = { ...details.history, attempts, workersLost, workersStopped };
     this.unstarted = undefined;
     this.notBefore = Math.max(this.notBefore, record.notBefore);
   }
@@ -146,7 +227,7 @@ export class PendingTask {
   /** The assignment for its next attempt. */
   get assignment(): Assignment {
     const repeat = this.requirements?.repeat ?? 'repeatable';
-    const { attempts, workersLost, workersStopped } = this.#history;
+    const { attempts, workersLost, workersStopped } = this.#details.history;
     return { attempt: attempts + 1, workersLost, ...(workersStopped > 0 && { workersStopped }), repeat };
   }
 }

@@ -1,10 +1,10 @@
-import { Heap } from '@reeve/base';
 import { isSerialKey, type TaskRequirements, toRequirements } from '@reeve/tasks';
-import { NearlySortedQueue } from './nearly-sorted-queue.ts';
 import { ParkedTasks } from './parked-tasks.ts';
-import { isOlder, type PendingTask, type Stage, type StoredSpec } from './pending-task.ts';
+import type { PendingTask, Stage, StoredSpec } from './pending-task.ts';
 import { ReadyQueue } from './ready-queue.ts';
 import { SerialOrder } from './serial-order.ts';
+import { TimerHeap } from './timer-heap.ts';
+import { type ReadPace, UnreadTasks } from './unread-tasks.ts';
 
 export interface UnparkOptions {
   /** The number of startable tasks to release. */
@@ -21,13 +21,12 @@ export class TaskBacklog {
   /** Interned requirements, by their string key. */
   readonly #requirements = new Map<string, TaskRequirements>();
   readonly #readyQueues = new Map<TaskRequirements, ReadyQueue>();
-  readonly #unread = new NearlySortedQueue<PendingTask>(isOlder);
-  readonly #delayed = new Heap<Delay>((a, b) => a.until < b.until);
+  readonly #unread = new UnreadTasks();
+  readonly #delayed = new TimerHeap<PendingTask>(isDelayedUntil);
   /** Ready tasks blocked by a concurrency key. */
   readonly #parked = new ParkedTasks();
   readonly serialOrder = new SerialOrder();
   readonly #onQueue: (readyQueue: ReadyQueue) => void;
-  #unreadCount = 0;
   #pausedHandlers: ReadonlySet<string> = new Set();
 
   /** @param onQueue called with each new ready queue, before a task enters it */
@@ -47,12 +46,12 @@ export class TaskBacklog {
 
   /** Number of waiting tasks whose spec or retry record is unread. */
   get unread(): number {
-    return this.#unreadCount;
+    return this.#unread.count;
   }
 
   /** When the next delayed task is due, if there is one. */
   get dueAt(): number | undefined {
-    return this.#firstDelayed()?.until;
+    return this.#delayed.dueAt;
   }
 
   /** Adds a waiting task, unless it is in the backlog already. */
@@ -67,7 +66,7 @@ export class TaskBacklog {
     task.stage = 'delayed';
     this.serialOrder.remove(task);
     if (readyQueue !== undefined) readyQueue.delayed += 1;
-    this.#delayed.push({ task, until: task.notBefore });
+    this.#delayed.push(task, task.notBefore);
   }
 
   /** Holds back a task that is not in the backlog. It keeps its position in its serial keys. */
@@ -78,7 +77,7 @@ export class TaskBacklog {
 
   /** Removes a task that no longer waits. */
   leave(task: PendingTask): void {
-    if (task.stage === 'unread') this.#unreadCount -= 1;
+    if (task.stage === 'unread') this.#unread.drop(task);
     const readyQueue = this.#findQueue(task);
     if (task.stage === 'ready') readyQueue?.drop(task);
     if (task.stage === 'delayed' && readyQueue !== undefined) readyQueue.delayed -= 1;
@@ -123,18 +122,9 @@ export class TaskBacklog {
     this.enter(task, now);
   }
 
-  /** Takes the oldest unread tasks. They stay in the `reading` stage until `enter` or `leave`. */
-  takeUnread(countMax: number): readonly PendingTask[] {
-    const taken: PendingTask[] = [];
-    while (taken.length < countMax) {
-      const task = this.#unread.pop();
-      if (task === undefined) break;
-      if (task.stage !== 'unread') continue;
-      task.beginReading();
-      this.#unreadCount -= 1;
-      taken.push(task);
-    }
-    return taken;
+  /** Takes the next tasks to read. They stay in the `reading` stage until `enter` or `leave`. */
+  takeUnread(countMax: number, pace: ReadPace): readonly PendingTask[] {
+    return this.#unread.take(countMax, pace);
   }
 
   learnSpec(task: PendingTask, spec: StoredSpec): void {
@@ -146,14 +136,12 @@ export class TaskBacklog {
 
   /** Moves the delayed tasks that are due to their ready queues. */
   wake(now: number): void {
-    for (let first = this.#firstDelayed(); first !== undefined; first = this.#firstDelayed()) {
-      if (first.until > now) return;
-      this.#delayed.pop();
-      const readyQueue = this.#findQueue(first.task);
+    for (let task = this.#delayed.takeDue(now); task !== undefined; task = this.#delayed.takeDue(now)) {
+      const readyQueue = this.#findQueue(task);
       if (readyQueue === undefined) continue;
       readyQueue.delayed -= 1;
-      readyQueue.add(first.task);
-      this.serialOrder.add(first.task);
+      readyQueue.add(task);
+      this.serialOrder.add(task);
     }
   }
 
@@ -174,18 +162,8 @@ export class TaskBacklog {
   }
 
   #enterUnread(task: PendingTask): void {
-    task.stage = 'unread';
-    this.#unreadCount += 1;
-    this.#unread.push(task);
+    this.#unread.add(task);
     this.serialOrder.add(task);
-  }
-
-  #firstDelayed(): Delay | undefined {
-    for (;;) {
-      const first = this.#delayed.peek();
-      if (first === undefined || isCurrent(first)) return first;
-      this.#delayed.pop();
-    }
   }
 
   #findQueue({ requirements }: PendingTask): ReadyQueue | undefined {
@@ -205,10 +183,8 @@ export class TaskBacklog {
   }
 }
 
-/** An entry in the delay heap. It is stale if the task has since left or was delayed again. */
-type Delay = { readonly task: PendingTask; readonly until: number };
-
-function isCurrent({ task, until }: Delay): boolean {
+/** False if the task has since left or was delayed again. */
+function isDelayedUntil(task: PendingTask, until: number): boolean {
   return task.stage === 'delayed' && task.notBefore === until;
 }
 

@@ -2,7 +2,7 @@ import { unreachable } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
 import { BUCKETS, bucketOf, buckets, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
-import { type Phase, TaskView } from './task-view.ts';
+import { type Flag, type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';
 
 /** Receives changes synchronously and in order. */
@@ -24,7 +24,6 @@ export type Folder =
   | { readonly kind: 'worker' | 'assignments' }
   | { readonly kind: 'assignment'; readonly workerId: string };
 
-type Flag = 'hasSpec' | 'finished' | 'retried' | 'cancelRequested' | 'hasCheckpoint';
 const FLAG_BY_KIND = {
   task: 'hasSpec',
   status: 'finished',
@@ -229,7 +228,7 @@ export class ClusterState {
     const view = now === 'there' ? this.#ensureView(taskId) : this.task(taskId);
     if (view === undefined || view[flag] === (now === 'there')) return;
     const before = view.phase;
-    view[flag] = now === 'there';
+    view.setFlag(flag, now);
     this.#changed(view, before);
   }
 

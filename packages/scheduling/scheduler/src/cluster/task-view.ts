@@ -6,14 +6,16 @@ export type Phase =
   /** It has no spec. A cancellation request or other leftover may still exist. */
   'absent' | 'waiting' | 'assigned' | 'finished';
 
+/** One bit for each znode of a task, because every master holds a view of every task. */
+const BITS = { hasSpec: 1, finished: 2, retried: 4, cancelRequested: 8, hasCheckpoint: 16 } as const;
+
+/** The name under which a view reports that one of the task's znodes exists. */
+export type Flag = keyof typeof BITS;
+
 /** Which znodes of one task exist. Only the cluster state changes it. */
 export class TaskView {
   readonly taskId: TaskId;
-  hasSpec = false;
-  finished = false;
-  retried = false;
-  cancelRequested = false;
-  hasCheckpoint = false;
+  #flags = 0;
   /** The worker that it is assigned to. */
   workerId: string | undefined = undefined;
   /** The records that the primary has read. Maintained by the scheduler state. */
@@ -23,6 +25,30 @@ export class TaskView {
     this.taskId = taskId;
   }
 
+  get hasSpec(): boolean {
+    return (this.#flags & BITS.hasSpec) !== 0;
+  }
+
+  get finished(): boolean {
+    return (this.#flags & BITS.finished) !== 0;
+  }
+
+  get retried(): boolean {
+    return (this.#flags & BITS.retried) !== 0;
+  }
+
+  get cancelRequested(): boolean {
+    return (this.#flags & BITS.cancelRequested) !== 0;
+  }
+
+  get hasCheckpoint(): boolean {
+    return (this.#flags & BITS.hasCheckpoint) !== 0;
+  }
+
+  setFlag(flag: Flag, now: 'there' | 'gone'): void {
+    this.#flags = now === 'there' ? this.#flags | BITS[flag] : this.#flags & ~BITS[flag];
+  }
+
   get phase(): Phase {
     if (this.finished) return 'finished';
     if (this.workerId !== undefined) return 'assigned';
@@ -30,10 +56,7 @@ export class TaskView {
   }
 
   get isEmpty(): boolean {
-    return (
-      !(this.hasSpec || this.finished || this.retried || this.cancelRequested || this.hasCheckpoint) &&
-      this.workerId === undefined
-    );
+    return this.#flags === 0 && this.workerId === undefined;
   }
 }
 

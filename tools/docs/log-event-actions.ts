@@ -80,6 +80,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   member_vote_invalid: ONLY_MEMBERS,
   metrics_names_full: 'Do not generate a queue or handler name per task. Use a tag, a key or the payload.',
   namespaces_not_served: CHECK_COORDINATOR,
+  hold_ignored: 'Submit the task with the key that its handler passes to `RetryAfter`.',
   notices_not_delivered: 'See `reason`. The console may lack the `operator` role.',
   open_to_everybody: 'Apply [roles](../operations/access-control.md), unless the network is trusted.',
   primary_failed: 'See `reason`. The master starts a new term on its own.',

@@ -35,9 +35,10 @@ export class WorkerStatusFile {
     this.#write();
   }
 
-  count({ result }: AttemptReport): void {
+  count({ result, error }: AttemptReport): void {
     if (result === 'succeeded') this.#attempts.succeeded += 1;
-    else if (result === 'failed') this.#attempts.failed += 1;
+    // A deferral says nothing about the health of a release.
+    else if (result === 'failed' && error !== 'deferred') this.#attempts.failed += 1;
     this.#writing ??= setTimeout(() => this.#write(), WRITE_INTERVAL_MS).unref();
   }
 

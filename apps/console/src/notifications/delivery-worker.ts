@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
-import { DelayedRetryError } from '@reeve/execution';
 import type { RunningWorker } from '@reeve/execution/in-process-options';
 import type { ConnectOptions } from '@reeve/sdk';
+import { RetryAfter } from '@reeve/sdk/handlers';
 import type { TaskIndex } from '@reeve/task-index';
 import { NOTICE_HANDLER, NOTICE_QUEUE, NOTICE_RETRY } from '@reeve/tasks';
 import { deliver, parseMessage, type Sender } from './deliver.ts';
@@ -78,10 +78,7 @@ export class DeliveryWorker {
         if (pauseMs === 0 || codeOf(error) === 'do_not_retry') throw error;
         // A short Retry-After must not replace the backoff, or the attempts would be used up within seconds.
         const backoffMs = Math.min(NOTICE_RETRY.backoffMs * 2 ** (attempt - 1), NOTICE_RETRY.backoffMaxMs);
-        throw new DelayedRetryError(
-          { code: 'delayed_retry', tryAfterMs: Math.max(pauseMs, backoffMs) },
-          messageOf(error),
-        );
+        throw new RetryAfter(Math.max(pauseMs, backoffMs), { useRetry: true, message: messageOf(error) });
       }
     };
     return runInProcess({

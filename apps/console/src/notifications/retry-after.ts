@@ -1,12 +1,12 @@
+import { parseRetryAfterMs } from '@reeve/base';
+
 /** A longer `Retry-After` is shortened to this, so that a faulty receiver cannot postpone a message for ever. */
 const DELAY_MS_MAX = 24 * 3_600_000;
 const URLS_MAX = 1_000;
 
 /** Converts a `Retry-After` header, in seconds or as an HTTP date, to milliseconds. Returns 0 if it is absent or invalid. */
 export function parseRetryAfter(header: string | undefined, now: number): number {
-  const text = header?.trim() ?? '';
-  const delayMs = /^\d+(\.\d+)?$/.test(text) ? Math.ceil(Number(text) * 1_000) : Date.parse(text) - now;
-  return delayMs > 0 ? Math.min(delayMs, DELAY_MS_MAX) : 0;
+  return Math.min(parseRetryAfterMs(header ?? '', now) ?? 0, DELAY_MS_MAX);
 }
 
 /** The webhook URLs that have sent `Retry-After`. It applies to all messages for the URL, not only the rejected one. */

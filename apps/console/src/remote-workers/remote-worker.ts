@@ -276,7 +276,7 @@ function toFences(tasks: readonly { readonly taskId: string; readonly fence: num
 }
 
 function toApiTask({ taskId, fence, spec }: DeliveredTask): TurnAnswer['tasks'][number] {
-  const { attempt, work, queue, timeoutMs, repeat, checkpoint, trace } = spec;
+  const { attempt, work, queue, timeoutMs, repeat, checkpoint, trace, deferrals } = spec;
   const { handler, payload } = work.kind === 'handler' ? work : { handler: '', payload: undefined };
   return {
     taskId,
@@ -285,6 +285,7 @@ function toApiTask({ taskId, fence, spec }: DeliveredTask): TurnAnswer['tasks'][
     handler,
     payload,
     queue,
+    ...(deferrals && { deferrals }),
     ...(timeoutMs > 0 && { timeoutMs }),
     ...(repeat === 'once' && { once: true }),
     ...(checkpoint?.state !== undefined && { saved: checkpoint.state }),

@@ -79,8 +79,13 @@ const finished = z.strictObject({
     })
     .optional()
     .meta({ description: 'Present if the attempt failed.' }),
-  again: z.literal('never').optional().meta({ description: 'Do not retry the task.' }),
+  again: z.enum(['never', 'later']).optional().meta({
+    description: '"never": do not retry the task. "later": run it again without using up a retry; `error` is optional.',
+  }),
   tryAfterMs: z.int().min(0).optional().meta({ description: 'Delay before the next attempt.' }),
+  holdKey: z.string().optional().meta({
+    description: 'A key of the task, or its family. No task with that key starts until the delay is over.',
+  }),
   returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
   save,
   log: z.string().optional().meta({ description: 'Output of the attempt. Only its tail is stored.' }),
@@ -115,6 +120,7 @@ export const turnAnswer = z
           taskId,
           fence,
           attempt: z.int().meta({ description: 'Attempt number, starting at 1.' }),
+          deferrals: z.int().optional().meta({ description: 'Number of earlier attempts that were deferred, if any.' }),
           handler: z.string(),
           payload: z.unknown().optional(),
           queue: z.string(),

@@ -41,6 +41,8 @@ export interface HandlerRun<Result = unknown> {
   readonly thrown?: unknown;
   /** Number of attempts made. */
   readonly attempts: number;
+  /** The delay and key of each `RetryAfter` that deferred the task, if any. The next attempt starts without waiting. */
+  readonly deferrals?: readonly { readonly delayMs?: number; readonly key?: string }[];
   /** All progress updates, in order. */
   readonly progress: readonly { readonly fraction: number; readonly note?: string }[];
   /** The submitted child tasks, in order. A child that a retry submits again is listed once. */

@@ -6,6 +6,7 @@ import {
   abortError,
   HandlerCatalog,
   InProcessExecutor,
+  limitDeferral,
   toFailure,
   WorkerHooks,
 } from '@reeve/execution/pool';
@@ -39,6 +40,7 @@ export class TestRun {
     process.emitWarning(`${hook} failed: ${reason}`, 'ReeveWarning'),
   );
   readonly #progress: { fraction: number; note?: string }[] = [];
+  readonly #deferrals: { delayMs?: number; key?: string }[] = [];
   #thrown: { readonly thrown: unknown } | undefined;
   #saved: { state: unknown };
   #log = '';
@@ -74,16 +76,26 @@ export class TestRun {
       const end = await this.#attempt(spec);
       await this.#hooks.settled();
       if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#summary(attempts) };
-      const { error } = end;
+      const {
+        error,
+        retry,
+        tryAfterMs: delayMs,
+        holdKey: key,
+      } = limitDeferral(end, { repeat: spec.repeat, deferrals: this.#deferrals.length });
+      if (retry === 'later') {
+        this.#deferrals.push({ ...(delayMs !== undefined && { delayMs }), ...(key !== undefined && { key }) });
+        continue;
+      }
       if (error.code === 'cancelled') return { outcome: 'cancelled', error, ...this.#summary(attempts) };
-      if (end.retry === 'never' || !spec.retriesLeft) return { outcome: 'failed', error, ...this.#summary(attempts) };
+      if (retry === 'never' || !spec.retriesLeft) return { outcome: 'failed', error, ...this.#summary(attempts) };
     }
   }
 
   #summary(attempts: number): Omit<HandlerRun, 'outcome'> {
     const { state } = this.#saved;
     const children = this.#children.submitted;
-    const summary = { attempts, progress: this.#progress, log: this.#log, children, ...this.#thrown };
+    const deferrals = this.#deferrals.length === 0 ? {} : { deferrals: this.#deferrals };
+    const summary = { attempts, ...deferrals, progress: this.#progress, log: this.#log, children, ...this.#thrown };
     return state === undefined ? summary : { ...summary, saved: state };
   }
 
@@ -100,11 +112,12 @@ export class TestRun {
     return ended.finally(() => signal?.removeEventListener('abort', cancel));
   }
 
-  #buildSpec(payload: unknown, failures: number): AttemptSpec {
+  #buildSpec(payload: unknown, earlierAttempts: number): AttemptSpec {
     const defaults = toAttemptOptions(this.#defaults);
     const { attempt: first = 1, context = {} } = this.#options;
     const { retries = defaults.retries ?? 0, timeoutMs = defaults.timeoutMs ?? 0 } = this.#options;
-    const attempt = first + failures;
+    const attempt = first + earlierAttempts;
+    const deferrals = this.#deferrals.length;
     return {
       taskId: this.#taskId,
       workerId: 'test',
@@ -116,7 +129,8 @@ export class TestRun {
       // Each attempt gets its own copy, as it would on a worker.
       work: { kind: 'handler', handler: this.#name, payload: JSON.parse(JSON.stringify(payload ?? null)) as unknown },
       repeat: 'repeatable',
-      retriesLeft: Math.max(0, retries - failures),
+      retriesLeft: Math.max(0, retries - (earlierAttempts - deferrals)),
+      deferrals,
       redriven: 0,
       checkpoint: this.#saved,
       queuedMs: 0,

@@ -14,9 +14,9 @@ import {
   completeLostAttempt,
   describeCanceller,
   type Outcome,
-  type PastAttempt,
   type RecordError,
   type RecordResult,
+  type RetryRecord,
   replacedStatus,
   type TaskId,
 } from '@reeve/tasks';
@@ -168,7 +168,7 @@ export class RepairRunner {
     const begun = keys.flatMap((key, i) => (neverStarted(found[i]) ? [] : [{ ...key, found: found[i] }]));
     const later = begun.filter((one) => one.found?.kind === 'found' && one.found.value.attempt > 1);
     const retries = await store.readRetries(later.map(({ taskId }) => taskId));
-    const completions = begun.flatMap((one) => toCompletion(one, retries[later.indexOf(one)]?.history, now));
+    const completions = begun.flatMap((one) => toCompletion(one, retries[later.indexOf(one)], now));
     const counted = this.#countedAs(repairs);
     const refusals = await store.end(completions);
     const written = completions.filter((_, i) => refusals[i] === undefined);
@@ -224,12 +224,13 @@ const unreadable: Assignment = { attempt: 1, workersLost: 0, repeat: 'once' };
 
 function toCompletion(
   { taskId, workerId, place, found }: LostTask & { readonly found: RecordResult<Assignment> | undefined },
-  history: readonly PastAttempt[] | undefined,
+  retry: RetryRecord | undefined,
   now: number,
 ): OwnedCompletion[] {
   if (found === undefined || found.kind === 'missing') return [];
   const assignment = found.kind === 'found' ? found.value : unreadable;
-  const completion: Completion = completeLostAttempt({ taskId, workerId, ...place, assignment, history }, now);
+  const earlier = { history: retry?.history, deferrals: retry?.deferrals };
+  const completion: Completion = completeLostAttempt({ taskId, workerId, ...place, assignment, ...earlier }, now);
   return [{ completion, workerId }];
 }
 

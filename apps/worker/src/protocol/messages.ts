@@ -79,7 +79,8 @@ export function parseReport(line: string): FromRunner | undefined {
 
 export function toAttemptResult(report: ResultReport): AttemptResult {
   if (report.kind === 'succeeded') return { kind: 'succeeded', result: report.result, startedAt: report.at };
-  return { kind: 'failed', error: report.error, retry: report.retry, startedAt: report.at };
+  const { error, retry, tryAfterMs, holdKey } = report;
+  return { kind: 'failed', error, retry, tryAfterMs, holdKey, startedAt: report.at };
 }
 
 /** A runner's only command-line argument, as JSON. `WorkerOptions` describes the limits. */

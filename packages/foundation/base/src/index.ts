@@ -12,6 +12,7 @@ export * from './heap.ts';
 export * from './json-text.ts';
 export * from './nearest.ts';
 export * from './ports.ts';
+export * from './retry-after-header.ts';
 export * from './secrets.ts';
 export * from './single-flight.ts';
 export * from './text.ts';

@@ -16,6 +16,8 @@ const BUCKET_FOLDERS = [
   'checkpoints',
   'uniques',
   'notices',
+  'holds',
+  'throttles',
   'schedules',
   'ticks',
 ] as const;
@@ -73,6 +75,9 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     // Masters create notification tasks.
     'notices/*': { master: 'cd', submitter: 'c' },
     'uniques/*/*': { master: 'cdw', submitter: 'cdw' },
+    'holds/*': { master: 'd', worker: 'c' },
+    'throttles/*': { master: 'cd' },
+    'throttles/*/*': { master: 'w' },
     'schedules/*/*': { master: 'w' },
     'ticks/*': { master: 'cd' },
     'ticks/*/*': { master: 'w' },

@@ -1,6 +1,5 @@
 /** A worker without its processes: the session, the attempt pool and the executors that need no child process. */
 
-export { DelayedRetryError } from './attempt/delayed-retry-error.ts';
 export * from './attempt/monotonic-clock.ts';
 export * from './in-process/in-process-pool.ts';
 export * from './pool.ts';

@@ -1,4 +1,6 @@
 /** The attempt pool and its in-process executor, without a worker session. */
+
+export { limitDeferral } from '@reeve/tasks/retry';
 export * from './in-process/in-process-executor.ts';
 export * from './pool/attempt-pool.ts';
 export * from './pool/executor.ts';

@@ -1,5 +1,6 @@
 /** The API for handler modules. It does not import the client, so runner processes start fast. */
 export * from './handlers/handler.ts';
+export * from './handlers/retry-after.ts';
 export * from './handlers/schema.ts';
 export type * from './handlers/task-logger.ts';
 export * from './handlers/worker-definition.ts';

@@ -7,7 +7,7 @@ import { TaskStoreError } from './task-store-error.ts';
 export async function initialise(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
   // This znode is created last, so all others exist, except those that older releases did not create.
   if ((await client.exists(layout.primary, options)) !== undefined) {
-    await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices]);
+    await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices, layout.holds, layout.throttles]);
     return addPlainFolders(client, [layout.progress, layout.batches]);
   }
   await refuseLostNamespace(client, layout, options);
@@ -18,7 +18,13 @@ export async function initialise(client: Coordination, layout: Layout, options?:
 export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
   const plain = [layout.masters, ...ofWorkers];
-  const filled = [...BUCKET_FOLDERS.map((name) => layout[name]), layout.uniques, layout.notices].flatMap(withBuckets);
+  const filled = [
+    ...BUCKET_FOLDERS.map((name) => layout[name]),
+    layout.uniques,
+    layout.notices,
+    layout.holds,
+    layout.throttles,
+  ].flatMap(withBuckets);
   return [...plain, ...filled, layout.primary];
 }
 

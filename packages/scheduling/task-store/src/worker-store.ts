@@ -17,11 +17,13 @@ import {
   type ProgressRecord,
   type RecordResult,
   type Refusal,
+  type RetryRecord,
   type TaskId,
   type TaskSpec,
   type WorkerRecord,
 } from '@reeve/tasks';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
+import { writeHolds } from './hold-store.ts';
 import { writeMulti } from './multi-write.ts';
 import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
@@ -37,6 +39,8 @@ export interface AssignedTask {
   readonly checkpoint?: CheckpointRecord;
   /** The history of earlier attempts. */
   readonly history?: readonly PastAttempt[];
+  /** Number of earlier attempts that were deferred. */
+  readonly deferrals?: number;
   /** The batch that assigned it. */
   readonly batch?: string;
   /** The attempt already finished in the batch that this assignment came from. */
@@ -207,10 +211,14 @@ export class WorkerStore {
       later.map((task, i): [AssignedTask, Partial<AssignedTask>] => {
         const checkpoint = toRecordResult('checkpoint', results[2 * i], decodeCheckpoint);
         const retry = toRecordResult('retry', results[2 * i + 1], decodeRetry);
-        const history = retry.kind === 'found' ? retry.value.history : undefined;
+        const { history, deferrals }: Partial<RetryRecord> = retry.kind === 'found' ? retry.value : {};
         return [
           task,
-          { ...(checkpoint.kind === 'found' && { checkpoint: checkpoint.value }), ...(history && { history }) },
+          {
+            ...(checkpoint.kind === 'found' && { checkpoint: checkpoint.value }),
+            ...(history && { history }),
+            ...(deferrals && { deferrals }),
+          },
         ];
       }),
     );
@@ -273,6 +281,8 @@ export class WorkerStore {
    * rejection, repeat only the completions that `areOpen` confirms: the paths may name a later attempt by then.
    */
   async finish(completions: readonly Completion[], options?: RequestOptions): Promise<readonly CompletionResult[]> {
+    if (completions.some(({ holds }) => holds !== undefined))
+      await writeHolds(this.#client, { layout: this.#layout, completions }, options);
     const refusals = await writeCompletions(
       this.#client,
       { layout: this.#layout, completions: completions.map((completion) => ({ completion, workerId: this.workerId })) },

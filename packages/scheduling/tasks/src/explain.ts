@@ -74,7 +74,8 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
 function notDue(notBefore: number, retry: RetryRecord | undefined): WaitingReason {
   const at = dateText(notBefore);
   const again = retry !== undefined && retry.notBefore === notBefore;
-  const message = again ? `attempt ${retry.attempts + 1} starts at ${at}` : `it starts at ${at}`;
+  const cause = retry?.lastError?.code === 'deferred' ? 'deferred by its handler: ' : '';
+  const message = again ? `${cause}attempt ${retry.attempts + 1} starts at ${at}` : `it starts at ${at}`;
   return { code: 'not_due', message };
 }
 

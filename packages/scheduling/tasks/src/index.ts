@@ -9,6 +9,7 @@ export * from './features.ts';
 export * from './handler-defaults.ts';
 export * from './handler-pauses.ts';
 export * from './journal.ts';
+export * from './key-holds.ts';
 export * from './layout.ts';
 export * from './limit-key.ts';
 export * from './live-settings.ts';

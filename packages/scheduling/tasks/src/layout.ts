@@ -59,6 +59,10 @@ export class Layout {
   readonly uniques: string;
   /** Markers of tasks that need a completion notification. */
   readonly notices: string;
+  /** Pauses of keys that handlers requested. */
+  readonly holds: string;
+  /** The usage of rate limits that a new primary must know. */
+  readonly throttles: string;
   /** Holds the reason why a namespace rejects tasks. Empty or missing while it accepts them. */
   readonly full: string;
 
@@ -79,6 +83,8 @@ export class Layout {
     this.progress = `${root}/progress`;
     this.uniques = `${root}/uniques`;
     this.notices = `${root}/notices`;
+    this.holds = `${root}/holds`;
+    this.throttles = `${root}/throttles`;
     this.full = `${root}/full`;
   }
 

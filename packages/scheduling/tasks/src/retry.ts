@@ -1,5 +1,6 @@
 import { backoffMs, type Random, unreachable } from '@reeve/base';
 import { describeCanceller, historyWith } from './attempt-history.ts';
+import { findHeldKeys, type KeyHold } from './key-holds.ts';
 import type {
   Assignment,
   Cancellation,
@@ -15,6 +16,12 @@ import type {
 /** A repeatable task that loses more workers than this is suspected of crashing them, and finishes as `lost`. */
 export const WORKERS_LOST_MAX = 5;
 
+/** A task that asks for one more deferral fails with `deferred_too_often`. */
+export const DEFERRALS_MAX = 1_000;
+
+/** A longer deferral or hold is shortened to this. */
+export const DEFERRAL_MS_MAX = 24 * 3_600_000;
+
 // Half of each wait is random, so that tasks that failed together do not retry together.
 const RETRY_JITTER = 0.5;
 
@@ -25,6 +32,8 @@ export type Completion = (
 ) & {
   /** The batch that assigned the task. */
   readonly batch?: string | undefined;
+  /** The keys that the handler asked to pause. */
+  readonly holds?: readonly KeyHold[];
 };
 
 /** One attempt, as seen by its worker. */
@@ -44,13 +53,18 @@ export interface Attempt {
   readonly history?: readonly PastAttempt[] | undefined;
   /** The task's parent. */
   readonly parent?: TaskId | undefined;
+  /** Number of earlier attempts that were deferred. */
+  readonly deferrals?: number | undefined;
+  /** The task's keys. */
+  readonly keys?: readonly string[] | undefined;
 }
 
 /**
  * Whether to run a failed task again. `policy`: as its retry policy allows. `never`: another attempt cannot help.
  * `reassign`: the worker is shutting down, so the task moves to another worker without using up a retry.
+ * `later`: the handler deferred the task, which does not use up a retry either.
  */
-export type RetryDecision = 'policy' | 'never' | 'reassign';
+export type RetryDecision = 'policy' | 'never' | 'reassign' | 'later';
 
 /** The result of one attempt, from the handler's return to the stored record. A cancellation is the error `cancelled`. */
 export type AttemptResult = (
@@ -61,6 +75,8 @@ export type AttemptResult = (
       readonly retry: RetryDecision;
       /** Overrides the backoff of the retry policy. */
       readonly tryAfterMs?: number | undefined;
+      /** A key of the task, or its family, to pause for as long as the task itself waits. */
+      readonly holdKey?: string | undefined;
     }
 ) & {
   /** Set by the executor, in epoch milliseconds. Missing if the attempt never started. */
@@ -90,9 +106,7 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, context
       if (result.retry === 'reassign' && attempt.assignment.repeat === 'repeatable') {
         return buildReassignment(attempt, context.now);
       }
-      return shouldRetry(attempt, result, context.policy)
-        ? buildRetry(attempt, result, context)
-        : buildFinal(attempt, 'failed', { error: result.error, now: context.now });
+      return completeFailure(attempt, result, context);
     default:
       return unreachable(result);
   }
@@ -100,13 +114,22 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, context
 
 /** A graceful stop always retries the task, because a long task may outlive many workers. */
 function buildReassignment(ended: Attempt, now: number): Completion {
-  const { taskId, workerId, assignment } = ended;
-  const { attempt, workersLost, workersStopped = 0 } = assignment;
-  const lastError = { code: 'worker_lost', message: `worker ${workerId} was stopped` };
+  const lastError = { code: 'worker_lost', message: `worker ${ended.workerId} was stopped` };
+  return buildRequeue(ended, { notBefore: 0, lastError, history: historyWith(ended, lastError, now) });
+}
+
+/**
+ * Ends an attempt with a retry record that uses up no retry. The attempt counts as one whose worker was stopped, because
+ * masters and workers of every release exempt those from both the retry policy and `WORKERS_LOST_MAX`.
+ */
+function buildRequeue(
+  ended: Attempt,
+  fields: Omit<RetryRecord, 'attempts' | 'workersLost' | 'workersStopped'>,
+): Completion {
+  const { attempt, workersLost, workersStopped = 0 } = ended.assignment;
   const counts = { attempts: attempt, workersLost: workersLost + 1, workersStopped: workersStopped + 1 };
-  const history = historyWith(ended, lastError, now);
-  const record = { ...counts, notBefore: 0, lastError, ...logField(ended), history };
-  return { kind: 'retry', taskId, record, batch: ended.batch };
+  const record = { ...counts, ...deferralsField(ended), ...logField(ended), ...fields };
+  return { kind: 'retry', taskId: ended.taskId, record, batch: ended.batch };
 }
 
 /** Builds the record that the primary writes for an assignment whose worker is gone. */
@@ -132,6 +155,7 @@ export function completeLostAttempt(attempt: Attempt, now: number): Completion {
       attempts: assignment.attempt,
       workersLost,
       ...stopped,
+      ...deferralsField(attempt),
       notBefore: 0,
       lastError,
       history: historyWith(attempt, lastError, now),
@@ -140,6 +164,44 @@ export function completeLostAttempt(attempt: Attempt, now: number): Completion {
 }
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
+
+function completeFailure(ended: Attempt, requested: Failed, context: CompletionContext): Completion {
+  const { assignment, deferrals = 0, keys } = ended;
+  const { now, random, policy } = context;
+  const result = limitDeferral(requested, { repeat: assignment.repeat, deferrals });
+  const { error, retry, holdKey } = result;
+  const isDeferral = requested.retry === 'later';
+  const backoff = { baseMs: policy.backoffMs, factor: 2, ceilingMs: policy.backoffMaxMs, jitter: RETRY_JITTER };
+  const delayMs = result.tryAfterMs ?? backoffMs(backoff, isDeferral ? deferrals + 1 : ownFailures(assignment), random);
+  const notBefore = now + (isDeferral ? Math.min(delayMs, DEFERRAL_MS_MAX) : delayMs);
+  const fields = { notBefore, lastError: error, history: historyWith(ended, error, now) };
+  const completion =
+    retry === 'later'
+      ? buildRequeue(ended, { ...fields, deferrals: deferrals + 1 })
+      : shouldRetry(ended, result, policy)
+        ? buildRetry(ended, fields)
+        : buildFinal(ended, 'failed', { error, now });
+  if (holdKey === undefined) return completion;
+  // The hold also applies if this task fails for good: the service that it called is still overloaded.
+  const until = Math.ceil(Math.min(notBefore, now + DEFERRAL_MS_MAX));
+  return { ...completion, holds: findHeldKeys(holdKey, keys).map((key) => ({ key, until })) };
+}
+
+/** Turns a deferral into a final failure if the task may not be deferred. Returns any other result unchanged. */
+export function limitDeferral(
+  result: Failed,
+  { repeat, deferrals }: { readonly repeat: Assignment['repeat']; readonly deferrals: number },
+): Failed {
+  if (result.retry !== 'later') return result;
+  const { error } = result;
+  if (repeat === 'once') {
+    const message = `An at-most-once task cannot be deferred, because it never starts twice: ${error.message}`;
+    return { ...result, retry: 'never', error: { ...error, code: 'handler_failed', message } };
+  }
+  if (deferrals < DEFERRALS_MAX) return result;
+  const message = `The task was deferred ${DEFERRALS_MAX} times, which is the limit; use longer delays: ${error.message}`;
+  return { ...result, retry: 'never', error: { ...error, code: 'deferred_too_often', message } };
+}
 
 function shouldRetry({ assignment }: Attempt, { retry }: Failed, policy: RetryPolicy): boolean {
   return retry === 'policy' && assignment.repeat === 'repeatable' && retriesLeft(assignment, policy) > 0;
@@ -155,18 +217,11 @@ function ownFailures({ attempt, workersLost }: Assignment): number {
   return Math.max(1, attempt - workersLost);
 }
 
-function buildRetry(
-  ended: Attempt,
-  { error, tryAfterMs }: Failed,
-  { now, random, policy }: CompletionContext,
-): Completion {
+function buildRetry(ended: Attempt, fields: Pick<RetryRecord, 'notBefore' | 'lastError' | 'history'>): Completion {
   const { taskId, assignment } = ended;
-  const backoff = { baseMs: policy.backoffMs, factor: 2, ceilingMs: policy.backoffMaxMs, jitter: RETRY_JITTER };
-  const notBefore = now + (tryAfterMs ?? backoffMs(backoff, ownFailures(assignment), random));
   const { attempt, workersLost, workersStopped } = assignment;
   const counts = { attempts: attempt, workersLost, ...(workersStopped !== undefined && { workersStopped }) };
-  const history = historyWith(ended, error, now);
-  const record = { ...counts, notBefore, lastError: error, ...logField(ended), history };
+  const record = { ...counts, ...deferralsField(ended), ...logField(ended), ...fields };
   return { kind: 'retry', taskId, record, batch: ended.batch };
 }
 
@@ -179,6 +234,10 @@ function buildCancelled(attempt: Attempt, error: TaskError, now: number): Comple
 
 function logField({ log }: Attempt): { readonly log?: string } {
   return log === undefined ? {} : { log };
+}
+
+function deferralsField({ deferrals = 0 }: Attempt): { readonly deferrals?: number } {
+  return deferrals === 0 ? {} : { deferrals };
 }
 
 type Final = {
@@ -203,5 +262,6 @@ function buildFinal(attempt: Attempt, outcome: Outcome, { now, result, error, ca
   if (history !== undefined && history.length > 0) status.history = history;
   if (cancellation !== undefined) status.cancellation = cancellation;
   if (parent !== undefined) status.parent = parent;
+  if (attempt.deferrals) status.deferrals = attempt.deferrals;
   return { kind: 'final', taskId, status, batch };
 }

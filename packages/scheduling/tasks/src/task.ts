@@ -146,7 +146,7 @@ export interface TaskError {
   /**
    * `handler_failed` (it threw), `handler_exited` (process.exit, a crash, out of memory), `handler_unknown`,
    * `command_failed` (exit code or signal), `timed_out`, `worker_lost`, `cancelled`, `payload_invalid`,
-   * `result_invalid`, or `spec_invalid` (the primary could not read the spec).
+   * `result_invalid`, `deferred` (it threw `RetryAfter`), `deferred_too_often`, or `spec_invalid` (the primary could not read the spec).
    */
   readonly code: string;
   readonly message: string;
@@ -196,6 +196,8 @@ export interface TaskStatus {
   readonly error?: TaskError;
   /** Number of attempts started. */
   readonly attempts: number;
+  /** How many of those were deferred with `RetryAfter`. Absent if none was. */
+  readonly deferrals?: number;
   /** The worker of the last attempt. */
   readonly workerId?: string;
   /** That worker's host. */
@@ -254,10 +256,12 @@ export interface CancellationRequest extends Cancellation {
 export interface RetryRecord {
   /** Number of attempts started so far. */
   readonly attempts: number;
-  /** Number of attempts that were lost with their worker. They do not use up retries. */
+  /** Number of attempts that did not use up a retry: lost with their worker, stopped with it, or deferred. */
   readonly workersLost: number;
-  /** How many of those workers were stopped gracefully, which does not count against the task. */
+  /** How many of those ended without a crash, which does not count against the task. */
   readonly workersStopped?: number;
+  /** How many of those were deferred with `RetryAfter`. */
+  readonly deferrals?: number;
   /** The earliest start of the next attempt, on the coordinators' clock. */
   readonly notBefore: number;
   /** Present if the task is suspended. It may then resume before `notBefore`. */

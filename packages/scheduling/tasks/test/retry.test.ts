@@ -3,10 +3,13 @@ import {
   type Assignment,
   type Attempt,
   type AttemptResult,
+  type Completion,
   completeAttempt,
   completeLostAttempt,
   type PastAttempt,
+  parseHoldName,
   pastAttempts,
+  toHoldPath,
   WORKERS_LOST_MAX,
 } from '@reeve/tasks';
 import { idOf } from './fixtures.ts';
@@ -154,4 +157,66 @@ test('a cancelled attempt records who cancelled it and why', () => {
       error: { message: 'the task was cancelled by ada@box: disk full' },
     },
   });
+});
+
+describe('a deferred attempt', () => {
+  const later = { kind: 'failed', error: { code: 'deferred', message: '429' }, retry: 'later' } as const;
+  const noRetries = { ...moment, policy: { ...policy, attemptsMax: 1 } };
+
+  /** Builds the next attempt as any primary does: only the worker reads `deferrals`. */
+  function next(attempt: Attempt, completion: Completion): Attempt {
+    if (completion.kind !== 'retry') throw new Error(`the task finished as ${completion.status.outcome}`);
+    const { attempts, workersLost, workersStopped = 0, deferrals } = completion.record;
+    const assignment = { attempt: attempts + 1, workersLost, workersStopped, repeat: 'repeatable' } as const;
+    return { ...attempt, assignment, deferrals };
+  }
+
+  test('uses no retry, does not count as a crash, and does not inflate a later backoff', () => {
+    let attempt = attemptOf(1);
+    for (let i = 0; i < 50; i += 1) attempt = next(attempt, completeAttempt(attempt, later, noRetries));
+    attempt = next(attempt, completeLostAttempt(attempt, 1_000));
+    const retried = completeAttempt(attempt, failed, moment);
+    expect(retried).toMatchObject({ record: { attempts: 52, deferrals: 50, notBefore: 1_100 } });
+    expect(completeAttempt(next(attempt, retried), { kind: 'succeeded', result: 1 }, moment)).toMatchObject({
+      status: { outcome: 'succeeded', attempts: 53, deferrals: 50 },
+    });
+  });
+
+  test.each([
+    [30_000, 0, 31_000],
+    [0, 0, 1_000],
+    [1e12, 0, 86_401_000],
+    [undefined, 0, 1_100],
+    [undefined, 1, 1_200],
+    [undefined, 999, 1_300],
+  ])('with the delay %s after %i deferrals is due at %i', (tryAfterMs, deferrals, notBefore) => {
+    const completion = completeAttempt({ ...attemptOf(1), deferrals }, { ...later, tryAfterMs }, noRetries);
+    expect(completion).toMatchObject({ record: { notBefore, deferrals: deferrals + 1 } });
+  });
+
+  test.each([
+    [{ ...attemptOf(1_001, 1_000), deferrals: 1_000 }, 'deferred_too_often'],
+    [attemptOf(1, 0, 'once'), 'handler_failed'],
+  ])('fails for good if it may not be deferred (%#)', (attempt, code) => {
+    expect(completeAttempt(attempt, later, moment)).toMatchObject({ status: { outcome: 'failed', error: { code } } });
+  });
+
+  test.each([
+    ['api:acme', ['api:acme']],
+    ['api', ['api:acme']],
+    ['api:other', []],
+    ['ap', []],
+  ])('with the key %s holds %j', (holdKey, held) => {
+    const attempt = { ...attemptOf(1), keys: ['api:acme', 'user:1'] };
+    const { holds } = completeAttempt(attempt, { ...later, tryAfterMs: 500, holdKey }, moment);
+    expect(holds).toEqual(held.map((key) => ({ key, until: 1_500 })));
+  });
+
+  test.each(['api:acme', 'url:https://a/b?c=~%0041', 'name:Zoë 🙂 \ud800'])(
+    'stores the key %j in a znode name',
+    (key) => {
+      const [, name = '', ...rest] = toHoldPath({ key, until: 5 }, idOf(1)).split('/');
+      expect([parseHoldName(name), rest]).toEqual([{ key, until: 5 }, []]);
+    },
+  );
 });

@@ -103,6 +103,14 @@ function formatWorker({ workerId, host, release }: Partial<TaskReport['attempts'
 function formatAttempts({ status, assignment, retry }: TaskReport): string {
   const attempts = status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
   const lastError = status === undefined ? retry?.lastError : undefined;
-  const lost = retry === undefined || retry.workersLost === 0 ? '' : `, ${retry.workersLost} lost with their worker`;
-  return `${attempts}${lost}${lastError === undefined ? '' : `, last error: ${lastError.message}`}`;
+  const deferrals = status?.deferrals ?? retry?.deferrals ?? 0;
+  const lost = retry === undefined ? 0 : retry.workersLost - (retry.deferrals ?? 0);
+  const parts = [
+    attempts,
+    deferrals > 0 && `${deferrals} deferred`,
+    lost > 0 && `${lost} lost with their worker`,
+    lastError !== undefined &&
+      `${lastError.code === 'deferred' ? 'last deferral' : 'last error'}: ${lastError.message}`,
+  ];
+  return parts.filter((part) => part !== false).join(', ');
 }

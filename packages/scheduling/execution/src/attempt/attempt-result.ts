@@ -1,8 +1,7 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
 import type { AttemptResult, RetryDecision, TaskError, Work } from '@reeve/tasks';
-import { DelayedRetryError } from './delayed-retry-error.ts';
 import type { AbortReason } from './messages.ts';
-import { isPermanent, toTaskError } from './task-error.ts';
+import { isPermanent, readRetryAfter, toTaskError } from './task-error.ts';
 
 export type { AttemptResult, RetryDecision };
 
@@ -43,7 +42,15 @@ export function toFailure(error: TaskError, retry: RetryDecision = 'policy'): Fa
 
 export function toHandlerFailure(thrown: unknown, messagePrefix?: string): Failure {
   const failure = toFailure(toTaskError(thrown, messagePrefix), isPermanent(thrown) ? 'never' : 'policy');
-  return thrown instanceof DelayedRetryError ? { ...failure, tryAfterMs: thrown.facts.tryAfterMs } : failure;
+  const request = readRetryAfter(thrown);
+  if (request === undefined) return failure;
+  const delayed = { ...failure, tryAfterMs: request.delayMs, holdKey: request.key };
+  return request.useRetry ? delayed : toDeferral(delayed);
+}
+
+/** Turns a failure into a deferral. The stack is dropped, because a deferral is not a bug. */
+export function toDeferral({ error: { stack: _, ...error }, ...failure }: Failure): Failure {
+  return { ...failure, error: { ...error, code: 'deferred' }, retry: 'later' };
 }
 
 export function unknownHandlerFailure(work: Work, known: readonly string[]): Failure {
@@ -62,6 +69,7 @@ const BLAME_MS_MAX = 10_000;
 /** Reassigns a failed attempt without using up a retry if the stop signal at `signalMs` may have caused the failure. */
 export function excuseAfterSignal(result: AttemptResult, signalMs: number): AttemptResult {
   if (result.kind === 'succeeded' || result.retry !== 'policy' || result.error.code === 'timed_out') return result;
+  if (result.tryAfterMs !== undefined || result.holdKey !== undefined) return result;
   const isRecent = performance.now() - signalMs < BLAME_MS_MAX;
   return isRecent ? { ...result, retry: 'reassign' } : result;
 }

@@ -22,6 +22,8 @@ export interface AttemptSpec {
   readonly tags?: TaskSpec['tags'] | undefined;
   /** Number of retries that the policy allows if this attempt fails. Default: 0. */
   readonly retriesLeft?: number | undefined;
+  /** Number of earlier attempts that were deferred. Default: 0. */
+  readonly deferrals?: number | undefined;
   /** Number of manual retries after the task had finished. */
   readonly redriven: number;
   /** The latest state saved by this or an earlier attempt. */
@@ -60,5 +62,6 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     saved,
     tags,
     retriesLeft,
+    deferrals: spec.deferrals,
   };
 }

@@ -22,6 +22,8 @@ export interface RunMessage {
   readonly tags?: Readonly<Record<string, string>> | undefined;
   /** Number of retries that the policy allows if this attempt fails. Undefined for an at-most-once task. */
   readonly retriesLeft?: number | undefined;
+  /** Number of earlier attempts that were deferred. Default: 0. */
+  readonly deferrals?: number | undefined;
 }
 
 /** Why a worker aborts a running attempt. */

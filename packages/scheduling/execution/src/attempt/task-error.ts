@@ -1,6 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { inspect, types } from 'node:util';
+import type { RetryAfter } from '@reeve/sdk/handlers';
 import type { ErrorDetail, TaskError } from '@reeve/tasks';
+import { DEFERRAL_MS_MAX } from '@reeve/tasks/retry';
 
 // An error must fit into a znode, or the task could never finish. All lengths are in characters.
 const NAME_MAX = 100;
@@ -17,7 +19,7 @@ const MEMBERS_MAX = 10;
 export function toTaskError(thrown: unknown, messagePrefix = ''): TaskError {
   const walk: Walk = { seen: new Set([thrown]), stacks: [] };
   const nested = describeNested(thrown, walk);
-  const errorCode = isPermanent(thrown) ? undefined : readCode(thrown);
+  const errorCode = isPermanent(thrown) || readRetryAfter(thrown) !== undefined ? undefined : readCode(thrown);
   const stack = [clip(readStack(thrown) ?? '', STACK_MAX), clip(walk.stacks.join('\n'), NESTED_STACKS_MAX)];
   return {
     code: 'handler_failed',
@@ -50,6 +52,17 @@ export function clipTaskError(error: ReportedError): TaskError {
 /** Whether the thrown value rules out a retry, as `DoNotRetry` does. */
 export function isPermanent(thrown: unknown): boolean {
   return read(thrown, 'code') === 'do_not_retry';
+}
+
+/** Returns the request of a thrown `RetryAfter`, which may come from another copy of the package. */
+export function readRetryAfter(thrown: unknown): Pick<RetryAfter, 'delayMs' | 'key' | 'useRetry'> | undefined {
+  if (read(thrown, 'code') !== 'retry_after') return undefined;
+  const [delayMs, key] = [read(thrown, 'delayMs'), read(thrown, 'key')];
+  return {
+    delayMs: typeof delayMs === 'number' && delayMs >= 0 ? Math.min(Math.ceil(delayMs), DEFERRAL_MS_MAX) : undefined,
+    key: typeof key === 'string' ? clip(key, MESSAGE_MAX) : undefined,
+    useRetry: read(thrown, 'useRetry') === true,
+  };
 }
 
 /** A readable message for any thrown value. */

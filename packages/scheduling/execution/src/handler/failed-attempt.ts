@@ -1,5 +1,6 @@
 import { CodedError } from '@reeve/base';
 import type { FailedAttempt } from '@reeve/sdk/handlers';
+import { limitDeferral } from '@reeve/tasks/retry';
 import type { Failure } from '../attempt/attempt-result.ts';
 import type { RunMessage } from '../attempt/messages.ts';
 
@@ -14,11 +15,13 @@ export class AttemptError extends CodedError<{ readonly code: string }> {
   }
 }
 
-/** Describes a failure for `onError`. Returns undefined if the attempt was cancelled or lost its worker. */
-export function toFailedAttempt(message: RunMessage, { error, retry }: Failure): FailedAttempt | undefined {
-  const { taskId, queue, attempt, work, tags = {}, retriesLeft } = message;
+/** Describes a failure for `onError`. Returns undefined if the attempt was cancelled, was deferred or lost its worker. */
+export function toFailedAttempt(message: RunMessage, failure: Failure): FailedAttempt | undefined {
+  const { taskId, queue, attempt, work, tags = {}, retriesLeft, deferrals = 0 } = message;
+  const repeat = retriesLeft === undefined ? 'once' : 'repeatable';
+  const { error, retry } = limitDeferral(failure, { repeat, deferrals });
   const { code } = error;
-  if (work.kind !== 'handler' || code === 'cancelled' || code === 'worker_lost') return undefined;
+  if (work.kind !== 'handler' || code === 'cancelled' || code === 'worker_lost' || retry === 'later') return undefined;
   const willRetry = retriesLeft !== undefined && (retry === 'reassign' || (retry === 'policy' && retriesLeft > 0));
   return { taskId, handler: work.handler, queue, attempt, payload: work.payload, tags, code, willRetry };
 }

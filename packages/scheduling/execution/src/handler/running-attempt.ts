@@ -28,6 +28,7 @@ export class RunningAttempt implements MiddlewareContext {
   readonly taskId: TaskId;
   readonly queue: string;
   readonly attempt: number;
+  readonly deferrals: number;
   readonly workerId: string;
   readonly fence: number;
   readonly schedule: ScheduleTick | undefined;
@@ -63,6 +64,7 @@ export class RunningAttempt implements MiddlewareContext {
     this.taskId = message.taskId;
     this.queue = message.queue;
     this.attempt = message.attempt;
+    this.deferrals = message.deferrals ?? 0;
     this.workerId = message.workerId;
     this.fence = message.fence;
     this.schedule = message.schedule;

@@ -35,6 +35,7 @@ export interface ActiveAssignment {
   /** Earlier attempts. */
   readonly history: readonly PastAttempt[] | undefined;
   readonly parent: TaskId | undefined;
+  readonly keys: readonly string[] | undefined;
   /** Undefined if the task spec is missing or unreadable. */
   readonly attemptSpec: AttemptSpec | undefined;
   /** When the task was first due, in epoch milliseconds. 0 if its spec is unreadable. */
@@ -70,6 +71,7 @@ export function toActiveAssignment(task: AssignedTask, workerId: string, nowMs: 
     retry: spec?.value.retry ?? NO_RETRY,
     history: task.history,
     parent: spec?.value.parent,
+    keys: spec?.value.keys,
     attemptSpec,
     dueAt: spec === undefined ? 0 : Math.max(spec.ctime, spec.value.notBefore),
     phase: 'open',
@@ -86,7 +88,10 @@ interface Delivery {
   readonly queuedMs: number;
 }
 
-function toAttemptSpec({ taskId, spec, batch, checkpoint }: AssignedTask, delivery: Delivery): AttemptSpec | undefined {
+function toAttemptSpec(
+  { taskId, spec, batch, checkpoint, deferrals }: AssignedTask,
+  delivery: Delivery,
+): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
   const { workerId, assignment, fence, queuedMs } = delivery;
   const { queue, timeoutMs, work, repeat, schedule, trace, tags, retry } = spec.value;
@@ -105,6 +110,7 @@ function toAttemptSpec({ taskId, spec, batch, checkpoint }: AssignedTask, delive
     trace,
     tags,
     retriesLeft: retriesLeft(assignment, retry),
+    deferrals,
     redriven: runNumber(spec.version, spec.value),
     checkpoint: { state: checkpoint?.state },
     queuedMs,
@@ -113,13 +119,14 @@ function toAttemptSpec({ taskId, spec, batch, checkpoint }: AssignedTask, delive
 
 /** `startedAt` is on the coordinator's clock. */
 export function toAttempt(
-  { taskId, assignment, history, parent, batch, output }: ActiveAssignment,
+  { taskId, assignment, history, parent, keys, batch, output, attemptSpec }: ActiveAssignment,
   result: AttemptResult,
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
   const log = output?.toLog(result.kind === 'succeeded' ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
   const { host, release } = origin;
-  return { taskId, workerId, assignment, host, release, history, parent, log, startedAt, batch };
+  const deferrals = attemptSpec?.deferrals;
+  return { taskId, workerId, assignment, host, release, history, parent, log, startedAt, batch, deferrals, keys };
 }
 
 export function toAttemptReport(
@@ -129,7 +136,9 @@ export function toAttemptReport(
 ): AttemptReport {
   const { attempt, result, completion } = ended;
   const { startedAt } = attempt;
-  const error = result.kind === 'succeeded' ? undefined : result.error.code;
+  const recorded =
+    completion.kind === 'final' && completion.status.outcome === 'failed' ? completion.status : undefined;
+  const error = result.kind === 'succeeded' ? undefined : (recorded?.error ?? result.error).code;
   const isFirst = assignment.attempt === 1 && dueAt > 0;
   return {
     queue: attemptSpec?.queue ?? '',

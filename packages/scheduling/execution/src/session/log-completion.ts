@@ -11,8 +11,17 @@ export function logCompletion(logger: Logger, { attempt, result, completion }: E
   const { workerId, taskId, assignment } = attempt;
   const facts = { workerId, taskId, attempt: assignment.attempt };
   if (result.kind === 'succeeded') return logger.debug(facts, 'task succeeded');
-  const { code, message: reason } = result.error;
-  if (isCancellation(result.error)) return logger.info({ event: 'task_cancelled', ...facts, code }, 'task cancelled');
+  if (isCancellation(result.error))
+    return logger.info({ event: 'task_cancelled', ...facts, code: result.error.code }, 'task cancelled');
+  if (completion.holds?.length === 0) {
+    const keys = { key: result.holdKey?.slice(0, 200), keys: attempt.keys ?? [] };
+    logger.warn({ event: 'hold_ignored', ...facts, ...keys }, 'the task does not have the key to hold; holding no key');
+  }
+  const { code, message: reason } = (completion.kind === 'final' && completion.status.error) || result.error;
+  if (result.retry === 'later' && completion.kind === 'retry') {
+    const deferral = { reason, retryAt: completion.record.notBefore, held: completion.holds?.map(({ key }) => key) };
+    return logger.info({ event: 'task_deferred', ...facts, ...deferral }, 'task deferred by its handler');
+  }
   const next =
     completion.kind === 'retry' ? { retryAt: completion.record.notBefore } : { outcome: completion.status.outcome };
   const action = completion.kind === 'retry' ? 'retrying' : 'not retrying';

@@ -13,6 +13,8 @@ export interface TaskContext {
   readonly queue: string;
   /** The attempt number, starting at 1. */
   readonly attempt: number;
+  /** How many earlier attempts threw `RetryAfter`. A worker always sets it; a context built by hand may omit it. */
+  readonly deferrals?: number;
   readonly workerId: string;
   /**
    * The fencing token of this attempt, which increases with every attempt. Send it with each write to an external

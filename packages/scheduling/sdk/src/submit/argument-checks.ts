@@ -30,7 +30,7 @@ function isObject(value: unknown, member: string): boolean {
   return typeof value === 'object' && value !== null && member in value;
 }
 
-function invalidArgument(message: string, more: { readonly advice?: string } = {}): ReeveError {
+export function invalidArgument(message: string, more: { readonly advice?: string } = {}): ReeveError {
   return new ReeveError({ code: 'invalid_argument', ...more }, message);
 }
 

@@ -1,0 +1,18 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { type Completion, type Layout, toHoldPath } from '@reeve/tasks';
+import { writeMulti } from './multi-write.ts';
+
+/**
+ * Creates the holds of completions. Call it before writing the completions, which free the keys for other tasks.
+ * Refusals are harmless: either an earlier try created the hold, or the folder is missing because only masters of
+ * earlier releases have run, and they would ignore it.
+ */
+export async function writeHolds(
+  client: Coordination,
+  { layout, completions }: { readonly layout: Layout; readonly completions: readonly Completion[] },
+  options?: RequestOptions,
+): Promise<void> {
+  const items = completions.flatMap(({ taskId, holds = [] }) => holds.map((hold) => toHoldPath(hold, taskId)));
+  const toParts = (path: string) => [{ op: 'create' as const, path: `${layout.holds}/${path}`, data: null }];
+  await writeMulti(client, { items, toParts }, options);
+}

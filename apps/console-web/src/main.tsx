@@ -1,52 +1,26 @@
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { ChangeDialog } from './components/change-dialog.tsx';
+import { Icon } from './components/icon.tsx';
 import { listenToKeys, openHelp, ShortcutHelp } from './components/keyboard.tsx';
 import { QueueDialog } from './components/queue-buttons.tsx';
 import { Search } from './components/search.tsx';
 import { SignIn } from './components/sign-in.tsx';
-import { Empty, Time } from './components/text.tsx';
+import { Time } from './components/text.tsx';
 import { Theme } from './components/theme.tsx';
 import { Undo } from './components/undo.tsx';
 import { address, followLinks } from './data/address.ts';
 import { liveState, overview, startLive, togglePause } from './data/live.ts';
 import { authState, startSession } from './data/session.ts';
 import { useStore } from './data/store.ts';
-import { AccessPage } from './pages/access.tsx';
-import { ApiPage } from './pages/api.tsx';
-import { FailuresPage } from './pages/failures.tsx';
-import { FleetsPage } from './pages/fleets.tsx';
-import { MachinesPage } from './pages/machines.tsx';
-import { formatHeadline, OverviewPage } from './pages/overview.tsx';
-import { ProblemPage } from './pages/problem.tsx';
-import { QueuesPage } from './pages/queues.tsx';
-import { SchedulesPage } from './pages/schedules.tsx';
-import { TaskPage } from './pages/task.tsx';
-import { TasksPage } from './pages/tasks.tsx';
-import { WorkflowsPage } from './pages/workflows.tsx';
-
-const PAGES = [
-  ['/', 'Overview', OverviewPage],
-  ['/tasks', 'Tasks', TasksPage],
-  ['/failures', 'Failures', FailuresPage],
-  ['/queues', 'Queues', QueuesPage],
-  ['/schedules', 'Schedules', SchedulesPage],
-  ['/workflows', 'Workflows', WorkflowsPage],
-  ['/machines', 'Machines', MachinesPage],
-  ['/fleets', 'Fleets', FleetsPage],
-] as const;
-/** Rarely used pages, linked from the footer. */
-const OTHER_PAGES = [
-  ['/access', 'Access', AccessPage],
-  ['/calls', 'API', ApiPage],
-] as const;
-const ALL_PAGES = [...PAGES, ...OTHER_PAGES];
+import { formatHeadline } from './pages/overview.tsx';
+import { findSection, Page, SECTIONS } from './routes.tsx';
 
 function App() {
   const auth = useStore(authState);
   const { path } = useStore(address);
-  const section = ALL_PAGES.findLast(([href]) => path === href || (href !== '/' && path.startsWith(`${href}/`)));
-  useTabTitle(section?.[1]);
+  const section = findSection(path);
+  useTabTitle(section?.name);
   // On a phone the navigation scrolls, so bring the current page's link into view.
   useEffect(() => {
     document.querySelector('.top [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
@@ -67,8 +41,14 @@ function App() {
         </a>
         <Namespace />
         <nav aria-label="Main">
-          {PAGES.map(([href, name]) => (
-            <a key={href} href={href} aria-current={section?.[0] === href ? 'page' : undefined}>
+          {SECTIONS.map(({ href, name, icon, startsGroup }) => (
+            <a
+              key={href}
+              href={href}
+              class={startsGroup && 'starts-group'}
+              aria-current={section?.href === href ? 'page' : undefined}
+            >
+              <Icon name={icon} />
               {name}
             </a>
           ))}
@@ -85,11 +65,6 @@ function App() {
           Keyboard shortcuts <kbd>?</kbd>
         </button>
         <Theme />
-        {OTHER_PAGES.map(([href, name]) => (
-          <a key={href} href={href} aria-current={section?.[0] === href ? 'page' : undefined}>
-            {name}
-          </a>
-        ))}
       </footer>
       <Undo />
       <ChangeDialog />
@@ -97,17 +72,6 @@ function App() {
       <ShortcutHelp />
     </>
   );
-}
-
-function Page({ path }: { readonly path: string }) {
-  const [, taskId] = /^\/tasks\/([^/]+)$/.exec(path) ?? [];
-  if (taskId !== undefined) return <TaskPage key={taskId} taskId={taskId} />;
-  const [, code] = /^\/problems\/(\w+)$/.exec(path) ?? [];
-  if (code !== undefined) return <ProblemPage code={code} />;
-  const found = ALL_PAGES.find(([href]) => href === path);
-  if (found === undefined) return <Empty title="Page not found" />;
-  const Found = found[2];
-  return <Found />;
 }
 
 /** Shows the namespace when several teams share the coordinators. */
@@ -123,7 +87,12 @@ function LiveStatus() {
   const [how, now] = [useStore(liveState), useStore(overview)];
   const is = how.is === 'live' && now?.away !== undefined ? 'away' : how.is;
   return (
-    <button type="button" class={`fresh ${is}`} onClick={togglePause} title="Pause or resume live updates (Space)">
+    <button
+      type="button"
+      class={`live-status ${is}`}
+      onClick={togglePause}
+      title="Pause or resume live updates (Space)"
+    >
       <span aria-hidden="true">{is === 'held' ? '‖' : '●'}</span> {STATUS_LABELS[is]}
     </button>
   );
@@ -139,7 +108,7 @@ function OfflineBanner() {
   document.documentElement.classList.toggle('stale', Boolean(away));
   if (!away) return <div role="status" />;
   return (
-    <div role="status" class="interruption">
+    <div role="status" class="offline-banner">
       {away.service} is unreachable. Showing data from <Time at={now?.away?.since ?? away.since} />. Reconnecting…{' '}
       {how.is !== 'away' && now?.problems.find(({ code }) => code === 'no_coordinator')?.advice}
     </div>
@@ -164,7 +133,7 @@ function useTabTitle(page = 'Reeve'): void {
 function Announcer() {
   const now = useStore(overview);
   return (
-    <div role="status" class="unseen">
+    <div role="status" class="visually-hidden">
       {now && formatHeadline(now.problems.length)}
     </div>
   );

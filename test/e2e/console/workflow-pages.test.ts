@@ -102,7 +102,7 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
     expect(await page.evaluate<string>('document.activeElement?.textContent')).toBe('Retry');
     await press('Enter');
     await page.locator('.stand').getByText('succeeded').waitFor();
-    await row('tell').getByText('✓ succeeded').waitFor();
+    await row('tell').getByText('succeeded', { exact: true }).waitFor();
 
     // Retrying from a step asks for confirmation.
     await row('tell').getByRole('link', { name: 'tell' }).focus();

@@ -126,7 +126,7 @@ function usePreview(path: string, { from, until }: Span): DryRun | undefined {
 
 function Preview({ preview, timeZone }: { readonly preview: DryRun; readonly timeZone: string }) {
   const { found, errorText } = preview;
-  if (found === undefined) return <p class="refusal">{errorText}</p>;
+  if (found === undefined) return <p class="error-text">{errorText}</p>;
   const { tasks, skipped = 0, repeated = 0, firstAt, lastAt } = found;
   if (tasks === 0 && skipped > 0)
     return <p>Every run in this range already has a task. To repeat runs, use the command with --rerun.</p>;
@@ -170,7 +170,7 @@ function RunTime({ name, at, timeZone }: RunTimeProps) {
       <dt>{name}</dt>
       <dd>
         {there} {timeZone}
-        {there !== here && <span class="why">{here} your time</span>}
+        {there !== here && <span class="subtext">{here} your time</span>}
       </dd>
     </div>
   );

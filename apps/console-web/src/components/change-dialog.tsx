@@ -6,7 +6,8 @@ import { Store, useStore } from '../data/store.ts';
 import { changeCommand } from './change-command.ts';
 import { Dialog } from './dialog.tsx';
 import { countText } from './format.ts';
-import { Copyable, Count, Span, State } from './text.tsx';
+import { State } from './status.tsx';
+import { Copyable, Count, Span } from './text.tsx';
 
 type Change = 'retry' | 'cancel' | 'move' | 'delete';
 
@@ -106,7 +107,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
     >
       {preview && <Preview preview={preview} />}
       {tried && <TrialRetry taskId={tried.taskId} />}
-      {step.is === 'failed' && <p class="refusal">{step.errorText}</p>}
+      {step.is === 'failed' && <p class="error-text">{step.errorText}</p>}
       {(includeOnce || (preview?.leftOut.once ?? 0) > 0) && (
         <label class="choice">
           <input type="checkbox" checked={includeOnce} onChange={toggleOnce} />
@@ -148,7 +149,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
       )}
       <Outcome step={step} what={asked.do} />
       <form method="dialog" class="actions">
-        <button type="submit" class="plain">
+        <button type="submit" class="secondary">
           {step.is === 'done'
             ? 'Close'
             : step.is === 'running'
@@ -158,14 +159,14 @@ function Change({ asked }: { readonly asked: PendingChange }) {
                 : 'Cancel'}
         </button>
         {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (
-          <button type="button" class="plain" onClick={() => void run(1)}>
+          <button type="button" class="secondary" onClick={() => void run(1)}>
             Retry one first
           </button>
         )}
         {step.is !== 'done' && (
           <button
             type="button"
-            class="main"
+            class="primary"
             disabled={step.is !== 'confirming' || tasks === 0}
             onClick={() => void run()}
           >

@@ -62,7 +62,7 @@ function DataTable({ values, text, name, from, stepMs }: Props) {
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
     <div class="numbers" tabIndex={0}>
       <table>
-        <caption class="unseen">{text}</caption>
+        <caption class="visually-hidden">{text}</caption>
         <thead>
           <tr>
             <th scope="col">From</th>

@@ -22,7 +22,7 @@ const COLUMNS: readonly Column<Answer['members'][number]>[] = [
       (znodes === undefined ? '–' : countText(znodes, 'znode')) +
       (dataBytes === undefined ? '' : `, ${sizeText(dataBytes)}`),
   },
-  { head: 'Problem', cell: ({ problem }) => (problem === '' ? 'none' : <span class="bad">{problem}</span>) },
+  { head: 'Problem', cell: ({ problem }) => (problem === '' ? 'none' : <span class="danger">{problem}</span>) },
 ];
 
 /** The coordinators' roles, replication lag and data size. */

@@ -57,7 +57,7 @@ export function DrainDialog({
       {hasFleetWorkers && (
         <p>Fleet workers keep running until their replacements start. They stay here if no other host has capacity.</p>
       )}
-      {!hasOtherHosts && <p class="refusal">No other host accepts tasks, so new tasks will wait.</p>}
+      {!hasOtherHosts && <p class="error-text">No other host accepts tasks, so new tasks will wait.</p>}
     </HoldDialog>
   );
 }

@@ -35,15 +35,15 @@ export function FormDialog({ title, verb, command, isReady = true, onSubmit, onC
           </p>
         )}
         {errorText && (
-          <p class="refusal" role="alert">
+          <p class="error-text" role="alert">
             {errorText}
           </p>
         )}
         <div class="actions">
-          <button type="button" class="plain" onClick={onClose}>
+          <button type="button" class="secondary" onClick={onClose}>
             Cancel
           </button>
-          <button type="submit" class="main" disabled={!isReady}>
+          <button type="submit" class="primary" disabled={!isReady}>
             {verb}
           </button>
         </div>
@@ -56,7 +56,7 @@ export function FormDialog({ title, verb, command, isReady = true, onSubmit, onC
 export function Close() {
   return (
     <form method="dialog" class="actions">
-      <button type="submit" class="main">
+      <button type="submit" class="primary">
         Close
       </button>
     </form>

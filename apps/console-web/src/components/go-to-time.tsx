@@ -18,7 +18,7 @@ export function GoToTime({ filter }: { readonly filter: Filter }) {
   };
   return (
     <>
-      <button type="button" class="plain" onClick={() => setOpen(true)} data-key="t">
+      <button type="button" class="secondary" onClick={() => setOpen(true)} data-key="t">
         Go to time…
       </button>
       {isOpen && (

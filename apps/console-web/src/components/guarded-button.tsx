@@ -8,7 +8,7 @@ interface Props {
   readonly onClick: () => void;
   /** Required right. Default: `operate`. */
   readonly needs?: Right;
-  readonly look?: 'main' | 'plain' | 'quiet';
+  readonly look?: 'primary' | 'secondary' | 'quiet';
   /** Accessible name, where the visible text lacks context. */
   readonly label?: string;
   readonly 'data-key'?: string;
@@ -24,7 +24,7 @@ function useDisabledReason(right: Right): string | undefined {
 }
 
 /** A button for a write action. When the action is unavailable, the button stays visible and explains why. */
-export function GuardedButton({ children, onClick, look = 'plain', needs = 'operate', label, ...rest }: Props) {
+export function GuardedButton({ children, onClick, look = 'secondary', needs = 'operate', label, ...rest }: Props) {
   const disabledReason = useDisabledReason(needs);
   return (
     <button

@@ -35,10 +35,10 @@ export function HoldButton({ verb, what, isHeld, letter, onConfirm, onResume }: 
   }
   return (
     <>
-      <GuardedButton look="main" label={`Resume ${what}`} data-key={letter} data-acts="immediately" onClick={resume}>
+      <GuardedButton look="primary" label={`Resume ${what}`} data-key={letter} data-acts="immediately" onClick={resume}>
         Resume
       </GuardedButton>
-      {errorText && <span class="refusal">{errorText}</span>}
+      {errorText && <span class="error-text">{errorText}</span>}
     </>
   );
 }

@@ -131,7 +131,7 @@ export function ShortcutHelp() {
   if (!isOpen) return null;
   return (
     <Dialog title="Keyboard shortcuts" onClose={() => isHelpOpen.set(false)}>
-      <dl class="keys">
+      <dl class="shortcuts">
         {SHORTCUTS.map(([key, description]) => (
           <div key={key}>
             <dt>

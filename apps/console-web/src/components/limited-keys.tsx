@@ -69,7 +69,7 @@ function familyColumns(edit: EditLimit): readonly Column<Family>[] {
     { head: 'Ready', is: 'number', cell: ({ ready }) => <Count of={ready} /> },
     {
       head: 'Actions',
-      is: 'steps',
+      is: 'actions',
       cell: ({ family, limit, setting }) => <KeyLimitButton name={family} own={limit} setting={setting} edit={edit} />,
     },
   ];
@@ -94,7 +94,7 @@ function keyColumns(edit: EditLimit): readonly Column<Key>[] {
     { head: 'Ready', is: 'number', cell: ({ ready }) => <Count of={ready} /> },
     {
       head: 'Actions',
-      is: 'steps',
+      is: 'actions',
       cell: ({ key, limit, exception, setting }) => (
         <KeyLimitButton name={key} own={exception && limit} setting={setting} edit={edit} />
       ),

@@ -56,7 +56,7 @@ export function PausedHandlers({ handlers }: { readonly handlers: readonly Handl
   return (
     <section aria-labelledby="paused">
       <h2 id="paused">Paused handlers</h2>
-      <ul class="hosts">
+      <ul class="cards">
         {held.map((handler) => (
           <li key={handler.handler}>
             <header>
@@ -66,7 +66,7 @@ export function PausedHandlers({ handlers }: { readonly handlers: readonly Handl
                 </a>
               </h3>
               <span>{handler.paused && holdText('Paused', handler.paused)}</span>
-              <div class="steps">
+              <div class="row-actions">
                 <PauseHandlerButton handler={handler} onConfirm={() => {}} />
               </div>
             </header>

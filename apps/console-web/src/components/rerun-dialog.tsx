@@ -30,15 +30,15 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
         />
       </label>
       {errorText && (
-        <p class="refusal" role="alert">
+        <p class="error-text" role="alert">
           {errorText}
         </p>
       )}
       <form method="dialog" class="actions">
-        <button type="submit" class="plain">
+        <button type="submit" class="secondary">
           Cancel
         </button>
-        <button type="button" class="main" onClick={() => void submit()}>
+        <button type="button" class="primary" onClick={() => void submit()}>
           Submit
         </button>
       </form>

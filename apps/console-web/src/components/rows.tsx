@@ -4,8 +4,8 @@ import type { ComponentChildren } from 'preact';
 export interface Column<Row> {
   readonly head: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** `name` is the row header. `steps` holds action buttons, and its heading is visually hidden. */
-  readonly is?: 'name' | 'number' | 'steps';
+  /** `name` is the row header. `actions` holds buttons, and its heading is visually hidden. */
+  readonly is?: 'name' | 'number' | 'actions';
 }
 
 interface Props<Row> {
@@ -22,7 +22,7 @@ export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
         <tr>
           {columns.map(({ head, is }) => (
             <th key={head} scope="col" class={is === 'number' ? is : undefined}>
-              {is === 'steps' ? <span class="unseen">{head}</span> : head}
+              {is === 'actions' ? <span class="visually-hidden">{head}</span> : head}
             </th>
           ))}
         </tr>
@@ -36,8 +36,8 @@ export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
                   {cell(row)}
                 </th>
               ) : (
-                <td key={head} class={is === 'number' ? is : undefined} data-name={is === 'steps' ? undefined : head}>
-                  {is === 'steps' ? <div class="steps">{cell(row)}</div> : cell(row)}
+                <td key={head} class={is === 'number' ? is : undefined} data-name={is === 'actions' ? undefined : head}>
+                  {is === 'actions' ? <div class="row-actions">{cell(row)}</div> : cell(row)}
                 </td>
               ),
             )}

@@ -39,7 +39,7 @@ export function Search() {
           autocomplete="off"
           spellcheck={false}
         />
-        <span id="found" role="status" class="found">
+        <span id="found" role="status" class="search-status">
           {notice}
         </span>
       </form>

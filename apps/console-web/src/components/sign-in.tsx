@@ -12,7 +12,7 @@ export function SignIn({ errorText }: { readonly errorText?: string | undefined 
     void signIn(key);
   };
   return (
-    <main class="entrance">
+    <main class="sign-in">
       <h1>Reeve</h1>
       <p>Sign in with a console link or an API key. To get a link, run:</p>
       <p>
@@ -29,12 +29,12 @@ export function SignIn({ errorText }: { readonly errorText?: string | undefined 
             onInput={({ currentTarget }) => setKey(currentTarget.value)}
           />
         </label>
-        <button type="submit" class="main">
+        <button type="submit" class="primary">
           Sign in
         </button>
       </form>
       {errorText && (
-        <p class="refusal" role="alert">
+        <p class="error-text" role="alert">
           {errorText}
         </p>
       )}

@@ -14,7 +14,7 @@ export function StateCounts({ of, filter }: Props) {
     <ul class="tags counts">
       {Object.entries(of).map(([state, tasks]) => (
         <li key={state}>
-          <a href={tasksHref({ state, ...filter })} class={state === 'failed' ? 'bad' : undefined}>
+          <a href={tasksHref({ state, ...filter })} class={state === 'failed' ? 'danger' : undefined}>
             {numberText(tasks)} {state}
           </a>
         </li>

@@ -45,7 +45,7 @@ export function TaskLog({ taskId, attempts }: Props) {
           </label>
         )}
         {log !== undefined && log.from > 0 && (
-          <button type="button" class="plain" onClick={showEarlier}>
+          <button type="button" class="secondary" onClick={showEarlier}>
             Load earlier ({numberText(Math.ceil(log.from / 1024))} KiB remaining)
           </button>
         )}
@@ -58,7 +58,7 @@ export function TaskLog({ taskId, attempts }: Props) {
           View raw log
         </a>
       </div>
-      {errorText && <p class="refusal">{errorText}</p>}
+      {errorText && <p class="error-text">{errorText}</p>}
       {log !== undefined && <LogText log={log} />}
     </section>
   );

@@ -2,8 +2,9 @@ import type { TaskSummary } from '@reeve/console/answers';
 import type { ComponentChildren } from 'preact';
 import type { Filter } from '../data/address.ts';
 import { durationText, workflowName } from './format.ts';
+import { State } from './status.tsx';
 import { Tags } from './tags.tsx';
-import { State, Time } from './text.tsx';
+import { Time } from './text.tsx';
 
 /** Returns the handler, workflow or command name of a task. */
 function taskName({ spec }: Pick<TaskSummary, 'spec'>): string {
@@ -31,7 +32,7 @@ export function TaskTable({ tasks, filter, selected, onSelect }: Props) {
       <thead>
         <tr>
           <th scope="col">
-            <span class="unseen">Selected</span>
+            <span class="visually-hidden">Selected</span>
           </th>
           <th scope="col">Submitted</th>
           <th scope="col">Handler</th>
@@ -93,7 +94,7 @@ function Row({ task, isSelected, onSelect, children }: RowProps) {
           {name}
         </a>
         {isWorkflow && <span class="count"> workflow</span>}
-        {error && <span class="why">{error.message}</span>}
+        {error && <span class="subtext">{error.message}</span>}
       </th>
       <td class="queue" data-name="Queue">
         {spec?.queue ?? '…'}

@@ -1,4 +1,3 @@
-import type { TaskSummary } from '@reeve/console/answers';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { useStore } from '../data/store.ts';
@@ -12,7 +11,7 @@ export function Count({ of }: { readonly of: number }) {
   return (
     <span title={exact}>
       <span aria-hidden="true">{short}</span>
-      <span class="unseen">{exact}</span>
+      <span class="visually-hidden">{exact}</span>
     </span>
   );
 }
@@ -60,39 +59,6 @@ export function Since({ at }: { readonly at: number }) {
   }, []);
   const seconds = Math.max(1, Math.floor((Date.now() - at) / 1_000));
   return <>{durationText(seconds * 1_000)}</>;
-}
-
-const ICONS = {
-  waiting: '◔',
-  running: '▶',
-  succeeded: '✓',
-  failed: '✕',
-  cancelled: '⊘',
-  lost: '?',
-  expired: '⌛',
-  again: '↻',
-  open: '○',
-  skipped: '↷',
-} as const;
-
-/** Shows a status as icon, word and colour, so that it never depends on colour alone. */
-export function StatusBadge({ is, word = is }: { readonly is: keyof typeof ICONS; readonly word?: string }) {
-  return (
-    <span class={`state ${is}`}>
-      <span aria-hidden="true">{ICONS[is]}</span> {word}
-    </span>
-  );
-}
-
-/** A task's status, including a pending retry or delay. */
-export function State({ task }: { readonly task: Pick<TaskSummary, 'state' | 'notBefore' | 'attempts'> }) {
-  const { state, notBefore = 0, attempts } = task;
-  const isRetrying = state === 'waiting' && attempts > 0;
-  const inMs = notBefore - Date.now();
-  const isDelayed = state === 'waiting' && inMs > 0;
-  const later = isDelayed ? ` in ${durationText(inMs)}` : '';
-  const word = isRetrying ? `retrying${later}` : isDelayed ? `starts${later}` : state;
-  return <StatusBadge is={isRetrying ? 'again' : state} word={word} />;
 }
 
 /** Text with a copy button. */
@@ -147,7 +113,7 @@ export function TerminalText({ text }: { readonly text: string }) {
         stretch.look === '' ? (
           stretch.text
         ) : (
-          <span key={at} class={`written ${stretch.look}`}>
+          <span key={at} class={`ansi ${stretch.look}`}>
             {stretch.text}
           </span>
         ),

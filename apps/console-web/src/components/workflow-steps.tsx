@@ -10,7 +10,8 @@ import { GuardedButton } from './guarded-button.tsx';
 import { type Column, Rows } from './rows.tsx';
 import { shellWord } from './shell-word.ts';
 import { StateCounts } from './state-counts.tsx';
-import { Since, StatusBadge } from './text.tsx';
+import { StatusBadge } from './status.tsx';
+import { Since } from './text.tsx';
 
 /** A workflow's steps in dependency order, with their status and timing. */
 export function WorkflowSteps({ task, onRetry }: { readonly task: TaskReport; readonly onRetry: () => void }) {
@@ -28,7 +29,7 @@ export function WorkflowSteps({ task, onRetry }: { readonly task: TaskReport; re
   };
   const actions: Column<WorkflowStep> = {
     head: 'Actions',
-    is: 'steps',
+    is: 'actions',
     cell: ({ name }) => (
       <GuardedButton onClick={() => setFrom(name)} label={`Retry from here: ${name}`} data-key="r">
         Retry from here…
@@ -90,7 +91,7 @@ function columnsFor(taskId: string, span: Span): readonly Column<WorkflowStep>[]
                 {name}
               </a>
             )}
-            {after.length > 0 && <span class="why">after {after.join(', ')}</span>}
+            {after.length > 0 && <span class="subtext">after {after.join(', ')}</span>}
           </>
         );
       },
@@ -116,7 +117,7 @@ function renderStatus({ state, tasks, message }: WorkflowStep) {
   return (
     <>
       <StatusBadge is={state === 'failed' && countTasks(tasks) === 1 && only !== undefined ? only : state} />
-      {message !== undefined && <span class="why">{message}</span>}
+      {message !== undefined && <span class="subtext">{message}</span>}
     </>
   );
 }

@@ -32,12 +32,12 @@ function Tokens() {
   const { data, loadError, reload } = useQuery<{ readonly tokens: readonly TokenSummary[] }>('/tokens');
   const [isCreating, setCreating] = useState(false);
   const [revoking, setRevoking] = useState<TokenSummary>();
-  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   return (
     <section aria-labelledby="tokens">
       <h2 id="tokens">API keys</h2>
       <div class="bar">
-        <GuardedButton needs="admin" look="main" onClick={() => setCreating(true)}>
+        <GuardedButton needs="admin" look="primary" onClick={() => setCreating(true)}>
           Create API key…
         </GuardedButton>
       </div>
@@ -64,7 +64,7 @@ function tokenColumns(onRevoke: (token: TokenSummary) => void): readonly Column<
     { head: 'Created by', cell: ({ createdBy }) => createdBy },
     {
       head: 'Actions',
-      is: 'steps',
+      is: 'actions',
       cell: (token) => (
         <GuardedButton needs="admin" label={`Revoke ${token.name}`} onClick={() => onRevoke(token)}>
           Revoke…
@@ -78,7 +78,7 @@ function renderExpiry({ expiresAt }: TokenSummary) {
   if (expiresAt === undefined) return 'never';
   if (expiresAt > Date.now()) return <Time at={expiresAt} />;
   return (
-    <span class="bad">
+    <span class="danger">
       ✕ expired <Time at={expiresAt} />
     </span>
   );
@@ -127,7 +127,7 @@ const AUDIT_COLUMNS: readonly Column<Entry>[] = [
 
 function AuditTable() {
   const { data, loadError } = useQuery<AuditLog>('/audit');
-  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   return (
     <section aria-labelledby="changes">
       <h2 id="changes">Audit log</h2>

@@ -5,14 +5,14 @@ import { useQuery } from '../data/use-query.ts';
 /** Lists the HTTP API operations, each with a curl example. */
 export function ApiPage() {
   const { data, loadError } = useQuery<ApiDocument>('/openapi.json', 'once');
-  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   const calls = Object.entries(data.paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   );
   return (
     <>
       <h1>API</h1>
-      <p class="rest">
+      <p class="cluster-summary">
         Everything in this console is available through the HTTP API. Set <code>$KEY</code> to an API key from the{' '}
         <a href="/access">Access</a> page. The full specification is available as{' '}
         <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">

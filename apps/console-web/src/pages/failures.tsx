@@ -58,7 +58,7 @@ export function FailuresPage() {
           Include tasks that are being retried
         </label>
       </div>
-      {loadError && data === undefined && <p class="refusal">{loadError.message}</p>}
+      {loadError && data === undefined && <p class="error-text">{loadError.message}</p>}
       {data === undefined && !loadError && <Loading />}
       {data && <Completeness of={data} />}
       {data?.causes.length === 0 && (
@@ -125,7 +125,7 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         </strong>
         {again > 0 && <span>{tasks === 0 ? 'retrying' : `${numberText(again)} retrying`}</span>}
       </p>
-      <div class="says">
+      <div class="summary">
         <p>
           <a class="row-link" href={tasksHref(all)}>
             {work}
@@ -155,13 +155,13 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         stepMs={stepMs}
         text={`${countText(tasks, 'failure')}, peaking at ${numberText(Math.max(...timeline))} in ${durationText(stepMs)}`}
       />
-      <div class="steps">
+      <div class="row-actions">
         <a class="button" href={`/tasks/${latest}`} aria-label={`View latest failure: ${work}, ${error.message}`}>
           View latest
         </a>
         {tasks > 0 && (
           <GuardedButton
-            look="main"
+            look="primary"
             data-key="r"
             label={`Retry ${numberText(tasks)}: ${work}, ${error.message}`}
             onClick={() => pendingChange.set({ do: 'retry', filter })}

@@ -25,7 +25,7 @@ interface Host {
 /** Fleets, their releases and their hosts. */
 export function FleetsPage() {
   const { data, loadError } = useQuery<Fleets>('/fleets');
-  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   const { fleets, hosts } = data;
   const workersOf = (name: string) =>
     hosts.flatMap(({ agent }) => agent?.workers ?? []).filter(({ fleet }) => fleet === name);

@@ -28,7 +28,7 @@ export function MachinesPage() {
   const [draining, setDraining] = useState<Draining>();
   const { data: running } = useQuery<TaskGroups>('/tasks/groups?state=running&by=worker,handler,command');
   const { data: failed } = useQuery<TaskGroups>('/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host');
-  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   const hosts = groupByHost(data.workers, fleets?.hosts ?? []);
   const confirmDrain = ({ host, busy }: Host) =>
     setDraining({ host, tasks: busy, ...describeDrainImpact(host, hosts, fleets?.hosts) });
@@ -39,7 +39,7 @@ export function MachinesPage() {
         {countText(data.workers.length, 'worker')} on{' '}
         {countText(hosts.filter(({ workers }) => workers.length > 0).length, 'host')}
       </h1>
-      <p class="rest">
+      <p class="cluster-summary">
         {countText(slots, 'slot')}, {hosts.reduce((sum, host) => sum + host.busy, 0)} busy
       </p>
       {data.workers.length === 0 && (
@@ -48,7 +48,7 @@ export function MachinesPage() {
         </Empty>
       )}
       <DisconnectedWorkers running={running?.groups ?? []} workers={data.workers} />
-      <ul class="hosts">
+      <ul class="cards">
         {hosts.map((host) => (
           <HostCard
             key={host.host}
@@ -77,7 +77,7 @@ function DisconnectedWorkers({
   const names = [...new Set(lost.map(({ worker }) => worker))];
   const tasks = lost.reduce((sum, group) => sum + group.tasks, 0);
   return (
-    <p class="refusal">
+    <p class="error-text">
       ✕ {names.slice(0, 5).join(', ')} {names.length > 5 && `and ${names.length - 5} others `}
       disconnected. Reassigning {countText(tasks, 'task')}.
     </p>
@@ -128,12 +128,12 @@ function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
           {Math.min(busy, slots)} of {slots} busy
         </span>
         {failed > 0 && (
-          <a href={tasksHref({ state: ['failed', 'lost'], host, finishedSince: '24h' })} class="bad">
+          <a href={tasksHref({ state: ['failed', 'lost'], host, finishedSince: '24h' })} class="danger">
             ✕ <Count of={failed} /> failed here in 24 hours
           </a>
         )}
         {host !== UNKNOWN && (
-          <div class="steps">
+          <div class="row-actions">
             <DrainButton host={settings} onConfirm={onDrain} />
           </div>
         )}
@@ -169,9 +169,9 @@ function renderName({ workerId, record, problem, drain }: WorkerSummary) {
       <a class="row-link" href={tasksHref({ worker: workerId })}>
         {workerId}
       </a>
-      {record?.labels.release && <span class="why">release {record.labels.release}</span>}
-      {record?.phase === 'draining' && <span class="why">{drain ? 'draining' : 'shutting down'}</span>}
-      {problem && <span class="why">{problem}</span>}
+      {record?.labels.release && <span class="subtext">release {record.labels.release}</span>}
+      {record?.phase === 'draining' && <span class="subtext">{drain ? 'draining' : 'shutting down'}</span>}
+      {problem && <span class="subtext">{problem}</span>}
     </>
   );
 }

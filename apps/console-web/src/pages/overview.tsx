@@ -4,6 +4,7 @@ import { Chart } from '../components/chart.tsx';
 import { Completeness } from '../components/completeness.tsx';
 import { countText, durationText, numberText, rateText } from '../components/format.ts';
 import { GuardedButton } from '../components/guarded-button.tsx';
+import { Icon } from '../components/icon.tsx';
 import { PauseButton } from '../components/queue-buttons.tsx';
 import { type Column, Rows } from '../components/rows.tsx';
 import { Copyable, Count, Empty, Loading, Since, Time } from '../components/text.tsx';
@@ -67,10 +68,10 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
   const dismiss = () => dismissed.set(JSON.stringify({ ...JSON.parse(dismissed.value), [keyOf(problem)]: tasks }));
   return (
     <li class={severity}>
-      <span class="sign" aria-hidden="true">
-        {severity === 'error' ? '✕' : '◔'}
+      <span class="sign">
+        <Icon name={severity === 'error' ? 'failed' : 'warning'} />
       </span>
-      <div class="says">
+      <div class="summary">
         <p>{message}</p>
         <p class="detail">
           {since !== undefined && (
@@ -81,7 +82,7 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
           {advice !== undefined && `${since === undefined ? '' : '. '}${advice}`}
         </p>
       </div>
-      <div class="steps">
+      <div class="row-actions">
         {filter && (
           <a class="button row-link" href={tasksHref(filter)} aria-label={`View tasks: ${message}`}>
             View tasks
@@ -99,7 +100,7 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
         )}
         {retry && filter && (
           <GuardedButton
-            look="main"
+            look="primary"
             label={`Retry ${numberText(tasks)}: ${message}`}
             data-key="r"
             onClick={() => pendingChange.set({ do: 'retry', filter: filter as Filter })}
@@ -129,10 +130,10 @@ function ClusterSummary({ now, isHealthy }: { readonly now: Overview; readonly i
   const busy = Math.min(tasks.running ?? 0, slots);
   const backups = masters - (primary === undefined ? 0 : 1);
   return (
-    <p class="rest">
+    <p class="cluster-summary">
       {isHealthy && (
-        <span class="fine">
-          <span aria-hidden="true">✓</span> Cluster healthy.{' '}
+        <span class="healthy">
+          <Icon name="succeeded" /> Cluster healthy.{' '}
         </span>
       )}
       {primary === undefined ? 'No primary master' : `Primary: ${primary.masterId}`}
@@ -225,7 +226,7 @@ const QUEUE_COLUMNS: readonly Column<QueueSummary>[] = [
   { head: 'Submitted/s', is: 'number', cell: ({ submittedPerSecond }) => rateText(submittedPerSecond) },
   { head: 'Succeeded/s', is: 'number', cell: ({ succeededPerSecond }) => rateText(succeededPerSecond) },
   { head: 'Backlog', cell: describeBacklog },
-  { head: 'Actions', is: 'steps', cell: (queue) => <PauseButton queue={queue} /> },
+  { head: 'Actions', is: 'actions', cell: (queue) => <PauseButton queue={queue} /> },
 ];
 
 function Queues({ queues }: { readonly queues: readonly QueueSummary[] }) {

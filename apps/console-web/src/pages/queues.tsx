@@ -22,7 +22,7 @@ export function QueuesPage() {
       {now.queues.length === 0 ? (
         <Empty title="No waiting or running tasks" />
       ) : (
-        <ul class="hosts">
+        <ul class="cards">
           {now.queues.slice(0, shown).map((queue) => (
             <Queue key={queue.queue} queue={queue} />
           ))}
@@ -30,7 +30,7 @@ export function QueuesPage() {
       )}
       {now.queues.length > shown && (
         <p>
-          <button type="button" class="plain" onClick={() => setShown(now.queues.length)}>
+          <button type="button" class="secondary" onClick={() => setShown(now.queues.length)}>
             Show {numberText(now.queues.length - shown)} more
           </button>
         </p>
@@ -62,7 +62,7 @@ function Queue({ queue }: { readonly queue: Overview['queues'][number] }) {
             {name}
           </a>
         </h2>
-        <div class="steps">
+        <div class="row-actions">
           <LimitButton queue={queue} />
           <LatencyThresholdButton queue={queue} />
           <PauseButton queue={queue} />

@@ -14,7 +14,7 @@ import { useQuery } from '../data/use-query.ts';
 export function SchedulesPage() {
   const { data, loadError, reload } = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
   const [backfilled, setBackfilled] = useState<ScheduleReport>();
-  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   const { schedules } = data;
   return (
     <>
@@ -44,7 +44,7 @@ function buildColumns(
           <a class="row-link" href={tasksHref({ schedule: name })}>
             {name}
           </a>
-          <span class="why">{reason?.message}</span>
+          <span class="subtext">{reason?.message}</span>
         </>
       ),
     },
@@ -53,7 +53,7 @@ function buildColumns(
     { head: 'Last run', cell: renderLastRun },
     {
       head: 'Actions',
-      is: 'steps',
+      is: 'actions',
       cell: (schedule) => <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />,
     },
   ];
@@ -74,7 +74,7 @@ function NextRun({ schedule }: { readonly schedule: ScheduleReport }) {
     <>
       <Time at={at} />
       {cron.length > 0 && there !== clockText(at, own) && (
-        <span class="why">
+        <span class="subtext">
           {there} {timeZone}
         </span>
       )}

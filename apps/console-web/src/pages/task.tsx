@@ -6,9 +6,10 @@ import { GuardedButton } from '../components/guarded-button.tsx';
 import { useLinkedTasks } from '../components/linked-tasks.tsx';
 import { RerunDialog } from '../components/rerun-dialog.tsx';
 import { type Column, Rows } from '../components/rows.tsx';
+import { State } from '../components/status.tsx';
 import { Tags } from '../components/tags.tsx';
 import { TaskLog } from '../components/task-log.tsx';
-import { Copyable, CopyButton, Empty, Loading, State, TextBlock, Time } from '../components/text.tsx';
+import { Copyable, CopyButton, Empty, Loading, TextBlock, Time } from '../components/text.tsx';
 import { TextWithTasks } from '../components/text-with-tasks.tsx';
 import { WorkflowSteps } from '../components/workflow-steps.tsx';
 import { tasksHref } from '../data/address.ts';
@@ -30,7 +31,7 @@ export function TaskPage({ taskId }: { readonly taskId: string }) {
       </>
     );
   }
-  if (task === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (task === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   return <Report task={task} reload={reload} />;
 }
 
@@ -181,7 +182,7 @@ function Actions({ task, reload }: { readonly task: TaskReport; readonly reload:
     <div class="bar">
       {isFinished && !(isWorkflow && task.state === 'succeeded') && (
         <GuardedButton
-          look={task.state === 'succeeded' ? 'plain' : 'main'}
+          look={task.state === 'succeeded' ? 'secondary' : 'primary'}
           onClick={() => void change('retry')}
           data-key="r"
           data-acts="immediately"
@@ -190,7 +191,7 @@ function Actions({ task, reload }: { readonly task: TaskReport; readonly reload:
         </GuardedButton>
       )}
       {isDelayed && (
-        <GuardedButton look="main" onClick={() => void change('start')} data-key="s" data-acts="immediately">
+        <GuardedButton look="primary" onClick={() => void change('start')} data-key="s" data-acts="immediately">
           Run now
         </GuardedButton>
       )}
@@ -234,7 +235,7 @@ const ATTEMPT_COLUMNS: readonly Column<TaskReport['attempts'][number]>[] = [
     head: 'Outcome',
     cell: ({ code, message }) => (
       <>
-        {code === 'succeeded' ? '✓ succeeded' : `✕ ${code}`} {message && <span class="why">{message}</span>}
+        {code === 'succeeded' ? '✓ succeeded' : `✕ ${code}`} {message && <span class="subtext">{message}</span>}
       </>
     ),
   },

@@ -42,7 +42,7 @@ export function TasksPage() {
         )}
       </h1>
       <Filters filter={filter} />
-      {loadError && data === undefined && <p class="refusal">{loadError.message}</p>}
+      {loadError && data === undefined && <p class="error-text">{loadError.message}</p>}
       <Actions
         filter={filter}
         selected={selected}
@@ -167,7 +167,7 @@ function Filters({ filter }: { readonly filter: Filter }) {
             placeholder="value, 2h, customer=42"
             autocomplete="off"
           />
-          <button type="submit" class="plain">
+          <button type="submit" class="secondary">
             Add
           </button>
         </form>

@@ -3,7 +3,8 @@ import { Completeness } from '../components/completeness.tsx';
 import { countText, durationText } from '../components/format.ts';
 import { type Column, Rows } from '../components/rows.tsx';
 import { StateCounts } from '../components/state-counts.tsx';
-import { Copyable, Empty, Loading, State, Time } from '../components/text.tsx';
+import { State } from '../components/status.tsx';
+import { Copyable, Empty, Loading, Time } from '../components/text.tsx';
 import { useQuery } from '../data/use-query.ts';
 
 type Runs = Workflows['workflows'][number];
@@ -11,7 +12,7 @@ type Runs = Workflows['workflows'][number];
 /** Workflows with the outcome of their latest run. */
 export function WorkflowsPage() {
   const { data, loadError } = useQuery<Workflows>('/workflows');
-  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   const { workflows } = data;
   return (
     <>
@@ -38,7 +39,7 @@ const COLUMNS: readonly Column<Runs>[] = [
         <a class="row-link" href={`/tasks/${taskId}`}>
           {name}
         </a>
-        {error && <span class="why">{error.message}</span>}
+        {error && <span class="subtext">{error.message}</span>}
       </>
     ),
   },

@@ -1,0 +1,77 @@
+import type { FunctionComponent, VNode } from 'preact';
+import type { IconName } from './components/icon.tsx';
+import { Empty } from './components/text.tsx';
+import { AccessPage } from './pages/access.tsx';
+import { ApiPage } from './pages/api.tsx';
+import { FailuresPage } from './pages/failures.tsx';
+import { FleetsPage } from './pages/fleets.tsx';
+import { MachinesPage } from './pages/machines.tsx';
+import { OverviewPage } from './pages/overview.tsx';
+import { ProblemPage } from './pages/problem.tsx';
+import { QueuesPage } from './pages/queues.tsx';
+import { SchedulesPage } from './pages/schedules.tsx';
+import { TaskPage } from './pages/task.tsx';
+import { TasksPage } from './pages/tasks.tsx';
+import { WorkflowsPage } from './pages/workflows.tsx';
+
+/** A page in the navigation. */
+interface Section {
+  readonly href: string;
+  readonly name: string;
+  readonly icon: IconName;
+  readonly page: FunctionComponent;
+  /** Adds a gap above the link. */
+  readonly startsGroup?: true;
+}
+
+export const SECTIONS: readonly Section[] = [
+  { href: '/', name: 'Overview', icon: 'overview', page: OverviewPage },
+  { href: '/tasks', name: 'Tasks', icon: 'list', page: TasksPage },
+  { href: '/failures', name: 'Failures', icon: 'warning', page: FailuresPage },
+  { href: '/queues', name: 'Queues', icon: 'layers', page: QueuesPage, startsGroup: true },
+  { href: '/schedules', name: 'Schedules', icon: 'delayed', page: SchedulesPage },
+  { href: '/workflows', name: 'Workflows', icon: 'graph', page: WorkflowsPage },
+  { href: '/machines', name: 'Machines', icon: 'server', page: MachinesPage, startsGroup: true },
+  { href: '/fleets', name: 'Fleets', icon: 'box', page: FleetsPage },
+  { href: '/access', name: 'Access', icon: 'lock', page: AccessPage, startsGroup: true },
+  { href: '/calls', name: 'API', icon: 'code', page: ApiPage },
+];
+
+/** A page about one item, at `PREFIX/NAME`. */
+interface DetailRoute {
+  readonly prefix: string;
+  /** The navigation link to highlight. Default: `prefix`. */
+  readonly section?: string;
+  readonly render: (name: string) => VNode;
+}
+
+const DETAIL_ROUTES: readonly DetailRoute[] = [
+  { prefix: '/tasks', render: (taskId) => <TaskPage key={taskId} taskId={taskId} /> },
+  { prefix: '/problems', section: '/calls', render: (code) => <ProblemPage code={code} /> },
+];
+
+function findDetail(path: string): { readonly route: DetailRoute; readonly name: string } | undefined {
+  const [, prefix, name = ''] = /^(\/[^/]+)\/([^/]+)$/.exec(path) ?? [];
+  const route = DETAIL_ROUTES.find((one) => one.prefix === prefix);
+  try {
+    return route && { route, name: decodeURIComponent(name) };
+  } catch {
+    // The name has a malformed percent escape.
+    return undefined;
+  }
+}
+
+/** Returns the section that a path belongs to. */
+export function findSection(path: string): Section | undefined {
+  const route = findDetail(path)?.route;
+  const href = route?.section ?? route?.prefix ?? path;
+  return SECTIONS.find((section) => section.href === href);
+}
+
+/** Renders the page at a path. */
+export function Page({ path }: { readonly path: string }) {
+  const detail = findDetail(path);
+  if (detail !== undefined) return detail.route.render(detail.name);
+  const Found = findSection(path)?.page;
+  return Found === undefined ? <Empty title="Page not found" /> : <Found />;
+}

@@ -1,7 +1,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { type Logger, messageOf } from '@reeve/base';
+import { bracketIpv6, type Logger, messageOf } from '@reeve/base';
 
 const TOKEN_BYTES = 32;
 
@@ -45,7 +45,7 @@ export class TokenServer {
   get address(): string {
     const { host } = this.#options;
     const { port } = this.#server.address() as AddressInfo;
-    return `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
+    return `http://${bracketIpv6(host)}:${port}`;
   }
 
   start(): Promise<void> {

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { ROLES, type Role } from '@reeve/access';
+import { bracketIpv6 } from '@reeve/base';
 import { createAuthority, issueCertificate } from './certificates.ts';
 
 /** The TLS client port of the coordinators. */
@@ -19,7 +20,7 @@ export async function clusterFiles(hosts: readonly string[], directory: string):
   const authority = await createAuthority('Reeve');
   const passwords = new Map(ROLES.map((role) => [role, randomBytes(PASSWORD_BYTES).toString('hex')]));
   const login = (role: Role) => `REEVE_AUTH=sasl:${role}:${passwords.get(role)}\n`;
-  const connect = hosts.map((host) => `${bracketed(host)}:${CLIENT_PORT}`).join();
+  const connect = hosts.map((host) => `${bracketIpv6(host)}:${CLIENT_PORT}`).join();
   const files = new Map<string, string>([
     ['ca.pem', authority.certificate],
     ['ca-key.pem', authority.key],
@@ -49,7 +50,7 @@ export async function clusterFiles(hosts: readonly string[], directory: string):
 
 function zooCfg(hosts: readonly string[], own: string): string {
   return `dataDir=/var/lib/reeve
-${hosts.map((host, at) => `server.${at + 1}=${bracketed(host)}:2888:3888`).join('\n')}
+${hosts.map((host, at) => `server.${at + 1}=${bracketIpv6(host)}:2888:3888`).join('\n')}
 sslQuorum=true
 ssl.quorum.keyStore.location=/etc/reeve/tls.pem
 ssl.quorum.trustStore.location=/etc/reeve/ca.pem
@@ -72,8 +73,4 @@ function settingLines(settings: Readonly<Record<string, string>>): string {
         `${name}=${/^[\w@%+=:,./[\]-]*$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`}\n`,
     )
     .join('');
-}
-
-function bracketed(host: string): string {
-  return host.includes(':') ? `[${host}]` : host;
 }

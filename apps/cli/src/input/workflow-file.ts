@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { isRecord } from '@reeve/base';
 import type { HandlerRequest, Workflow } from '@reeve/sdk';
 import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
 import { CliError } from '../cli-error.ts';
@@ -46,7 +47,7 @@ export async function readWorkflow(
   const read = readYaml(text, { classify: classifyInWorkflow, warn: (warning) => warn(`${source}: ${warning}`) });
   if ('problem' in read) throw invalidFile(`${source}: ${read.problem}`);
   const [value, ...others] = read.value.filter((document) => document !== null);
-  if (!isMapping(value) || others.length > 0) throw invalidFile(`${source} must contain exactly one workflow.`);
+  if (!isRecord(value) || others.length > 0) throw invalidFile(`${source} must contain exactly one workflow.`);
   const fileName = isStandardInput(file) ? 'workflow' : (basename(file).split('.', 1)[0] as string);
   const { name: declared = fileName, ...rest } = value;
   const name = override ?? declared;
@@ -82,12 +83,12 @@ function classifyInWorkflow([top, , field, ...rest]: readonly PathSegment[]): Sc
 /** If a task is a workflow, converts the tasks of its steps from the file format. @throws CliError `input_invalid` */
 export function convertNestedWorkflow<Task extends object>(task: Task, context: FileContext): Task {
   const { handler, payload } = task as Mapping;
-  if (!isWorkflowHandler(handler) || !isMapping(payload) || !isMapping(payload.workflow)) return task;
+  if (!isWorkflowHandler(handler) || !isRecord(payload) || !isRecord(payload.workflow)) return task;
   return { ...task, payload: { ...payload, workflow: convertWorkflow(payload.workflow, context) } };
 }
 
 function convertWorkflow(workflow: Mapping, { location, warn }: FileContext): Mapping {
-  if (!isMapping(workflow.steps)) return workflow;
+  if (!isRecord(workflow.steps)) return workflow;
   const steps = Object.entries(workflow.steps).map(([name, step]) => [
     name,
     convertStep(step, { location: `${location}: step ${name}`, warn }),
@@ -96,7 +97,7 @@ function convertWorkflow(workflow: Mapping, { location, warn }: FileContext): Ma
 }
 
 function convertStep(step: unknown, context: FileContext): unknown {
-  if (!isMapping(step)) return step;
+  if (!isRecord(step)) return step;
   if ('task' in step) return { ...step, task: convertNestedWorkflow(convertTask(step.task, context), context) };
   const misplaced = Object.keys(step).find((key) => Object.hasOwn(TASK_FIELDS, key));
   if (misplaced === undefined) return step;
@@ -106,7 +107,7 @@ function convertStep(step: unknown, context: FileContext): unknown {
 function convertTask(task: unknown, { location, warn }: FileContext): object {
   for (const { warning } of findBareDurations(task, TASK_DURATIONS)) warn(`${location} ${warning}`);
   // The schema of task files has no references, so only the SDK validates such a task.
-  if (isMapping(task) && REFERENCE_KEY.test(JSON.stringify({ ...task, payload: null }))) return task;
+  if (isRecord(task) && REFERENCE_KEY.test(JSON.stringify({ ...task, payload: null }))) return task;
   const read = readTask(task);
   if ('problem' in read) throw invalidFile(`${location} has a task that ${read.problem}`);
   return read.value;
@@ -114,10 +115,6 @@ function convertTask(task: unknown, { location, warn }: FileContext): object {
 
 function isWorkflowHandler(handler: unknown): boolean {
   return typeof handler === 'string' && parseWorkflowName(handler) !== undefined;
-}
-
-function isMapping(value: unknown): value is Mapping {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function invalidFile(message: string): CliError {

@@ -113,8 +113,3 @@ export function formatBytes(bytes: number): string {
   if (bytes < 1024) return count(bytes, 'byte');
   return bytes < 1024 ** 2 ? `${(bytes / 1024).toFixed(1)} KiB` : `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }
-
-/** Formats a zxid in hexadecimal, as ZooKeeper tools do. */
-export function zxidText(zxid: number): string {
-  return `0x${zxid.toString(16)}`;
-}

@@ -1,5 +1,5 @@
 import type { InspectItem, PartFacts, TxnFacts, ZnodeFacts } from '@reeve/archive';
-import { zxidText } from './format.ts';
+import { formatZxid } from '@reeve/base';
 import type { Output } from './output.ts';
 import { permsText } from './znode.ts';
 
@@ -31,11 +31,12 @@ function fileLine(item: Item<'file'>): string {
   const { type, file, bytes, zxid, lastZxidSeen, fromZxid, untilZxid, txns, znodes, sessions, madeMs, tornBytes } =
     item;
   const parts = [`${type} ${file}  ${bytes} bytes`];
-  if (zxid !== undefined) parts.push(`zxid ${zxidText(zxid)}`);
+  if (zxid !== undefined) parts.push(`zxid ${formatZxid(zxid)}`);
   if (lastZxidSeen !== undefined && lastZxidSeen !== zxid)
-    parts.push(`includes changes up to ${zxidText(lastZxidSeen)}`);
+    parts.push(`includes changes up to ${formatZxid(lastZxidSeen)}`);
   if (txns !== undefined) parts.push(`${txns} transactions`);
-  if (fromZxid !== undefined && untilZxid !== undefined) parts.push(`${zxidText(fromZxid)} to ${zxidText(untilZxid)}`);
+  if (fromZxid !== undefined && untilZxid !== undefined)
+    parts.push(`${formatZxid(fromZxid)} to ${formatZxid(untilZxid)}`);
   if (znodes !== undefined) parts.push(`${znodes} znodes`, `${sessions} sessions`);
   if (madeMs !== undefined) parts.push(`created ${timeText(madeMs)}`);
   if (type === 'install') parts.push('received from the leader; replaces all earlier data on start-up');
@@ -44,13 +45,13 @@ function fileLine(item: Item<'file'>): string {
 }
 
 function startLine(item: Extract<Item<'start'>, { verdict: 'serves' }>): string {
-  const from = item.snapshotZxid === 0 ? 'no snapshot' : `the snapshot of ${zxidText(item.snapshotZxid)}`;
+  const from = item.snapshotZxid === 0 ? 'no snapshot' : `the snapshot of ${formatZxid(item.snapshotZxid)}`;
   const cut = item.tornBytes === 0 ? '' : `, truncating ${item.tornBytes} unacknowledged bytes`;
-  return `start-up would load ${from}, then replay ${item.entries} transactions up to ${zxidText(item.lastZxid)}${cut}`;
+  return `start-up would load ${from}, then replay ${item.entries} transactions up to ${formatZxid(item.lastZxid)}${cut}`;
 }
 
 function txnLines(txn: TxnFacts): string {
-  const head = `${zxidText(txn.zxid).padEnd(10)}  ${timeText(txn.timeMs)}  0x${txn.session}  ${txn.kind}`;
+  const head = `${formatZxid(txn.zxid).padEnd(10)}  ${timeText(txn.timeMs)}  0x${txn.session}  ${txn.kind}`;
   if (txn.error !== undefined) return `${head}  ${txn.error}`;
   if (txn.timeoutMs !== undefined) return `${head}  timeout ${txn.timeoutMs} ms`;
   if (txn.ephemerals !== undefined) return [head, ...txn.ephemerals.map((path) => `    delete  ${path}`)].join('\n');
@@ -73,7 +74,7 @@ function znodeLine(znode: ZnodeFacts): string {
     `${lifetimeText(znode.lifetime, znode.ttlMs)}${owner}`,
     ...dataTexts(znode),
     `versions ${znode.version}/${znode.cversion}/${znode.aversion}`,
-    `zxids ${zxidText(znode.czxid)}/${zxidText(znode.mzxid)}/${zxidText(znode.pzxid)}`,
+    `zxids ${formatZxid(znode.czxid)}/${formatZxid(znode.mzxid)}/${formatZxid(znode.pzxid)}`,
     `children ${znode.children}`,
     `next ${znode.creates}`,
     timeText(znode.mtimeMs),

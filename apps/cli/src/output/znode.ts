@@ -1,7 +1,8 @@
+import { formatZxid } from '@reeve/base';
 import type { Acl, Stat } from '@reeve/client';
 import { NO_SESSION } from '@reeve/wire';
 import type { Detail } from './details.ts';
-import { count, formatTime, zxidText } from './format.ts';
+import { count, formatTime } from './format.ts';
 
 const LETTERS = 'rwcda';
 
@@ -26,9 +27,9 @@ export function statDetails(stat: Stat, acl: readonly Acl[] | undefined, now: nu
     ['size', count(stat.dataLength, 'byte')],
     ['children', String(stat.numChildren)],
     ['version', `${stat.version} (children ${stat.cversion}, ACL ${stat.aversion})`],
-    ['created', `${formatTime(stat.ctime, now)}, zxid ${zxidText(stat.czxid)}`],
-    ['modified', `${formatTime(stat.mtime, now)}, zxid ${zxidText(stat.mzxid)}`],
-    ['last child', `zxid ${zxidText(stat.pzxid)}`],
+    ['created', `${formatTime(stat.ctime, now)}, zxid ${formatZxid(stat.czxid)}`],
+    ['modified', `${formatTime(stat.mtime, now)}, zxid ${formatZxid(stat.mzxid)}`],
+    ['last child', `zxid ${formatZxid(stat.pzxid)}`],
     ['ephemeral', ownerSession(stat) === undefined ? undefined : `owned by session ${ownerSession(stat)}`],
     ['acl', acl === undefined ? undefined : aclText(acl)],
   ];

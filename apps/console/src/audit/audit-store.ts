@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, fallBackOn, tryParseJson } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import * as z from 'zod';
@@ -109,10 +109,7 @@ export class AuditStore {
 
   /** Reads the list, merged with the oldest batches. */
   async #readMerged() {
-    const names = await this.#client.getChildren(this.#path).catch((error: unknown) => {
-      if (codeOf(error) === 'no_node') return [];
-      throw error;
-    });
+    const names = await this.#client.getChildren(this.#path).catch(fallBackOn('no_node', []));
     // Sequence numbers have a fixed width, so they sort as text.
     const batches = names.toSorted().slice(0, BATCHES_MAX);
     const paths = [this.#path, ...batches.map((name) => `${this.#path}/${name}`)];
@@ -167,18 +164,10 @@ function encode({ last, entries }: AuditRecord): Buffer {
 }
 
 function decodeBatch(data: Uint8Array | null): AuditBatch | undefined {
-  try {
-    return batchRecord.parse(JSON.parse(Buffer.from(data ?? []).toString()));
-  } catch {
-    return undefined;
-  }
+  return batchRecord.safeParse(tryParseJson(data)).data;
 }
 
 function decode(data: Uint8Array | null): AuditRecord {
-  try {
-    return record.parse(JSON.parse(Buffer.from(data ?? []).toString()));
-  } catch {
-    // The znode is empty or has an unknown format, so start a new log.
-    return { last: {}, entries: [] };
-  }
+  // The znode is empty or has an unknown format, so start a new log.
+  return record.safeParse(tryParseJson(data)).data ?? { last: {}, entries: [] };
 }

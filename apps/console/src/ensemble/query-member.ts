@@ -1,5 +1,6 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext } from 'node:tls';
+import { bracketIpv6 } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client';
 import { type MemberView, memberView } from './member-view.ts';
@@ -24,7 +25,7 @@ export function parseAddresses(connectString: string): ClientAddress[] {
 
 /** Queries a member with the four-letter words `srvr` and, where it is allowed, `mntr`. */
 export async function queryMember(target: ClientAddress, tls: ClientTls | undefined): Promise<MemberView> {
-  const address = `${target.host.includes(':') ? `[${target.host}]` : target.host}:${target.port}`;
+  const address = `${bracketIpv6(target.host)}:${target.port}`;
   const ask = (word: string) => sendWord(word, target, tls);
   const [srvr, mntr] = await Promise.all([ask('srvr'), ask('mntr')]);
   return memberView(address, srvr, mntr);

@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
-import { codeOf } from '@reeve/base';
+import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
 import type { TakenTask } from '@reeve/execution/remote';
 import { ApiError } from '../api/api-error.ts';
@@ -32,9 +32,7 @@ export async function leaseKey(client: Coordination, root: string): Promise<Buff
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
     }
-    await client.create(path, randomBytes(KEY_BYTES)).catch((error: unknown) => {
-      if (codeOf(error) !== 'node_exists') throw error;
-    });
+    await client.create(path, randomBytes(KEY_BYTES)).catch(ignoreCodes('node_exists'));
   }
 }
 

@@ -1,3 +1,4 @@
+import { bracketIpv6 } from '@reeve/base';
 import type { CoordinatorReport, MemberAddress, MemberInfo, ObserverReport } from '@reeve/server';
 import type { CommandFields } from './command-fields.ts';
 
@@ -98,5 +99,5 @@ function electionAddress(place: MemberAddress | undefined): Address {
 function addressText(address: Address): string {
   if (address === undefined) return '';
   const { host = '0.0.0.0', port } = address;
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return `${bracketIpv6(host)}:${port}`;
 }

@@ -1,6 +1,5 @@
 /** Backup, restore and inspection of data directories. Reading is safe while a coordinator is running. */
 
-export { hexZxid } from '@reeve/journal';
 export { ArchiveError, type ArchiveFacts } from './archive-error.ts';
 export type { BackupFacts } from './backup-format.ts';
 export { type LoadedBackup, readBackup } from './backup-reader.ts';

@@ -1,6 +1,6 @@
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '@reeve/base';
+import { fallBackOn } from '@reeve/base';
 import {
   listSnapshots,
   lockDirectory,
@@ -41,10 +41,7 @@ export async function restoreBackup(file: string, directories: RestoreTarget): P
 }
 
 async function requireEmpty(directory: string): Promise<void> {
-  const names = await listDirectory(directory).catch((error: unknown) => {
-    if (codeOf(error) === 'directory_missing') return [];
-    throw error;
-  });
+  const names = await listDirectory(directory).catch(fallBackOn('directory_missing', []));
   const [found] = names;
   if (found !== undefined) throw new ArchiveError({ code: 'target_not_empty', directory, found });
 }

@@ -1,6 +1,6 @@
 import type { Tree } from '@reeve/tree';
-import type { Acl, SessionId } from '@reeve/wire';
-import { type DataDisplay, dataFacts, isWithin, type PartFacts } from './txn-facts.ts';
+import { type Acl, isWithin, type SessionId } from '@reeve/wire';
+import { type DataDisplay, dataFacts, type PartFacts } from './txn-facts.ts';
 
 /** A znode in inspection output. */
 export interface ZnodeFacts extends Pick<PartFacts, 'bytes' | 'data' | 'encoding'> {

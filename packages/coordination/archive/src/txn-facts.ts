@@ -1,6 +1,6 @@
 import { unreachable } from '@reeve/base';
 import type { LoggedTxn, Txn, TxnPart } from '@reeve/tree';
-import type { Acl, ErrorName, SessionId } from '@reeve/wire';
+import { type Acl, type ErrorName, isWithin, type SessionId } from '@reeve/wire';
 
 /** One operation of a transaction in inspection output. `data` is included only on request. */
 export interface PartFacts {
@@ -97,9 +97,4 @@ function hasControl(text: string): boolean {
 export function touches(facts: TxnFacts, root: string): boolean {
   const paths = [facts.path, ...(facts.parts ?? []).map(({ path }) => path), ...(facts.ephemerals ?? [])];
   return paths.some((path) => path !== undefined && isWithin(path, root));
-}
-
-/** Whether `path` equals `root` or is under it. */
-export function isWithin(path: string, root: string): boolean {
-  return root === '/' || path === root || path.startsWith(`${root}/`);
 }

@@ -7,7 +7,7 @@ export { EPOCHS_FILE, SESSION_SECRET_FILE, UNFINISHED_RESTORE_FILE } from './fil
 export type { IncomingSnapshot } from './incoming-snapshot.ts';
 export { type Contents, findInstall, selectContents } from './install-files.ts';
 export { JOURNAL_DEFAULTS, type Journal, type JournalSettings, type OpenedJournal, openJournal } from './journal.ts';
-export { hexZxid, JournalError, type JournalFacts } from './journal-error.ts';
+export { JournalError, type JournalFacts } from './journal-error.ts';
 export type { JournalLocation } from './journal-location.ts';
 export type { JournalObserver } from './journal-observer.ts';
 export type { LogFault, LogListener } from './log.ts';

@@ -1,4 +1,4 @@
-import { CodedError } from '@reeve/base';
+import { CodedError, formatZxid } from '@reeve/base';
 
 /** Why a journal cannot be opened or modified. */
 export type JournalFacts =
@@ -27,11 +27,6 @@ export class JournalError extends CodedError<JournalFacts> {
   }
 }
 
-/** Formats a zxid in hexadecimal, as ZooKeeper's tools do. */
-export function hexZxid(zxid: number): string {
-  return `0x${zxid.toString(16)}`;
-}
-
 const RESTORE = 'restore the directory from a backup or another member';
 
 function messageFor(facts: JournalFacts): string {
@@ -44,7 +39,7 @@ function messageFor(facts: JournalFacts): string {
       );
     case 'log_missing':
       return (
-        `${facts.directory} is missing the log after zxid ${hexZxid(facts.afterZxid)}: ${facts.found}. ` +
+        `${facts.directory} is missing the log after zxid ${formatZxid(facts.afterZxid)}: ${facts.found}. ` +
         `Put the missing log files back, or ${RESTORE}.`
       );
     case 'snapshot_corrupt':
@@ -56,7 +51,7 @@ function messageFor(facts: JournalFacts): string {
       );
     case 'beyond_snapshot':
       return (
-        `Cannot truncate ${facts.directory} to zxid ${hexZxid(facts.zxid)}: its snapshots are newer, and the earlier ` +
+        `Cannot truncate ${facts.directory} to zxid ${formatZxid(facts.zxid)}: its snapshots are newer, and the earlier ` +
         `history is incomplete (${facts.reason}). Nothing was changed. The member needs a snapshot from the leader.`
       );
     case 'log_unwritable':

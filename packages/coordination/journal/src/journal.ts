@@ -1,8 +1,8 @@
-import { type Backoff, codeOf, invariant, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, codeOf, formatZxid, invariant, type Logger, messageOf } from '@reeve/base';
 import type { Entry } from './batch.ts';
 import type { Disk } from './disk.ts';
 import { type IncomingSnapshot, InstallWriter } from './incoming-snapshot.ts';
-import { hexZxid, JournalError } from './journal-error.ts';
+import { JournalError } from './journal-error.ts';
 import type { JournalObserver } from './journal-observer.ts';
 import { Log, type LogListener } from './log.ts';
 import { prepareTruncation } from './log-truncation.ts';
@@ -191,7 +191,7 @@ export class Journal {
     this.#snapshotBytes = snapshotBytes;
     this.#entriesSince = 0;
     this.#bytesSince = 0;
-    const facts = { zxid: hexZxid(zxid), bytes: snapshotBytes };
+    const facts = { zxid: formatZxid(zxid), bytes: snapshotBytes };
     const message = "installed the leader's snapshot, replacing the local log";
     this.#settings.logger.info({ event: 'snapshot_installed', ...facts }, message);
     return zxid;
@@ -218,13 +218,13 @@ export class Journal {
       const logReaches = (zxid: number) => this.#log.reaches(zxid);
       this.#snapshotBytes = await writeSnapshot(this.#settings, source, { pace: 'background', signal, logReaches });
       observer?.snapshotTaken(performance.now() - startedMs);
-      const facts = { zxid: hexZxid(source.zxid), bytes: this.#snapshotBytes };
+      const facts = { zxid: formatZxid(source.zxid), bytes: this.#snapshotBytes };
       logger.info({ event: 'snapshot_taken', ...facts }, 'snapshot taken');
       if (snapshotsKept !== 'all') await purge(this.#settings, snapshotsKept);
     } catch (error) {
       if (signal.aborted) return;
       observer?.snapshotFailed();
-      const facts = { zxid: hexZxid(source.zxid), reason: messageOf(error) };
+      const facts = { zxid: formatZxid(source.zxid), reason: messageOf(error) };
       logger.warn({ event: 'snapshot_failed', ...facts }, 'cannot take a snapshot; retrying later');
     }
   }

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { type Backoff, backoffMs, codeOf, invariant, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf, formatZxid, invariant, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { Batch, type Entry } from './batch.ts';
 import type { Disk } from './disk.ts';
-import { hexZxid, JournalError } from './journal-error.ts';
+import { JournalError } from './journal-error.ts';
 import type { JournalObserver } from './journal-observer.ts';
 import { SegmentWriter } from './segment-writer.ts';
 
@@ -233,7 +233,7 @@ export class Log {
     this.#filling.clear();
     this.#other.clear();
     this.#writing = undefined;
-    return { ...fault, directory: this.#settings.directory, lastZxid: hexZxid(this.#lastZxid) };
+    return { ...fault, directory: this.#settings.directory, lastZxid: formatZxid(this.#lastZxid) };
   }
 
   #probeLater(failures: number): void {

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
+import { formatZxid } from '@reeve/base';
 import type { Entry } from './batch.ts';
 import { UNFINISHED_RESTORE_FILE } from './file-names.ts';
 import { type Contents, selectContents } from './install-files.ts';
-import { hexZxid, JournalError } from './journal-error.ts';
+import { JournalError } from './journal-error.ts';
 import type { JournalLocation } from './journal-location.ts';
 import { type LocatedBatch, type SegmentEnd, type SegmentName, SegmentReader } from './segment.ts';
 import { type SnapshotFacts, SnapshotReader } from './snapshot-reader.ts';
@@ -116,7 +117,7 @@ function refuseGap(location: JournalLocation, reached: number, lastZxid: number)
     code: 'log_missing',
     directory: location.logDirectory,
     afterZxid: lastZxid,
-    found: `the log ends there, but a snapshot shows changes up to ${hexZxid(reached)}`,
+    found: `the log ends there, but a snapshot shows changes up to ${formatZxid(reached)}`,
   });
 }
 
@@ -177,7 +178,7 @@ class Replay {
     if (previousZxid > lastZxid) this.#gap(name, previousZxid);
     if (newest === undefined && (this.#entries === 0 || this.#isPastEnd)) return;
     if (newest === undefined || (this.#entries > 0 && previousZxid < lastZxid)) {
-      this.#damaged(name, offset, `the batch follows zxid ${hexZxid(previousZxid)}, not ${hexZxid(lastZxid)}`);
+      this.#damaged(name, offset, `the batch follows zxid ${formatZxid(previousZxid)}, not ${formatZxid(lastZxid)}`);
     }
     this.#sink.entries(due);
     this.#lastZxid = newest.zxid;
@@ -190,7 +191,7 @@ class Replay {
       code: 'log_missing',
       directory: this.#location.logDirectory,
       afterZxid: this.#lastZxid,
-      found: `${name} continues after ${hexZxid(previousZxid)}`,
+      found: `${name} continues after ${formatZxid(previousZxid)}`,
     });
   }
 

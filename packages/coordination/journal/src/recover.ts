@@ -1,6 +1,6 @@
 import { join } from 'node:path';
+import { formatZxid } from '@reeve/base';
 import { finishInstall, TEMPORARY_INSTALL_NAME } from './install-files.ts';
-import { hexZxid } from './journal-error.ts';
 import type { JournalLocation } from './journal-location.ts';
 import { CUT_LOG_NAME } from './log-truncation.ts';
 import { type JournalContents, type Recovered, type RecoverySink, readJournal } from './read-journal.ts';
@@ -17,7 +17,7 @@ export async function recover(location: JournalLocation, sink: RecoverySink): Pr
   const { recovered, last } = await readJournal(location, sink);
   const installed = await finishInstall(location);
   if (installed !== undefined) {
-    const facts = { zxid: hexZxid(installed.zxid) };
+    const facts = { zxid: formatZxid(installed.zxid) };
     location.logger.warn(
       { event: 'snapshot_install_resumed', ...facts },
       'completed a snapshot installation that a crash had interrupted',

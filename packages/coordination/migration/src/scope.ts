@@ -1,4 +1,4 @@
-import { baseName } from '@reeve/wire';
+import { baseName, isWithin } from '@reeve/wire';
 
 /** Selects the znodes to migrate. */
 export interface ScopeOptions {
@@ -42,8 +42,4 @@ export class Scope {
   isServerManaged(path: string): boolean {
     return this.isQuota(path) && baseName(path) === 'zookeeper_stats';
   }
-}
-
-function isWithin(path: string, root: string): boolean {
-  return root === '/' || path === root || path.startsWith(`${root}/`);
 }

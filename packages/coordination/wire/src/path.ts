@@ -76,3 +76,8 @@ function isForbidden(character: number): boolean {
     (character >= 0xfff0 && character <= 0xffff)
   );
 }
+
+/** Whether `path` is `root` or lies below it. */
+export function isWithin(path: string, root: string): boolean {
+  return root === '/' || path === root || path.startsWith(`${root}/`);
+}

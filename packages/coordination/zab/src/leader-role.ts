@@ -1,4 +1,4 @@
-import { invariant, unreachable } from '@reeve/base';
+import { formatZxid, invariant, unreachable } from '@reeve/base';
 import { Reader } from '@reeve/wire';
 import { Confirmations } from './confirmations.ts';
 import type { LinkId } from './event.ts';
@@ -6,7 +6,7 @@ import type { Entry, Origin } from './host.ts';
 import { type LeadingPhase, STATUS_PHASES } from './leading-phase.ts';
 import type { LearnerLink } from './learner-link.ts';
 import { Learners } from './learners.ts';
-import { hex, type Member } from './member.ts';
+import type { Member } from './member.ts';
 import type { MemberId, Membership } from './membership.ts';
 import { type Message, PROTOCOL_VERSION } from './message.ts';
 import type { Notification } from './notification.ts';
@@ -294,7 +294,9 @@ export class LeaderRole implements Role {
     const own = this.#member.ownVote;
     const theirs = { leader: this.#member.id, epoch: currentEpoch, zxid: lastZxid };
     if (this.#member.roleOf(learner.peer) === 'participant' && compareVotes(theirs, own) > 0) {
-      return this.#resign(`member ${learner.peer} has a newer history: epoch ${currentEpoch}, zxid ${hex(lastZxid)}`);
+      return this.#resign(
+        `member ${learner.peer} has a newer history: epoch ${currentEpoch}, zxid ${formatZxid(lastZxid)}`,
+      );
     }
     if (isRolling) return this.#completeRoll();
     this.#synchronize();
@@ -341,7 +343,7 @@ export class LeaderRole implements Role {
 
   #sendUpToDate(learner: LearnerLink): void {
     this.#member.send(learner.link, { kind: 'up_to_date', zxid: this.#member.history.committed });
-    const facts = { acked: hex(learner.acked), epoch: this.#epoch };
+    const facts = { acked: formatZxid(learner.acked), epoch: this.#epoch };
     this.#member.info({ event: 'member_follows', ...facts }, `member ${learner.peer} follows`);
   }
 
@@ -376,7 +378,7 @@ export class LeaderRole implements Role {
     member.tally.serves(nowMs);
     history.deliver(member, history.committed, (change) => member.reconfigure(change));
     this.#quorum = member.jointQuorum();
-    const facts = { epoch: this.#epoch, last: hex(history.last), tookMs: nowMs - this.#startedMs };
+    const facts = { epoch: this.#epoch, last: formatZxid(history.last), tookMs: nowMs - this.#startedMs };
     member.info({ event: 'leading', ...facts }, 'leading the ensemble');
     member.host.leads(this.#epoch);
     for (const learner of this.#learners.all) {
@@ -440,7 +442,7 @@ export class LeaderRole implements Role {
     const epoch = this.#freshEpoch();
     this.#rollingTo = epoch;
     this.#member.promise({ acceptedEpoch: epoch });
-    const facts = { from: this.#epoch, to: epoch, last: hex(this.lastProposed) };
+    const facts = { from: this.#epoch, to: epoch, last: formatZxid(this.lastProposed) };
     this.#member.info({ event: 'epoch_begins', ...facts }, 'starting a new epoch');
     for (const learner of this.#learners.all) {
       if (learner.listens) this.#member.send(learner.link, { kind: 'roll', epoch });

@@ -1,7 +1,7 @@
-import { unreachable } from '@reeve/base';
+import { formatZxid, unreachable } from '@reeve/base';
 import type { Reader } from '@reeve/wire';
 import type { LinkId } from './event.ts';
-import { hex, type Member } from './member.ts';
+import type { Member } from './member.ts';
 import type { MemberId } from './membership.ts';
 import { type Message, PROTOCOL_VERSION } from './message.ts';
 import type { Notification } from './notification.ts';
@@ -223,14 +223,14 @@ export class LearnerRole implements Role {
   #truncate(zxid: number): void {
     const { history } = this.#member;
     if (zxid < history.applied) return this.#leave('it asked to truncate applied entries');
-    const facts = { after: hex(zxid), was: hex(history.last), leader: this.#leader };
+    const facts = { after: formatZxid(zxid), was: formatZxid(history.last), leader: this.#leader };
     this.#member.info({ event: 'log_truncated', ...facts }, 'removing log entries that the leader does not have');
     history.truncate(zxid);
   }
 
   #restore(message: MessageOfKind<'snapshot' | 'slice' | 'snapshot_end'>): void {
     if (message.kind === 'snapshot') {
-      const facts = { zxid: hex(message.zxid), leader: this.#leader };
+      const facts = { zxid: formatZxid(message.zxid), leader: this.#leader };
       this.#member.info({ event: 'snapshot_arrives', ...facts }, "receiving the leader's snapshot");
       this.#transfer = new SnapshotTransfer(this.#member, message.zxid);
     } else if (this.#transfer === undefined) {
@@ -244,7 +244,7 @@ export class LearnerRole implements Role {
 
   #proposed(entry: MessageOfKind<'propose'>, payload: Reader): void {
     const { history } = this.#member;
-    if (entry.zxid <= history.last) return this.#leave(`it proposed ${hex(entry.zxid)} out of order`);
+    if (entry.zxid <= history.last) return this.#leave(`it proposed ${formatZxid(entry.zxid)} out of order`);
     this.#member.tally.received += 1;
     history.append(entry, payload);
   }

@@ -1,3 +1,4 @@
+import { formatZxid } from '@reeve/base';
 import { type Reader, WireError, type Writer } from '@reeve/wire';
 import type { LinkId } from './event.ts';
 import { History } from './history.ts';
@@ -100,7 +101,7 @@ export class Member {
     if (membership.version <= this.#membership.version) return;
     this.#membership = membership;
     this.#quorum = new Quorum([membership]);
-    const facts = { version: hex(membership.version), members: membershipText(membership) };
+    const facts = { version: formatZxid(membership.version), members: membershipText(membership) };
     this.info({ event: 'membership_changed', ...facts }, 'the membership changed');
     this.host.reconfigured(membership);
   }
@@ -183,11 +184,6 @@ export class Member {
   closeEarlyLinks(links: Iterable<EarlyLink>): void {
     for (const { link } of links) this.close(link);
   }
-}
-
-/** Formats a zxid as logs and ZooKeeper's tools do. */
-export function hex(zxid: number): string {
-  return `0x${zxid.toString(16)}`;
 }
 
 function membershipText({ members }: Membership): string {

@@ -1,5 +1,6 @@
+import { formatZxid } from '@reeve/base';
 import type { LearnerLink } from './learner-link.ts';
-import { hex, type Member } from './member.ts';
+import type { Member } from './member.ts';
 import { type LearnerLog, planSync } from './sync-plan.ts';
 
 /** Synchronizes a learner with the leader's history, sending as little as possible. */
@@ -7,10 +8,10 @@ export function sendHistory(member: Member, learner: LearnerLink, log: LearnerLo
   const { recent } = member.history;
   const plan = planSync(log, recent);
   const facts = {
-    last: hex(log.lastZxid),
-    applied: hex(log.appliedZxid),
-    recent: `${hex(recent.base)} to ${hex(recent.last)}`,
-    ...(plan.kind === 'snapshot' ? { why: plan.why } : { after: hex(plan.after) }),
+    last: formatZxid(log.lastZxid),
+    applied: formatZxid(log.appliedZxid),
+    recent: `${formatZxid(recent.base)} to ${formatZxid(recent.last)}`,
+    ...(plan.kind === 'snapshot' ? { why: plan.why } : { after: formatZxid(plan.after) }),
   };
   member.info({ event: 'history_sent', ...facts }, `member ${learner.peer} is synchronized by ${plan.kind}`);
   if (plan.kind === 'snapshot') member.tally.snapshotsSent += 1;

@@ -32,3 +32,15 @@ export function codeOf(error: unknown): string | undefined {
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/** Returns a `catch` callback that resolves to undefined for errors with these codes, and rethrows the others. */
+export function ignoreCodes(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!codes.includes(codeOf(error) ?? '')) throw error;
+  };
+}
+
+/** Returns a `catch` callback that resolves to `fallback` for errors with this code, and rethrows the others. */
+export function fallBackOn<T>(code: string, fallback: T): (error: unknown) => T {
+  return (error) => ignoreCodes(code)(error) ?? fallback;
+}

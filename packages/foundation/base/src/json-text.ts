@@ -40,3 +40,17 @@ function isEscaped(json: string, at: number): boolean {
   while (json.charCodeAt(first - 1) === BACKSLASH) first -= 1;
   return (at - first) % 2 === 1;
 }
+
+/** Parses the JSON data of a znode. Returns undefined if it is malformed. */
+export function tryParseJson(data: Uint8Array | null): unknown {
+  try {
+    return JSON.parse(Buffer.from(data ?? []).toString());
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a value is an object other than an array. */
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

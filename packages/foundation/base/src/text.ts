@@ -86,3 +86,13 @@ function describeInvalidUtf8(body: Buffer): string {
   }
   return notUtf8(body);
 }
+
+/** Puts an IPv6 address in brackets, as URLs and `host:port` require. */
+export function bracketIpv6(host: string): string {
+  return host.includes(':') ? `[${host}]` : host;
+}
+
+/** Formats a zxid as ZooKeeper does: `0x100000002`. */
+export function formatZxid(zxid: number): string {
+  return `0x${zxid.toString(16)}`;
+}

@@ -1,3 +1,4 @@
+import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import { AccessError } from './access-error.ts';
 import type { RoleHolders } from './rights.ts';
@@ -38,12 +39,4 @@ export function decodeAccess(data: Uint8Array | null): AccessRecord {
   if (parsed.success) return { state: parsed.data.state, roles: parsed.data.roles };
   const issue = z.prettifyError(parsed.error);
   throw new AccessError({ code: 'access_unreadable', issue }, `Cannot read the access record: ${issue}`);
-}
-
-function tryParseJson(data: Uint8Array | null): unknown {
-  try {
-    return JSON.parse(Buffer.from(data ?? []).toString());
-  } catch {
-    return undefined;
-  }
 }

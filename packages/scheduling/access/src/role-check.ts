@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { accessPath } from './access-path.ts';
 
@@ -9,9 +9,7 @@ import { accessPath } from './access-path.ts';
  */
 export function withRoleCheck<Session extends Coordination>(client: Session, root: string): Session {
   const requireRole = async (options?: RequestOptions) => {
-    await client.getData(accessPath(root), options).catch((error: unknown) => {
-      if (codeOf(error) !== 'no_node') throw error;
-    });
+    await client.getData(accessPath(root), options).catch(ignoreCodes('no_node'));
   };
   const multiRead: Coordination['multiRead'] = async (parts, options) => {
     const results = await client.multiRead(parts, options);

@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { decodeNamespace, type Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
@@ -34,9 +34,7 @@ export async function countBytes(client: Coordination, root: string): Promise<vo
   const unlimited = Buffer.from('count=-1,bytes=-1');
   // The order matters: the stats znode shows what the limits znode has counted.
   for (const name of ['zookeeper_limits', 'zookeeper_stats']) {
-    await client.create(`${QUOTAS}${root}/${name}`, unlimited).catch((error: unknown) => {
-      if (codeOf(error) !== 'node_exists') throw error;
-    });
+    await client.create(`${QUOTAS}${root}/${name}`, unlimited).catch(ignoreCodes('node_exists'));
   }
 }
 

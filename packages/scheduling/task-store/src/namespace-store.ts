@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
   decodeNamespace,
@@ -181,19 +181,11 @@ export class NamespaceStore {
 
   /** An inaccessible namespace looks like a missing one, so check. @throws ClientError `no_auth` */
   async #requireReadable(name: string): Promise<void> {
-    try {
-      await this.#client.getData(this.#namespacePath(name), this.#options);
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-    }
+    await this.#client.getData(this.#namespacePath(name), this.#options).catch(ignoreCodes('no_node'));
   }
 
   async #makeFolder(): Promise<void> {
-    try {
-      await this.#client.create(namespacesFolder(this.#root), null, this.#options);
-    } catch (error) {
-      if (codeOf(error) !== 'node_exists') throw error;
-    }
+    await this.#client.create(namespacesFolder(this.#root), null, this.#options).catch(ignoreCodes('node_exists'));
   }
 
   #namespacePath(name: string): string {

@@ -1,3 +1,4 @@
+import { isRecord, tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 
 /** The time and author of a manual retry. */
@@ -23,12 +24,6 @@ export function withRetried(data: Buffer | null, retried: Retried | undefined): 
 }
 
 function tryParseObject(data: Uint8Array | null): Record<string, unknown> | undefined {
-  try {
-    const raw: unknown = JSON.parse(Buffer.from(data ?? []).toString());
-    return typeof raw === 'object' && raw !== null && !Array.isArray(raw)
-      ? (raw as Record<string, unknown>)
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  const raw = tryParseJson(data);
+  return isRecord(raw) ? raw : undefined;
 }

@@ -1,3 +1,4 @@
+import { formatZxid } from '@reeve/base';
 import type { Operation } from './history.ts';
 import type { RegisterAction, RegisterAnswer } from './versioned-register.ts';
 
@@ -60,13 +61,13 @@ function knownWrites(history: readonly RegisterOperation[]) {
 function writeFault(observed: KnownWrite, before: number): string | undefined {
   return observed.zxid > before
     ? undefined
-    : `${describeWrite(observed)} is not after ${hex(before)}, which it had seen before`;
+    : `${describeWrite(observed)} is not after ${formatZxid(before)}, which it had seen before`;
 }
 
 function readFault(observed: KnownWrite, before: number, writes: ReadonlyMap<string, readonly number[]>) {
   const latest = lastUpTo(before, writes.get(observed.key) ?? []);
   if (latest <= observed.zxid) return undefined;
-  return `read ${describeWrite(observed)}, which ${hex(latest)} had replaced, after it had seen ${hex(before)}`;
+  return `read ${describeWrite(observed)}, which ${formatZxid(latest)} had replaced, after it had seen ${formatZxid(before)}`;
 }
 
 /** Returns the largest number that is at most `bound`, or 0 if there is none. */
@@ -82,9 +83,5 @@ function lastUpTo(bound: number, ascending: readonly number[]): number {
 }
 
 function describeWrite({ key, value, version, zxid }: KnownWrite): string {
-  return `${key} "${value}" version ${version} at ${hex(zxid)}`;
-}
-
-function hex(zxid: number): string {
-  return `0x${zxid.toString(16)}`;
+  return `${key} "${value}" version ${version} at ${formatZxid(zxid)}`;
 }

@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { fallBackOn } from '@reeve/base';
 import type { Engine } from './engine.ts';
 import { fourLetterWord } from './engine-process.ts';
 
@@ -35,12 +35,7 @@ export async function tracesIn(servers: readonly Engine[], lister: Lister): Prom
 
 /** Lists a znode's children. Returns none if it is gone, because a server may delete an empty container at any time. */
 export async function childrenIn(lister: Pick<Lister, 'getChildren'>, path: string): Promise<readonly string[]> {
-  try {
-    return await lister.getChildren(path);
-  } catch (error) {
-    if (codeOf(error) === 'no_node') return [];
-    throw error;
-  }
+  return lister.getChildren(path).catch(fallBackOn('no_node', []));
 }
 
 /** Describes the znodes and watches that were added between two snapshots. */

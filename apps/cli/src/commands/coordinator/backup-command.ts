@@ -1,9 +1,9 @@
 import type { BackupFacts } from '@reeve/archive';
+import { formatZxid } from '@reeve/base';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { zxidText } from '../../output/format.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
@@ -93,5 +93,5 @@ async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
 
 function describeBackup({ zxid, znodes, ephemerals, sessions, madeMs }: BackupFacts): string {
   const made = new Date(madeMs).toISOString();
-  return `zxid ${zxidText(zxid)}, ${znodes} znodes (${ephemerals} ephemeral), ${sessions} sessions, created ${made}`;
+  return `zxid ${formatZxid(zxid)}, ${znodes} znodes (${ephemerals} ephemeral), ${sessions} sessions, created ${made}`;
 }

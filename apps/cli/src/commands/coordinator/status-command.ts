@@ -1,3 +1,4 @@
+import { formatZxid } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import {
   type EnsembleView,
@@ -11,7 +12,6 @@ import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { duration } from '../../input/duration.ts';
 import { clientTls } from '../../input/tls-files.ts';
-import { zxidText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
@@ -85,7 +85,7 @@ function columnsFor({ colors }: Pick<Output, 'colors'>) {
     { head: 'ID', text: ({ id }: MemberStatus) => String(id ?? ''), align: 'right' },
     { head: 'ROLE', text: ({ role, state }: MemberStatus) => role ?? (state === 'not_serving' ? 'looking' : '-') },
     { head: 'EPOCH', text: ({ epoch }: MemberStatus) => String(epoch ?? ''), align: 'right' },
-    { head: 'ZXID', text: ({ zxid }: MemberStatus) => (zxid === undefined ? '' : zxidText(zxid)) },
+    { head: 'ZXID', text: ({ zxid }: MemberStatus) => (zxid === undefined ? '' : formatZxid(zxid)) },
     { head: 'LAG', text: ({ behind }: MemberStatus) => String(behind ?? ''), align: 'right' },
     { head: 'PROBLEM', text: ({ problem }: MemberStatus) => problem, paint },
   ] as const;

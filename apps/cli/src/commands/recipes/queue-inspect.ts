@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { fallBackOn } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import type { QueueItemView, QueueStats } from '@reeve/recipes';
 import { CliError } from '../../cli-error.ts';
@@ -77,12 +77,7 @@ async function requireQueue({ settings }: Context, client: Client, name: string)
 }
 
 async function listChildren(client: Client, path: string): Promise<readonly string[]> {
-  try {
-    return await client.getChildren(path);
-  } catch (error) {
-    if (codeOf(error) === 'no_node') return [];
-    throw error;
-  }
+  return client.getChildren(path).catch(fallBackOn('no_node', []));
 }
 
 function statsText(stats: QueueStats, now: number): string {

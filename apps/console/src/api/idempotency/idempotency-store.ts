@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { chunk, codeOf, type Logger, messageOf } from '@reeve/base';
+import { chunk, codeOf, type Logger, messageOf, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import type { Reeve } from '@reeve/sdk';
@@ -130,9 +130,5 @@ function encode(value: IdempotencyRecord): Buffer {
 }
 
 function decode(data: Uint8Array | null): IdempotencyRecord | undefined {
-  try {
-    return record.parse(JSON.parse(Buffer.from(data ?? []).toString()));
-  } catch {
-    return undefined;
-  }
+  return record.safeParse(tryParseJson(data)).data;
 }

@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import * as z from 'zod';
@@ -72,7 +72,7 @@ export class LinkStore {
       .flatMap((one) => ('data' in one ? [one] : []))
       .toSorted((a, b) => b.stat.czxid - a.stat.czxid)
       .flatMap(({ data }) => {
-        const address = addressRecord.safeParse(parseJson(data));
+        const address = addressRecord.safeParse(tryParseJson(data));
         return address.success ? [address.data] : [];
       });
   }
@@ -96,19 +96,11 @@ export class LinkStore {
     await this.#client.sync(this.#path);
     try {
       const { data, stat } = await this.#client.getData(this.#path);
-      const parsed = record.safeParse(parseJson(data));
+      const parsed = record.safeParse(tryParseJson(data));
       return { links: parsed.success ? parsed.data.links : [], version: stat.version };
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
       return { links: [], version: 0 };
     }
-  }
-}
-
-function parseJson(data: Uint8Array | null): unknown {
-  try {
-    return JSON.parse(Buffer.from(data ?? []).toString());
-  } catch {
-    return undefined;
   }
 }

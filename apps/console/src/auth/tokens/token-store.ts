@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { CodedError, codeOf } from '@reeve/base';
+import { CodedError, codeOf, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import { readAll } from '@reeve/task-store';
@@ -167,17 +167,9 @@ function encode({ name: _, ...token }: Token): Buffer {
 }
 
 function decode(name: string, data: Uint8Array | null): readonly Token[] {
-  const parsed = record.safeParse(parseJson(data));
+  const parsed = record.safeParse(tryParseJson(data));
   if (!parsed.success) return [];
   const { v: _, may, ...rest } = parsed.data;
   // Ignore rights added by a newer release.
   return [{ name, ...rest, may: RIGHTS.filter((right) => may.includes(right)) }];
-}
-
-function parseJson(data: Uint8Array | null): unknown {
-  try {
-    return JSON.parse(Buffer.from(data ?? []).toString());
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import { type Coordination, isFinal, type SessionChange, type WatchedEvent, type Znode } from '@reeve/client';
 import { recipeError, retrying, takeBack } from '@reeve/recipes';
 import type { ConfigState, KeyChange } from '../model/config-state.ts';
@@ -66,9 +66,7 @@ export class ConfigWatcher {
     if (this.#stopped.signal.aborted) return;
     this.#end();
     const { client, layout } = this.#options;
-    await takeBack(client, layout.root, () => this.#removeWatches()).catch((error) => {
-      if (codeOf(error) !== 'session_over') throw error;
-    });
+    await takeBack(client, layout.root, () => this.#removeWatches()).catch(ignoreCodes('session_over'));
   }
 
   #end(): void {
@@ -168,10 +166,7 @@ export class ConfigWatcher {
   /** Reads a znode and watches it, even if it does not exist. */
   async #armedRead<T>(path: string, read: (options: { watch?: () => void }) => Promise<T>): Promise<T | undefined> {
     for (;;) {
-      const found = await this.#arming(path, read).catch((error) => {
-        if (codeOf(error) !== 'no_node') throw error;
-        return undefined;
-      });
+      const found = await this.#arming(path, read).catch(ignoreCodes('no_node'));
       if (found !== undefined) return found;
       if (this.#armed.has(path)) return undefined;
       const stat = await this.#arming(path, (options) => this.#options.client.exists(path, options));

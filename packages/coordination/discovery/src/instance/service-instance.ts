@@ -1,3 +1,5 @@
+import { bracketIpv6 } from '@reeve/base';
+
 /**
  * `up`: accepts calls. `draining`: shutting down, and accepts no new calls. `down`: failing its health check, or
  * disabled by its owner.
@@ -38,7 +40,7 @@ export const SERVICE_TYPES = ['DYNAMIC', 'STATIC', 'PERMANENT', 'DYNAMIC_SEQUENT
 
 /** Formats an instance as `address:port`, with brackets around an IPv6 address. */
 export function endpointOf({ address, port, sslPort }: Pick<ServiceInstance, 'address' | 'port' | 'sslPort'>): string {
-  const host = address.includes(':') ? `[${address}]` : address;
+  const host = bracketIpv6(address);
   const chosen = port ?? sslPort;
   return chosen === undefined ? host : `${host}:${chosen}`;
 }

@@ -1,4 +1,4 @@
-import { type Clock, codeOf, invariant } from '@reeve/base';
+import { type Clock, codeOf, ignoreCodes, invariant } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
 import {
@@ -196,10 +196,7 @@ export class Registration {
   /** The service's znode is a container, so the server deletes it some time after its last instance. */
   async #ensureService(client: Coordination): Promise<void> {
     const path = this.path.slice(0, this.path.lastIndexOf('/'));
-    const create = () =>
-      client.create(path, null, { mode: 'container' }).catch((error) => {
-        if (codeOf(error) !== 'node_exists') throw error;
-      });
+    const create = () => client.create(path, null, { mode: 'container' }).catch(ignoreCodes('node_exists'));
     try {
       await create();
     } catch (error) {

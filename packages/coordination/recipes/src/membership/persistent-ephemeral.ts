@@ -1,4 +1,4 @@
-import { codeOf, deferred, invariant } from '@reeve/base';
+import { codeOf, deferred, ignoreCodes, invariant } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
 import { disarm, takeBack } from '../recipe/cleanup.ts';
@@ -118,9 +118,7 @@ export class PersistentEphemeral {
 
   async #cleanUp(): Promise<void> {
     if (!this.#tried) return;
-    await takeBack(this.#client, this.path, () => this.#deleteOwnZnode()).catch((error) => {
-      if (codeOf(error) !== 'session_over') throw error;
-    });
+    await takeBack(this.#client, this.path, () => this.#deleteOwnZnode()).catch(ignoreCodes('session_over'));
   }
 
   async #deleteOwnZnode(): Promise<void> {

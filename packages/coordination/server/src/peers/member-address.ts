@@ -1,3 +1,5 @@
+import { bracketIpv6 } from '@reeve/base';
+
 /** A parsed `server.N` line. */
 export interface MemberAddress {
   readonly host: string;
@@ -37,15 +39,11 @@ export function parseMemberAddress(text: string): MemberAddress | undefined {
 
 /** Formats an address as it appears in `/zookeeper/config`. */
 export function formatMemberAddress({ host, peerPort, electionPort, role, client }: MemberAddress): string {
-  const member = `${withBrackets(host)}:${peerPort}:${electionPort}:${role}`;
+  const member = `${bracketIpv6(host)}:${peerPort}:${electionPort}:${role}`;
   if (client === undefined) return member;
-  return `${member};${client.host === undefined ? '' : `${withBrackets(client.host)}:`}${client.port}`;
+  return `${member};${client.host === undefined ? '' : `${bracketIpv6(client.host)}:`}${client.port}`;
 }
 
 function withoutBrackets(host: string): string {
   return host.replace(/^\[(.*)\]$/, '$1');
-}
-
-function withBrackets(host: string): string {
-  return host.includes(':') ? `[${host}]` : host;
 }

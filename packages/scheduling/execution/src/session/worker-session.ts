@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { type Backoff, type Clock, CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, type Clock, CodedError, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
@@ -187,10 +187,7 @@ export class WorkerSession {
 
   /** After a lost reply the registration may exist. The worker id is random, so an existing registration is this one. */
   #register(): Promise<void> {
-    const register = () =>
-      this.#options.store.register(this.#record()).catch((error: unknown) => {
-        if (codeOf(error) !== 'node_exists') throw error;
-      });
+    const register = () => this.#options.store.register(this.#record()).catch(ignoreCodes('node_exists'));
     return retry(register, {
       backoff: retryBackoff,
       onError: (error) => {

@@ -1,3 +1,4 @@
+import { formatZxid } from '@reeve/base';
 import { decodeTxn, type LoggedTxn } from '@reeve/tree';
 import { Reader } from '@reeve/wire';
 import type { MemberId } from '@reeve/zab';
@@ -51,7 +52,7 @@ export class CommitOrder {
     this.#applied.set(member.id, lastZxid);
     if (before === undefined) return;
     if (lastZxid < before)
-      return this.#options.report('one-order', `member ${member.id} went back to ${hex(lastZxid)}`);
+      return this.#options.report('one-order', `member ${member.id} went back to ${formatZxid(lastZxid)}`);
     let previous = before;
     for (const { zxid, payload } of entriesAfter(member, before)) {
       if (zxid > lastZxid) break;
@@ -74,11 +75,11 @@ export class CommitOrder {
     if (!known.payload.equals(payload)) {
       this.#options.report(
         'one-order',
-        `member ${member.id} applied a different payload for ${hex(zxid)} than other members`,
+        `member ${member.id} applied a different payload for ${formatZxid(zxid)} than other members`,
       );
     }
     if (known.previous !== previous) {
-      const message = `member ${member.id} applied ${hex(zxid)} after ${hex(previous)}, others after ${hex(known.previous)}`;
+      const message = `member ${member.id} applied ${formatZxid(zxid)} after ${formatZxid(previous)}, others after ${formatZxid(known.previous)}`;
       this.#options.report('one-order', message);
     }
   }
@@ -97,13 +98,9 @@ export class CommitOrder {
     let holders = 0;
     for (const { id, disk } of this.#options.members()) if (participants.has(id) && disk.holds(zxid)) holders += 1;
     if (holders * 2 > participants.size) return;
-    const message = `member ${member.id} applied ${hex(zxid)}, which ${holders} of ${participants.size} have on disk`;
+    const message = `member ${member.id} applied ${formatZxid(zxid)}, which ${holders} of ${participants.size} have on disk`;
     this.#options.report('quorum-holds-what-is-committed', message);
   }
-}
-
-export function hex(zxid: number): string {
-  return `0x${zxid.toString(16)}`;
 }
 
 function entriesAfter({ disk }: Member, zxid: number): readonly { readonly zxid: number; readonly payload: Buffer }[] {

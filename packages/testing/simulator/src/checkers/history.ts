@@ -1,9 +1,10 @@
+import { formatZxid } from '@reeve/base';
 import type { SessionId } from '@reeve/wire';
 import { NO_SESSION, ops } from '@reeve/wire';
 import type { ArmedWatch, Call, SessionExpiry } from '../call.ts';
 import type { Violation } from '../violation.ts';
 import { ZnodeModel } from '../znode-model.ts';
-import { type CommittedTxn, hex } from './commit-order.ts';
+import type { CommittedTxn } from './commit-order.ts';
 
 /** What the clients observed, and the committed transactions. */
 export interface History {
@@ -43,11 +44,11 @@ function checkAcknowledged(calls: readonly Call[], byZxid: ReadonlyMap<number, C
     const { zxid } = call.answer;
     const txn = byZxid.get(zxid)?.logged;
     if (txn === undefined)
-      report('acknowledged-writes-stay', `${told(call)} was acknowledged as ${hex(zxid)} and is lost`);
+      report('acknowledged-writes-stay', `${told(call)} was acknowledged as ${formatZxid(zxid)} and is lost`);
     else if (txn.session !== call.session || txn.xid !== call.xid) {
       report(
         'acknowledged-writes-stay',
-        `${told(call)} was acknowledged as ${hex(zxid)}, which belongs to another request`,
+        `${told(call)} was acknowledged as ${formatZxid(zxid)}, which belongs to another request`,
       );
     }
   }
@@ -60,7 +61,7 @@ function checkOnce(order: readonly CommittedTxn[], report: Report): void {
     const { session, xid } = logged;
     if (xid <= 0 || logged.txn.kind === 'refused') continue;
     const before = last.get(session) ?? 0;
-    if (xid <= before) report('once-each', `${hex(zxid)} is xid ${xid} of ${session}, after its xid ${before}`);
+    if (xid <= before) report('once-each', `${formatZxid(zxid)} is xid ${xid} of ${session}, after its xid ${before}`);
     last.set(session, xid);
   }
 }
@@ -78,7 +79,7 @@ function checkSessions(calls: readonly Call[], report: Report): void {
     if (before?.answer !== undefined && answer.zxid < before.answer.zxid) {
       report(
         'session-order',
-        `${told(call)} showed ${hex(answer.zxid)} after ${told(before)} showed ${hex(before.answer.zxid)}`,
+        `${told(call)} showed ${formatZxid(answer.zxid)} after ${told(before)} showed ${formatZxid(before.answer.zxid)}`,
       );
     }
     last.set(session, call);
@@ -112,7 +113,7 @@ function checkRealTime(calls: readonly Call[], report: Report): void {
     if ((call.answer?.zxid ?? 0) > (floor.answer?.zxid ?? 0)) return;
     report(
       'real-time-order',
-      `${told(call)} is ${hex(call.answer?.zxid ?? 0)}, though ${told(floor)} had ended as ${hex(floor.answer?.zxid ?? 0)}`,
+      `${told(call)} is ${formatZxid(call.answer?.zxid ?? 0)}, though ${told(floor)} had ended as ${formatZxid(floor.answer?.zxid ?? 0)}`,
     );
   };
   behind(writes, writes, check, ({ askedAt }) => askedAt);
@@ -128,7 +129,7 @@ function checkSyncs(calls: readonly Call[], report: Report): void {
     if ((call.answer?.zxid ?? 0) >= (floor.answer?.zxid ?? 0)) return;
     report(
       'sync-sees-everything',
-      `${told(call)} showed ${hex(call.answer?.zxid ?? 0)} after a sync, though ${told(floor)} had ended as ${hex(floor.answer?.zxid ?? 0)}`,
+      `${told(call)} showed ${formatZxid(call.answer?.zxid ?? 0)} after a sync, though ${told(floor)} had ended as ${formatZxid(floor.answer?.zxid ?? 0)}`,
     );
   };
   behind(reads, writes, check, ({ syncedAt }) => syncedAt ?? 0);
@@ -157,7 +158,8 @@ function checkRead(call: Call, model: ZnodeModel, report: Report): void {
   if (answer === undefined) return;
   const shown = op === 'getChildren' ? childrenShown(answer.body) : znodeShown(answer);
   const due = op === 'getChildren' ? [...model.roots].sort().join(' ') : znodeDue(model, path);
-  if (shown !== due) report('reads-show-the-order', `${told(call)} at ${hex(answer.zxid)} showed ${shown}, not ${due}`);
+  if (shown !== due)
+    report('reads-show-the-order', `${told(call)} at ${formatZxid(answer.zxid)} showed ${shown}, not ${due}`);
 }
 
 function childrenShown(body: unknown): string {
@@ -214,13 +216,13 @@ function checkWatches({ watches, order }: History, report: Report): void {
     if (first !== undefined && firedZxid !== undefined && firedZxid !== first) {
       report(
         'watches-before-answers',
-        `a watch of ${path} armed at ${hex(armedZxid)} fired for ${hex(firedZxid)}, not for ${hex(first)}`,
+        `a watch of ${path} armed at ${formatZxid(armedZxid)} fired for ${formatZxid(firedZxid)}, not for ${formatZxid(first)}`,
       );
     }
     if (first !== undefined && lastZxidUnfired >= first) {
       report(
         'watches-before-answers',
-        `a reply showed ${hex(lastZxidUnfired)} before the watch of ${path} fired for ${hex(first)}`,
+        `a reply showed ${formatZxid(lastZxidUnfired)} before the watch of ${path} fired for ${formatZxid(first)}`,
       );
     }
   }

@@ -1,10 +1,17 @@
+import { randomInt } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { sleep } from '@reeve/base/timers';
+import getPort from 'get-port';
 import type { Child } from '../processes/child.ts';
-import { freePorts } from './free-ports.ts';
+
+/** Below the ephemeral port range, so that no outgoing connection takes a port while its coordinator is down. */
+const PORT_MIN = 10_000;
+const PORT_MAX = 32_767;
+/** Number of random ports to try before letting the system choose. */
+const TRIES = 100;
 
 const HOST = '127.0.0.1';
 const PORTS_EACH = 3;
@@ -104,4 +111,9 @@ async function sendCommand(port: number, word: string): Promise<string> {
   } catch {
     return '';
   }
+}
+
+function freePorts(host: string, count: number): Promise<readonly number[]> {
+  const some = () => Array.from({ length: TRIES }, () => randomInt(PORT_MIN, PORT_MAX + 1));
+  return Promise.all(Array.from({ length: count }, () => getPort({ host, port: some() })));
 }

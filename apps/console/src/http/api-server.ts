@@ -13,7 +13,6 @@ import { ROUTES } from '../api/routes/index.ts';
 import { withTags } from '../api/schemas/task-filter.ts';
 import { pickTaskSchema, taskRequest } from '../api/schemas/task-request.ts';
 import { validate } from '../api/schemas/validate.ts';
-import { auditRequest } from '../audit/audit-request.ts';
 import { type Caller, requireAllQueues } from '../auth/caller.ts';
 import { withAllowedMethods } from './allowed-methods.ts';
 import { closeOnRevocation } from './close-on-revocation.ts';
@@ -208,4 +207,14 @@ function sendProblem(reply: FastifyReply, error: unknown, logger: Logger): Fasti
     reply.header('retry-after', error.facts.retryAfter);
   if (problem.status === 401) reply.header('www-authenticate', 'Bearer realm="reeve"');
   return reply.code(problem.status).type('application/problem+json').send(JSON.stringify(problem));
+}
+
+/** Records a change in the audit log before the response is sent. Worker traffic is too frequent to record. */
+async function auditRequest(route: ApiRoute, context: RequestContext<unknown, unknown>): Promise<void> {
+  if (route.method === 'GET' || route.may === 'work') return;
+  const about = route.about === undefined ? context.params : route.about(context as RequestContext<never, never>);
+  if (about === undefined) return;
+  const { state, caller } = context;
+  await state.audit.note({ by: caller.name, call: `${route.method} ${route.path}`, about }, Date.now());
+  state.shared.forget('audit');
 }

@@ -1,7 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
 import { type AttemptLocation, type AttemptLogs, locateAttempt } from './attempt-logs.ts';
-import { readStoredLog } from './stored-log.ts';
 
 /** Poll interval by attempt state. */
 const POLL_MS = { running: 500, waiting: 1_000, over: 0 };
@@ -83,4 +82,33 @@ function* readStored(report: TaskReport, attempt: number, from: number): Generat
   if (part === 'end') yield { kind: 'end_only' };
   const start = from < 0 ? Math.max(0, bytes.length + from) : part === 'end' ? 0 : Math.min(from, bytes.length);
   yield { kind: 'text', from: start, bytes: bytes.subarray(start), total: bytes.length };
+}
+
+/** The output stored in a task record. */
+interface StoredLog {
+  readonly attempt: number;
+  readonly bytes: Buffer;
+  /** `end` if the output was truncated to its tail. */
+  readonly part: 'all' | 'end';
+}
+
+/** Returns the stored output of the last finished attempt, if any. */
+function readStoredLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>): StoredLog | undefined {
+  const text =
+    status === undefined
+      ? (retry?.log ?? findOutput(retry?.lastError))
+      : (status.log ?? findOutput(status.error ?? status.result));
+  if (text === undefined || text === '') return undefined;
+  const attempt = status?.attempts ?? retry?.attempts ?? 1;
+  return { attempt, bytes: Buffer.from(text), part: text.startsWith('…') ? 'end' : 'all' };
+}
+
+/** A command's output is stored in its result or its error. */
+function findOutput(left: unknown): string | undefined {
+  if (typeof left !== 'object' || left === null || !('stdout' in left || 'stderr' in left)) return undefined;
+  const { stdout, stderr, stdoutTruncated, stderrTruncated } = left as Readonly<Record<string, unknown>>;
+  // In a log, an ellipsis shows the reader where output is missing.
+  const show = (text: unknown, isTruncated: unknown) =>
+    typeof text === 'string' ? `${isTruncated === true ? '…' : ''}${text}` : '';
+  return show(stdout, stdoutTruncated) + show(stderr, stderrTruncated);
 }

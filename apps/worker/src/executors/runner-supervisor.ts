@@ -1,12 +1,14 @@
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { type Deferred, deferred, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { type ExecutorHost, monotonicMs, PoolError, type RunnerUser, type Supervisor } from '@reeve/execution';
 import type { FromRunner, RunnerSettings } from '../protocol/messages.ts';
-import { checkUser } from './check-user.ts';
 import { stderrTail } from './exit-error.ts';
 import { HandlerFiles } from './handler-files.ts';
 import { type RunnerExit, type RunnerHooks, RunnerProcess } from './runner-process.ts';
 import { RunnerRestarts } from './runner-restarts.ts';
+import { spawnOptionsFor } from './runner-user.ts';
 
 /** How often busy runners are checked. This is the precision of forced timeouts. */
 const SWEEP_MS = 100;
@@ -204,4 +206,18 @@ export class RunnerSupervisor implements Supervisor {
   #reportPids(): void {
     this.options.onRunners?.([...this.#runners].flatMap((runner) => runner.process.pid ?? []));
   }
+}
+
+/** Checks that `user` can read a runner script, which fails if Reeve is installed below /root. @throws PoolError */
+function checkUser(user: RunnerUser | undefined, program: URL): void {
+  if (user === undefined) return;
+  const module = fileURLToPath(program);
+  const read = ['-e', 'require("node:fs").readFileSync(process.argv[1])', module];
+  const { status, error, stderr } = spawnSync(process.execPath, read, { ...spawnOptionsFor(user), encoding: 'utf8' });
+  if (status === 0) return;
+  const reason = `User ${user.name} cannot run Reeve: ${error?.message ?? stderrTail(stderr).slice(2)}`;
+  throw new PoolError(
+    { code: 'handlers_unusable', module },
+    `${reason}. Install Reeve in a directory that this user can read`,
+  );
 }

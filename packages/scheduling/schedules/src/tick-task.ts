@@ -1,7 +1,10 @@
+import { hash32 } from '@reeve/base';
 import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { hashBytes } from './hash.ts';
 import type { Schedule } from './schedule.ts';
 import type { PlannedTick } from './tick-plan.ts';
+
+const WORD_BYTES = 4;
+const SEED_STEP = 0x9e3779b9;
 
 /** The scheduled run that a task belongs to. */
 export type ScheduleTick = NonNullable<TaskSpec['schedule']>;
@@ -64,4 +67,12 @@ export function buildLaneSpec(
 
 export function toScheduleTick(schedule: Schedule, tick: PlannedTick, now: number): ScheduleTick {
   return { name: schedule.name, ...tick, lateMs: Math.max(0, now - tick.at), reason: 'tick' };
+}
+
+/** Derives `count` deterministic bytes from a string. */
+function hashBytes(text: string, count: number): Uint8Array {
+  const bytes = new Uint8Array(Math.ceil(count / WORD_BYTES) * WORD_BYTES);
+  const view = new DataView(bytes.buffer);
+  for (let at = 0; at < bytes.length; at += WORD_BYTES) view.setUint32(at, hash32(text, Math.imul(at + 1, SEED_STEP)));
+  return bytes.subarray(0, count);
 }

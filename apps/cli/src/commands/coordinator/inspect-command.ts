@@ -1,10 +1,10 @@
 import type { InspectFilter, InspectItem } from '@reeve/archive';
 import type { SessionId } from '@reeve/wire';
 import type { Command } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { sessionText, zxid } from '../../input/zxid.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
@@ -79,4 +79,18 @@ function toInspectFilter({ path, fromZxid, toZxid, session, data }: RawInspect):
     session: session as SessionId | undefined,
     display: data ? 'shown' : 'counted',
   };
+}
+
+/** Parses a hexadecimal (`0x1f4`) or decimal zxid. */
+function zxid(text: string): number {
+  const number = /^(?:0x[0-9a-f]+|\d+)$/i.test(text) ? Number(text) : Number.NaN;
+  if (Number.isSafeInteger(number)) return number;
+  throw new InvalidArgumentError('Expected a zxid, such as 0x1f4 or 500.');
+}
+
+/** Parses a hexadecimal session id and normalizes it for comparison. */
+function sessionText(text: string): string {
+  const digits = text.replace(/^0x/i, '');
+  if (/^[0-9a-f]{1,16}$/i.test(digits)) return digits.toLowerCase().padStart(16, '0');
+  throw new InvalidArgumentError('Expected a session id, such as 0x10000a2b3c40000.');
 }

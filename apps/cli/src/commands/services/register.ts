@@ -1,12 +1,22 @@
 import { messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { endpointOf, Registration, type RegistrationEvent, type RegistrationOptions } from '@reeve/discovery';
+import {
+  type Check,
+  commandCheck,
+  endpointOf,
+  httpCheck,
+  Registration,
+  type RegistrationEvent,
+  type RegistrationOptions,
+  tcpCheck,
+} from '@reeve/discovery';
 import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import type { Address } from '../../input/address.ts';
+import { parseAddress } from '../../input/address.ts';
 import type { Pairs } from '../../input/pairs.ts';
-import { probeCheck } from '../../input/probe-line.ts';
+import { PROBE_FORMS } from '../../input/probe-forms.ts';
 import { type RunningCommand, runCommand } from '../../processes/run-command.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 
@@ -169,4 +179,21 @@ function toRegistrationOptions({ settings, output }: Context, { name, raw }: Reg
     uriSpec: raw.uriSpec,
     probe: probing,
   };
+}
+
+/**
+ * Parses `--probe`.
+ *
+ * @param own the address of the instance, used by a bare `tcp`
+ */
+function probeCheck(text: string, own: Address): Check {
+  if (/^https?:\/\//.test(text) && URL.canParse(text)) return httpCheck(text);
+  if (text === 'tcp') return tcpCheck({ host: own.address, port: own.port });
+  if (text.startsWith('tcp://')) {
+    const { address, port } = parseAddress(text.slice('tcp://'.length));
+    return tcpCheck({ host: address, port });
+  }
+  const line = text.startsWith('cmd:') ? text.slice('cmd:'.length).trim() : '';
+  if (line !== '') return commandCheck(['/bin/sh', '-c', line]);
+  throw usageError('Invalid --probe value', `Use ${PROBE_FORMS}.`);
 }

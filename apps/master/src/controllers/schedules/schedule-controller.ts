@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { SchedulerState } from '@reeve/scheduler';
+import type { TickCounts } from '@reeve/schedules';
 import {
   afterFinishing,
   afterSubmitting,
@@ -27,11 +28,18 @@ import {
 } from '@reeve/schedules';
 import { countFitting, type PrimaryStore, readAll } from '@reeve/task-store';
 import { buildClaimedSpec, buildClaimParts, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
-import type { PrimaryCount } from '../../election/master-count.ts';
+import type { PrimaryCount, TickResult } from '../../election/master-count.ts';
 import type { Controller } from '../controller.ts';
-import { countTicks } from './count-ticks.ts';
 import { findKeyHolder, readScheduleContext, type ScheduleContext } from './schedule-context.ts';
 import { findAlreadyCreated, type ScheduleWrite, type TickTask, toParts } from './schedule-write.ts';
+
+const RESULT_BY_FIELD = {
+  submitted: 'submitted',
+  missed: 'missed',
+  overlap: 'overlap',
+  tooLate: 'too_late',
+  paused: 'paused',
+} as const satisfies Readonly<Record<keyof TickCounts, TickResult>>;
 
 /** Maximum number of schedules per batch. The primary's other work runs between batches. */
 const BATCH_SIZE = 100;
@@ -280,4 +288,14 @@ export class ScheduleController implements Controller {
 
 function isSame(record: TickRecord, before: TickRecord | undefined): boolean {
   return before !== undefined && encodeTicks(record).equals(encodeTicks(before));
+}
+
+/** Counts a schedule's tick results between two of its records. */
+function countTicks(record: TickRecord, before: TickRecord | undefined): readonly PrimaryCount[] {
+  // A recreated schedule counts from 0.
+  const known = before?.czxid === record.czxid ? before.counts : undefined;
+  return (Object.keys(RESULT_BY_FIELD) as (keyof TickCounts)[]).flatMap((field) => {
+    const count = record.counts[field] - (known?.[field] ?? 0);
+    return count > 0 ? [{ kind: 'ticks' as const, result: RESULT_BY_FIELD[field], count }] : [];
+  });
 }

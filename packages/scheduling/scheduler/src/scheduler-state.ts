@@ -12,10 +12,12 @@ import {
   type WorkerRecord,
 } from '@reeve/tasks';
 import { PendingTask, type StoredSpec } from './backlog/pending-task.ts';
+import type { ReadyQueue } from './backlog/ready-queue.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
 import { isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
+import { countStartable, type Gate } from './gates/gate.ts';
 import { ConcurrencyCounts, type QueueLimits } from './placement/concurrency-counts.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
@@ -52,6 +54,8 @@ export class SchedulerState implements ClusterStateListener {
   readonly #backlog: TaskBacklog;
   readonly #workerLoads: WorkerLoads;
   readonly #concurrency = new ConcurrencyCounts();
+  /** The limits that hold ready tasks back, for statistics and autoscaling. */
+  readonly #gates: readonly Gate[] = [this.#concurrency];
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
   /** Views that may need a repair. Checked by `takeRepairs`. */
@@ -116,18 +120,15 @@ export class SchedulerState implements ClusterStateListener {
       readyQueues: this.#backlog.readyQueues(),
       loads: [...this.#workerLoads.all()],
       pendingOf: (taskId) => this.#cluster.task(taskId)?.pending,
-      rooms: this.#concurrency.rooms(),
+      gates: this.#gates,
       isPaused: (queue) => this.#concurrency.isPaused(queue),
     });
   }
 
-  /** Counts the ready, unpaused tasks whose requirements pass `suits`. */
+  /** Counts the ready tasks whose requirements pass `suits`, and that no pause or gate holds back. */
   readyWhere(suits: (requirements: TaskRequirements) => boolean): number {
-    let count = 0;
-    for (const { requirements, ready, isPaused } of this.#backlog.readyQueues()) {
-      if (!isPaused && !this.#concurrency.isPaused(requirements.queue) && suits(requirements)) count += ready;
-    }
-    return count;
+    const isWanted = ({ requirements, ready, isPaused }: ReadyQueue) => ready > 0 && !isPaused && suits(requirements);
+    return countStartable(this.#gates, [...this.#backlog.readyQueues()].filter(isWanted));
   }
 
   /** When the next delayed task is due, in milliseconds since the epoch. */

@@ -38,6 +38,11 @@ export class ReadyQueue {
     return since;
   }
 
+  /** Yields the ready tasks in arbitrary order. */
+  *tasks(): Iterable<PendingTask> {
+    for (const task of this.#tasks.items()) if (task.stage === 'ready') yield task;
+  }
+
   add(task: PendingTask): void {
     task.stage = 'ready';
     this.ready += 1;

@@ -1,5 +1,7 @@
 import { findKeyLimit, type KeyLimits, type TaskRequirements } from '@reeve/tasks';
+import type { PendingTask } from '../backlog/pending-task.ts';
 import type { TaskView } from '../cluster/task-view.ts';
+import type { Allowance, Gate } from '../gates/gate.ts';
 
 /** The concurrency limit of each queue. A queue without an entry is unlimited. */
 export type QueueLimits = ReadonlyMap<string, number>;
@@ -14,7 +16,7 @@ export interface CountedFor {
  * Counts the assigned and reserved tasks per queue and per concurrency key. It is idle until a queue has a limit or a
  * task has keys.
  */
-export class ConcurrencyCounts {
+export class ConcurrencyCounts implements Gate {
   #queueLimits: QueueLimits = new Map();
   #keyLimits: KeyLimits = new Map();
   #hasSeenKeys = false;
@@ -88,6 +90,19 @@ export class ConcurrencyCounts {
   roomOfKey(key: string): number {
     const limit = findKeyLimit(key, this.#keyLimits);
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#room(key, limit);
+  }
+
+  ofQueue({ queue, prefetch }: TaskRequirements): readonly Allowance[] {
+    const limit = this.#queueLimits.get(queue);
+    if (limit === undefined) return [];
+    const room = this.#room(queue, limit);
+    // A workflow needs room in its queue, but uses none.
+    return prefetch === 'no_slot' && room > 0 ? [] : [{ code: 'queue_limited', name: queue, room }];
+  }
+
+  ofTask({ keys }: PendingTask): readonly Allowance[] {
+    const all = keys.map((name): Allowance => ({ code: 'key_limited', name, room: this.roomOfKey(name) }));
+    return all.filter(({ room }) => room !== Number.POSITIVE_INFINITY);
   }
 
   /** Returns the keys that may have gained capacity since the last call, or `all`. */

@@ -1,6 +1,7 @@
 import { describeMissingWorker, type TaskId, type WaitingReason } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import { findClosedGate, type Gate } from '../gates/gate.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** Statistics on the tasks of one queue whose specs have been read. */
@@ -24,8 +25,7 @@ export interface SurveySources {
   readonly readyQueues: Iterable<ReadyQueue>;
   readonly loads: readonly WorkerLoad[];
   readonly pendingOf: (taskId: TaskId) => PendingTask | undefined;
-  /** The remaining capacity of each limited queue. */
-  readonly rooms: ReadonlyMap<string, number>;
+  readonly gates: readonly Gate[];
   readonly isPaused: (queue: string) => boolean;
 }
 
@@ -34,7 +34,7 @@ export function surveyQueues({
   readyQueues,
   loads,
   pendingOf,
-  rooms,
+  gates,
   isPaused,
 }: SurveySources): readonly QueueSurvey[] {
   const found = new Map<string, QueueSurvey>();
@@ -72,7 +72,7 @@ export function surveyQueues({
     }
     const { readySince } = readyQueue;
     survey.readySince = Math.min(survey.readySince ?? readySince, readySince);
-    const reason = findBlockingReason(readyQueue, loads, rooms);
+    const reason = findBlockingReason(readyQueue, loads, gates);
     if (reason !== 'next_in_line') block(survey, reason, ready);
   }
   return [...found.values()];
@@ -86,7 +86,7 @@ function block({ blocked }: QueueSurvey, reason: WaitingReason['code'], tasks: n
 function findBlockingReason(
   { requirements, workers }: ReadyQueue,
   loads: readonly WorkerLoad[],
-  rooms: ReadonlyMap<string, number>,
+  gates: readonly Gate[],
 ): WaitingReason['code'] {
   if (workers.length === 0) {
     const all = loads.map(({ record, tasks }) => ({ record, assigned: tasks }));
@@ -95,5 +95,5 @@ function findBlockingReason(
   const accepting = workers.filter(({ record }) => record.phase === 'accepting');
   if (accepting.length === 0) return 'workers_draining';
   if (accepting.every(({ tasks, record }) => tasks >= record.slots)) return 'slots_busy';
-  return rooms.get(requirements.queue) === 0 ? 'queue_limited' : 'next_in_line';
+  return findClosedGate(gates, requirements) ?? 'next_in_line';
 }

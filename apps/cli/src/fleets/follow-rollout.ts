@@ -1,43 +1,11 @@
 import { sleep } from '@reeve/base/timers';
-import { fits, isDrained, latestRevision, workerKind } from '@reeve/fleets';
+import { type FleetProgress, latestRevision, rolloutProgress } from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { interrupted } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 
 const POLL_MS = 500;
-
-/** The progress of a rolling deployment. */
-export interface FleetProgress {
-  /** Healthy workers of the latest revision. */
-  readonly healthy: number;
-  readonly wanted: number;
-  /** Workers of earlier revisions that still take tasks. */
-  readonly old: number;
-}
-
-/** Computes the progress of a fleet towards its latest revision. */
-export function rolloutProgress(
-  { name, record, state }: StoredFleet,
-  hosts: readonly StoredHost[],
-  now = Date.now(),
-): FleetProgress {
-  const { spec } = latestRevision(record);
-  const kind = workerKind(spec);
-  const isLatest = (revision: number) =>
-    record.revisions.some((one) => one.revision === revision && workerKind(one.spec) === kind);
-  const agents = hosts.flatMap(({ agent }) => agent ?? []);
-  const workers = agents
-    .flatMap(({ workers }) => workers)
-    .filter(({ fleet, phase }) => fleet === name && phase !== 'stopping');
-  const open = hosts.filter((host) => host.agent !== undefined && !isDrained(host, now) && fits(spec, host.agent));
-  const wanted = spec.scale === undefined ? spec.count : (state.count ?? spec.count);
-  return {
-    healthy: workers.filter(({ revision, phase }) => phase === 'healthy' && isLatest(revision)).length,
-    wanted: spec.per === 'host' ? wanted * open.length : wanted,
-    old: workers.filter(({ revision }) => !isLatest(revision)).length,
-  };
-}
 
 /** Prints progress until each rollout finishes. Returns a failure exit code if any of them fails. */
 export async function followRollout(
@@ -68,7 +36,7 @@ export async function followRollout(
 }
 
 function progressText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
-  const { healthy, wanted, old } = rolloutProgress(fleet, hosts);
+  const { healthy, wanted, old } = rolloutProgress(fleet, hosts, Date.now());
   const rest = old === 0 ? '' : `, ${old} old`;
   const { problem } = fleet.state;
   return `${healthy} of ${wanted} healthy${rest}${problem === undefined ? '' : `: ${problem}`}`;
@@ -97,7 +65,7 @@ function rolloutOutcome(
   if (latest.revision !== applied)
     return { text: latest.comment ?? `superseded by revision ${latest.revision}`, succeeded: false };
   if (state.good === applied) return { text: `revision ${applied} is healthy`, succeeded: true };
-  if (latest.spec.per === 'fleet' && isEmpty(rolloutProgress(fleet, hosts)))
+  if (latest.spec.per === 'fleet' && isEmpty(rolloutProgress(fleet, hosts, Date.now())))
     return { text: `revision ${applied} is scaled to zero`, succeeded: true };
   const staysFailed = latest.spec.roll.onFailure === 'stop' || state.good === undefined;
   if (state.failed?.revision === applied && staysFailed)

@@ -1,4 +1,11 @@
-import { type FleetSpec, findRevision, latestRevision, withRevision, workerKind } from '@reeve/fleets';
+import {
+  type FleetSpec,
+  findRevision,
+  findRollbackTarget,
+  latestRevision,
+  withRevision,
+  withScale,
+} from '@reeve/fleets';
 import type { StoredFleet } from '@reeve/task-store/fleets';
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
@@ -29,24 +36,18 @@ export async function scaleFleet(
   const [least, most] = [Number(min), Number(max ?? min)];
   if (least > most) throw usageError(`Invalid range ${number}: the minimum exceeds the maximum`);
   return revise(context, given, ({ record }) => {
-    const { scale, ...spec } = latestRevision(record).spec;
+    const { spec } = latestRevision(record);
     const where = spec.per === 'host' ? ' per host' : '';
-    if (max === undefined) return { spec: { ...spec, count: least }, text: `scaled to ${least}${where}` };
-    const clearWithinMs = scale?.clearWithinMs ?? 60_000;
-    return {
-      spec: { ...spec, per: 'fleet', scale: { min: least, max: most, clearWithinMs } },
-      text: `autoscaling ${number} by backlog`,
-    };
+    if (max === undefined) return { spec: withScale(spec, least), text: `scaled to ${least}${where}` };
+    return { spec: withScale(spec, { min: least, max: most }), text: `autoscaling ${number} by backlog` };
   });
 }
 
 /** `reeve fleet rollback`. */
 export function rollbackFleet(context: Context, given: RevisionRequest): Promise<ExitCode> {
   return revise(context, given, ({ record }) => {
-    const latest = latestRevision(record);
     const { to } = given.raw;
-    const isOther = ({ spec }: { readonly spec: FleetSpec }) => workerKind(spec) !== workerKind(latest.spec);
-    const found = to === undefined ? record.revisions.findLast(isOther) : findRevision(record, to);
+    const found = to === undefined ? findRollbackTarget(record) : findRevision(record, to);
     if (found !== undefined) return { spec: found.spec, text: `rolling back to revision ${found.revision}` };
     const kept = record.revisions.map(({ revision }) => revision).join(', ');
     const facts = {

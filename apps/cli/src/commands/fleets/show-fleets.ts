@@ -1,9 +1,9 @@
-import { latestRevision, type WorkerProcess } from '@reeve/fleets';
+import { latestRevision, rolloutProgress, type WorkerProcess } from '@reeve/fleets';
 import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';
-import { isEmpty, rolloutProgress } from '../../fleets/follow-rollout.ts';
+import { isEmpty } from '../../fleets/follow-rollout.ts';
 import { formatTime } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
@@ -55,7 +55,7 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
 
 function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
   const { revision, spec } = latestRevision(fleet.record);
-  return { name: fleet.name, revision, ...rolloutProgress(fleet, hosts), ...fleet.state, spec };
+  return { name: fleet.name, revision, ...rolloutProgress(fleet, hosts, Date.now()), ...fleet.state, spec };
 }
 
 type HostedWorker = WorkerProcess & { readonly host: string };
@@ -72,7 +72,7 @@ function columns(hosts: readonly StoredHost[]) {
     {
       head: 'HEALTHY',
       text: (fleet: StoredFleet) => {
-        const { healthy, wanted } = rolloutProgress(fleet, hosts);
+        const { healthy, wanted } = rolloutProgress(fleet, hosts, Date.now());
         return `${healthy}/${wanted}`;
       },
       align: 'right' as const,
@@ -96,7 +96,7 @@ function columns(hosts: readonly StoredHost[]) {
 function stateText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
   const { record, state } = fleet;
   if (state.problem !== undefined) return state.problem.split('\n')[0] ?? '';
-  if (isEmpty(rolloutProgress(fleet, hosts))) return 'scaled to zero';
+  if (isEmpty(rolloutProgress(fleet, hosts, Date.now()))) return 'scaled to zero';
   return state.good === latestRevision(record).revision ? 'healthy' : 'rolling';
 }
 

@@ -1,7 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { FleetSpec } from '@reeve/fleets';
-import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
-import { rolloutProgress } from '../src/fleets/follow-rollout.ts';
+import { type AgentRecord, type FleetSpec, type HostDrain, rolloutProgress } from '../src/index.ts';
 
 const NOW = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;
@@ -9,13 +7,13 @@ const HOUR_MS = 3_600_000;
 const spec = { per: 'host', count: 2, hosts: {}, labels: {}, env: {}, secrets: {} } as unknown as FleetSpec;
 const fleet = {
   name: 'images',
-  record: { revisions: [{ revision: 1, at: NOW, spec }] },
+  record: { revisions: [{ revision: 1, at: NOW, author: 'ada', spec }] },
   state: {},
-} as unknown as StoredFleet;
+};
 
-function hostWith(drain?: StoredHost['drain']): StoredHost {
-  const agent = { labels: {}, memoryMb: 0, workers: [] } as unknown as NonNullable<StoredHost['agent']>;
-  return { host: 'h7', agent, ...(drain && { drain }) };
+function hostWith(drain?: HostDrain) {
+  const agent = { labels: {}, memoryMb: 0, workers: [] } as unknown as AgentRecord;
+  return { agent, ...(drain && { drain }) };
 }
 
 describe('rolloutProgress() of a fleet with two workers per host', () => {

@@ -26,6 +26,8 @@ export interface OpenTasks {
 export interface Survey {
   readonly counts: StateCounts;
   readonly open: readonly OpenTasks[];
+  /** Every kind that has a task, finished or not. */
+  readonly kinds: readonly TaskKind[];
 }
 
 /** Arrays indexed by kind. */
@@ -53,7 +55,9 @@ export function surveyRows(rows: IndexRows, now: number): Survey {
       counted.ready === 0 ? {} : { readySince: since[of] as number, oldest: rows.idOf(tallies.oldest[of] as number) };
     open.push({ kind: rows.kinds.at(of) as TaskKind, ...counted, ...first });
   }
-  return { counts: toStateCounts(cells.tasksBy('state')), open };
+  const all = cells.tasksBy('kind').subarray(0, size);
+  const kinds = [...all.keys()].flatMap((of) => (all[of] === 0 ? [] : (rows.kinds.at(of) ?? [])));
+  return { counts: toStateCounts(cells.tasksBy('state')), open, kinds };
 }
 
 function countInto(

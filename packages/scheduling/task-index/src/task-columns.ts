@@ -5,11 +5,22 @@ const ROWS_MIN = 1_024;
 /** Up to a third of the capacity may be unused, and both copies exist while growing. */
 const GROWTH = 1.5;
 /** The columns with one number per row. */
-const NUMBER_COLUMNS = ['cell', 'unread', 'seen', 'suspect', 'attempts', 'keys', 'at', 'tookMs'] as const;
+const NUMBER_COLUMNS = [
+  'cell',
+  'unread',
+  'seen',
+  'suspect',
+  'attempts',
+  'keys',
+  'at',
+  'tookMs',
+  'dueAfterMs',
+  'spanMs',
+] as const;
 
 type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One typed array per task attribute: 39 bytes per task. */
+/** One typed array per task attribute: 47 bytes per task. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
@@ -28,6 +39,10 @@ export class TaskColumns {
   readonly at: Float64Array;
   /** The duration of the last attempt. Negative if unknown. */
   readonly tookMs: Float32Array;
+  /** When the current run became due, relative to the timestamp of the id. NaN until the spec is read. */
+  readonly dueAfterMs: Float32Array;
+  /** From the start of the first attempt to the finish. NaN if no attempt started. */
+  readonly spanMs: Float32Array;
 
   constructor(capacity: number = ROWS_MIN) {
     this.capacity = capacity;
@@ -40,6 +55,8 @@ export class TaskColumns {
     this.keys = new Uint16Array(capacity);
     this.at = new Float64Array(capacity);
     this.tookMs = new Float32Array(capacity);
+    this.dueAfterMs = new Float32Array(capacity);
+    this.spanMs = new Float32Array(capacity);
   }
 
   /** Returns a copy with more capacity. */

@@ -12,6 +12,8 @@ import type { IndexFilter } from './index-filter.ts';
 import { IndexRows } from './index-rows.ts';
 import { Rates } from './rates.ts';
 import { selectRows } from './row-filter.ts';
+import { getDueAt } from './statistics/aggregate.ts';
+import { TaskStatistics } from './statistics/task-statistics.ts';
 import { hasLink } from './tag-text.ts';
 import { extractKind } from './task-kind.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
@@ -30,12 +32,13 @@ export interface IndexPage {
 }
 
 /**
- * An in-memory index of all tasks, about 50 bytes each. The caller feeds it events in any order, as long as the last
+ * An in-memory index of all tasks, about 60 bytes each. The caller feeds it events in any order, as long as the last
  * one reflects the current state, and reads the records that it reports as unread. It has no clock of its own.
  */
 export class TaskIndex {
   readonly rows = new IndexRows();
   readonly rates = new Rates();
+  readonly statistics = new TaskStatistics(this.rows);
   readonly #capacity: IndexCapacity;
   readonly #unread = new UnreadRows(this.rows);
   /** Incremented on every change. */
@@ -103,6 +106,7 @@ export class TaskIndex {
     this.rows.change(row, { state: STATE_NUMBERS.waiting, cause: 0 });
     columns.at[row] = 0;
     columns.attempts[row] = 0;
+    this.statistics.opened(row);
     this.#unread.add(row, 'spec');
   }
 
@@ -131,7 +135,9 @@ export class TaskIndex {
     columns.attempts[row] = Math.min(attempts, ATTEMPTS_MAX);
     this.rows.dropKeys(row);
     this.#unread.keepOnly(row, 'spec');
-    if (isNew) this.#countEnd(row);
+    if (!isNew) return;
+    this.#countEnd(row);
+    this.statistics.finished(row, status);
   }
 
   /** Applies a status that was read, unless a newer event arrived meanwhile. */
@@ -140,20 +146,27 @@ export class TaskIndex {
     if (row >= 0 && this.#unread.isTaken(row)) this.ended(taskId, status);
   }
 
-  /** Applies a spec that was read. `undefined` means that the task no longer exists. */
-  learnSpec(taskId: TaskId, spec: TaskSpec | undefined): void {
+  /**
+   * Applies a spec that was read. `undefined` means that the task no longer exists.
+   *
+   * @param rerunAt when the task was retried by hand, if it was
+   */
+  learnSpec(taskId: TaskId, spec: TaskSpec | undefined, rerunAt?: number): void {
     const row = this.rows.find(taskId);
     if (row < 0 || this.rows.stateAt(row) === STATE_NUMBERS.gone) return;
     this.version += 1;
     if (spec === undefined) return this.#remove(row);
     const { columns, kinds } = this.rows;
     const isNew = this.rows.valuesAt(row).kind === undefined;
-    this.rows.change(row, { kind: kinds.numberOf(extractKind(spec)) });
+    const kind = extractKind(spec);
+    this.rows.change(row, { kind: kinds.numberOf(kind) });
     this.rows.learnTexts(row, spec);
     if (!this.#hasEnded(row)) this.rows.learnKeys(row, spec);
     if (this.rows.stateAt(row) === STATE_NUMBERS.waiting) columns.at[row] = spec.notBefore;
+    this.statistics.learnDueAt(row, getDueAt(spec, rerunAt));
     if (!isNew) return;
     this.rates.note(spec.queue, 'submitted', this.rows.timeOf(row));
+    this.statistics.aggregates.addSubmitted(kind, spec.submittedAt);
     if (this.#hasEnded(row)) this.#countEnd(row);
   }
 
@@ -303,7 +316,9 @@ export class TaskIndex {
     const { row, how } = this.rows.findOrAdd(taskId);
     this.rows.columns.seen[row] = this.#comparison;
     this.#unread.touch(row);
-    if (how === 'added') this.#unread.add(row, 'spec');
+    if (how === 'found') return row;
+    this.#unread.add(row, 'spec');
+    this.statistics.opened(row);
     return row;
   }
 

@@ -6,7 +6,7 @@ export { countFitting, type MultiWrite, writeMulti } from './multi-write.ts';
 export * from './namespace-bounds.ts';
 export * from './namespace-store.ts';
 export * from './primary-store.ts';
-export { existAll, readAll } from './read-records.ts';
+export { existAll, readAll, toSpecResult } from './read-records.ts';
 export { type GuardedOptions, RunGuard, runNumber } from './run-guard.ts';
 export { specBytes } from './spec-bytes.ts';
 export { SpecCache } from './spec-cache.ts';

@@ -1,7 +1,7 @@
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import type { TaskIndex, UnreadPart, UnreadTask } from '@reeve/task-index';
-import { TaskStore } from '@reeve/task-store';
-import type { Layout, RecordResult, TaskId } from '@reeve/tasks';
+import { readAll, runNumber, TaskStore, toSpecResult } from '@reeve/task-store';
+import type { Layout, RecordResult, TaskId, TaskSpec } from '@reeve/tasks';
 
 interface Unread {
   readonly index: TaskIndex;
@@ -17,25 +17,37 @@ export async function readUnread(client: Coordination, { index, unread, layout, 
   const wanted = { spec: idsNeeding('spec'), status: idsNeeding('status'), retry: idsNeeding('retry') };
   const store = new TaskStore(client, layout);
   const [specs, statuses, retries] = await Promise.all([
-    store.readSpecs(wanted.spec, request),
+    readAll(
+      client,
+      wanted.spec.map((taskId) => layout.task(taskId)),
+      request,
+    ),
     store.readStatuses(wanted.status, request),
     store.readRetries(wanted.retry, request),
   ]);
-  each(wanted.spec, specs, (taskId, spec) => index.learnSpec(taskId, spec));
+  each(wanted.spec, specs.map(toSpecResult), (taskId, spec, at) =>
+    index.learnSpec(taskId, spec, findRerunTime(specs[at], spec)),
+  );
   each(wanted.retry, retries, (taskId, record) => index.learnRetry(taskId, record));
   each(wanted.status, statuses, (taskId, status) => {
     if (status !== undefined) index.learnStatus(taskId, status);
   });
 }
 
+/** A manual retry rewrites the spec, so the znode's modification time is when the new run became due. */
+function findRerunTime(result: ReadResult | undefined, spec: TaskSpec | undefined): number | undefined {
+  if (result === undefined || !('data' in result)) return undefined;
+  return runNumber(result.stat.version, spec) > 0 ? result.stat.mtime : undefined;
+}
+
 /** Skips unreadable records. The task's detail page reports those. */
 function each<T>(
   taskIds: readonly TaskId[],
   readings: readonly RecordResult<T>[],
-  learn: (taskId: TaskId, value: T | undefined) => void,
+  learn: (taskId: TaskId, value: T | undefined, at: number) => void,
 ): void {
   for (const [at, reading] of readings.entries()) {
     if (reading.kind !== 'unreadable')
-      learn(taskIds[at] as TaskId, reading.kind === 'found' ? reading.value : undefined);
+      learn(taskIds[at] as TaskId, reading.kind === 'found' ? reading.value : undefined, at);
   }
 }

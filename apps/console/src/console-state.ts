@@ -15,6 +15,8 @@ import type { TurnWorkers } from './remote-workers/turn-workers.ts';
 export interface ConsoleState {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
+  /** The index has seen every task that finished since this time. */
+  readonly startedAt: number;
   readonly watcher: TaskWatcher;
   readonly caches: ClusterCaches;
   /** Reads shared by background refreshes. Tasks are keyed by id. */

@@ -107,6 +107,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const state: ConsoleState = {
     reeve,
     index,
+    startedAt: Date.now(),
     watcher,
     caches,
     shared,

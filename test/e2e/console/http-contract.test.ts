@@ -5,10 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { FleetReport } from '@reeve/console/fleet-answers';
+import type { Statistics } from '@reeve/console/statistics-answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
+import { addFleet } from './fleet-fixture.ts';
 import { apiDocument, checkedOperations } from './openapi-check.ts';
 
 jest.setTimeout(90_000);
@@ -39,6 +42,7 @@ let second: TestConsole;
 beforeAll(async () => {
   cluster = await startReeve({ handlers, onError: () => {} });
   atTestEnd(cluster.stop);
+  await addFleet(cluster.connect, 'listening\n');
   const secret = Buffer.alloc(32, 7);
   [first, second] = await Promise.all([
     startConsole(cluster.connect, { secret }),
@@ -190,6 +194,68 @@ test.each([
   ['PUT /session', 'DELETE, GET, HEAD, POST'],
 ])('%s responds with 405 and Allow: %s', async (route, allow) => {
   expect(await send(route)).toMatchObject({ status: 405, headers: { allow } });
+});
+
+describe('fleets', () => {
+  const readOnly = () => ({ headers: { authorization: `Bearer ${first.readOnlyKey}` } });
+
+  test('scale and roll back by adding one audited revision, even if the request is repeated', async () => {
+    expect(await call('GET /fleets/images')).toMatchObject({ revision: 2, previous: 1, progress: { healthy: 1 } });
+    for (const via of [first, second])
+      expect(await call('POST /fleets/images/scale', { workers: { min: 1, max: 3 } }, { via })).toMatchObject({
+        revision: 3,
+      });
+    for (const via of [second, first])
+      expect(await call('POST /fleets/images/rollback', { to: 1, comment: 'bad' }, { via })).toMatchObject({
+        revision: 4,
+      });
+    const { revisions } = await call<FleetReport>('GET /fleets/images');
+    expect(revisions.slice(2)).toMatchObject([
+      { spec: { scale: { max: 3 } } },
+      { comment: 'bad', spec: revisions[0]?.spec ?? {} },
+    ]);
+    await eventually(async () => (await send('GET /audit')).body.includes('"fleet":"images","to":1'), {
+      what: 'the rollback is audited',
+    });
+  });
+
+  test('reject invalid and unauthorized changes', async () => {
+    const responses = await Promise.all([
+      send('POST /fleets/images/scale', { workers: { min: 3, max: 1 } }),
+      send('POST /fleets/images/scale', { workers: 2 }, readOnly()),
+      send('POST /fleets/images/rollback', { to: 99 }),
+      send('POST /fleets/other/rollback', { to: 1 }),
+      send('GET /fleets/images/logs?worker=other'),
+    ]);
+    expect(responses.map(({ status }) => status)).toEqual([400, 403, 404, 404, 404]);
+  });
+
+  test('show logs and environment variables only with the "payloads" right', async () => {
+    expect(await call('GET /fleets/images/logs?worker=images-1')).toMatchObject({ host: 'h1', text: 'listening\n' });
+    const { key } = await call<{ readonly key: string }>('POST /tokens', { name: 'fleet-reader', may: ['read'] });
+    const options = { headers: { authorization: `Bearer ${key}` } };
+    expect((await send('GET /fleets/images/logs?worker=images-1', undefined, options)).status).toBe(403);
+    expect((await send('GET /fleets/images')).body).toContain('hunter2');
+    expect(JSON.stringify(await call('GET /fleets/images', undefined, options))).not.toContain('hunter2');
+  });
+});
+
+test('statistics and the queue list cover finished tasks, within the queues of an API key', async () => {
+  await call('POST /tasks', { handler: 'echo' });
+  const { taskId } = await call('POST /tasks', { handler: 'echo', queue: 'unserved' });
+  await call(`POST /tasks/${taskId}/cancel`, {});
+  const { key } = await call<{ readonly key: string }>('POST /tokens', {
+    name: 'one-queue',
+    may: ['read'],
+    queues: ['unserved'],
+  });
+  const options = { headers: { authorization: `Bearer ${key}` } };
+  const read = () => call<Statistics>('GET /statistics?range=15m&by=queue', undefined, options);
+  await eventually(async () => (await read()).total.cancelled === 1, { what: 'the task is counted' });
+  expect((await read()).groups).toEqual([{ queue: 'unserved', submitted: 1, succeeded: 0, failed: 0, cancelled: 1 }]);
+  const isListed = async () => (await send('GET /queues', undefined, options)).body.includes('"unserved","waiting":0');
+  await eventually(isListed, { what: 'the empty queue is listed' });
+  expect((await send('GET /statistics?range=5')).status).toBe(400);
 });
 
 test('a request without a key gets a Bearer challenge', async () => {

@@ -13,6 +13,7 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   '/schedules': 'Schedule name.',
   '/queues': 'Queue name.',
   '/handlers': 'Handler name.',
+  '/fleets': 'Fleet name.',
   '/hosts': 'Host name.',
   '/keys': 'Concurrency key such as customer:42, or family such as customer.',
   '/tokens': 'Name of the API key.',

@@ -1,4 +1,5 @@
 import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
+import { NOTICE_QUEUE } from '@reeve/tasks';
 import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
@@ -8,6 +9,8 @@ import { findProblems, type ScheduleHealth } from './problems.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 
 const REASONS_MAX = 100;
+/** Maximum number of queues that are listed only because they have finished tasks. */
+const IDLE_QUEUES_MAX = 1_000;
 
 export interface OverviewSources {
   readonly index: TaskIndex;
@@ -53,11 +56,15 @@ function summarizeEnsemble({ status, participants, members }: Ensemble): Overvie
   return { status, known: participants?.all ?? members.length };
 }
 
-/** Summarizes the queues that have unfinished tasks or settings. */
-function summarizeQueues(open: readonly OpenTasks[], { index, cluster, now }: OverviewSources): QueueSummary[] {
+/** Summarizes the queues that have tasks, workers or settings. */
+function summarizeQueues(open: readonly OpenTasks[], { index, survey, cluster, now }: OverviewSources): QueueSummary[] {
   const { limits, pauses, lateness } = cluster.value;
   const configured = [...pauses.keys(), ...limits.keys(), ...lateness.keys()];
-  const tallies = new Map<string, QueueTally>(configured.map((queue) => [queue, NO_TASKS]));
+  const workers = countWorkersByQueue(cluster.value);
+  const used = [...new Set(survey.kinds.map(({ queue }) => queue))].slice(-IDLE_QUEUES_MAX);
+  // The console itself serves the notification queue, which matters only while it has a backlog.
+  const idle = [...workers.keys(), ...used].filter((queue) => queue !== NOTICE_QUEUE);
+  const tallies = new Map<string, QueueTally>([...configured, ...idle].map((queue) => [queue, NO_TASKS]));
   for (const { kind, ready, delayed, running, readySince = Number.POSITIVE_INFINITY } of open) {
     const known = tallies.get(kind.queue) ?? NO_TASKS;
     tallies.set(kind.queue, {
@@ -75,6 +82,7 @@ function summarizeQueues(open: readonly OpenTasks[], { index, cluster, now }: Ov
       running,
       ready,
       delayed,
+      workers: workers.get(queue) ?? 0,
       ...(Number.isFinite(readySince) && { readySince }),
       ...(limit !== undefined && { limit }),
       ...(lateMs !== undefined && { lateMs }),
@@ -85,6 +93,13 @@ function summarizeQueues(open: readonly OpenTasks[], { index, cluster, now }: Ov
     };
   });
   return all.sort(longestFirst);
+}
+
+function countWorkersByQueue({ workers }: ClusterMembership): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const { record } of workers)
+    for (const queue of new Set(record?.queues)) counts.set(queue, (counts.get(queue) ?? 0) + 1);
+  return counts;
 }
 
 type QueueTally = Required<Pick<OpenTasks, 'ready' | 'delayed' | 'running' | 'readySince'>>;

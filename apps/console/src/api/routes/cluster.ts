@@ -1,5 +1,3 @@
-import { latestRevision } from '@reeve/fleets';
-import { redactFleetSpec } from '../../auth/redaction.ts';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/responses.ts';
 
@@ -45,23 +43,5 @@ export const CLUSTER_ROUTES: readonly ApiRoute[] = [
     summary: 'List coordinators with their role, lag and data size',
     response: responses.coordinators,
     run: async ({ state }) => (await state.caches.coordinators.get()).value,
-  }),
-  route({
-    method: 'GET',
-    path: '/fleets',
-    may: 'read',
-    operationId: 'listFleets',
-    summary: 'List fleets and their hosts',
-    response: responses.fleets,
-    run: async ({ state, caller }) => {
-      const { fleets, hosts } = (await state.caches.fleets.get()).value;
-      return {
-        fleets: fleets.map((fleet) => {
-          const { revision, at, spec } = latestRevision(fleet.record);
-          return { name: fleet.name, revision, at, spec: redactFleetSpec(caller, spec), ...fleet.state };
-        }),
-        hosts,
-      };
-    },
   }),
 ];

@@ -3,11 +3,13 @@ import type { ApiRoute } from '../route.ts';
 import { CHANGE_ROUTES } from './bulk-change.ts';
 import { CLUSTER_ROUTES } from './cluster.ts';
 import { KEY_ROUTES } from './concurrency-keys.ts';
+import { FLEET_ROUTES } from './fleets.ts';
 import { HANDLER_ROUTES } from './handlers.ts';
 import { HOST_ROUTES } from './hosts.ts';
 import { LOG_ROUTES } from './logs.ts';
 import { QUEUE_ROUTES } from './queues.ts';
 import { SCHEDULE_ROUTES } from './schedules.ts';
+import { STATISTICS_ROUTES } from './statistics.ts';
 import { TASK_ROUTES } from './tasks.ts';
 import { TOKEN_ROUTES } from './tokens.ts';
 import { WORKFLOW_ROUTES } from './workflows.ts';
@@ -15,6 +17,8 @@ import { WORKFLOW_ROUTES } from './workflows.ts';
 /** All operations except sessions, server-sent events and the OpenAPI document. */
 export const ROUTES: readonly ApiRoute[] = [
   ...CLUSTER_ROUTES,
+  ...STATISTICS_ROUTES,
+  ...FLEET_ROUTES,
   ...SCHEDULE_ROUTES,
   ...QUEUE_ROUTES,
   ...KEY_ROUTES,

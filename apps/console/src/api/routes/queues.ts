@@ -48,7 +48,7 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     enforcesQueues: true,
     operationId: 'listQueues',
-    summary: 'List queues that have unfinished tasks or settings',
+    summary: 'List queues that have tasks, workers or settings',
     response: responses.queues,
     run: async ({ state, caller }) => {
       const { queues } = (await state.overview.get()).value;

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { RIGHTS } from '../../auth/rights.ts';
+import { fleetProgress } from './fleet-responses.ts';
 
 // Response schemas. A schema with an `id` becomes a named component of the OpenAPI document.
 
@@ -166,6 +167,7 @@ const queue = z
     running: count,
     ready: count.describe('Waiting tasks that are due.'),
     delayed: count,
+    workers: count.describe('Workers that serve the queue.'),
     readySince: recordTime.optional().describe('When the oldest ready task became due.'),
     limit: z.int().optional().describe('Concurrency limit.'),
     lateMs: z.int().optional().describe('Latency threshold, if one is configured.'),
@@ -344,7 +346,7 @@ export type Backfill = z.infer<typeof backfill>;
 
 export const fleets = z
   .object({
-    fleets: z.array(z.looseObject({ name: z.string(), revision: count })),
+    fleets: z.array(z.looseObject({ name: z.string(), revision: count, progress: fleetProgress })),
     hosts: z.array(z.looseObject({ host: z.string(), drain: drain.optional() })),
   })
   .meta({ id: 'FleetList' });

@@ -1,0 +1,209 @@
+import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '@reeve/base';
+import { timeoutSignal } from '@reeve/base/timers';
+import {
+  type FleetRecord,
+  type FleetSpec,
+  findRevision,
+  findRollbackTarget,
+  latestRevision,
+  rolloutProgress,
+  withRevision,
+  withScale,
+} from '@reeve/fleets';
+import { ReeveError } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
+import * as z from 'zod';
+import { type Caller, formatAuthor } from '../../auth/caller.ts';
+import { redactFleetSpec } from '../../auth/redaction.ts';
+import { ApiError } from '../api-error.ts';
+import { excerpt } from '../excerpt.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
+import { type ApiRoute, type RequestContext, route } from '../route.ts';
+import * as responses from '../schemas/fleet-responses.ts';
+import { fleets as fleetList } from '../schemas/responses.ts';
+
+const WORKERS_MAX = 99_999;
+const COMMENT_MAX = 500;
+const LINES_MAX = 1_000;
+const LOG_TIMEOUT_MS = 5_000;
+/** Maximum attempts to write a revision when concurrent changes conflict. */
+const ATTEMPTS_MAX = 5;
+
+const workerCount = z.int().min(0).max(WORKERS_MAX);
+const comment = z.string().max(COMMENT_MAX).optional().describe('Comment on the new revision.');
+
+const scaleRequest = z.strictObject({
+  workers: z
+    .union(
+      [
+        workerCount,
+        z
+          .strictObject({ min: workerCount, max: workerCount })
+          .refine(({ min, max }) => min <= max, 'must not have a minimum above its maximum'),
+      ],
+      `must be a number from 0 to ${WORKERS_MAX}, or a range such as {"min": 2, "max": 20}`,
+    )
+    .meta({ description: 'A fixed number of workers, or a range for autoscaling by backlog.', examples: [4] }),
+  comment,
+});
+
+const logQuery = z.strictObject({
+  worker: z.string().min(1).describe('Name of the worker.'),
+  lines: z.coerce.number().int().min(1).max(LINES_MAX).default(200).describe('Number of lines from the end.'),
+});
+
+export const FLEET_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/fleets',
+    may: 'read',
+    operationId: 'listFleets',
+    summary: 'List fleets and their hosts',
+    response: fleetList,
+    run: async ({ state, caller }) => {
+      const { fleets, hosts } = (await state.caches.fleets.get()).value;
+      return { fleets: fleets.map((fleet) => summarizeFleet(caller, fleet, hosts)), hosts };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/fleets/{name}',
+    may: 'read',
+    operationId: 'getFleet',
+    summary: 'Get a fleet with its revisions, workers and rollout progress',
+    response: responses.fleet,
+    run: async (context) => {
+      const { caller } = context;
+      const { fleet, hosts } = await findFleet(context);
+      const previous = findRollbackTarget(fleet.record)?.revision;
+      return {
+        ...summarizeFleet(caller, fleet, hosts),
+        ...(previous !== undefined && { previous }),
+        revisions: fleet.record.revisions.map((one) => ({ ...one, spec: redactFleetSpec(caller, one.spec) })),
+        workers: hosts
+          .flatMap(({ host, agent }) => (agent?.workers ?? []).map((worker) => ({ ...worker, host })))
+          .filter((worker) => worker.fleet === fleet.name),
+      };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/fleets/{name}/logs',
+    may: 'payloads',
+    operationId: 'getFleetLogs',
+    summary: 'Read the last log lines of a worker in a fleet',
+    query: logQuery,
+    headers: SHARED_HEADER,
+    response: responses.fleetLog,
+    run: (context) =>
+      readShared(context, `fleet log ${JSON.stringify([context.params, context.query])}`, () => readLog(context)),
+  }),
+  route({
+    method: 'POST',
+    path: '/fleets/{name}/scale',
+    may: 'operate',
+    operationId: 'scaleFleet',
+    summary: 'Set the number of workers in a fleet',
+    description: 'Adds a revision, unless the fleet already has this size.',
+    body: scaleRequest,
+    response: responses.revisedFleet,
+    about: ({ params: { name }, body }) => ({ fleet: name, ...body }),
+    run: (context) => revise(context, (record) => withScale(latestRevision(record).spec, context.body.workers)),
+  }),
+  route({
+    method: 'POST',
+    path: '/fleets/{name}/rollback',
+    may: 'operate',
+    operationId: 'rollBackFleet',
+    summary: 'Roll a fleet back to an earlier revision',
+    description: 'Adds a revision with the spec of the earlier one, unless the fleet already has that spec.',
+    body: z.strictObject({
+      to: z
+        .int()
+        .min(1)
+        .meta({ description: 'Revision to restore.', examples: [1] }),
+      comment,
+    }),
+    response: responses.revisedFleet,
+    about: ({ params: { name }, body }) => ({ fleet: name, ...body }),
+    run: (context) =>
+      revise(context, (record) => {
+        const found = findRevision(record, context.body.to);
+        if (found !== undefined) return found.spec;
+        const advice = `Available revisions: ${record.revisions.map(({ revision }) => revision).join(', ')}.`;
+        throw new ApiError({ code: 'not_found', advice }, `Revision ${context.body.to} not found.`);
+      }),
+  }),
+];
+
+function summarizeFleet(caller: Caller, fleet: StoredFleet, hosts: readonly StoredHost[]): object {
+  const { revision, at, spec } = latestRevision(fleet.record);
+  const progress = rolloutProgress(fleet, hosts, Date.now());
+  return { name: fleet.name, revision, at, spec: redactFleetSpec(caller, spec), progress, ...fleet.state };
+}
+
+/** @throws ApiError `not_found` */
+async function findFleet({ state, params: { name = '' } }: RequestContext<unknown, unknown>) {
+  const { fleets, hosts } = (await state.caches.fleets.get()).value;
+  const fleet = fleets.find((one) => one.name === name);
+  if (fleet === undefined) throw fleetNotFound(name);
+  return { fleet, hosts };
+}
+
+function fleetNotFound(name: string): ApiError {
+  const advice = 'GET /api/v1/fleets lists the fleets.';
+  return new ApiError({ code: 'not_found', advice }, `Fleet "${excerpt(name)}" not found.`);
+}
+
+/** Appends a revision with the changed spec. An unchanged spec is not written, which makes a repeat harmless. */
+async function revise(
+  { state, caller, params: { name = '' }, body, signal }: RequestContext<unknown, { comment?: string | undefined }>,
+  change: (record: FleetRecord) => FleetSpec,
+): Promise<z.infer<typeof responses.revisedFleet>> {
+  const { connection, layout } = getSession(state.reeve);
+  const withStore = <T>(work: (store: FleetStore) => Promise<T>) =>
+    connection.run((client) => work(new FleetStore(client, layout.root)), { signal });
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
+    const fleet = (await withStore((store) => store.fleets())).find((one) => one.name === name);
+    if (fleet === undefined) throw fleetNotFound(name);
+    const [latest, spec] = [latestRevision(fleet.record), change(fleet.record)];
+    if (isDeepStrictEqual(spec, latest.spec)) return { name, revision: latest.revision };
+    const next = { spec, at: Date.now(), author: formatAuthor(caller), ...(body.comment && { comment: body.comment }) };
+    const record = withRevision(fleet.record, next, fleet.state.good);
+    if ((await withStore((store) => store.write(name, record, fleet))) !== 'written') continue;
+    state.caches.fleets.expire();
+    return { name, revision: latestRevision(record).revision };
+  }
+  throw new ReeveError({ code: 'refused', advice: 'Try again.' }, 'The update conflicted with concurrent changes.');
+}
+
+/** Fetches the log from the agent on the worker's host. @throws ApiError `not_found` or `worker_gone` */
+async function readLog(context: RequestContext<z.infer<typeof logQuery>, undefined>): Promise<responses.FleetLog> {
+  const { worker, lines } = context.query;
+  const { fleet, hosts } = await findFleet(context);
+  const agent = hosts
+    .flatMap((host) => host.agent ?? [])
+    .find(({ workers }) => workers.some((one) => one.fleet === fleet.name && one.name === worker));
+  if (agent === undefined) {
+    const advice = `GET /api/v1/fleets/${fleet.name} lists its workers.`;
+    throw new ApiError({ code: 'not_found', advice }, `Fleet ${fleet.name} has no worker "${excerpt(worker)}".`);
+  }
+  const { connection, layout } = getSession(context.state.reeve);
+  const token = await connection.run((client) => new FleetStore(client, layout.root).token(), {});
+  const unavailable = (reason: string) =>
+    new ApiError(
+      { code: 'worker_gone', advice: `Check that the console can reach the agent at ${agent.address}.` },
+      `Cannot read the log from host ${agent.host}: ${reason}.`,
+    );
+  const fail = (error: unknown) => Promise.reject(unavailable(messageOf(error)));
+  const response = await fetch(`${agent.address}/logs/${encodeURIComponent(worker)}?lines=${lines}`, {
+    headers: { authorization: `Bearer ${token}` },
+    redirect: 'error',
+    signal: timeoutSignal(LOG_TIMEOUT_MS),
+  }).catch(fail);
+  const text = await response.text().catch(fail);
+  if (!response.ok) throw unavailable(`status ${response.status}`);
+  return { worker, host: agent.host, text };
+}

@@ -1,0 +1,59 @@
+import { buildTimeSeries, chooseIntervals } from '@reeve/task-index';
+import * as z from 'zod';
+import { restrictFilter } from '../../auth/caller.ts';
+import { type ConsoleState, describeLoading } from '../../console-state.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
+import { type ApiRoute, route } from '../route.ts';
+import { statistics } from '../schemas/statistics-responses.ts';
+import { filterFields } from '../schemas/task-filter.ts';
+import { parseDuration } from '../schemas/time-input.ts';
+
+const MINUTE_MS = 60_000;
+const RANGE_MS_MAX = 366 * 24 * 60 * MINUTE_MS;
+
+const range = z.string().transform((text, context) => {
+  const ms = parseDuration(text) ?? 0;
+  if (ms >= MINUTE_MS && ms <= RANGE_MS_MAX) return ms;
+  context.issues.push({ code: 'custom', message: 'must be a duration from 1m to 366d, such as 6h', input: text });
+  return z.NEVER;
+});
+
+const query = z.strictObject({
+  range: range.prefault('1h').describe('How far back to go, such as 15m, 6h or 7d. Default: 1h.'),
+  queue: filterFields.queue,
+  handler: filterFields.handler,
+  by: z.enum(['queue', 'handler']).optional().describe('Also return the totals of each queue or handler.'),
+});
+
+export const STATISTICS_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/statistics',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'getStatistics',
+    summary: 'Get throughput, failures, backlog, wait times and run times over time',
+    query,
+    headers: SHARED_HEADER,
+    response: statistics,
+    run: (context) => {
+      const allowed = restrictFilter(context.caller, context.query);
+      return readShared(context, `statistics ${JSON.stringify(allowed)}`, async () =>
+        buildStatistics(context.state, allowed, Date.now()),
+      );
+    },
+  }),
+];
+
+function buildStatistics(state: ConsoleState, { range: rangeMs, by, ...filter }: z.infer<typeof query>, now: number) {
+  const { statistics: source } = state.index;
+  const intervals = chooseIntervals(rangeMs, now);
+  const unfinished = source.countUnfinished(filter, intervals, now);
+  const completeSince = Math.max(state.startedAt, source.aggregates.completeSince);
+  return {
+    stepMs: intervals.stepMs,
+    ...buildTimeSeries(source.aggregates.since(intervals.from), { ...filter, intervals, by, unfinished }),
+    ...(completeSince > intervals.from && { completeSince }),
+    ...describeLoading(state),
+  };
+}

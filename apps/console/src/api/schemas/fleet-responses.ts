@@ -1,0 +1,61 @@
+import * as z from 'zod';
+
+const count = z.int().min(0);
+
+export const fleetProgress = z
+  .object({
+    healthy: count.describe('Healthy workers of the current revision.'),
+    wanted: count,
+    old: count.describe('Workers of earlier revisions that still take tasks.'),
+  })
+  .meta({ id: 'FleetProgress' });
+
+const spec = z
+  .looseObject({
+    release: z.string().optional().describe('SHA-256 of the release archive.'),
+    handlers: z.array(z.string()).describe('Handler modules.'),
+    count,
+    per: z.enum(['fleet', 'host']).describe('Whether "count" is the total or applies to each host.'),
+    scale: z.looseObject({ min: count, max: count }).optional().describe('Present when the fleet autoscales.'),
+    slots: count,
+    queues: z.array(z.string()),
+  })
+  .meta({ id: 'FleetSpec', description: 'Without the "payloads" right, "env" is omitted.' });
+
+const revision = z
+  .object({ revision: count, at: z.number(), author: z.string(), comment: z.string().optional(), spec })
+  .meta({ id: 'FleetRevision' });
+
+const worker = z
+  .looseObject({
+    name: z.string(),
+    host: z.string(),
+    revision: count,
+    phase: z.enum(['starting', 'healthy', 'failing', 'stopping']),
+    exits: count.describe('Number of unexpected exits.'),
+    reason: z.string().optional().describe('Why the worker is not healthy.'),
+  })
+  .meta({ id: 'FleetWorker' });
+
+export const fleet = z
+  .looseObject({
+    name: z.string(),
+    revision: count.describe('The current revision.'),
+    spec,
+    progress: fleetProgress,
+    good: count.optional().describe('The last revision whose workers were all healthy.'),
+    failed: z.object({ revision: count, reason: z.string() }).optional().describe('The last failed revision.'),
+    problem: z.string().optional().describe('Why the fleet has not reached its desired state.'),
+    previous: count.optional().describe('The newest revision whose workers differ from the current ones.'),
+    revisions: z.array(revision).describe('Oldest first.'),
+    workers: z.array(worker),
+  })
+  .meta({ id: 'Fleet' });
+export type FleetReport = z.infer<typeof fleet>;
+
+export const revisedFleet = z
+  .object({ name: z.string(), revision: count.describe('The current revision after the change.') })
+  .meta({ id: 'RevisedFleet' });
+
+export const fleetLog = z.object({ worker: z.string(), host: z.string(), text: z.string() }).meta({ id: 'FleetLog' });
+export type FleetLog = z.infer<typeof fleetLog>;

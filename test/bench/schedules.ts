@@ -69,11 +69,11 @@ async function takeOver(fleet: Fleet): Promise<{ readonly afterMs: number; reado
   const reeve = await connect({ connect: fleet.connect });
   await reeve.schedules.put('beat', { everyMs: 1_000, overlap: 'allow', task: { handler: 'noop', queue: QUEUE } });
   const beats = async () => (await reeve.schedules.get('beat')).counts.submitted > 0;
-  await eventually(beats, { what: 'the primary knows the schedule', deadlineMs: DEADLINE_MS });
+  await eventually(beats, { what: 'the primary loads the schedule', deadlineMs: DEADLINE_MS });
   await fleet.processes.find(({ name }) => name === 'master')?.stop();
   const { next } = await reeve.schedules.get('beat');
   const before = await countIn(session, new Layout().tasks);
-  await eventually(() => Date.now() > (next[1] ?? 0), { what: 'it is due' });
+  await eventually(() => Date.now() > (next[1] ?? 0), { what: 'the tick is due' });
   const primary = await fleet.addMaster('primary');
   const [electedMs, usedS] = [performance.now(), primary.cpuS];
   await untilCount(() => countIn(session, new Layout().tasks), before + 1);

@@ -50,7 +50,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     const id = client.sessionId;
     await client.create(`${root}/e`, null, { mode: 'ephemeral' });
     proxy.cut();
-    await eventually(() => states.length === 2, { what: 'it is connected again' });
+    await eventually(() => states.length === 2, { what: 'the client reconnects' });
     expect(states).toEqual(['suspended', 'connected']);
     expect(client.sessionId).toBe(id);
     expect((await client.exists(`${root}/e`))?.ephemeralOwner).toBe(id);
@@ -200,7 +200,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     const acl = [{ perms: 31, id: { scheme: 'auth', id: '' } }];
     await client.create(`${root}/private`, Buffer.from('x'), { acl });
     proxy.cut();
-    await eventually(() => states.length === 2, { what: 'it is connected again' });
+    await eventually(() => states.length === 2, { what: 'the client reconnects' });
     expect(String((await client.getData(`${root}/private`)).data)).toBe('x');
   });
 

@@ -161,7 +161,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       const more = (data: Buffer) => bytes(String(Number(String(data)) + 1));
       await Promise.all(numbers(30).map((i) => shares[i % 3]?.value.update(more)));
       for (const { value } of shares) {
-        await eventually(() => String(value.value.data) === '30', { what: 'all see the last value' });
+        await eventually(() => String(value.value.data) === '30', { what: 'all clients see the last value' });
         expect(value.value.version).toBe(30);
       }
       await Promise.all(shares.map(({ value }) => value.stop()));
@@ -188,7 +188,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await updating).toMatchObject({ version: 1 });
       expect([String(value.value.data), events.length]).toEqual(['01', 1]);
       await proxy.refuse();
-      await eventually(() => value.state === 'stale', { what: 'it is stale' });
+      await eventually(() => value.state === 'stale', { what: 'the value is stale' });
       await witness.setData(`${root}/value`, bytes('2'));
       await proxy.accept();
       await eventually(() => events.length === 2, { what: 'the change is reported' });
@@ -309,7 +309,9 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       const both = await Promise.all([1, 2].map(() => open(engine.address)));
       await Promise.all(both.map((client) => member(client, 2).enter()));
       await Promise.all(both.map((client) => client.close()));
-      await eventually(async () => (await tree(`${root}/race`)).length === 1, { what: 'all have died' });
+      await eventually(async () => (await tree(`${root}/race`)).length === 1, {
+        what: 'all ephemeral znodes are deleted',
+      });
       await expect(member(witness, 2).enter({ timeoutMs: 100 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
     });
 
@@ -319,7 +321,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       proxy.stall('to_client');
       const entering = one.enter();
       await loseAnswer(async () => (await tree(`${root}/race`)).length === 1, 'it is there');
-      await eventually(() => proxy.accepted > 1, { what: 'it has reconnected' });
+      await eventually(() => proxy.accepted > 1, { what: 'the client reconnects' });
       const other = member(witness, 2);
       await Promise.all([entering, other.enter()]);
       expect(await tree(`${root}/race`)).toHaveLength(3);
@@ -382,12 +384,12 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       for (const [i, client] of clients.entries()) {
         const queue = queueOf(client);
         queue.take().then((item) => got.push(`${i} ${textOf(item)}`));
-        await eventually(async () => (await queue.stats()).takers === i + 1, { what: 'it is queued' });
+        await eventually(async () => (await queue.stats()).takers === i + 1, { what: 'the consumer waits' });
       }
       const queue = queueOf(witness);
       for (const [i, text] of ['a', 'b', 'c'].entries()) {
         await queue.put(bytes(text));
-        await eventually(() => got.length === i + 1, { what: 'it is taken' });
+        await eventually(() => got.length === i + 1, { what: 'the item is taken' });
         await eventually(async () => (await queue.stats()).takers === 2 - i, { what: 'the holder has left the queue' });
       }
       expect(got).toEqual(['0 a', '1 b', '2 c']);
@@ -455,7 +457,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await entries()).toHaveLength(2);
       proxy.stall('to_client');
       const ending = queue.take().then((item) => item.done().then(() => item));
-      await eventually(() => proxy.accepted > 1, { what: 'it is connected' });
+      await eventually(() => proxy.accepted > 1, { what: 'the client reconnects' });
       proxy.resume();
       await ending;
       const item = await queue.take();
@@ -511,7 +513,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await expect(strict.put(bytes('c'))).rejects.toMatchObject({ code: 'full' });
       await expect(patient.put(bytes('c'), { timeoutMs: 50 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
       const waiting = patient.put(bytes('d'));
-      await eventually(async () => (await strict.stats()).putters === 1, { what: 'it is queued' });
+      await eventually(async () => (await strict.stats()).putters === 1, { what: 'the producer waits' });
       const last = third.put(bytes('e'));
       await eventually(async () => (await strict.stats()).putters === 2, { what: 'both are queued' });
       await (await strict.take()).done();
@@ -551,7 +553,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await queue.putMany([bytes('a')]);
       const item = await queue.take();
       const waiting = queue.take();
-      await eventually(async () => (await queue.stats()).takers === 1, { what: 'it is queued' });
+      await eventually(async () => (await queue.stats()).takers === 1, { what: 'the consumer waits' });
       const refused = expect(waiting).rejects.toMatchObject({ code: 'stopped' });
       await queue.stop();
       await refused;
@@ -570,7 +572,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await queue.put(bytes('a'));
       await (await queue.take()).done();
       const waiting = queue.take();
-      await eventually(async () => (await queue.stats()).takers === 1, { what: 'it is queued' });
+      await eventually(async () => (await queue.stats()).takers === 1, { what: 'the consumer waits' });
       for (const name of ['entries', 'taken']) await witness.delete(`${root}/queue/${name}`);
       await queueOf(witness).put(bytes('b'));
       await (await waiting).done();
@@ -621,7 +623,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       const client = await open(engine.address);
       const queue = queueOf(client);
       const waiting = queue.take();
-      await eventually(async () => (await queueOf(witness).stats()).takers === 1, { what: 'it is queued' });
+      await eventually(async () => (await queueOf(witness).stats()).takers === 1, { what: 'the consumer waits' });
       const ended = expect(waiting).rejects.toMatchObject({ code: 'session_over' });
       await client.close();
       await ended;

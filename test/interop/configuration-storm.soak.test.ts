@@ -81,7 +81,7 @@ describe.each(Object.values(serviceKinds))('configuration under random faults on
     proxy.cut();
     for (const { follower, torn, seen } of followers) {
       await eventually(() => follower.get('left/n') === PUBLISHES + 1, {
-        what: 'the last value is seen',
+        what: 'the subscriber has the last value',
         deadlineMs: 20_000,
       });
       expect(torn).toEqual([]);
@@ -121,14 +121,14 @@ describe.each(Object.values(serviceKinds))('configuration under random faults on
     const { follower, torn } = follow(everywhere, 'one');
     await follower.start();
     await rollouts.begin({ set: { 'left/n': 5, 'right/n': 5 } }, { share: 1 });
-    await eventually(() => follower.get('left/n') === 5, { what: 'it has reached the follower' });
+    await eventually(() => follower.get('left/n') === 5, { what: 'the change reaches the subscriber' });
     const leader = await service.leader();
     await leader.kill();
     const completing = rollouts.complete('left/n', { comment: 'all' });
     await leader.start();
     await completing;
     await eventually(() => follower.version('left/n') > 0 && follower.state === 'ready', {
-      what: 'it follows again',
+      what: 'the subscriber resumes',
       deadlineMs: 20_000,
     });
     const [last] = await new ConfigHistory(witness, { path }).list('left/n');

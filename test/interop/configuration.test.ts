@@ -385,7 +385,7 @@ describe.each(engineKinds)('configuration on $name', ({ start }) => {
       expect(bound.events.at(-2)).toMatchObject({ kind: 'lost', cause: { code: 'session_over' } });
       await has(steady.follower, 'billing/max', 2);
       await is(steady.follower, 'ready');
-      await eventually(async () => (await reports()) === 1, { what: 'it reports again' });
+      await eventually(async () => (await reports()) === 1, { what: 'the subscriber reports again' });
     });
 
     test('is lost, with a reason, when it cannot open a new session', async () => {
@@ -458,7 +458,7 @@ describe.each(engineKinds)('configuration on $name', ({ start }) => {
       const { follower } = follow(own, { follow: [] });
       await follower.start();
       await eventually(async () => (await witness.getChildren(`${path}/followers`)).length === 1, {
-        what: 'it reports',
+        what: 'the subscriber reports',
       });
       await follower.stop();
       expect(await childrenIn(witness, `${path}/followers`)).toEqual([]);

@@ -73,7 +73,7 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
     const picker = new Picker(await openSessions(everywhere), { root, service: 'api' });
     await registration.start();
     await picker.start();
-    await eventually(() => picker.pick()?.id === 'a', { what: 'it is known' });
+    await eventually(() => picker.pick()?.id === 'a', { what: 'the instance is picked' });
     const turns: string[] = [];
     picker.events.subscribe(({ kind }) => turns.push(kind));
     const leader = await service.leader();
@@ -81,9 +81,11 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
     await eventually(() => turns.includes('stale'), { what: 'the picker is disconnected' });
     expect(picker.pick()?.id).toBe('a');
     await leader.start();
-    await eventually(() => picker.state === 'ready' && picker.pick()?.id === 'a', { what: 'it is known again' });
+    await eventually(() => picker.state === 'ready' && picker.pick()?.id === 'a', {
+      what: 'the instance is picked again',
+    });
     await registration.update({ weight: 7 });
-    await eventually(() => picker.instances.get('a')?.weight === 7, { what: 'its new data is seen' });
+    await eventually(() => picker.instances.get('a')?.weight === 7, { what: 'the picker has the new weight' });
     await Promise.all([registration.stop(), picker.stop()]);
   }, 60_000);
 
@@ -140,7 +142,7 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
       what: 'all are registered',
     });
     const seen = () => expect(inOrder(view.instances.values())).toEqual(wanted());
-    await eventually(() => seen() === undefined, { what: 'all are seen' });
+    await eventually(() => seen() === undefined, { what: 'all instances are listed' });
     expect(registered.size).toBeGreaterThan(5);
     expect(proxy.accepted).toBeGreaterThan(10);
     await Promise.all([...[...registered.values()].map((one) => one.stop()), view.stop(), ...leaving]);

@@ -175,7 +175,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       proxy.cut();
       const all = Array.from({ length: 20 }, (_, i) => registrationOf(client, `instance-${i}`));
       const starting = Promise.all(all.map((one) => one.start()));
-      await eventually(() => proxy.accepted > 10, { what: 'it is cut several times' });
+      await eventually(() => proxy.accepted > 10, { what: 'the connection is cut several times' });
       proxy.cutRandomly({ seed: 0, bytesMax: 0 });
       proxy.cut();
       await starting;
@@ -208,7 +208,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       const registration = await register(await open(engine.address), 'a', { loadEveryMs: 200 });
       const { view: seen } = await view(witness);
       for (let load = 1; load <= 100; load += 1) registration.reportLoad(load);
-      await eventually(() => seen.instances.get('a')?.load === 100, { what: 'the load is seen' });
+      await eventually(() => seen.instances.get('a')?.load === 100, { what: 'the view has the new load' });
       expect((await witness.exists(registration.path))?.version).toBeLessThan(5);
     });
 
@@ -258,7 +258,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(all.sort()).toEqual(['+a', '?odd', 'ready']);
       expect([...seen.instances.keys(), ...seen.broken.keys()]).toEqual(['a', 'odd']);
       await witness.setData(`${root}/api/odd`, Buffer.from('{"address": "h"}'));
-      await eventually(() => seen.instances.has('odd'), { what: 'the repaired instance is seen' });
+      await eventually(() => seen.instances.has('odd'), { what: 'the view has the repaired instance' });
       expect(seen.broken.size).toBe(0);
       const listing = await readService(witness, { root, service: 'api' });
       expect(listing.instances.map(({ id }) => id)).toEqual(['a', 'odd']);
@@ -324,7 +324,9 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       await proxy.accept();
       await becomes(own, 'registered');
       await eventually(() => all.at(-1) === 'ready' || all.at(-1) === '^own', { what: 'the view is ready again' });
-      await eventually(() => seen.instances.size === 2 && seen.state === 'ready', { what: 'both are seen' });
+      await eventually(() => seen.instances.size === 2 && seen.state === 'ready', {
+        what: 'the view has both instances',
+      });
       expect(all.filter((what) => what.endsWith('a') || what.endsWith('b'))).toEqual(['-a']);
       await seen.stop();
     });
@@ -350,7 +352,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       const picking = await picker(witness);
       expect((await calls(picking, 6)).sort().join('')).toBe('aabbcc');
       void leaving.drain({ graceMs: 60_000 });
-      await eventually(() => picking.instances.get('c')?.state === 'draining', { what: 'it drains' });
+      await eventually(() => picking.instances.get('c')?.state === 'draining', { what: 'the instance drains' });
       expect((await calls(picking, 4)).sort().join('')).toBe('aabb');
       await leaving.stop();
     });
@@ -369,7 +371,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(answers).not.toContain('b');
       expect(events).toEqual(['!b']);
       expect([...picking.ejected]).toEqual(['b']);
-      await eventually(() => picking.ejected.size === 0, { what: 'its time is over' });
+      await eventually(() => picking.ejected.size === 0, { what: 'the ejection expires' });
       expect((await calls(picking, 3)).sort().join('')).toBe('abc');
     });
 
@@ -418,7 +420,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       const picking = await picker(witness);
       const picked = await picking.next();
       await first.stop();
-      await eventually(() => picking.instances.size === 0, { what: 'it is gone' });
+      await eventually(() => picking.instances.size === 0, { what: 'the instance is removed' });
       await eventually(() => Date.now() > picked.registeredAt, { what: 'the next one is registered later' });
       await register(client, 'a');
       await picking.next();
@@ -439,7 +441,9 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       await register(await open(engine.address), 'a');
       await proxy.accept();
       await becomes(picking, 'ready');
-      await eventually(() => picking.ejected.size === 0 && picking.pick()?.id === 'a', { what: 'it is picked' });
+      await eventually(() => picking.ejected.size === 0 && picking.pick()?.id === 'a', {
+        what: 'the instance is picked',
+      });
     });
   });
 
@@ -454,7 +458,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     await engine.start();
     await becomes(picking, 'ready');
     await becomes(registration, 'registered');
-    await eventually(() => picking.pick()?.id === 'a', { what: 'it is picked again' });
+    await eventually(() => picking.pick()?.id === 'a', { what: 'the instance is picked again' });
     await picking.stop();
   }, 60_000);
 });

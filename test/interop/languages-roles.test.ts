@@ -53,7 +53,7 @@ describe.each(engineKinds)('with roles enforced on $name', ({ start: startEngine
     const link = `${consoles.map(({ place }) => place).join()}/#key=${key.split('\n')[0]}`;
     const told = { NAME: 'w', QUEUE: queue, LEASE_MS: '20000', REEVE_CONSOLE: link };
     const worker = await startProcess(argv, { env: { ...own, ...told } });
-    await eventually(() => /is registered/.test(worker.stderr), { what: 'it is registered', deadlineMs: 30_000 });
+    await eventually(() => /is registered/.test(worker.stderr), { what: 'the worker registers', deadlineMs: 30_000 });
 
     const steps = await reeve.submit('steps', {}, { queue, retries: 5 });
     expect(await steps.result()).toEqual({ done: 3, attempt: 3 });
@@ -62,7 +62,7 @@ describe.each(engineKinds)('with roles enforced on $name', ({ start: startEngine
 
     const patient = await reeve.submit('patient', {}, { queue });
     const isShown = async () => (await patient.describe()).progress?.note === 'waiting';
-    await eventually(isShown, { what: 'it shows progress', deadlineMs: 30_000 });
+    await eventually(isShown, { what: 'the task reports progress', deadlineMs: 30_000 });
     consoles[0]?.process.kill('SIGKILL');
     const sums = await reeve.submitAll(
       Array.from({ length: 50 }, (_, a) => ({ handler: 'add', payload: { a, b: 1 }, queue })),

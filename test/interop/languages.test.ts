@@ -87,7 +87,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
 
     const patient = await reeve.submit('patient', {}, { queue });
     await eventually(async () => (await patient.describe()).progress?.note === 'waiting', {
-      what: 'it shows progress',
+      what: 'the task reports progress',
       deadlineMs: 30_000,
     });
     await patient.cancel({ by: 'ada' });
@@ -121,7 +121,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     await eventually(areKept, { what: 'all states are kept', deadlineMs: 60_000 });
     // Stored checkpoints are not resent, so the worker sends only heartbeats.
     await eventually(() => (sizes.at(-1) ?? 0) < 200_000, {
-      what: 'it sends no more checkpoints',
+      what: 'the worker sends no more checkpoints',
       deadlineMs: 30_000,
     });
     expect(Math.max(...sizes)).toBeLessThan(1024 * 1024);
@@ -153,18 +153,18 @@ describe.each(languages)('workers in $name', (language: Language) => {
     const worker = await start('mover', link, { LEASE_MS: '18000' });
     const patient = await reeve.submit('patient', {}, { queue });
     const isRunning = async () => (await patient.describe()).progress?.note === 'waiting';
-    await eventually(isRunning, { what: 'it runs', deadlineMs: 30_000 });
+    await eventually(isRunning, { what: 'the task starts', deadlineMs: 30_000 });
     first.process.kill('SIGSTOP');
     const sum = await reeve.submit('add', { a: 1, b: 2 }, { queue });
     expect(await sum.result()).toBe(3);
     const turns = await eventually(() => turnsAt(second.port, second.key), {
-      what: 'it polls that console',
+      what: 'the worker polls the second console',
       deadlineMs: 30_000,
     });
     // The first console's late requests must not take the worker back.
     first.process.kill('SIGCONT');
     await eventually(async () => (await turnsAt(second.port, second.key)) > turns, {
-      what: 'it stays there',
+      what: 'the worker keeps polling the second console',
       deadlineMs: 30_000,
     });
     await patient.cancel();
@@ -202,6 +202,6 @@ describe.each(languages)('workers in $name', (language: Language) => {
 
     frozen.kill('SIGCONT');
     const isBack = () => (frozen.stderr.match(/is registered/g) ?? []).length > 1;
-    await eventually(isBack, { what: 'the frozen worker has registered anew', deadlineMs: 30_000 });
+    await eventually(isBack, { what: 'the frozen worker registers again', deadlineMs: 30_000 });
   });
 });

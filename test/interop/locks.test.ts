@@ -153,7 +153,9 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       expect([told, lease.revocation]).toEqual([[{ kind: 'revocation_asked' }], 'asked']);
       await lease.release();
       const second = await goesTo(next);
-      await eventually(() => second.revocation === 'asked', { what: 'the next one knows' });
+      await eventually(() => second.revocation === 'asked', {
+        what: 'the next holder receives the revocation request',
+      });
       await second.release();
     });
 

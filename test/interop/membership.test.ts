@@ -71,11 +71,11 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       const own: string[] = [];
       one.events.subscribe(({ kind }) => own.push(kind));
       await one.start();
-      await eventually(() => told.length === 1, { what: 'it has joined' });
+      await eventually(() => told.length === 1, { what: 'the member joins' });
       await witness.delete(one.path);
-      await eventually(() => told.length === 3, { what: 'it has joined again' });
+      await eventually(() => told.length === 3, { what: 'the member rejoins' });
       expect(told).toEqual(['w1 joined: hello', 'w1 left', 'w1 joined: hello']);
-      await eventually(() => one.state === 'joined', { what: 'it notices' });
+      await eventually(() => one.state === 'joined', { what: "the member's state is joined" });
       expect(own).toEqual(['joined', 'removed', 'joined']);
       await group.stop();
     });
@@ -111,7 +111,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       const one = member(await open(proxy.address), 'w1', 'hello');
       proxy.stall('to_client');
       const starting = one.start();
-      await eventually(() => witness.exists(one.path), { what: 'the znode is there' });
+      await eventually(() => witness.exists(one.path), { what: 'the znode exists' });
       proxy.cut();
       proxy.resume();
       await starting;
@@ -130,7 +130,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       const late = member(await open(engine.address), 'w3', '');
       await late.start();
       const all = () => views.every(({ members }) => [...members.keys()].sort().join() === 'w0,w1,w2,w3');
-      await eventually(all, { what: 'all see all' });
+      await eventually(all, { what: 'every member sees all members' });
     });
   });
 
@@ -143,7 +143,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await witness.delete(kept.path);
       await updating;
       const says = async () => String((await witness.getData(kept.path)).data);
-      await eventually(async () => (await says()) === '2', { what: 'it is recreated with its latest data' });
+      await eventually(async () => (await says()) === '2', { what: 'the znode is recreated with its latest data' });
       await kept.stop();
       expect(await witness.exists(kept.path)).toBeUndefined();
       await expect(client.removeWatches(kept.path, 'any')).rejects.toMatchObject({ code: 'no_watcher' });
@@ -162,7 +162,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
         what: 'the session has expired',
       });
       await proxy.accept();
-      await eventually(() => kept.state === 'lost', { what: 'the owner knows' });
+      await eventually(() => kept.state === 'lost', { what: 'the owner reports the loss' });
       expect(told).toEqual(['created', 'lost']);
       await expect(kept.update(bytes('2'))).rejects.toMatchObject({ code: 'session_over' });
     });
@@ -174,7 +174,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
         { op: 'delete', path: kept.path },
         { op: 'create', path: kept.path, data: bytes('theirs') },
       ]);
-      await eventually(() => kept.state === 'creating', { what: 'the owner knows' });
+      await eventually(() => kept.state === 'creating', { what: 'the owner recreates the znode' });
       await kept.stop();
       expect(String((await witness.getData(kept.path)).data)).toBe('theirs');
     });

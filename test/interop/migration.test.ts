@@ -129,7 +129,7 @@ describe.each([
     }
     await atTarget.delete('/app/container/child');
     const isReaped = async () => (await atTarget.exists('/app/container')) === undefined;
-    await eventually(isReaped, { what: 'the container goes with its last child' });
+    await eventually(isReaped, { what: 'the container is deleted with its last child' });
   });
 
   test('rejects a non-empty target unless overwriting is requested', async () => {

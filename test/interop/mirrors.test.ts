@@ -153,7 +153,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect([...told].sort()).toEqual(['+/b/3', '+/c', '+/c/4', '-/a', '-/a/1', 'ready', 'stale']);
       expect(told.indexOf('-/a/1')).toBeLessThan(told.indexOf('-/a'));
       await witness.create(`${root}/c/5`, null);
-      await eventually(() => told.at(-1) === '+/c/5', { what: 'it keeps following' });
+      await eventually(() => told.at(-1) === '+/c/5', { what: 'the mirror keeps reporting changes' });
     });
 
     test('converges while the connection is cut at random', async () => {
@@ -192,7 +192,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect(mirror.state).toBe('stopped');
       proxy.resume();
       await client.sync(root);
-      await eventually(async () => !(await watched()), { what: 'nobody watches the root' });
+      await eventually(async () => !(await watched()), { what: "the root's watch is removed" });
     });
 
     test('is an async iterable until it is stopped', async () => {
@@ -203,7 +203,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       })();
       await mirror.start();
       await witness.create(`${root}/a`, null);
-      await eventually(() => mirror.has(`${root}/a`), { what: 'the child is seen' });
+      await eventually(() => mirror.has(`${root}/a`), { what: 'the mirror has the child' });
       await mirror.stop();
       await reading;
       expect(seen).toEqual(['created', 'ready', 'created']);
@@ -313,7 +313,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
     await witness.create(`${root}/b`, bytes('3'));
     await eventually(() => data.names.has('b') && names.names.has('b'), { what: 'both see the new child' });
     proxy.cut();
-    await eventually(() => told.at(-1) === 'ready' && told.includes('stale'), { what: 'it has caught up' });
+    await eventually(() => told.at(-1) === 'ready' && told.includes('stale'), { what: 'the mirror catches up' });
     await witness.setData(root, bytes('the parent is no child'));
     await witness.delete(`${root}/b`);
     await eventually(() => !data.names.has('b'), { what: 'the child is gone' });

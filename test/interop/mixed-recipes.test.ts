@@ -28,7 +28,9 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
     const { tools: all } = await tools(['curator'], 'value', { initial: '0' });
     await increment(all);
     for (const tool of all) {
-      await eventually(async () => (await tool.ask('get')) === String(INCREMENTS * 2), { what: 'all see the last' });
+      await eventually(async () => (await tool.ask('get')) === String(INCREMENTS * 2), {
+        what: 'all clients see the last value',
+      });
     }
   });
 
@@ -65,7 +67,9 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
       for (let round = 0; round < 3; round += 1) {
         const [first, second] = round % 2 === 0 ? all : [...all].reverse();
         const entering = first?.ask('enter');
-        await eventually(async () => (await here.witness.getChildren(path)).length === 1, { what: 'one waits' });
+        await eventually(async () => (await here.witness.getChildren(path)).length === 1, {
+          what: 'one participant waits',
+        });
         await Promise.all([entering, second?.ask('enter')]);
         const names = await here.witness.getChildren(path);
         expect(names.filter((name) => name !== 'ready')).toHaveLength(2);
@@ -118,13 +122,13 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
       );
       const names = () => ours.ask('members') as Promise<string[]>;
       await eventually(async () => (await names()).filter((name) => name.endsWith('__party__')).length === 2, {
-        what: 'both are seen',
+        what: 'both members are listed',
       });
       await theirs.ask('leave');
-      await eventually(async () => (await names()).join() === 'ours__party__', { what: 'one is seen' });
+      await eventually(async () => (await names()).join() === 'ours__party__', { what: 'one member is listed' });
       await ours.ask('leave');
       await eventually(async () => ((await theirs.ask('members')) as string[]).length === 0, {
-        what: 'nobody is seen',
+        what: 'no member is listed',
       });
     },
     TURN_MS_MAX,
@@ -321,7 +325,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
         const instances = async () => ((await looking.ask('list', { name: 'api' })) as unknown[]).length;
         expect(await instances()).toBe(1);
         await mortal.kill();
-        await eventually(async () => (await instances()) === 0, { what: 'it is gone' });
+        await eventually(async () => (await instances()) === 0, { what: 'the instance is removed' });
       },
       TURN_MS_MAX,
     );

@@ -125,7 +125,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     await isSplit([here], 12);
     expect(overlaps).toEqual([]);
     await proxy.accept();
-    await eventually(() => away.state === 'lost', { what: 'it knows that its session is over' });
+    await eventually(() => away.state === 'lost', { what: 'the member reports its lost session' });
     const back = await join(await open(engine.address), 'away');
     await isSplit([back, here], 6, 6);
     expect(overlaps).toEqual([]);

@@ -186,7 +186,7 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
       cluster.listener = { ...cluster.listener, taskChanged: (view) => phases.push(view.phase) };
       const watch = await client.watch(layout.root, 'persistent_recursive', (event) => cluster.apply(event));
       await worker.finish(ids.map(final));
-      await eventually(() => phases.length === 2 * ids.length, { what: 'all events have come' });
+      await eventually(() => phases.length === 2 * ids.length, { what: 'all events arrive' });
       expect(new Set(phases)).toEqual(new Set(['finished']));
       await watch.close();
     });

@@ -9,7 +9,10 @@ export async function httpRoutes(): Promise<ReadonlyMap<string, readonly string[
   const argv = reeve('coordinator', '--json', '--data-dir', join(temporaryDirectory(), 'data'), ...ports);
   const coordinator = await startProcess(argv);
   // The log also contains the port.
-  await coordinator.until(() => coordinator.stdout.endsWith('\n'), { deadlineMs: 60_000, what: 'it says where it is' });
+  await coordinator.until(() => coordinator.stdout.endsWith('\n'), {
+    deadlineMs: 60_000,
+    what: 'the coordinator prints its address',
+  });
   const facts = JSON.parse(coordinator.stdout) as { adminPort: number; metricsPort: number };
   const admin = `http://127.0.0.1:${facts.adminPort}`;
   const list = await (await fetch(`${admin}/commands`)).text();

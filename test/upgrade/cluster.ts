@@ -80,7 +80,7 @@ export class Cluster {
       const found = (await this.#reader.masters()).find(({ role }) => role === 'primary');
       return this.masters.find((master) => master.name === found?.masterId && master !== before);
     };
-    return eventually(search, { what: 'there is a primary', deadlineMs: READY_DEADLINE_MS });
+    return eventually(search, { what: 'a primary is elected', deadlineMs: READY_DEADLINE_MS });
   }
 
   /** Stops a coordinator with SIGTERM and restarts it on its data from another build. */

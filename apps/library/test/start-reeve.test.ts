@@ -52,7 +52,7 @@ describe('startReeve()', () => {
     const TMPDIR = temporaryDirectory();
     const crashed = new TestProcess([process.execPath, fixture('crashing-test.mjs')], { env: { TMPDIR } });
     expect(await crashed.exited).toMatchObject({ signal: 'SIGKILL' });
-    await eventually(async () => !(await isServed(crashed.stdout.trim())), { what: 'its Reeve has ended' });
+    await eventually(async () => !(await isServed(crashed.stdout.trim())), { what: 'the test server exits' });
     await eventually(() => readdirSync(TMPDIR).length === 0, { what: 'its files are deleted' });
   });
 });

@@ -39,7 +39,7 @@ async function given({ stage, worker }: { stage: Stage; worker: StageWorker }) {
     const [batch] = await readBatches(stage.client, stage.layout);
     return batch;
   };
-  const batch = await eventually(some, { what: 'tasks are given together' });
+  const batch = await eventually(some, { what: 'the primary assigns a batch' });
   expect(batch.workerId).toBe(worker.workerId);
   return batch;
 }
@@ -88,7 +88,9 @@ describe('batched tasks', () => {
     const { taskIds } = await given({ stage, worker });
     const [first, second] = taskIds as [TaskId, TaskId];
     await stage.changes.cancel([first]);
-    await eventually(async () => (await worker.assignment(first))?.cancel, { what: 'the worker is told' });
+    await eventually(async () => (await worker.assignment(first))?.cancel, {
+      what: 'the assignment carries the cancellation',
+    });
     expect((await worker.assignment(second))?.cancel).toBeUndefined();
   });
 
@@ -143,7 +145,9 @@ describe('batched tasks', () => {
     // The primary sees this event before any later submit.
     const before = await readBatches(stage.client, stage.layout);
     const taskIds = await Promise.all(Array.from({ length: TASKS }, () => stage.submit()));
-    await eventually(async () => (await worker.store.assigned()).length >= TASKS, { what: 'it has them' });
+    await eventually(async () => (await worker.store.assigned()).length >= TASKS, {
+      what: 'the worker has all assignments',
+    });
     expect(new Set(await worker.store.assigned())).toEqual(new Set(taskIds));
     expect(await readBatches(stage.client, stage.layout)).toEqual(before);
   });

@@ -17,7 +17,7 @@ async function open() {
   const stage = await Stage.open(coordinator, `/drains-${nth}`);
   const first = await stage.master('first');
   const { root } = stage.layout;
-  await eventually(() => first.report().role === 'primary', { what: 'it decides' });
+  await eventually(() => first.report().role === 'primary', { what: 'the master is primary' });
   return { stage, first, store: new FleetStore(stage.client, root), places: new FleetPaths(root) };
 }
 
@@ -35,7 +35,7 @@ test('workers on a drained host finish their tasks and get no new ones, also aft
       await stage.stands(task, 'running');
       return (await other.store.assigned()).includes(task);
     },
-    { what: 'the other host is given tasks' },
+    { what: 'the other host receives the task' },
   );
   await stage.master('second');
   await first.stop();
@@ -47,7 +47,7 @@ test('workers on a drained host finish their tasks and get no new ones, also aft
   await other.leave();
   expect(await store.drain(['h1'], undefined)).toBe('written');
   await eventually(async () => (await worker.store.assigned()).includes(later[0] ?? running), {
-    what: 'it takes tasks again',
+    what: 'the resumed host receives tasks',
   });
 });
 

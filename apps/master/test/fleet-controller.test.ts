@@ -101,7 +101,7 @@ test('workers of a fleet take tasks on a drained host as long as there is no oth
       const given = await planned.store.assigned();
       return tasks.every((task) => given.includes(task));
     },
-    { what: 'the worker of the fleet is given all tasks' },
+    { what: "all tasks are assigned to the fleet's worker" },
   );
   await own.leave();
 });

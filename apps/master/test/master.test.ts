@@ -154,7 +154,9 @@ describe('primary', () => {
     await worker.has(running);
     await fleet.changes.cancel([running, waiting]);
     expect(await fleet.stands(waiting, 'cancelled')).toMatchObject({ status: { attempts: 0 } });
-    await eventually(async () => (await worker.assignment(running))?.cancel, { what: 'the worker is told' });
+    await eventually(async () => (await worker.assignment(running))?.cancel, {
+      what: 'the assignment carries the cancellation',
+    });
     await worker.end(running, { outcome: 'cancelled' });
     await fleet.stands(running, 'cancelled');
     await fleet.isGone(fleet.layout.cancel(running));
@@ -168,7 +170,7 @@ describe('primary', () => {
     await fleet.client.create(fleet.layout.task(later), Buffer.from('{"v":3}'));
     await fleet.client.create(fleet.layout.task(bad), Buffer.from('nonsense'));
     const status = async (taskId: TaskId) => (await fleet.store.readStatuses([taskId]))[0];
-    await eventually(async () => (await status(bad))?.kind === 'found', { what: 'the unreadable one is ended' });
+    await eventually(async () => (await status(bad))?.kind === 'found', { what: 'the unreadable task fails' });
     expect(await status(bad)).toMatchObject({ value: { outcome: 'failed', error: { code: 'spec_invalid' } } });
     expect(await status(later)).toEqual({ kind: 'missing' });
   });
@@ -223,7 +225,7 @@ describe('primary', () => {
     expect(await left(children)).toBe(5);
 
     await worker.end(parent);
-    await eventually(async () => (await left(children)) === 1, { what: 'one that was lost is left' });
+    await eventually(async () => (await left(children)) === 1, { what: 'only the lost task is retained' });
   });
 });
 
@@ -275,7 +277,7 @@ describe('failover', () => {
     const before = await fleet.submit();
     await worker.has(before);
     await coordinator.stop();
-    await eventually(() => master.role === 'away', { what: 'it is out of touch' });
+    await eventually(() => master.role === 'away', { what: 'the master is disconnected' });
     await coordinator.start();
     await worker.end(before);
     const after = await fleet.submit();
@@ -288,11 +290,11 @@ describe('failover', () => {
     const fleet = await stage();
     const proxy = await startFaultProxy(Number(coordinator.address.split(':')[1]));
     const master = await fleet.master('m', { connect: proxy.address });
-    await eventually(() => master.role === 'primary', { what: 'it leads' });
+    await eventually(() => master.role === 'primary', { what: 'the master is primary' });
     const taskId = await fleet.submit();
-    await eventually(() => master.report().term?.queues[0]?.ready === 1, { what: 'it knows the task' });
+    await eventually(() => master.report().term?.queues[0]?.ready === 1, { what: 'the task is ready' });
     await proxy.refuse();
-    await eventually(() => master.role === 'away', { what: 'it is out of touch' });
+    await eventually(() => master.role === 'away', { what: 'the master is disconnected' });
     await new TaskChangesStore(fleet.client, fleet.layout).move([taskId], 'other');
     await proxy.accept();
     const worker = await fleet.worker('w', { queues: ['other'] });
@@ -302,7 +304,7 @@ describe('failover', () => {
   test('a master rejoins the election when its candidate is deleted', async () => {
     const fleet = await stage();
     const master = await fleet.master('m');
-    await eventually(() => master.role === 'primary', { what: 'it leads' });
+    await eventually(() => master.role === 'primary', { what: 'the master is primary' });
     await fleet.client.delete(await leaderPath(fleet));
     await eventually(async () => (await fleet.client.exists(fleet.layout.primary))?.version === 2, {
       what: 'a second term',

@@ -51,7 +51,7 @@ describe('masters and namespaces', () => {
     await store.write(found, { phase: 'deleting' });
     await eventually(() => master.namespaces().size === 0, { what: 'the master has left' });
     const standing = async () => images.client.getChildren(images.layout.masters);
-    await eventually(async () => (await standing()).length === 0, { what: 'it stands there no more' });
+    await eventually(async () => (await standing()).length === 0, { what: 'the master leaves the election' });
     expect(master.role).toBe('primary');
   });
 
@@ -59,9 +59,9 @@ describe('masters and namespaces', () => {
     const { stage, store } = await platform('images', 'audio');
     await store.write(await store.known('images'), { phase: 'deleting' });
     const master = await stage.master('m');
-    await eventually(() => leads(master).length === 2, { what: 'it leads all others' });
+    await eventually(() => leads(master).length === 2, { what: 'the master is primary in the other namespaces' });
     await store.write(await store.known('images'), { phase: 'in_use' });
-    await eventually(() => leads(master).length === 3, { what: 'it leads all' });
+    await eventually(() => leads(master).length === 3, { what: 'the master is primary in all namespaces' });
   });
 
   test('a session that leaves during its start leaves no candidate, and can lead later', async () => {
@@ -73,10 +73,12 @@ describe('masters and namespaces', () => {
       await store.write(await store.known('images'), { phase: round % 2 === 0 ? 'deleting' : 'in_use' });
       await sleep(random() * 15);
     }
-    await eventually(() => leads(master).length === 2, { what: 'it leads both' });
+    await eventually(() => leads(master).length === 2, { what: 'the master is primary in both namespaces' });
     expect(await client.getChildren(layout.masters)).toHaveLength(1);
     const followers = () => client.getChildren(`${layout.root}/config/followers`);
-    await eventually(async () => (await followers()).length === 1, { what: 'it follows the configuration once' });
+    await eventually(async () => (await followers()).length === 1, {
+      what: 'the master subscribes to the configuration once',
+    });
   });
 
   test('two masters share the namespaces, and one leads all when the other stops', async () => {
@@ -86,7 +88,7 @@ describe('masters and namespaces', () => {
     await eventually(() => leads(first).length === 13, { what: 'the only one leads all' });
     const second = await stage.master('second', { handOverAfterMs: 1 });
     await eventually(() => leads(second).length > 2 && leads(first).length + leads(second).length === 13, {
-      what: 'they share',
+      what: 'the masters share the namespaces',
     });
     expect(leads(first).length).toBeGreaterThan(2);
     await first.stop();
@@ -100,7 +102,9 @@ describe('masters and namespaces', () => {
     const taskIds = [await stage.submit(), await stage.submit()];
     const preferred = await stage.master('preferred', { rank: 1, handOverAfterMs: 1 });
     taskIds.push(await stage.submit());
-    await eventually(() => preferred.role === 'primary' && reserve.role === 'backup', { what: 'it leads' });
+    await eventually(() => preferred.role === 'primary' && reserve.role === 'backup', {
+      what: 'the preferred master is primary',
+    });
     taskIds.push(await stage.submit());
     await worker.has(...taskIds);
   });
@@ -141,13 +145,13 @@ describe('namespace bounds', () => {
     await worker.has(...taskIds);
     expect(await isFull()).toBe(false);
     taskIds.push(await images.submit({ work }));
-    await eventually(isFull, { what: 'it is full' });
+    await eventually(isFull, { what: 'the namespace is full' });
     const { data } = await images.client.getData(images.layout.full);
     expect(decodeFullness(data)).toEqual({ bound, max: Object.values(bounds)[0] });
     await worker.has(...taskIds);
     if (bound === 'tasks') for (const taskId of taskIds) await worker.end(taskId);
     else await store.limit('images', { bytes: null });
-    await eventually(async () => !(await isFull()), { what: 'it is open' });
+    await eventually(async () => !(await isFull()), { what: 'the namespace accepts tasks' });
   });
 
   test('reject an extra worker, and explain how to raise the limit', async () => {

@@ -65,7 +65,7 @@ async function fallBehind(resultLength: number) {
       isolated.sweep(performance.now());
       return specs.every((spec) => ends.has(spec));
     };
-    await eventually(haveEnded, { what: 'the attempts have ended' });
+    await eventually(haveEnded, { what: 'the attempts finish' });
     return specs.map((spec) => ends.get(spec));
   };
   return { isolated, short, blocking, last, returned, endsOf };

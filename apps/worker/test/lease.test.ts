@@ -75,11 +75,13 @@ describe.each(['handler', 'command'] as const)('the runner of a %s', (kind) => {
     own.pool.renewLease(endMs);
     const execution = await linger();
     // The watchdog thread starts asynchronously, and does not acknowledge renewals.
-    await eventually(() => monotonicMs() > endMs - LEASE_MS + 1_000, { what: 'it has had time to read its lease' });
+    await eventually(() => monotonicMs() > endMs - LEASE_MS + 1_000, {
+      what: 'the runner has had time to read its lease',
+    });
     process.kill(pid, 'SIGSTOP');
     blockUntil(pid, 'T');
     own.pool.renewLease(endMs + 60_000);
-    await eventually(() => monotonicMs() > endMs, { what: 'the lease that it knows is over' });
+    await eventually(() => monotonicMs() > endMs, { what: "the runner's last known lease expires" });
     process.kill(pid, 'SIGCONT');
     release();
     expect(await own.end(execution)).toMatchObject({ kind: 'succeeded' });

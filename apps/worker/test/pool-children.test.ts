@@ -81,7 +81,7 @@ describe.each(['own', 'shared'] as const)('child tasks of a handler in %s proces
   test('stop being awaited when the parent is aborted', async () => {
     const before = children.waits;
     const execution = harness.handle('patient');
-    await eventually(() => children.waits > before, { what: 'it waits' });
+    await eventually(() => children.waits > before, { what: 'the parent waits for its child' });
     harness.pool.abort(execution, 'cancelled');
     expect(await harness.error(execution)).toMatchObject({ code: 'cancelled' });
   });

@@ -82,7 +82,7 @@ describe.each(['own', 'shared'] as const)('the context of a handler in %s proces
 
   test('save() still works while the worker drains', async () => {
     const spec = harness.handle('leave');
-    await eventually(() => requests.progressOf(spec).length > 0, { what: 'it has begun' });
+    await eventually(() => requests.progressOf(spec).length > 0, { what: 'the attempt starts' });
     harness.pool.abort(spec, 'draining');
     await harness.end(spec);
     expect(requests.statesOf(spec)).toEqual(['what was done']);

@@ -128,7 +128,7 @@ async function begin() {
     else await direct.create(layout.batch(WORKER, 'b'), encodeBatch({ taskIds: [taskId] }));
   };
   const ended = (taskId: TaskId) =>
-    eventually(() => direct.exists(layout.status(taskId)), { what: 'the task has ended' });
+    eventually(() => direct.exists(layout.status(taskId)), { what: 'the task finishes' });
   /** The commands that have run, once all assigned tasks have finished. */
   const ran = async () => {
     await ended(await give('last'));
@@ -224,6 +224,6 @@ test('a new assignment does not start while an earlier hand-back of the task is 
   gates.read.open();
   const before = await ran();
   gates.handBack.open();
-  await eventually(async () => !(await isAssigned(taskId)), { what: 'it is handed back' });
+  await eventually(async () => !(await isAssigned(taskId)), { what: 'the task is requeued' });
   expect(before).toEqual([]);
 });

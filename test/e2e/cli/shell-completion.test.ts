@@ -67,7 +67,7 @@ describe('names from the running cluster', () => {
   test('are fetched from the address on the command line, and omitted silently if it is unreachable', async () => {
     const mute = createServer(() => {}).listen(0, '127.0.0.1');
     atTestEnd(() => void mute.close());
-    await eventually(() => mute.listening, { what: 'it listens' });
+    await eventually(() => mute.listening, { what: 'the unresponsive server listens' });
     const asked = new Promise((resolve) => mute.once('connection', resolve));
     const { port } = mute.address() as { port: number };
     const { stdout, stderr } = await run('__complete', 'zsh', 'znode', 'get', '-c', `127.0.0.1:${port}`, '/');

@@ -205,7 +205,7 @@ test('the release filter finds tasks by the release of their worker', async () =
   const { taskId } = await it.ask('/tasks', { handler: 'print', queue: 'released' });
   const found = () => it.ask<TaskPage>('/tasks?release=4f2a&state=succeeded');
   await eventually(async () => (await found()).tasks[0]?.taskId === taskId, {
-    what: 'it is found',
+    what: 'the task is listed',
     deadlineMs: 40_000,
   });
   expect((await it.ask<TaskPage>('/tasks?release=4f2b')).tasks).toEqual([]);
@@ -213,7 +213,7 @@ test('the release filter finds tasks by the release of their worker', async () =
   expect(await it.ask(`/tasks/${taskId}`)).toMatchObject({ attempts: [{ host: hostname(), release: '4f2a' }] });
   const later = await startConsole(reeve.connect);
   const isFound = async () => (await later.ask<TaskPage>('/tasks?release=4f2a')).tasks.length === 1;
-  await eventually(isFound, { what: 'a console finds it that has never seen the worker', deadlineMs: 40_000 });
+  await eventually(isFound, { what: 'a new console finds the task by its former worker', deadlineMs: 40_000 });
 });
 
 test('the text filter searches payloads and requires the "payloads" right', async () => {
@@ -306,7 +306,7 @@ describe('a backfill', () => {
     expect([await backfill(day), await backfill(day)]).toEqual([told, { name: 'hourly', tasks: 0, skipped: 24 }]);
     await eventually(
       async () => (await it.ask<{ tasks: number }>('/tasks/groups?schedule=hourly&until=2026-01-03')).tasks === 24,
-      { what: 'its tasks are there' },
+      { what: 'the backfilled tasks are listed' },
     );
     const { entries } = await it.ask<AuditLog>('/audit');
     const noted = entries.filter(({ call }) => call === 'POST /schedules/{name}/backfill');
@@ -351,7 +351,10 @@ test('the overview reports tasks blocked by a concurrency limit', async () => {
   await Promise.all([submit(), submit(), submit()]);
   await tasksOf('state=running&handler=hold', 1);
   const held = async () => (await it.ask<Overview>('/overview')).reasons.find(({ code }) => code === 'key_limited');
-  await eventually(async () => (await held()) !== undefined, { what: 'the reason is told', deadlineMs: 40_000 });
+  await eventually(async () => (await held()) !== undefined, {
+    what: 'the waiting reason is reported',
+    deadlineMs: 40_000,
+  });
   expect(await held()).toMatchObject({
     tasks: 2,
     message: expect.stringMatching(
@@ -378,7 +381,7 @@ test('waiting tasks can be moved to another queue, and finished ones deleted', a
     const page = await it.ask<TaskPage>('/tasks?queue=default&handler=add&state=succeeded');
     return [one, two].every(({ taskId }) => page.tasks.some((task) => task.taskId === taskId));
   };
-  await eventually(areFound, { what: 'the console knows their new queue' });
+  await eventually(areFound, { what: 'the console lists the tasks in their new queue' });
   const ended = { do: 'delete', filter: { queue: 'default', handler: 'add', state: 'succeeded' } };
   const { tasks, upTo } = await it.ask<ChangePreview>('/tasks/change', { ...ended, dryRun: true });
   expect(tasks).toBeGreaterThanOrEqual(2);
@@ -391,13 +394,13 @@ test('a move through one console is visible on all consoles', async () => {
   const other = await startConsole(reeve.connect);
   await it.ask('/tasks', { handler: 'add', queue: 'here' });
   const countIn = async (queue: string) => (await other.ask<TaskPage>(`/tasks?queue=${queue}`)).tasks.length;
-  await eventually(async () => (await countIn('here')) === 1, { what: 'the other console knows it' });
+  await eventually(async () => (await countIn('here')) === 1, { what: 'the other console lists the task' });
   await tasksOf('queue=here', 1);
   expect(await it.ask('/tasks/change', { do: 'move', to: 'there', filter: { queue: 'here' } })).toMatchObject({
     done: 1,
   });
   await tasksOf('queue=there', 1);
-  await eventually(async () => (await countIn('there')) === 1, { what: 'the other console has heard of it' });
+  await eventually(async () => (await countIn('there')) === 1, { what: 'the other console lists the moved task' });
 });
 
 test('a console indexes tasks submitted before it started', async () => {
@@ -428,7 +431,10 @@ test('a console serves stale data during a coordinator outage and catches up aft
   const before = await overview();
   const list = await cutOff.ask<TaskPage>('/tasks');
   proxy.stall('to_server', 'to_client');
-  await eventually(async () => (await overview()).away !== undefined, { what: 'it is missed', deadlineMs: 20_000 });
+  await eventually(async () => (await overview()).away !== undefined, {
+    what: 'the console reports the disconnection',
+    deadlineMs: 20_000,
+  });
   const { problems, tasks } = await overview();
   const failures = before.problems.filter(({ code }) => code === 'failing' || code === 'lost');
   expect(problems).toMatchObject([{ code: 'no_coordinator' }, ...failures]);
@@ -443,5 +449,5 @@ test('a console serves stale data during a coordinator outage and catches up aft
     const [newest] = (await cutOff.ask<TaskPage>('/tasks?limit=1')).tasks;
     return (await overview()).away === undefined && newest?.taskId === taskId && newest?.state === 'succeeded';
   };
-  await eventually(isRight, { what: 'the console knows the task that came meanwhile', deadlineMs: 15_000 });
+  await eventually(isRight, { what: 'the console lists the task submitted during the outage', deadlineMs: 15_000 });
 });

@@ -61,7 +61,7 @@ test('the event stream reports the state changes of a task', async () => {
   await it.ask(`/tasks/${id}`, { handler: 'add', payload: { a: 2, b: 2 } }, 'PUT');
   const kinds = () => told.filter(({ event }) => event === 'task').map(({ data }) => data.kind);
   await eventually(() => kinds().includes('finished') && told.some(({ event }) => event === 'overview'), {
-    what: 'its end and how all stands are told',
+    what: 'the finish and overview events arrive',
   });
   expect(told[0]?.event).toBe('armed');
   expect(kinds()).toEqual(['waiting', 'assigned', 'finished']);
@@ -81,12 +81,14 @@ describe('worker events', () => {
     const others = await listen('');
     const worker = await runWorker({ connect: reeve.connect, handlers, queues: ['rare'], signals: [], drainMs: 1 });
     atTestEnd(() => worker.stop());
-    await eventually(() => kinds().includes('joined'), { what: 'it has joined' });
+    await eventually(() => kinds().includes('joined'), { what: "the worker's join event arrives" });
     const record = { queues: ['rare'], handlers: ['add'] };
     expect(told.find(({ event }) => event === 'worker')?.data).toMatchObject({ kind: 'joined', record });
     await worker.stop();
-    await eventually(() => kinds().includes('left'), { what: 'it has left' });
-    await eventually(() => others.told.some(({ event }) => event === 'overview'), { what: 'the others are told' });
+    await eventually(() => kinds().includes('left'), { what: "the worker's leave event arrives" });
+    await eventually(() => others.told.some(({ event }) => event === 'overview'), {
+      what: 'the other subscribers receive the overview',
+    });
     expect(new Set(told.map(({ event }) => event))).toEqual(new Set(['armed', 'worker']));
     expect(others.told.filter(({ event }) => event === 'worker')).toEqual([]);
   });
@@ -97,7 +99,7 @@ describe('worker events', () => {
     const before = { armed: count('armed'), worker: count('worker') };
     const paths = Array.from({ length: 500 }, (_, at) => `/reeve/workers/no-worker-${at}`);
     await client.multi(paths.map((path) => ({ op: 'create', path, data: Buffer.from('?') })));
-    await eventually(() => count('armed') > before.armed, { what: 'all is to be read again' });
+    await eventually(() => count('armed') > before.armed, { what: 'the stream requests a full reload' });
     const more = count('worker') - before.worker;
     expect([more >= 90, more < 500]).toEqual([true, true]);
     const last = told.findLast(({ event }) => event === 'worker');
@@ -126,7 +128,7 @@ describe('when an API key has reached its limit of event streams', () => {
     expect([refused.status, refused.headers['retry-after']]).toEqual([429, '1']);
     expect(JSON.parse(refused.body)).toMatchObject({ code: 'too_many_requests' });
     const { told, end } = await listen('', it.readOnlyKey);
-    await eventually(() => told.length > 0, { what: 'another key is told something' });
+    await eventually(() => told.length > 0, { what: 'a stream with another API key receives an event' });
     end();
   });
 
@@ -142,6 +144,6 @@ describe('when an API key has reached its limit of event streams', () => {
 
   test('closing a stream frees a slot', async () => {
     ends[0]?.();
-    await eventually(async () => (await listen('')).status === 200, { what: 'it is let in' });
+    await eventually(async () => (await listen('')).status === 200, { what: 'the stream is accepted' });
   });
 });

@@ -45,7 +45,7 @@ describe('task logs', () => {
       retries: 1,
       backoffMs: 1,
     });
-    await eventually(async () => (await logOf(taskId)).text === 'begins\n', { what: 'it prints its initial listing' });
+    await eventually(async () => (await logOf(taskId)).text === 'begins\n', { what: 'the log has its first line' });
     expect((await logOf(taskId)).place).toBe('1 0 7 running');
     // Once the response has begun, the first attempt is fixed, so the next one may start at any time.
     const headers = { authorization: `Bearer ${it.key}` };
@@ -72,7 +72,7 @@ describe('task logs', () => {
     const lines = async () => ((await log.textContent()) ?? '').trimEnd().split('\n');
     expect((await lines()).length).toBeLessThan(12_000);
     goOn();
-    await eventually(async () => (await lines()).at(-1) === 'done', { what: 'what comes is shown' });
+    await eventually(async () => (await lines()).at(-1) === 'done', { what: 'the page shows the new lines' });
     await page.getByRole('button', { name: /^Load earlier/ }).click();
     await eventually(async () => (await lines())[0] === '1', { what: 'the beginning is shown' });
     expect((await lines()).length).toBe(20_002);

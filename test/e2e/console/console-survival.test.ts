@@ -69,7 +69,7 @@ describe('a bulk retry survives', () => {
     const last = JSON.parse(told.trim().split('\n').at(-1) ?? '') as ChangeProgress;
     expect(last).toEqual({ done: TASKS, skipped: 0, failed: 0, tasks: TASKS });
     await eventually(() => starts().reduce((sum, one) => sum + one, 0) >= 2 * TASKS, {
-      what: 'all have run again',
+      what: 'all tasks are retried',
       deadlineMs: 120_000,
     });
     await failed(TASKS);

@@ -187,14 +187,16 @@ describe('an API key', () => {
   test('is shown once, is stored as a hash, and is rejected once revoked or expired', async () => {
     const key = await keyOf('short', '--may', 'read');
     expect((await answerTo(key, REQUESTS.read)).status).toBe(200);
-    await eventually(async () => /short .*ago/.test((await run('token', 'list')).stdout), { what: 'its use is told' });
+    await eventually(async () => /short .*ago/.test((await run('token', 'list')).stdout), {
+      what: "the key's last use is listed",
+    });
     const { stdout } = await run('znode', 'get', '/reeve/tokens/short');
     expect(stdout).toMatch(/"hash":"[0-9a-f]{64}"/);
     expect(stdout).not.toContain(key);
     expect((await run('token', 'create', 'short', '--may', 'read')).code).toBe(5);
     expect((await run('token', 'revoke', 'short')).code).toBe(0);
     expect((await run('token', 'revoke', 'short')).code).toBe(3);
-    await eventually(async () => (await answerTo(key, REQUESTS.read)).status === 401, { what: 'it holds no more' });
+    await eventually(async () => (await answerTo(key, REQUESTS.read)).status === 401, { what: 'the key is rejected' });
     expect((await answerTo(await keyOf('over', '--may', 'read', '--expires', '1ms'), REQUESTS.read)).status).toBe(401);
     expect((await answerTo(await keyOf('over', '--may', 'read'), REQUESTS.read)).status).toBe(200);
   });
@@ -258,11 +260,14 @@ test('a key above its concurrency limit is rejected while other keys are served'
   const all = Array.from({ length: 64 }, submit);
   const status = async (of: string) =>
     (await it.send('/api/v1/tasks', { headers: { authorization: `Bearer ${of}` } })).status;
-  await eventually(async () => (await status(key)) === 429, { what: 'it is refused', deadlineMs: 30_000 });
+  await eventually(async () => (await status(key)) === 429, { what: 'the request is throttled', deadlineMs: 30_000 });
   expect(await status(it.key)).toBe(200);
   gone.abort();
   await Promise.all(all);
-  await eventually(async () => (await status(key)) === 200, { what: 'it is served again', deadlineMs: 30_000 });
+  await eventually(async () => (await status(key)) === 200, {
+    what: 'the request is served again',
+    deadlineMs: 30_000,
+  });
 });
 
 test('a large audit entry does not push other entries out', async () => {

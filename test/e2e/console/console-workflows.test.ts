@@ -47,7 +47,7 @@ async function stepsAre(taskId: string, wanted: readonly object[]): Promise<void
     expect(steps).toMatchObject(wanted);
     return true;
   };
-  await eventually(() => isSo().catch(() => false), { what: 'the console has heard of all' }).catch(isSo);
+  await eventually(() => isSo().catch(() => false), { what: 'the console lists all steps' }).catch(isSo);
 }
 
 describe('a workflow over HTTP', () => {
@@ -92,7 +92,7 @@ describe('a workflow over HTTP', () => {
     await run('often', 0);
     const latest = await run('often', 1);
     const runs = async () => (await it.ask<Workflows>('/workflows')).workflows.find(({ name }) => name === 'often');
-    await eventually(async () => (await runs())?.runs.succeeded === 2, { what: 'both are known' });
+    await eventually(async () => (await runs())?.runs.succeeded === 2, { what: 'both runs are counted' });
     expect(await runs()).toMatchObject({ latest: { taskId: latest, state: 'succeeded' } });
   });
 

@@ -72,7 +72,7 @@ describe('the webhook of a task', () => {
     await cancelled?.cancel({ by: 'ada', reason: 'nobody needs it' });
     await reeve.submitCommand(['true'], { queue: 'nobody', unique: REPLACING });
     // A task counts as running once assigned, but is lost only if it has started.
-    await eventually(() => existsSync(begun), { what: 'the long task has begun' });
+    await eventually(() => existsSync(begun), { what: 'the long task starts' });
     await worker.kill();
     worker.start();
     const expected = [
@@ -82,7 +82,7 @@ describe('the webhook of a task', () => {
       `${replaced?.taskId} task.cancelled`,
       `${lost?.taskId} task.lost`,
     ];
-    await eventually(() => received.length >= expected.length, { what: 'all are told', deadlineMs: 40_000 });
+    await eventually(() => received.length >= expected.length, { what: 'all webhooks arrive', deadlineMs: 40_000 });
     expect(typesOf(received)).toEqual(expected.toSorted());
     const secret = await run('notify', 'secret');
     expect(secret).toMatch(/^whsec_/);
@@ -99,11 +99,11 @@ describe('the webhook of a task', () => {
     const { url, received } = await startReceiver(() => answers.shift() ?? 200);
     const id = await run('submit', '--notify', url, '--wait', '--json', '--', 'true');
     const { taskId } = JSON.parse(id) as { taskId: string };
-    await eventually(() => received.length >= 3, { what: 'it has taken the third one', deadlineMs: 60_000 });
+    await eventually(() => received.length >= 3, { what: 'the third delivery arrives', deadlineMs: 60_000 });
     expect(new Set(received.map(({ headers }) => headers['webhook-id'])).size).toBe(1);
     expect(received.map(({ path }) => path)).toEqual(['/', '/', '/']);
     await run('tasks', 'retry', taskId);
-    await eventually(() => received.length >= 4, { what: 'its second end is told' });
+    await eventually(() => received.length >= 4, { what: 'the webhook of the second run arrives' });
     expect(new Set(received.map(({ headers }) => headers['webhook-id'])).size).toBe(2);
   });
 
@@ -116,7 +116,7 @@ describe('the webhook of a task', () => {
     for (const count of [1, 2]) {
       await reeve.submitCommand(['<!channel>'], { notify: url });
       await eventually(async () => (await postponed()).length === count, {
-        what: 'it is postponed',
+        what: 'the deliveries are postponed',
         deadlineMs: 30_000,
       });
     }
@@ -138,7 +138,7 @@ describe('the webhook of a task', () => {
       await master.ready();
     }
     await eventually(() => new Set(received.map(({ event }) => event.data.taskId)).size === count, {
-      what: 'all are told',
+      what: 'all webhooks arrive',
       deadlineMs: 60_000,
     });
     expect(received.map(({ event }) => event.data.taskId).toSorted()).toEqual(
@@ -169,7 +169,7 @@ describe('the webhook of a task', () => {
     const url = `http://127.0.0.1:${port}`;
     expect((await fetch(url, { method: 'POST', body: '{"text": "forged"}' })).status).toBe(401);
     await reeve.submitCommand(['true'], { notify: url });
-    await eventually(() => receiver.stdout.includes('true succeeded'), { what: 'it believes the real one' });
+    await eventually(() => receiver.stdout.includes('true succeeded'), { what: 'the receiver verifies the signature' });
     expect(receiver.stdout).not.toContain('forged');
   });
 
@@ -189,7 +189,7 @@ test('a console caches the signing secret before its first notification', async 
   const client = await connectClient({ servers: own.connect });
   atTestEnd(() => client.close());
   const isRead = async () => (await client.exists('/reeve/notify/secret')) !== undefined;
-  await eventually(isRead, { what: 'it has asked for the secret', deadlineMs: 20_000 });
+  await eventually(isRead, { what: 'the console reads the secret', deadlineMs: 20_000 });
 });
 
 test('a new problem is reported to a target by only one of several consoles', async () => {
@@ -197,7 +197,7 @@ test('a new problem is reported to a target by only one of several consoles', as
   await reeve.submitCommand(['true'], { queue: 'forgotten' });
   const isShown = async () =>
     (await console.ask<Overview>('/overview')).problems.some(({ message }) => message.includes('forgotten'));
-  await eventually(isShown, { what: 'it is a problem', deadlineMs: 20_000 });
+  await eventually(isShown, { what: 'the console reports the problem', deadlineMs: 20_000 });
   const { url, received } = await startReceiver();
   await run('notify', 'add', 'ops', url, '--when', 'problems');
   expect(await run('notify', 'list')).toContain(url);

@@ -71,7 +71,7 @@ describe('a backup of a coordinator under load', () => {
     const writer = await client(/listening on (\S+),/.exec(served.stdout)?.[1] ?? '');
     const hammering = writeUntilDisconnected(writer);
     await eventually(() => readdirSync(data).some((name) => /^snapshot\.[0-9a-f]+$/.test(name)), {
-      what: 'a snapshot is there',
+      what: 'a snapshot is written',
       deadlineMs: 30_000,
     });
     const files = [join(directory, 'a.backup'), join(directory, 'b.backup')];

@@ -51,7 +51,7 @@ while :; do sleep 0.02; done`;
     await container.line(/buried/);
     const one = Number(spawnSync('ps', ['-o', 'pid=', '--ppid', `${container.pid}`], { encoding: 'utf8' }).stdout);
     process.kill(one, 'SIGTERM');
-    await eventually(() => !container.running, { what: 'it has ended' });
+    await eventually(() => !container.running, { what: 'the container exits' });
     expect(container.stdout).toBe('buried\nstopped\n');
     expect(await container.exited).toEqual({ code: 130, signal: null });
   },

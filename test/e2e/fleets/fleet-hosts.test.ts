@@ -108,7 +108,7 @@ test.each<[string, string, object]>([
     const directory = temporaryDirectory();
     const line = `touch ${directory}/runs; until [ -e ${directory}/release ]; do sleep 0.1; done`;
     const task = await stage.reeve.submitCommand(['/bin/sh', '-c', line], { repeat: 'once', queue: host });
-    await eventually(() => existsSync(join(directory, 'runs')), { what: 'it runs' });
+    await eventually(() => existsSync(join(directory, 'runs')), { what: 'the task starts' });
     const agent = stage.agentOf(host);
     agent.kill('SIGTERM');
     await agent.line(/agent_waits_for_once/, 30_000);

@@ -125,7 +125,7 @@ describe('reeve config', () => {
     await one.line(/billing\/max: 1 -> 2/);
     const halfway = async () => (await config('rollout', 'status', 'billing/max')).stdout;
     await eventually(async () => (await halfway()).includes('Applied by 1 of 1 targeted subscriber (2 in total)'), {
-      what: 'one of the two holds it',
+      what: 'one of the two subscribers applies the change',
       deadlineMs: 15_000,
     });
     expect(two.stdout).toBe('');
@@ -183,7 +183,7 @@ describe('reeve config', () => {
     });
     await done(['set', 'web/name=a"b']);
     await eventually(() => exec.stderr.includes('--check command failed'), {
-      what: 'it was refused',
+      what: 'the check rejects the change',
       deadlineMs: 15_000,
     });
     expect(await ask()).toEqual({ pid: before.pid, config: { name: 'two', hosts: ['a', 'b'] } });

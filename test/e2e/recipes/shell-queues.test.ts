@@ -97,9 +97,9 @@ describe('reeve queue', () => {
 
   test('processes items until it is stopped, and releases the current one', async () => {
     const worker = begin(['queue', 'take', '--follow', 'mails', '--', '/bin/sh', '-c', 'cat; echo; exec sleep 600']);
-    await eventually(async () => (await stats()).takers === 1, { what: 'it waits' });
+    await eventually(async () => (await stats()).takers === 1, { what: 'the consumer waits' });
     await run(['queue', 'put', 'mails', 'x']);
-    await eventually(() => worker.stdout === 'x\n', { what: 'it is running' });
+    await eventually(() => worker.stdout === 'x\n', { what: 'the command starts' });
     expect((await run(['queue', 'ls', 'mails'])).stdout).toMatch(/entry-100-0000000000 {2}taken/);
     worker.kill('SIGINT');
     expect((await worker.exited).code).toBe(130);
@@ -110,7 +110,7 @@ describe('reeve queue', () => {
     await run(['queue', 'put', 'mails', 'x']);
     const words = ['queue', 'take', '--session-timeout', '2s', 'mails', '--', '/bin/sh', '-c', 'cat; exec sleep 600'];
     const worker = begin(words);
-    await eventually(() => worker.stdout === 'x', { what: 'it is running' });
+    await eventually(() => worker.stdout === 'x', { what: 'the command starts' });
     worker.kill('SIGKILL');
     expect(await run(['queue', 'take', '--timeout', '15s', 'mails'])).toMatchObject({ code: 0, stdout: 'x\n' });
   });

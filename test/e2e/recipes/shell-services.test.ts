@@ -62,7 +62,7 @@ describe('reeve service', () => {
     atTestEnd(() => void silent.close());
     const { port } = silent.address() as AddressInfo;
     const child = new TestProcess(reeve(...words), { env: environment(`127.0.0.1:${port}`) });
-    await eventually(() => isAsked === 'yes', { what: 'it looks for a coordinator' });
+    await eventually(() => isAsked === 'yes', { what: 'the command tries to connect' });
     child.kill('SIGINT');
     expect(await child.exited).toEqual({ code: 130, signal: null });
     expect(child.stderr).toBe('reeve: Interrupted\n');

@@ -305,7 +305,7 @@ describe('znode watch', () => {
     await eventually(() => printedEvents(watching).at(-1) === 'stale', { what: 'the disconnection is detected' });
     await engine.start();
     await eventually(() => printedEvents(watching).at(-1) === 'ready', {
-      what: 'it follows again',
+      what: 'the watch resumes',
       deadlineMs: 20_000,
     });
     await eventually(() => witness.state === 'connected', { what: 'the witness is back' });
@@ -325,7 +325,7 @@ describe('znode watch', () => {
     await eventually(async () => (await sessions()) === 1, { what: 'the session has expired', deadlineMs: 30_000 });
     watching.kill('SIGCONT');
     await eventually(() => printedEvents(watching).filter((line) => line === 'ready').length === 2, {
-      what: 'it follows again',
+      what: 'the watch resumes',
       deadlineMs: 20_000,
     });
     // Some events may have reached the process before it was paused.

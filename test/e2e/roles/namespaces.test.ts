@@ -160,7 +160,7 @@ test('20 namespaces keep running while one of three masters is killed and anothe
   await everybodyWorks('all work without the second');
   b.resume();
   a.start();
-  await eventually(shares, { what: 'they share again', deadlineMs: 30_000 });
+  await eventually(shares, { what: 'the masters share the namespaces again', deadlineMs: 30_000 });
   await everybodyWorks('all work in the end');
   over.abort();
   await working;

@@ -121,7 +121,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       await startProcess(reeve(...watching), { ready: /Watching/ });
       const followers = () => client.getChildren('/reeve/config/followers');
       await eventually(async () => (await followers()).some((name) => name.startsWith('a-worker~')), {
-        what: 'it registers as a follower',
+        what: 'the worker subscribes to the configuration',
       });
       expect(await new AccessStore(client, '/reeve').openness(100_000)).toMatchObject({ open: 0 });
     },

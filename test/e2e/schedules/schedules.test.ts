@@ -75,7 +75,10 @@ describe('schedules', () => {
     await startMaster('told');
     const argv = ['/bin/sh', '-c', 'echo "$REEVE_SCHEDULE $REEVE_SCHEDULE_AT"'];
     await reeve.schedules.put('told', { everyMs: 1_000, times: 1, task: { argv } });
-    await eventually(async () => (await tasksOf('told')).size === 1, { what: 'its tick', deadlineMs: 20_000 });
+    await eventually(async () => (await tasksOf('told')).size === 1, {
+      what: 'the first tick is submitted',
+      deadlineMs: 20_000,
+    });
     const [[at, [task]]] = [...(await tasksOf('told'))] as [[number, [TaskSummary]]];
     const { stdout } = (await reeve.task(task.taskId).result()) as { stdout: string };
     expect(stdout).toBe(`told ${new Date(at).toISOString()}\n`);
@@ -144,7 +147,7 @@ describe('schedules', () => {
       expect(await states()).toBe(expected);
       writeFileSync(go, '');
       const areDone = async () => /^(succeeded ?){5}$/.test(await states());
-      await eventually(areDone, { what: 'all have ended', deadlineMs: 20_000 });
+      await eventually(areDone, { what: 'all tasks finish', deadlineMs: 20_000 });
       const skipped = ticks.map((tick) => ({ ...tick, skipped: 'succeeded' }));
       expect(await reeve.schedules.backfill('daily', week)).toEqual(skipped);
       expect(await reeve.schedules.backfill('daily', { ...week, from: '2026-01-07' })).toEqual(skipped.slice(2));
@@ -161,7 +164,7 @@ describe('schedules', () => {
     const task = { argv: ['/bin/sh', '-c', 'exit 3'] };
     await reeve.schedules.put('failing', { everyMs: 1_000, pauseAfterFailures: 2, task });
     const paused = async () => (await reeve.schedules.get('failing')).paused !== undefined;
-    await eventually(paused, { what: 'it pauses', deadlineMs: 20_000 });
+    await eventually(paused, { what: 'the schedule pauses', deadlineMs: 20_000 });
     const { counts, reason } = await reeve.schedules.get('failing');
     expect({ counts, reason }).toMatchObject({
       counts: { submitted: 2 },
@@ -169,7 +172,7 @@ describe('schedules', () => {
     });
     await reeve.schedules.resume('failing');
     const again = async () => (await reeve.schedules.get('failing')).counts.submitted === 4 && paused();
-    await eventually(again, { what: 'it fails as often again', deadlineMs: 20_000 });
+    await eventually(again, { what: 'the schedule reaches the failure limit again', deadlineMs: 20_000 });
     await reeve.schedules.delete('failing');
   }, 60_000);
 });

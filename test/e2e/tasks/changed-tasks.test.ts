@@ -69,7 +69,7 @@ describe('a bulk change from the CLI', () => {
     expect(lastOf(change.stdout)).toEqual({ done: TASKS, skipped: 0, failed: 0, tasks: TASKS });
     const starts = () => [...readLedgers(directory).values()].map((task) => task.starts.length);
     await eventually(() => starts().reduce((sum, one) => sum + one, 0) >= 2 * TASKS, {
-      what: 'all have run again',
+      what: 'all tasks are retried',
       deadlineMs: 120_000,
     });
     await eventually(haveFailed, { what: 'all have failed again', deadlineMs: 120_000 });
@@ -81,7 +81,7 @@ describe('a bulk change from the CLI', () => {
     const words = ['cancel', '--queue', 'slow', '--yes', '--reason', 'not needed'];
     const broken = begin(...words, '--per-second', '10', '--log-level', 'debug');
     await eventually(async () => (await countOf('cancelled', 'slow')) > 0, {
-      what: 'it has started',
+      what: 'the bulk change starts',
       deadlineMs: 40_000,
     });
     broken.kill('SIGINT');

@@ -79,7 +79,7 @@ describe('child tasks', () => {
     async () => {
       const worker = await work('steps');
       parent = await session.submit('steps', { log, until }, { queue: 'steps' });
-      await eventually(() => notes().includes('attempt 1'), { what: 'they have ended', deadlineMs: RESULT_MS });
+      await eventually(() => notes().includes('attempt 1'), { what: 'the children finish', deadlineMs: RESULT_MS });
       await worker.kill();
       await work('steps');
       writeFileSync(until, '');

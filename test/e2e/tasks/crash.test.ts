@@ -56,11 +56,11 @@ describe('after kill -9, without waiting for the session to expire,', () => {
     const directory = temporaryDirectory();
     const line = 'touch begun; until [ -e release ]; do sleep 0.1; done; echo "$REEVE_ATTEMPT" >> ended';
     const task = await reeve.submitCommand(['sh', '-c', line], { cwd: directory });
-    await eventually(() => existsSync(join(directory, 'begun')), { what: 'it has started' });
+    await eventually(() => existsSync(join(directory, 'begun')), { what: 'the task starts' });
     await start('worker', 'w2', '--commands');
     await first.kill();
     const moved = async () => (await task.describe()).assignment?.workerId.startsWith('w2');
-    await eventually(moved, { what: 'it has moved', deadlineMs: SOON_MS });
+    await eventually(moved, { what: 'the task is reassigned', deadlineMs: SOON_MS });
     writeFileSync(join(directory, 'release'), '');
     await task.result();
     expect(readFileSync(join(directory, 'ended'), 'utf8')).toBe('2\n');

@@ -38,7 +38,7 @@ const isDrained = async () => (await it.ask<{ workers: { drain?: object }[] }>('
 describe('a drained host', () => {
   test('finishes its tasks and gets no new ones, with or without an agent', async () => {
     const running = await submit('wait');
-    await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'it runs' });
+    await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'the task starts' });
     expect(await run('hosts', 'drain', host, '--reason', 'new disk')).toBe(
       `${host}  drained; its workers take no new tasks\n`,
     );
@@ -95,12 +95,12 @@ describe('a drained host', () => {
     expect(await isDrained()).toMatchObject({ reason: 'a loud fan' });
     await page.getByRole('button', { name: 'Undo' }).press('Enter');
     await page.getByRole('button', { name: `Drain host ${host}` }).waitFor();
-    await eventually(async () => (await isDrained()) === undefined, { what: 'it takes tasks again' });
+    await eventually(async () => (await isDrained()) === undefined, { what: 'the host is resumed' });
     await change({ forMs: 3_600_000 });
     await page.getByRole('button', { name: `Resume host ${host}` }).press('Enter');
     await page.getByText(`Host ${host} resumed.`).waitFor();
     await page.getByRole('button', { name: 'Undo' }).press('Enter');
-    await eventually(isDrained, { what: 'it is drained for the rest of the hour' });
+    await eventually(isDrained, { what: 'the host is drained for the rest of the hour' });
     expect(await isDrained()).toMatchObject({ until: expect.any(Number) });
     await page.close();
   });

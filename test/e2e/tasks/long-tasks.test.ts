@@ -60,7 +60,7 @@ test(
     await eventually(() => changes.length > 0, { what: 'the watch is armed' });
     const task = await session.submit('index', { pages: 8, stopAt: 4, until, log });
     const isAtFour = async () => (await task.describe()).progress?.fraction === 0.5;
-    await eventually(isAtFour, { what: 'it is at the fourth page', deadlineMs: 20_000 });
+    await eventually(isAtFour, { what: 'the task reaches the fourth page', deadlineMs: 20_000 });
     const shown = new TestProcess(reeve('tasks', 'get', task.taskId, '--connect', coordinator.address), {});
     await shown.exited;
     expect(shown.stdout).toMatch(/state +running {2}attempt 1 on first-\w+, 50 %, page 4 of 8/);
@@ -94,7 +94,7 @@ test(
     ]);
     const running = await session.submitCommand(['sleep', '1000']);
     await eventually(async () => (await running.describe()).state === 'running', {
-      what: 'it runs',
+      what: 'the task starts',
       deadlineMs: 20_000,
     });
     const waiting = await session.submit('fail', { times: 0 }, { delayMs: 3_600_000 });
@@ -139,7 +139,7 @@ test(
     const words = ['tasks', 'logs', task.taskId, '--follow', '--connect', coordinator.address];
     const follower = new TestProcess(reeve(...words), {});
     await eventually(() => follower.stdout === 'attempt 1\n', {
-      what: 'it prints its initial listing',
+      what: 'the command prints the first line',
       deadlineMs: 20_000,
     });
     expect(await logsOf(task.taskId)).toBe('attempt 1\n');

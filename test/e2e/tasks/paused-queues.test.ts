@@ -35,7 +35,7 @@ async function submit(handler: string): Promise<string> {
 describe('a paused queue', () => {
   test('assigns no tasks, shows who paused it and why, and lets running tasks finish', async () => {
     const running = await submit('wait');
-    await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'it runs' });
+    await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'the task starts' });
     await run('queues', 'pause', 'default', '--reason', 'disk full');
     expect(await run('queues', 'list')).toMatch(/default +0 +1 .*by .+@.+: disk full/);
     const waiting = await submit('add');
@@ -66,7 +66,7 @@ describe('a paused queue', () => {
     expect(await run('queues', 'list')).toMatch(/LATENCY ALERT.*\n.*default +0 +0 +0 +1\.0 s/);
     const held = await submit('add');
     const late = async () => (await it.ask<Overview>('/overview')).problems.filter(({ code }) => code === 'late');
-    await eventually(async () => (await late()).length > 0, { what: 'it is late' });
+    await eventually(async () => (await late()).length > 0, { what: 'the queue latency exceeds its threshold' });
     expect(await late()).toMatchObject([{ message: expect.stringMatching(/^Queue default .* more than 1s, /) }]);
     expect(await it.ask('/queues/default', { lateMs: 60_000 }, 'PATCH')).toMatchObject({ lateMs: 60_000, limit: 0 });
     expect(await late()).toEqual([]);
@@ -82,7 +82,7 @@ describe('a paused queue', () => {
     expect(await it.ask(`/queues/${long}`, { limit: false }, 'PATCH')).toEqual({ queue: long });
     const held = await submit('add');
     await eventually(async () => /limit is 0/.test(JSON.stringify(await it.ask(`/tasks/${held}`))), {
-      what: 'it is held',
+      what: 'the task is blocked by the limit',
     });
     expect(await run('config', 'get', 'queues/default/limit')).toBe('0\n');
     expect(await change({ limit: false })).toEqual({ queue: 'default' });
@@ -117,7 +117,7 @@ describe('a paused queue', () => {
     expect(await paused()).toMatchObject([{ queue: 'images', paused: { by: expect.stringMatching(/^test-/) } }]);
     await page.getByRole('button', { name: 'Resume queue images' }).press('Enter');
     await page.getByRole('button', { name: 'Pause queue images' }).waitFor();
-    await eventually(async () => (await paused()).length === 0, { what: 'it continues' });
+    await eventually(async () => (await paused()).length === 0, { what: 'the queue is resumed' });
     await page.getByText('Queue images resumed.').waitFor();
     await page.getByRole('button', { name: 'Undo' }).press('Enter');
     await page.getByText(/^Paused by test-\S+ since .*: a bad release$/).waitFor();

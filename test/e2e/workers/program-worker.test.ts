@@ -162,7 +162,7 @@ describe('an in-process worker', () => {
       const task = await reeve.submit('hold', null, { queue: 'lost' });
       await eventually(() => fences.length === 1, { what: 'the first attempt runs' });
       proxy.stall('to_server', 'to_client');
-      await eventually(() => reasons.length === 1, { what: 'it is stopped', deadlineMs: 10_000 });
+      await eventually(() => reasons.length === 1, { what: 'the attempt is aborted', deadlineMs: 10_000 });
       proxy.cut();
       proxy.resume();
       expect(await task.result({ timeoutMs: 30_000 })).toBe('again');

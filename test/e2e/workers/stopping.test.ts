@@ -52,7 +52,7 @@ describe.each([
   test('leaves no child process running when it is killed', async () => {
     const { box, started } = await begin();
     process.kill(box.pid as number, 'SIGKILL');
-    await eventually(() => !started.some(isAlive), { what: 'all of them have ended', deadlineMs: 20_000 });
+    await eventually(() => !started.some(isAlive), { what: 'all child processes exit', deadlineMs: 20_000 });
   });
 });
 

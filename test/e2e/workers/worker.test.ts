@@ -243,7 +243,7 @@ describe('worker shutdown', () => {
       await eventually(isBack, { what: 'the unstarted assignment is requeued' });
       const late = await stage.handle(workerId, 'wait', 'late');
       const isLateBack = async () => !(await stage.isAssigned(workerId, late));
-      await eventually(isLateBack, { what: 'so is one that comes during the drain' });
+      await eventually(isLateBack, { what: 'a task assigned during the drain is requeued' });
       stage.release('running');
       expect(await stage.process.exited).toEqual({ code: 0, signal: null });
       expect(await stage.status(running)).toMatchObject({ outcome: 'succeeded' });

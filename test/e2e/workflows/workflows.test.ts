@@ -139,7 +139,10 @@ describe('a workflow', () => {
         clean: { ...sh('sleep 0.2; echo clean'), after: 'long', run: 'finished' },
       } as const;
       const run = await reeve.workflows.submit('ended', { steps });
-      await eventually(async () => (await stepsOf(run)).long === 'running', { what: 'it runs', deadlineMs: 30_000 });
+      await eventually(async () => (await stepsOf(run)).long === 'running', {
+        what: 'the long step starts',
+        deadlineMs: 30_000,
+      });
       const holder = await holderOf(run, workers);
       await holder.stop();
       await eventually(async () => (await holderOf(run, workers)) !== holder, {
@@ -147,7 +150,7 @@ describe('a workflow', () => {
         deadlineMs: 30_000,
       });
       await eventually(async () => (await stepsOf(run)).long === 'running', {
-        what: 'it runs again',
+        what: 'the long step restarts',
         deadlineMs: 30_000,
       });
       await run.cancel({ reason: 'enough' });

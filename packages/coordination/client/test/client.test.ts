@@ -53,7 +53,7 @@ test('a reconnect sends the session id, its password and the last zxid seen', as
   });
   await client.exists('/a');
   server.cut();
-  await eventually(() => states.length === 3, { what: 'it is connected again' });
+  await eventually(() => states.length === 3, { what: 'the client reconnects' });
   expect(server.hellos).toMatchObject([
     { sessionId: NO_SESSION, lastZxidSeen: 0 },
     { sessionId: aSession, lastZxidSeen: 1, password },
@@ -208,7 +208,7 @@ test('the client reconnects when the server fails to restore its watches', async
   });
   await client.exists('/a', { watch: () => undefined });
   server.cut();
-  await eventually(() => states.length === 5, { what: 'it is connected a third time' });
+  await eventually(() => states.length === 5, { what: 'the client connects a third time' });
   expect(states).toEqual(['connected', 'suspended', 'connected', 'suspended', 'connected']);
 });
 
@@ -222,7 +222,7 @@ test('watch events carry the zxid that the server sends', async () => {
     },
   });
   await client.watch('/a', 'persistent_recursive', (event) => told.push(event));
-  await eventually(() => told.length === 1, { what: 'the event is told' });
+  await eventually(() => told.length === 1, { what: 'the event is delivered' });
   expect(told).toEqual([{ type: 'created', path: '/a/b', zxid: 77 }]);
 });
 
@@ -268,10 +268,10 @@ test('one AbortSignal aborts many requests through a single listener', async () 
 
 test('the client uses the negotiated session timeout but requests the configured one on reconnect', async () => {
   const { client, server, states } = await open({ connect: (_, nth) => ({ timeoutMs: nth * 1_000 }) });
-  await eventually(() => client.state === 'connected', { what: 'it is connected' });
+  await eventually(() => client.state === 'connected', { what: 'the client connects' });
   expect(client.sessionTimeoutMs).toBe(1_000);
   server.cut();
-  await eventually(() => states.length === 3, { what: 'it is connected again' });
+  await eventually(() => states.length === 3, { what: 'the client reconnects' });
   expect(client.sessionTimeoutMs).toBe(2_000);
   expect(server.hellos.map(({ timeoutMs }) => timeoutMs)).toEqual([10_000, 10_000]);
 });
@@ -283,7 +283,7 @@ test.each([
   const { client, server, states } = await open({ connect: (_, nth) => (nth % 3 === 0 ? {} : refusal) });
   await client.connected();
   server.cut();
-  await eventually(() => states.length === 3, { what: 'it is connected again' });
+  await eventually(() => states.length === 3, { what: 'the client reconnects' });
   expect(states).toEqual(['connected', 'suspended', 'connected']);
   expect(client.sessionId).toBe(aSession);
 });
@@ -330,7 +330,7 @@ test('a watch iterator that falls too far behind throws watch_overflow', async (
     told += 1;
   });
   const events = watch[Symbol.asyncIterator]();
-  await eventually(() => told > 16_384, { what: 'all events are told' });
+  await eventually(() => told > 16_384, { what: 'all events are delivered' });
   await expect(events.next()).rejects.toMatchObject({ code: 'watch_overflow' });
   expect(await events.next()).toMatchObject({ done: true });
 });
@@ -356,7 +356,7 @@ test('watches added while removeWatches is in flight are registered again and su
   const arming = client.watch('/a', 'persistent', tellAs('kept'));
   await Promise.all([removing, reading, arming]);
   await client.sync('/');
-  await eventually(() => told.includes('kept: data_changed'), { what: 'the events are told' });
+  await eventually(() => told.includes('kept: data_changed'), { what: 'the events are delivered' });
   expect(told).toEqual(['kept: children_changed', 'once: data_changed', 'kept: data_changed']);
   expect(server.received.map(({ op, body }) => [op, body]).slice(2, 5)).toEqual([
     ['removeWatches', { path: '/a', type: 3 }],
@@ -377,7 +377,7 @@ test('a rejected removeWatches keeps the watches', async () => {
   await client.watch('/a', 'persistent_recursive', ({ path }) => told.push(path));
   await expect(client.removeWatches('/a', 'any')).rejects.toMatchObject({ code: 'no_watcher' });
   await client.exists('/a', { watch: () => undefined });
-  await eventually(() => told.length === 1, { what: 'the event is told' });
+  await eventually(() => told.length === 1, { what: 'the event is delivered' });
   expect(server.received.at(-1)?.body).toMatchObject({ path: '/a', watch: false });
 });
 

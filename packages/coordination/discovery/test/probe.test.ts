@@ -70,7 +70,7 @@ describe('health checks', () => {
     const pid = await eventually(written, { what: 'the command has started another' });
     hurry.abort();
     await expect(checked).rejects.toMatchObject({ code: 'probe_failed' });
-    await eventually(() => !isRunning(pid), { what: 'what it has started is gone' });
+    await eventually(() => !isRunning(pid), { what: "the check's child process exits" });
   });
 });
 
@@ -105,11 +105,11 @@ describe('Probe', () => {
     const probe = new Probe({ check, intervalMs: 1 });
     probe.events.subscribe((event) => told.push(event));
     probe.start();
-    await eventually(() => looks > 3, { what: 'it is looked several times' });
+    await eventually(() => looks > 3, { what: 'the probe runs several times' });
     isWell = false;
-    await eventually(() => told.length === 2, { what: 'it is told to be unwell' });
+    await eventually(() => told.length === 2, { what: 'the probe reports unhealthy' });
     isWell = true;
-    await eventually(() => told.length === 3, { what: 'it is told to be well' });
+    await eventually(() => told.length === 3, { what: 'the probe reports healthy' });
     await probe.stop();
     const looked = looks;
     expect(told).toEqual([{ kind: 'well' }, { kind: 'unwell', cause: expect.any(Error) }, { kind: 'well' }]);
@@ -121,7 +121,7 @@ describe('Probe', () => {
     const probe = new Probe({ check: () => new Promise(() => undefined), intervalMs: 1, timeoutMs: 5 });
     probe.events.subscribe((event) => told.push(event));
     probe.start();
-    await eventually(() => told.length === 1, { what: 'it is told to be unwell' });
+    await eventually(() => told.length === 1, { what: 'the probe reports unhealthy' });
     expect(told[0]).toMatchObject({ kind: 'unwell', cause: { message: 'health check timed out after 5 ms' } });
     await probe.stop();
   });

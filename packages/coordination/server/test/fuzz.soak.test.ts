@@ -126,7 +126,7 @@ test(
     );
     await Promise.all([writer.destroy(), watcher.destroy()]);
     await settled(server.port);
-    await eventually(() => openDescriptors(server) <= descriptors, { what: 'every connection is let go' });
+    await eventually(() => openDescriptors(server) <= descriptors, { what: 'the server closes every connection' });
     const before = await everything(server.port);
     expect(before.length).toBeGreaterThan(10);
     expect(await server.child.stop(20_000)).toEqual({ code: 0, signal: null });

@@ -62,7 +62,7 @@ async function apart([first, second]: [TestPeer, TestPeer], reason: string): Pro
   second.notify(1, 1);
   second.dial(1);
   await eventually(() => first.warnings.join('\n').includes(reason), { what: `the first says: ${reason}` });
-  await eventually(() => second.warnings.length > 0, { what: 'the second says something too' });
+  await eventually(() => second.warnings.length > 0, { what: 'the second member logs a warning' });
   expect([first.links, first.notifications, second.links]).toEqual([[], [], []]);
 }
 
@@ -71,7 +71,7 @@ async function together([first, second]: [TestPeer, TestPeer]): Promise<void> {
   await second.follow(first);
   second.say('hello');
   await first.hasHeard('hello');
-  await eventually(() => first.notifications.length > 0, { what: 'the vote came' });
+  await eventually(() => first.notifications.length > 0, { what: 'the vote arrives' });
   expect([first.warnings, second.warnings]).toEqual([[], []]);
 }
 
@@ -129,7 +129,7 @@ describe('TLS between members', () => {
     second.dial(1);
     second.notify(1, 1);
     await eventually(() => first.warnings.join().includes('invalid certificate'), {
-      what: 'the first says so',
+      what: 'the first member logs a warning',
     });
     expect([first.links, first.notifications]).toEqual([[], []]);
   });
@@ -166,7 +166,7 @@ describe('TLS between members', () => {
     const [first, second] = await pair({ tls: tls() }, {});
     second.dial(1);
     await eventually(() => first.warnings.join().includes('TLS handshake with a member failed'), {
-      what: 'the first says so',
+      what: 'the first member logs a warning',
     });
     expect([first.links, second.links]).toEqual([[], []]);
   });
@@ -206,9 +206,9 @@ describe('an ensemble without authentication', () => {
   test('admits a member as soon as it is added', async () => {
     const [first, second] = await strangers();
     second.dial(1);
-    await eventually(() => second.warnings.length > 0, { what: 'it is refused' });
+    await eventually(() => second.warnings.length > 0, { what: 'the second member is rejected' });
     first.peers.reconfigured({ version: 1, members: [{ id: 2, role: 'participant', place: second.place }] });
-    await eventually(() => first.links.length > 0, { what: 'it follows' });
+    await eventually(() => first.links.length > 0, { what: 'the link opens' });
   });
 
   test('logs a warning unless all members are on loopback', async () => {
@@ -231,7 +231,7 @@ describe('member ids', () => {
     twin.peers.reconfigured({ version: 1, members: [leader] });
     twin.dial(2);
     await eventually(() => first.warnings.join().includes('expected a different member at this address'), {
-      what: 'the first says so',
+      what: 'the first member logs a warning',
     });
     await eventually(
       () => twin.warnings.join().includes('rejected this one (the peer): the peer expected a different'),
@@ -247,7 +247,7 @@ describe('member ids', () => {
     const third = await TestPeer.start(3, membership);
     third.peers.reconfigured({ version: 1, members: [{ id: 2, role: 'participant', place: first.place }] });
     third.notify(2, 1);
-    await eventually(() => first.warnings.length > 0, { what: 'the first says so' });
+    await eventually(() => first.warnings.length > 0, { what: 'the first member logs a warning' });
     expect(first.notifications).toEqual([]);
   });
 });

@@ -15,7 +15,7 @@ describe('election notifications', () => {
     const third = await TestPeer.start(3, membership);
     second.notify(3, 6);
     await eventually(() => second.notifications.length === 1 && third.notifications.length === 2, {
-      what: 'everybody was told',
+      what: 'every member receives the notification',
     });
     const vote = { leader: 1, epoch: 3, zxid: 3 * 2 ** 32 + 7 };
     expect(second.notifications).toEqual([
@@ -29,7 +29,7 @@ describe('election notifications', () => {
     const first = await TestPeer.start(1, membership);
     for (const round of [1, 2, 3]) first.notify(2, round);
     const second = await TestPeer.start(2, membership);
-    await eventually(() => second.notifications.length > 0, { what: 'it was told' });
+    await eventually(() => second.notifications.length > 0, { what: 'the notification arrives' });
     expect(second.notifications.map(({ round }) => round)).toEqual([3]);
   });
 
@@ -38,11 +38,11 @@ describe('election notifications', () => {
     const first = await TestPeer.start(1, membership);
     const second = await TestPeer.start(2, membership);
     first.notify(2, 1);
-    await eventually(() => second.notifications.length === 1, { what: 'it was told' });
+    await eventually(() => second.notifications.length === 1, { what: 'the notification arrives' });
     second.peers.stop();
     first.notify(2, 2);
     const again = await TestPeer.start(2, membership);
-    await eventually(() => again.notifications.at(-1)?.round === 2, { what: 'it was told again' });
+    await eventually(() => again.notifications.at(-1)?.round === 2, { what: 'the notification is resent' });
   });
 });
 
@@ -65,7 +65,7 @@ describe('a link', () => {
     const learner = await TestPeer.start(2, membership);
     learner.dial(1);
     const leader = await TestPeer.start(1, membership);
-    await eventually(() => leader.links.length > 0 && learner.links.length > 0, { what: 'there is a link' });
+    await eventually(() => leader.links.length > 0 && learner.links.length > 0, { what: 'the link opens' });
   });
 
   test('is not retried after dialling is cancelled', async () => {
@@ -74,7 +74,7 @@ describe('a link', () => {
     learner.dial(1);
     learner.dial(3);
     const [first, third] = [await TestPeer.start(1, membership), await TestPeer.start(3, membership)];
-    await eventually(() => third.links.length > 0, { what: 'there is a link' });
+    await eventually(() => third.links.length > 0, { what: 'the link opens' });
     expect(first.links).toEqual([]);
   });
 
@@ -84,7 +84,9 @@ describe('a link', () => {
     await learner.follow(leader);
     leader.say('last');
     leader.peers.perform(outbox({ closing: [leader.lastLink ?? 0] }));
-    await eventually(() => learner.links.includes('closed') && leader.links.includes('closed'), { what: 'both know' });
+    await eventually(() => learner.links.includes('closed') && leader.links.includes('closed'), {
+      what: 'both ends close the link',
+    });
     expect(learner.heard).toEqual(['last']);
   });
 });
@@ -148,7 +150,7 @@ describe('a snapshot', () => {
     leader.saySnapshot('before', source, 'behind');
     await learner.hasHeard('before');
     learner.peers.stop();
-    await eventually(() => leader.links.includes('closed'), { what: 'the leader knows' });
+    await eventually(() => leader.links.includes('closed'), { what: 'the leader closes the link' });
     expect(isOver).toBe(true);
   });
 });
@@ -173,7 +175,7 @@ describe('a misbehaving member', () => {
   test('is detected immediately when killed, and can be dialled again', async () => {
     const [leader, learner, membership] = await linked();
     leader.peers.stop();
-    await eventually(() => learner.links.includes('closed'), { what: 'the learner knows' });
+    await eventually(() => learner.links.includes('closed'), { what: 'the learner closes the link' });
     const again = await TestPeer.start(1, membership);
     await learner.follow(again);
     expect(learner.links).toEqual(['dialled 1', 'closed', 'dialled 1']);
@@ -248,13 +250,13 @@ describe('a black-holed connection', () => {
     const seen = { version: 0, members: [one, { ...two, place }] } as Membership;
     const first = await TestPeer.start(1, seen);
     first.notify(2, 1);
-    await eventually(() => second.notifications.length === 1, { what: 'it was told' });
+    await eventually(() => second.notifications.length === 1, { what: 'the notification arrives' });
     const accepted = proxy.accepted;
     proxy.stall();
     first.notify(2, 2);
-    await eventually(() => proxy.accepted > accepted, { what: 'there is another connection' });
+    await eventually(() => proxy.accepted > accepted, { what: 'the member reconnects' });
     proxy.resume();
-    await eventually(() => second.notifications.at(-1)?.round === 2, { what: 'it was told again' });
+    await eventually(() => second.notifications.at(-1)?.round === 2, { what: 'the notification is resent' });
   });
 });
 
@@ -270,7 +272,7 @@ describe('a membership change', () => {
     first.peers.reconfigured({ version: 5, members: membership.members.filter(({ id }) => id !== 2) });
     first.notify(2, 1);
     first.notify(3, 2);
-    await eventually(() => third.notifications.length === 1, { what: 'the new one was told' });
+    await eventually(() => third.notifications.length === 1, { what: 'the new member receives the notification' });
     expect(second.notifications).toEqual([]);
   });
 });

@@ -37,7 +37,7 @@ async function start(
 }
 
 const serves = (coordinator: Coordinator) =>
-  eventually(() => coordinator.report().isServing, { what: 'it serves', deadlineMs: 20_000 });
+  eventually(() => coordinator.report().isServing, { what: 'the coordinator serves', deadlineMs: 20_000 });
 
 /** Starts two members and purges their logs, so that the third will need a snapshot. */
 async function twoAndALate(): Promise<{ readonly membership: Membership; readonly seats: readonly Seat[] }> {
@@ -60,7 +60,7 @@ describe("a member that cannot install its leader's snapshot", () => {
     const late = await start(seats[2] as Seat, membership, { disk, onFailed: (error) => void failures.push(error) });
     disk.failingToMake = 'EROFS';
     for (const seat of seats.slice(0, 2)) await start(seat, membership);
-    await eventually(() => failures.length === 1, { what: 'it says that it failed', deadlineMs: 30_000 });
+    await eventually(() => failures.length === 1, { what: 'the reload reports a failure', deadlineMs: 30_000 });
     expect(failures).toEqual([expect.objectContaining({ message: expect.stringContaining('EIO') })]);
     expect(late.report().isServing).toBe(false);
     await late.stop();
@@ -77,7 +77,7 @@ describe("a member that cannot install its leader's snapshot", () => {
     const tries: string[] = [];
     const logger: Logger = { ...silent, error: (_facts, message) => void tries.push(message) };
     const late = await start(seats[2] as Seat, membership, { disk, logger });
-    await eventually(() => tries.length > 1, { what: 'it tried several times', deadlineMs: 30_000 });
+    await eventually(() => tries.length > 1, { what: 'the reload is retried', deadlineMs: 30_000 });
     expect(new Set(tries)).toEqual(new Set(["cannot write the leader's snapshot; restarting from disk"]));
     disk.failing = undefined;
     await serves(late);
@@ -95,7 +95,7 @@ test('a member that cannot persist its epoch does not follow until a retry succe
   const complaints: string[] = [];
   const logger: Logger = { ...silent, error: (_facts, message) => void complaints.push(message) };
   const hindered = await start(one, membership, { logger });
-  await eventually(() => complaints.length > 1, { what: 'it tried and tried again' });
+  await eventually(() => complaints.length > 1, { what: 'the reload fails repeatedly' });
   expect(complaints[0]).toBe('cannot save the epoch, session secret or membership; restarting');
   expect(hindered.report().isServing).toBe(false);
   rmdirSync(obstacle);

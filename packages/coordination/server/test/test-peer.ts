@@ -126,7 +126,7 @@ export class TestPeer {
   async follow(leader: TestPeer): Promise<void> {
     const [own, others] = [this.links.length, leader.links.length];
     this.dial(leader.id);
-    await eventually(() => this.links.length > own && leader.links.length > others, { what: 'there is a link' });
+    await eventually(() => this.links.length > own && leader.links.length > others, { what: 'the link opens' });
   }
 
   /** Sends messages over the latest link, in one turn. */

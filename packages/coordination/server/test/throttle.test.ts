@@ -31,7 +31,7 @@ async function answerBehind(given: Partial<GivenConfig>): Promise<string> {
   const read = reader.request('exists', { path: '/', watch: false });
   await fourLetterWord(port, 'ruok');
   const since = Date.now();
-  await eventually(() => Date.now() > since + 5, { what: 'a while goes by' });
+  await eventually(() => Date.now() > since + 5, { what: 'the clock advances' });
   disk.release();
   expect((await write).error).toBe('ok');
   return (await read).error;

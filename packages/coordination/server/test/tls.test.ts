@@ -188,7 +188,7 @@ describe('TLS handshakes', () => {
     await silent.destroy();
     await eventually(async () => (await secured(securePort, as(alice))).welcome !== undefined, {
       deadlineMs: 5_000,
-      what: 'there is room for a handshake again',
+      what: 'the server accepts a handshake again',
     });
   });
 
@@ -246,7 +246,7 @@ describe('changed credential files', () => {
     writeFileSync(file, 'no key at all');
     await eventually(() => said.some((line) => line.includes('keeping the previous ones')), {
       deadlineMs: 15_000,
-      what: 'the log says so',
+      what: 'the failed reload is logged',
     });
     expect((await secured(securePort, as(alice))).welcome?.timeoutMs).toBe(10_000);
   });

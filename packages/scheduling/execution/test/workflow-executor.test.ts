@@ -57,7 +57,7 @@ test('a workflow fails when a read that it depends on is refused', async () => {
   const task = { handler: 'work' };
   // After another step has failed, a step is skipped only if it is known not to have started.
   pool.add(executionOf({ bad: { task }, good: { task }, next: { task, after: 'good' } }));
-  const end = await eventually(() => ends[0], { what: 'it ends' });
+  const end = await eventually(() => ends[0], { what: 'the workflow finishes' });
   expect(end).toMatchObject({
     kind: 'failed',
     error: { message: 'The workflow cannot continue: nobody may read that' },
@@ -73,6 +73,6 @@ test('the progress notes of a workflow have the usual length limit', async () =>
   );
   const names = Array.from({ length: 9 }, (_, at) => `${'long'.repeat(10)}${at}`);
   pool.add(executionOf(Object.fromEntries(names.map((name) => [name, { task: { handler: 'work' } }]))));
-  await eventually(() => ends[0], { what: 'it ends' });
+  await eventually(() => ends[0], { what: 'the workflow finishes' });
   expect(Math.max(...notes.map(({ length }) => length))).toBe(120);
 });

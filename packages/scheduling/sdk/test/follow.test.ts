@@ -143,7 +143,7 @@ describe('watch()', () => {
     await stage.finish([taskId], { outcome: 'cancelled' });
     await stage.client.delete(stage.layout.assignment('w-watch', taskId));
     await reeve.task(taskId).retry();
-    await eventually(() => seen.at(-1)?.kind === 'waiting' && seen.length > 6, { what: 'all changes are told' });
+    await eventually(() => seen.at(-1)?.kind === 'waiting' && seen.length > 6, { what: 'all changes are reported' });
     abort.abort();
     await watching;
     expect(seen.map((change) => ('reason' in change ? `${change.kind}: ${change.reason}` : change.kind))).toEqual([

@@ -244,7 +244,7 @@ describe('submit()', () => {
     proxy.stall('to_client');
     const submitting = far.submit('resize', { file: 'a' }, { id });
     const isThere = async () => (await stage.client.exists(stage.layout.task(id))) !== undefined;
-    await eventually(isThere, { what: 'it is there' });
+    await eventually(isThere, { what: 'the task is stored' });
     proxy.cut();
     proxy.resume();
     const again = await reeve.submit('resize', { file: 'a' }, { id });

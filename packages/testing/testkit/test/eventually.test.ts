@@ -3,7 +3,7 @@ import { eventually } from '@reeve/testkit';
 
 test('eventually() returns the first truthy value', async () => {
   let polls = 0;
-  expect(await eventually(() => (++polls < 3 ? undefined : 'done'), { what: 'it is done' })).toBe('done');
+  expect(await eventually(() => (++polls < 3 ? undefined : 'done'), { what: 'the third poll succeeds' })).toBe('done');
 });
 
 test('eventually() reports the expected event and the last error on timeout', async () => {

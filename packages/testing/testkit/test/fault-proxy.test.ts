@@ -52,7 +52,7 @@ test('stall() buffers data until resume()', async () => {
   await eventually(() => received() === 'a', { what: 'the echo arrives' });
   proxy.stall('to_client');
   socket.write('b');
-  await eventually(() => socket.bytesWritten === 2, { what: 'it is sent' });
+  await eventually(() => socket.bytesWritten === 2, { what: 'the data is sent' });
   expect(received()).toBe('a');
   proxy.resume();
   await eventually(() => received() === 'ab', { what: 'the rest arrives' });

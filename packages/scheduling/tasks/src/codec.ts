@@ -1,9 +1,9 @@
 import { CodedError, isNestedDeeper, jsonProblem } from '@reeve/base';
 import type { Stat, Znode } from '@reeve/client';
-import type { ZodError } from 'zod';
+import { compile, type ZodError, type ZodType } from 'zod';
 import { toSpecVersion } from './features.ts';
 import { isQueueName } from './queue-name.ts';
-import { schemas } from './schemas.ts';
+import { optionalSpecFields, schemas } from './schemas.ts';
 import {
   type Assignment,
   type BatchRecord,
@@ -107,36 +107,12 @@ export function decodeSpec(data: Uint8Array | null): TaskSpec {
 }
 
 function toSpec(raw: Raw): TaskSpec {
-  const spec: Unchecked<TaskSpec> = {
-    work: raw.work,
-    queue: raw.queue ?? SPEC_DEFAULTS.queue,
-    priority: raw.priority ?? SPEC_DEFAULTS.priority,
-    notBefore: raw.notBefore ?? SPEC_DEFAULTS.notBefore,
-    timeoutMs: raw.timeoutMs ?? SPEC_DEFAULTS.timeoutMs,
-    retry: raw.retry ?? SPEC_DEFAULTS.retry,
-    explicit: raw.explicit,
-    repeat: raw.repeat ?? SPEC_DEFAULTS.repeat,
-    keys: raw.keys,
-    unique: raw.unique,
-    on: raw.on,
-    memoryMb: raw.memoryMb,
-    needs: raw.needs,
-    startWithinMs: raw.startWithinMs,
-    deadlineMs: raw.deadlineMs,
-    shard: raw.shard,
-    tags: raw.tags,
-    schedule: raw.schedule,
-    parent: raw.parent,
-    attached: raw.attached,
-    retryOf: raw.retryOf,
-    by: raw.by,
-    notify: raw.notify,
-    trace: raw.trace,
-    moved: raw.moved,
-    position: raw.position,
-    submittedAt: raw.submittedAt,
-  };
-  return plainSpec(spec) ?? validate('spec', omitUndefined(spec));
+  return plainSpec(raw, SPEC_DEFAULTS) ?? validate('spec', withDefaults(raw));
+}
+
+function withDefaults(raw: Raw): Raw {
+  for (const [name, value] of Object.entries(SPEC_DEFAULTS)) raw[name] ??= value;
+  return raw;
 }
 
 /** A manual change to a waiting task: a new queue, or the removal of its delay. */
@@ -150,7 +126,7 @@ export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer
 
 /** Returns the first problem that a reader would find in a spec, or `undefined` if it is valid. */
 export function validateSpec(spec: TaskSpec): string | undefined {
-  return plainSpec(spec as Unchecked<TaskSpec>) === undefined ? findIssue('spec', spec) : undefined;
+  return plainSpec(spec as TaskSpec & Raw, {}) === undefined ? findIssue('spec', spec) : undefined;
 }
 
 /** Encodes an assignment. Embedding the task's znode saves the worker a read. */
@@ -340,15 +316,21 @@ function parse(record: RecordName, data: Uint8Array): Raw {
   throw new RecordError({ code: 'record_invalid', record, issue: 'it is not a JSON object' });
 }
 
-/** Optional fields must be absent, not undefined. */
-function omitUndefined(raw: object): object {
-  return Object.fromEntries(Object.entries(raw).filter(([, value]) => value !== undefined));
-}
-
 function validate<K extends RecordName>(record: K, raw: object): Records[K] {
-  const parsed = schemas[record].safeParse(raw);
+  const parsed = compiled(schemas[record]).safeParse(raw);
   if (parsed.success) return parsed.data;
   throw new RecordError({ code: 'record_invalid', record, issue: formatIssue(parsed.error) });
+}
+
+const compiledSchemas = new Map<ZodType, ZodType>();
+
+/** Compiles a schema on its first use. A compiled schema accepts valid records several times faster. */
+function compiled<T>(schema: ZodType<T>): ZodType<T> {
+  const known = compiledSchemas.get(schema);
+  if (known !== undefined) return known as ZodType<T>;
+  const created = compile(schema);
+  compiledSchemas.set(schema, created);
+  return created;
 }
 
 function findIssue(record: RecordName, raw: object): string | undefined {
@@ -365,67 +347,31 @@ function formatIssue({ issues: [first] }: ZodError): string {
 type Unchecked<T> = { readonly [K in keyof T]-?: unknown };
 
 /*
- * Specs and assignments are decoded for every task, so their common cases take these fast paths. Undefined falls back
- * to full validation. A field that is not handled here fails to compile.
+ * Specs and assignments are decoded for every task, so their required fields are checked by hand, and only the optional
+ * fields that are present go through their schemas. Undefined falls back to full validation, which explains the problem.
  */
-function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
-  const { queue, priority, notBefore, timeoutMs, repeat, submittedAt } = spec;
-  const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
-  const work = plainHandlerWork(spec.work);
-  const retry = spec.retry === SPEC_DEFAULTS.retry ? SPEC_DEFAULTS.retry : plainPolicy(spec.retry);
+function plainSpec(raw: Raw, defaults: Partial<TaskSpec>): TaskSpec | undefined {
+  const queue = raw.queue ?? defaults.queue;
+  const priority = raw.priority ?? defaults.priority;
+  const notBefore = raw.notBefore ?? defaults.notBefore;
+  const timeoutMs = raw.timeoutMs ?? defaults.timeoutMs;
+  const repeat = raw.repeat ?? defaults.repeat;
+  const { submittedAt } = raw;
+  const work = plainHandlerWork(raw.work);
+  const retry = raw.retry === undefined ? defaults.retry : plainPolicy(raw.retry);
   if (work === undefined || retry === undefined || !isRepeat(repeat) || typeof submittedAt !== 'number') return;
-  if (
-    spec.explicit !== undefined ||
-    keys !== undefined ||
-    unique !== undefined ||
-    on !== undefined ||
-    memoryMb !== undefined ||
-    spec.needs !== undefined ||
-    spec.startWithinMs !== undefined ||
-    spec.deadlineMs !== undefined ||
-    spec.shard !== undefined ||
-    (tags !== undefined && !isTexts(tags)) ||
-    schedule !== undefined ||
-    parent !== undefined ||
-    spec.attached !== undefined ||
-    retryOf !== undefined ||
-    (by !== undefined && typeof by !== 'string') ||
-    notify !== undefined ||
-    trace !== undefined ||
-    moved !== undefined ||
-    position !== undefined ||
-    !isQueueName(queue) ||
-    !isPriority(priority) ||
-    !isCount(notBefore) ||
-    !isCount(timeoutMs)
-  )
-    return;
-  const plain = { work, queue, priority, notBefore, timeoutMs, retry, repeat, submittedAt } satisfies Required<
-    Omit<
-      TaskSpec,
-      | 'explicit'
-      | 'keys'
-      | 'unique'
-      | 'on'
-      | 'memoryMb'
-      | 'needs'
-      | 'startWithinMs'
-      | 'deadlineMs'
-      | 'shard'
-      | 'tags'
-      | 'schedule'
-      | 'parent'
-      | 'attached'
-      | 'retryOf'
-      | 'by'
-      | 'notify'
-      | 'trace'
-      | 'moved'
-      | 'position'
-    >
-  >;
-  if (by === undefined && tags === undefined) return plain;
-  return { ...plain, ...(by !== undefined && { by }), ...(tags !== undefined && { tags }) };
+  if (!isQueueName(queue) || !isPriority(priority) || !isCount(notBefore) || !isCount(timeoutMs)) return;
+  const spec: TaskSpec & Raw = { work, queue, priority, notBefore, timeoutMs, retry, repeat, submittedAt };
+  for (const name in raw) {
+    const schema = optionalSpecFields.get(name);
+    const value = raw[name];
+    if (schema === undefined || value === undefined) continue;
+    // The schema would drop a tag named `__proto__`.
+    const parsed = name === 'tags' && isTexts(value) ? value : compiled(schema).safeParse(value).data;
+    if (parsed === undefined) return;
+    spec[name] = parsed;
+  }
+  return spec;
 }
 
 type HandlerWork = Extract<Work, { kind: 'handler' }>;

@@ -106,20 +106,32 @@ const spec = z.object({
   submittedAt: z.number(),
 });
 
-const errorDetail: z.ZodType<ErrorDetail> = z.lazy(() =>
-  z.object({
-    name: z.string().exactOptional(),
-    code: z.string().exactOptional(),
-    message: z.string(),
-    ...nestedErrors,
-  }),
+/** The schemas of a spec's optional fields, by name. */
+export const optionalSpecFields: ReadonlyMap<string, z.ZodType> = new Map(
+  Object.entries(spec.shape).flatMap(([name, field]) =>
+    field instanceof z.ZodExactOptional ? [[name, field.unwrap()] as const] : [],
+  ),
 );
+
+/** Recurses through a transform, because zod cannot compile a schema that refers to itself. */
+const errorDetail: z.ZodType<ErrorDetail> = z.looseObject({}).transform((value, context) => {
+  const parsed = errorFields.safeParse(value);
+  for (const { message, path } of parsed.error?.issues ?? []) context.addIssue({ code: 'custom', message, path });
+  return parsed.data ?? z.NEVER;
+});
 
 const nestedErrors = {
   cause: errorDetail.exactOptional(),
   errors: z.array(errorDetail).exactOptional(),
   errorsOmitted: count.exactOptional(),
 };
+
+const errorFields = z.object({
+  name: z.string().exactOptional(),
+  code: z.string().exactOptional(),
+  message: z.string(),
+  ...nestedErrors,
+});
 
 const error = z.object({
   code: z.string(),

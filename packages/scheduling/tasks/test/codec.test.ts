@@ -138,3 +138,36 @@ test('changedSpec() keeps version 2, which only specs may have', () => {
   expect(decodeSpec(moved).queue).toBe('other');
   expect(() => decodePrimary(bytes({ v: 2 }))).toThrow('it has version 2, and this release supports 1');
 });
+
+describe('optional fields of a spec', () => {
+  test.each([
+    ['parent', 'order-42'],
+    ['unique', { key: 'k', hash: 'short' }],
+    ['keys', 'customer:42'],
+    ['tags', { customer: 42 }],
+    ['memoryMb', null],
+  ])('decodeSpec() names an invalid %s', (name, value) => {
+    expect(() => decodeSpec(bytes({ ...raw(), [name]: value }))).toThrow(`spec record: ${name}`);
+  });
+
+  test('decodeSpec() drops unknown fields at every level', () => {
+    const unique = { key: 'k', hash: 'a'.repeat(40) };
+    const decoded = decodeSpec(bytes({ ...raw(), colour: 'green', unique: { ...unique, colour: 'red' } }));
+    expect(decoded).toStrictEqual({ ...SPEC_DEFAULTS, work: raw().work, submittedAt: 1, unique });
+  });
+
+  test('decodeSpec() keeps a tag named __proto__ on a child', () => {
+    const tags = Object.fromEntries([['__proto__', 'x']]);
+    expect(Object.keys(decodeSpec(bytes({ ...raw(), tags, parent: idOf(1) })).tags ?? {})).toEqual(['__proto__']);
+  });
+});
+
+test('decodeStatus() validates nested causes and drops their unknown fields', () => {
+  const withCause = (cause: object) => ({ ...failed, error: { code: 'x', message: 'y', cause } });
+  const decode = (cause: object) => decodeStatus(bytes({ v: 1, ...withCause(cause) }));
+  const inner = { message: 'b' };
+  expect(decode({ message: 'a', errors: [{ ...inner, colour: 'red' }] })).toEqual(
+    withCause({ message: 'a', errors: [inner] }),
+  );
+  expect(() => decode({ message: 'a', cause: { message: 1 } })).toThrow('error.cause.cause.message: ');
+});

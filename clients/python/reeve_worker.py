@@ -180,6 +180,7 @@ class Task:
     def __init__(self, received: Dict[str, Any], wake: threading.Event) -> None:
         self.id: str = received["taskId"]
         self.attempt: int = received["attempt"]
+        self.shard: Any = received.get("shard")  # {"index": 0, "count": 64} for a sharded task.
         self.saved: Any = received.get("saved")  # The checkpoint saved by an earlier attempt.
         self.stopped = threading.Event()  # Set on cancellation, timeout or lease loss. Check it in long handlers.
         self.report: Dict[str, Any] = {"taskId": received["taskId"], "fence": received["fence"]}

@@ -208,12 +208,16 @@ func isSafeNumber(number json.Number) bool {
 	return strings.ContainsAny(string(number), ".eE") || (err == nil && whole <= 1<<53 && whole >= -1<<53)
 }
 
+// Shard is one part of a sharded task. Index runs from 0 to Count-1.
+type Shard struct{ Index, Count int }
+
 // Task is the context of one attempt, passed to the handler.
 type Task struct {
 	TaskID, Handler string
 	Fence           int64
 	Attempt         int
 	Payload         json.RawMessage
+	Shard           *Shard          // Nil unless the task is sharded.
 	Saved           json.RawMessage // The checkpoint saved by an earlier attempt.
 
 	worker              *Worker

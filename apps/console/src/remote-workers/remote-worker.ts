@@ -287,6 +287,7 @@ function toApiTask({ taskId, fence, spec }: DeliveredTask): TurnAnswer['tasks'][
     queue,
     ...(deferrals && { deferrals }),
     ...(timeoutMs > 0 && { timeoutMs }),
+    ...(spec.shard && { shard: spec.shard }),
     ...(repeat === 'once' && { once: true }),
     ...(checkpoint?.state !== undefined && { saved: checkpoint.state }),
     ...(trace && { trace }),

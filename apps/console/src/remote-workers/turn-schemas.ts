@@ -125,6 +125,10 @@ export const turnAnswer = z
           payload: z.unknown().optional(),
           queue: z.string(),
           timeoutMs: z.int().optional(),
+          shard: z
+            .object({ index: z.int(), count: z.int() })
+            .optional()
+            .meta({ description: 'The part of a sharded task to run. "index" starts at 0.' }),
           once: z.literal(true).optional().meta({ description: 'Present for an at-most-once task.' }),
           saved: z.unknown().optional().meta({ description: 'Checkpoint saved by an earlier attempt.' }),
           trace: z

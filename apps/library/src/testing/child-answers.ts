@@ -64,7 +64,7 @@ export class ChildAnswers {
 
   async #do(request: ChildRequest): Promise<unknown> {
     if (request.do === 'submit') return { taskId: this.#submit(request).taskId, how: 'submitted' };
-    if (request.do === 'submit_step')
+    if (request.do === 'submit_step' || request.do === 'list_hosts')
       throw new ReeveError({ code: 'invalid_argument' }, 'Only workflows can submit steps');
     const child = this.#children.get(request.taskId) as Child;
     if (request.do === 'retry') child.status = this.#run(child.task);
@@ -88,9 +88,11 @@ export class ChildAnswers {
     return child;
   }
 
-  #run({ handler, payload }: Submit['task']): Promise<TaskStatus> | undefined {
+  #run({ handler, payload, shards }: Submit['task']): Promise<TaskStatus> | undefined {
     const run = Object.hasOwn(this.#handlers, handler) ? this.#handlers[handler] : undefined;
-    return run && runMock(async () => run(payload as never));
+    if (run === undefined) return undefined;
+    const runOne = async () => run(payload as never);
+    return runMock(shards === undefined ? runOne : () => Promise.all(Array.from({ length: shards }, runOne)));
   }
 }
 

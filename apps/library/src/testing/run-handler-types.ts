@@ -26,7 +26,7 @@ export interface RunHandlerOptions {
   readonly middleware?: readonly Middleware[] | undefined;
   /** Overrides fields of the handler's context. */
   readonly context?:
-    | Partial<Pick<HandlerContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'tags'>>
+    | Partial<Pick<HandlerContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'shard' | 'tags'>>
     | undefined;
 }
 

@@ -97,6 +97,7 @@ export function buildLaunch(message: RunMessage, work: CommandWork): Launch {
     REEVE_ATTEMPT: String(message.attempt),
     REEVE_FENCE: String(message.fence),
     ...scheduleVariables(message),
+    ...(message.shard && { REEVE_SHARD_INDEX: `${message.shard.index}`, REEVE_SHARD_COUNT: `${message.shard.count}` }),
     ...traceVariables(message),
   };
   return { file, args, cwd: work.cwd, env };

@@ -1,7 +1,7 @@
 /**
  * The parts of the SDK that runner processes need for child tasks. It does not import the client, so they start fast.
  */
-export type { ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
+export type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export type { ChildOptions, SubmitChild } from './handlers/handler.ts';
 export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';

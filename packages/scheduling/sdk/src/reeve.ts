@@ -12,6 +12,7 @@ import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler } from './handlers/handler.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
 import { mergeDefaults } from './options/handler-defaults.ts';
+import type { HostResults } from './options/submit-options.ts';
 import { warnUnknownOptions } from './options/warnings.ts';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
@@ -123,6 +124,16 @@ export class Reeve {
    * const task = await reeve.submit(resize, { file: 'a.png', width: 200 });
    * const { bytes } = await task.result();
    */
+  submit<Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    payload: Input,
+    options: SubmitHandlerOptions & { readonly shards: number },
+  ): Promise<TaskHandle<readonly Result[]>>;
+  submit<Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    payload: Input,
+    options: SubmitHandlerOptions & { readonly eachHost: true },
+  ): Promise<TaskHandle<HostResults<Result>>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,

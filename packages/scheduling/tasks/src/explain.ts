@@ -2,7 +2,7 @@ import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
 import type { RetryRecord, TaskId, TaskSpec, WorkerRecord } from './task.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
-import { hasLabels } from './worker-demands.ts';
+import { hasLabels, readLabel } from './worker-demands.ts';
 
 /** A worker and its number of assigned tasks. */
 export interface BusyWorker {
@@ -102,6 +102,12 @@ export function describeMissingWorker(
     return { code: 'queue_not_served', message: `no worker serves queue ${queue}` };
   const eligible = workers.map(({ record }) => record).filter((record) => runsWork(record, requirements));
   if (eligible.length > 0) return describeUnmetDemand(requirements, eligible);
+  const { feature, ...withoutFeature } = requirements;
+  if (feature !== undefined && workers.some(({ record }) => runsWork(record, withoutFeature)))
+    return {
+      code: 'handler_not_loaded',
+      message: `no worker of queue ${queue} supports shards or broadcasts; upgrade them`,
+    };
   if (handler === undefined) return { code: 'commands_not_run', message: `no worker of queue ${queue} runs commands` };
   return { code: 'handler_not_loaded', message: `no worker of queue ${queue} has handler ${handler}` };
 }
@@ -113,7 +119,9 @@ function describeUnmetDemand(
 ): WaitingReason {
   const labelled = eligible.filter((record) => hasLabels(record, { on }));
   if (labelled.length === 0) {
-    const absent = Object.entries(on).filter(([name, value]) => eligible.every(({ labels }) => labels[name] !== value));
+    const absent = Object.entries(on).filter(([name, value]) =>
+      eligible.every((record) => readLabel(record, name) !== value),
+    );
     // If each label exists on some worker, it is the combination that is missing.
     const missing = labelText(absent.length > 0 ? absent : Object.entries(on));
     return { code: 'labels_not_offered', message: `no worker that could run it has ${missing}` };

@@ -19,6 +19,7 @@ export * from './precedence.ts';
 export { programName } from './program-name.ts';
 export * from './queue-name.ts';
 export type { RecordResult, Refusal } from './record-result.ts';
+export * from './resources.ts';
 export { decodeRetried, type Retried, withRetried } from './retried.ts';
 export * from './retry.ts';
 export * from './tags.ts';

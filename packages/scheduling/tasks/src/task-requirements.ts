@@ -1,6 +1,7 @@
+import { hasFeature } from './features.ts';
 import type { TaskSpec, WorkerRecord } from './task.ts';
 import { meets, type WorkerDemands } from './worker-demands.ts';
-import { parseWorkflowName } from './workflow-handler.ts';
+import { parseFanOutKind, parseWorkflowName } from './workflow-handler.ts';
 
 /** What a worker must offer to run a task: the queue, the handler or permission to run commands, labels and memory. */
 export interface TaskRequirements extends WorkerDemands {
@@ -13,16 +14,21 @@ export interface TaskRequirements extends WorkerDemands {
    * not. `no_slot` overrides that for workflows, which need no slot because they only wait for their steps.
    */
   readonly prefetch: 'allowed' | 'never' | 'no_slot';
+  /** Set for a shard, and for the workflow of shards or a broadcast. Workers of earlier releases cannot run them. */
+  readonly feature?: 'shards';
 }
 
-export function toRequirements({ work, queue, repeat, keys, on, memoryMb }: TaskSpec): TaskRequirements {
+export function toRequirements(spec: TaskSpec): TaskRequirements {
+  const { work, queue, repeat, keys, on, memoryMb, needs } = spec;
   const handler = work.kind === 'handler' ? work.handler : undefined;
   const isHeldBack = repeat === 'once' || keys !== undefined;
   const isWorkflow = handler !== undefined && parseWorkflowName(handler) !== undefined;
   const prefetch = isWorkflow ? 'no_slot' : isHeldBack ? 'never' : 'allowed';
-  const needs = { queue, handler, repeat, prefetch } as const;
-  if (on === undefined && memoryMb === undefined) return needs;
-  return { ...needs, ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }) };
+  const plain = { queue, handler, repeat, prefetch } as const;
+  const isFanOut = spec.shard !== undefined || (isWorkflow && parseFanOutKind(handler) !== undefined);
+  if (on === undefined && memoryMb === undefined && needs === undefined && !isFanOut) return plain;
+  const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
+  return { ...plain, ...demands, ...(isFanOut && { feature: 'shards' }) };
 }
 
 /** Whether a worker is eligible for such a task, regardless of free slots. */
@@ -31,8 +37,8 @@ export function offers(record: WorkerRecord, requirements: TaskRequirements): bo
 }
 
 /** Whether a worker serves the queue and can run the handler or command. */
-export function runsWork(record: WorkerRecord, { queue, handler }: TaskRequirements): boolean {
-  if (!record.queues.includes(queue)) return false;
+export function runsWork(record: WorkerRecord, { queue, handler, feature }: TaskRequirements): boolean {
+  if (!record.queues.includes(queue) || (feature !== undefined && !hasFeature(record, feature))) return false;
   if (handler === undefined) return record.runs.includes('commands');
   if (record.workflows === 'run' && parseWorkflowName(handler) !== undefined) return true;
   return record.runs.includes('handlers') && record.handlers.includes(handler);

@@ -27,3 +27,6 @@ export function parseFanOutKind(handler: string): FanOutKind | undefined {
   if (!handler.startsWith(PREFIX)) return undefined;
   return (['shards', 'hosts'] as const).find((kind) => handler.startsWith(`${kind}:`, PREFIX.length));
 }
+
+/** Maximum number of shards or hosts in a fan-out. */
+export const FAN_OUT_ITEMS_MAX = 10_000;

@@ -2,7 +2,7 @@ import { nearest } from '@reeve/base';
 import { commandField, findTarget, listPaths, listStepPaths } from './dependencies.ts';
 import { isReference, pathRoot, referencesItem } from './reference.ts';
 import { quote, suggest } from './schema.ts';
-import { isCommandStep, STATUS_FIELDS } from './step-outcome.ts';
+import { isCommandStep, isFanOutTask, STATUS_FIELDS } from './step-outcome.ts';
 import { isConcat, isDynamic, listDynamicFields, mapDynamicFields, splitPayload } from './task-template.ts';
 import { invalidWorkflow, isRecord, type Step, type Workflow } from './workflow.ts';
 
@@ -131,7 +131,7 @@ function checkPath(path: string, subject: string, workflow: Workflow): void {
     throw invalidWorkflow(`${subject} references the unknown step ${quote(target.step)}.${hint}`);
   }
   if (target.part === 'status') return requireField(target.keys[0], STATUS_FIELDS);
-  if (!isCommandStep(step)) return;
+  if (!isCommandStep(step) || isFanOutTask(step)) return;
   const field = commandField(target, step);
   if (step.output === 'json') return requireField(field, [...COMMAND_FIELDS, 'json']);
   requireField(field, COMMAND_FIELDS, field === 'json' ? ` Add "output: json" to step ${target.step}.` : '');

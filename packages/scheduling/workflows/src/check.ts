@@ -3,7 +3,7 @@ import { isItemCondition } from './condition.ts';
 import { findCycle, findDependencies, listPaths, listStepPaths } from './dependencies.ts';
 import { findReferences, pathRoot } from './reference.ts';
 import { parseRun, parseWorkflow, quote, suggest } from './schema.ts';
-import { isCommandStep } from './step-outcome.ts';
+import { isCommandStep, isFanOutTask } from './step-outcome.ts';
 import { listDynamicFields, normalizeTask, splitPayload } from './task-template.ts';
 import {
   FORMAT_VERSION,
@@ -64,6 +64,7 @@ function needsVersion2({ steps, result }: Workflow): boolean {
       output !== undefined ||
       task.runAt !== undefined ||
       task.debounce !== undefined ||
+      isFanOutTask(step) ||
       run === 'unsuccessful' ||
       'version' in nested ||
       listDynamicFields(task).length > 0 ||
@@ -95,6 +96,8 @@ function checkStep(name: StepName, step: Step): void {
       `Step ${name} has "${parallel === undefined ? 'failuresMax' : 'parallel'}", which requires "each".`,
     );
   if ('id' in task) throw invalidWorkflow(`Step ${name} sets a task "id". Remove it: the workflow assigns the ids.`);
+  if (output !== undefined && isFanOutTask(step))
+    throw invalidWorkflow(`Step ${name} has "output", which cannot be combined with "shards" or "eachHost".`);
   if (isCommandStep(step)) return;
   if (envFrom !== undefined)
     throw invalidWorkflow(`Step ${name} has "envFrom", which is for commands. Use { $from: … } in the payload.`);

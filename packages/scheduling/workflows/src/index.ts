@@ -1,6 +1,7 @@
 export * from './check.ts';
 export * from './condition.ts';
 export * from './dependencies.ts';
+export * from './fan-out-run.ts';
 export * from './items.ts';
 export * from './outline.ts';
 export * from './reference.ts';

@@ -79,9 +79,14 @@ export function isCommandStep({ task }: Step): boolean {
   return !('handler' in task);
 }
 
+/** Whether the step's task has shards or is a broadcast, so that its result is a collection of results. */
+export function isFanOutTask({ task }: Step): boolean {
+  return task.shards !== undefined || task.eachHost === true;
+}
+
 /** Converts the result of a succeeded task into the result of its step. @throws StepError */
 export function toStepResult(step: Step, result: unknown): StepResult {
-  if (!isCommandStep(step) || !isRecord(result)) return { result };
+  if (!isCommandStep(step) || isFanOutTask(step) || !isRecord(result)) return { result };
   const truncated = (['stdout', 'stderr'] as const).filter((stream) => isTruncated(result, stream));
   if (step.output !== 'json') return { result, truncated };
   if (truncated.includes('stdout')) throw truncatedOutput('Cannot parse the output as JSON');

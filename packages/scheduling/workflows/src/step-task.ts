@@ -45,7 +45,7 @@ const ARGUMENT_BYTES_MAX = 128 * 1024 - 1;
 const DIGEST_SEEDS = [0x9e3779b9, 0x3c6ef372, 0xdaa66d2b];
 
 /** Identifies a task within its workflow: `resize`, or `resize[3]` for an item. */
-export function taskKey(name: StepName, index?: number): string {
+export function taskKey(name: StepName, index?: number | string): string {
   return index === undefined ? name : `${name}[${index}]`;
 }
 

@@ -1,6 +1,6 @@
 import type { SubmitOptions, TaskOptions } from '@reeve/sdk';
 import { TASK_OPTIONS } from '@reeve/sdk/options';
-import { MEMORY_MB_MAX, PRIORITY_MAX, RETRIES_MAX } from '@reeve/tasks/task';
+import { FAN_OUT_ITEMS_MAX, MEMORY_MB_MAX, PRIORITY_MAX, RETRIES_MAX } from '@reeve/tasks/task';
 import { type Command, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
@@ -26,6 +26,9 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly key?: readonly string[];
   readonly on?: Pairs;
   readonly memory?: number;
+  readonly shards?: number;
+  readonly eachHost?: true;
+  readonly parallel?: number;
   readonly tag?: Pairs;
   readonly notify?: string;
   readonly retryOf?: string;
@@ -99,6 +102,26 @@ const TASK_FLAGS = {
     ),
     value: (raw) => raw.memory,
   },
+  shards: {
+    flags: flag(
+      '--shards <number>',
+      'Run once per shard; see context.shard, or REEVE_SHARD_INDEX and REEVE_SHARD_COUNT',
+      wholeNumber({ min: 1, max: FAN_OUT_ITEMS_MAX }),
+    ),
+    value: (raw) => raw.shards,
+  },
+  eachHost: {
+    flags: flag('--each-host', 'Run once on each host that has a suitable worker'),
+    value: (raw) => raw.eachHost,
+  },
+  parallel: {
+    flags: flag(
+      '--parallel <number>',
+      'Maximum number of shards or hosts that run concurrently (default: 100 shards, or all hosts)',
+      wholeNumber({ min: 1, max: FAN_OUT_ITEMS_MAX }),
+    ),
+    value: (raw) => raw.parallel,
+  },
   tags: {
     flags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (repeatable)', addTag),
     value: (raw) => raw.tag,
@@ -147,6 +170,9 @@ export function withTaskOptions(command: Command): Command {
 /** Converts the parsed flags to the SDK's options. @throws CliError `usage` */
 export function toSubmitOptions(raw: RawTaskOptions): SubmitOptions {
   if (raw.once === true && (raw.retries ?? 0) > 0) throw usageError('--once cannot be combined with --retries');
+  if (raw.shards !== undefined && raw.eachHost) throw usageError('--shards cannot be combined with --each-host');
+  if (raw.parallel !== undefined && raw.shards === undefined && !raw.eachHost)
+    throw usageError('--parallel requires --shards or --each-host', 'To limit other tasks, use --key.');
   const values = allFlags.map(([name, { value }]) => [name, value(raw)] as const);
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));
 }

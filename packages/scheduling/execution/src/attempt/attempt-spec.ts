@@ -18,6 +18,8 @@ export interface AttemptSpec {
   /** `announced`: the start must be recorded before the attempt runs. */
   readonly start?: 'announced' | undefined;
   readonly schedule?: TaskSpec['schedule'] | undefined;
+  readonly shard?: TaskSpec['shard'] | undefined;
+  readonly needs?: TaskSpec['needs'] | undefined;
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
   /** Number of retries that the policy allows if this attempt fails. Default: 0. */
@@ -58,6 +60,7 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     timeoutMs,
     work,
     schedule,
+    shard: spec.shard,
     trace,
     saved,
     tags,

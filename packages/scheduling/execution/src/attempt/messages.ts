@@ -1,5 +1,5 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { ScheduleTick, TaskId, TraceContext, Work } from '@reeve/tasks';
+import type { ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
 
 /** Starts an attempt. `n` is its sequence number within the runner. */
 export interface RunMessage {
@@ -15,6 +15,7 @@ export interface RunMessage {
   readonly work: Work;
   /** The schedule tick that submitted the task. */
   readonly schedule?: ScheduleTick | undefined;
+  readonly shard?: Shard | undefined;
   /** The span that submitted the task. */
   readonly trace?: TraceContext | undefined;
   /** The latest checkpoint. */

@@ -1,7 +1,7 @@
 import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, HandlerContext, MiddlewareContext, TaskLogger } from '@reeve/sdk/handlers';
-import type { ScheduleTick, TaskError, TaskId } from '@reeve/tasks';
+import type { ScheduleTick, Shard, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,
@@ -32,6 +32,7 @@ export class RunningAttempt implements MiddlewareContext {
   readonly workerId: string;
   readonly fence: number;
   readonly schedule: ScheduleTick | undefined;
+  readonly shard: Shard | undefined;
   readonly saved: unknown;
   /** Called when the attempt is aborted or times out. */
   onAbort: ((error: TaskError) => void) | undefined;
@@ -68,6 +69,7 @@ export class RunningAttempt implements MiddlewareContext {
     this.workerId = message.workerId;
     this.fence = message.fence;
     this.schedule = message.schedule;
+    this.shard = message.shard;
     this.saved = message.saved;
     this.#send = send;
     this.#writeWorkerLog = writeWorkerLog;

@@ -107,6 +107,8 @@ function toAttemptSpec(
     repeat,
     start: assignment.started === 'not_yet' ? 'announced' : undefined,
     schedule,
+    shard: spec.value.shard,
+    needs: spec.value.needs,
     trace,
     tags,
     retriesLeft: retriesLeft(assignment, retry),

@@ -1,7 +1,7 @@
 import { type Deferred, deferred } from '@reeve/base';
 import { childId } from '@reeve/sdk/child-tasks';
 import { type ChildPlacement, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
-import type { ScheduleTick, TaskId, TaskStatus } from '@reeve/tasks';
+import type { ScheduleTick, Shard, TaskId, TaskStatus } from '@reeve/tasks';
 import { isRecord, isWorkflowTask, type RunId, type TaskTemplate } from '@reeve/workflows';
 import type { RetryingRequester } from './retrying-requester.ts';
 
@@ -28,6 +28,7 @@ export interface StepTaskRequest extends TaskLookup {
   readonly isUsable: (result: unknown) => boolean;
   /** `cancel`: it started before the workflow was cancelled. `cleanup`: it keeps running after a cancellation. */
   readonly mode: 'run' | 'cancel' | 'cleanup';
+  readonly shard?: Shard | undefined;
 }
 
 export interface FinishedTask {
@@ -100,11 +101,15 @@ export class StepTasks {
     }
   }
 
-  async #submit({ key, build }: StepTaskRequest, pending: PendingTask, earlier?: ExistingTask): Promise<FinishedTask> {
+  async #submit(
+    { key, build, shard }: StepTaskRequest,
+    pending: PendingTask,
+    earlier?: ExistingTask,
+  ): Promise<FinishedTask> {
     const { redriven, schedule } = this.#owner;
     const task = withResumedRuns(build(), earlier) as unknown as TaskRequest;
     const placement = await this.#requester.request<ChildPlacement>(
-      { do: 'submit_step', task, mark: { key }, ...(schedule && { schedule }) },
+      { do: 'submit_step', task, mark: { key }, ...(schedule && { schedule }), ...(shard && { shard }) },
       () => pending.mode !== 'cancel',
     );
     return { taskId: placement.taskId, status: await this.#awaitStatus(pending, placement), run: redriven };

@@ -1,6 +1,6 @@
 import { messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { parseWorkflowName } from '@reeve/tasks';
+import { parseFanOutKind, parseWorkflowName } from '@reeve/tasks';
 import {
   type AttemptResult,
   abortError,
@@ -13,14 +13,14 @@ import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import { clampFraction, toProgressNote } from '../handler/progress-reporter.ts';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
-import type { WorkflowAttempt } from './workflow-attempt.ts';
+import type { WorkflowAttempt, WorkflowAttemptOptions } from './workflow-attempt.ts';
 
 interface RunningWorkflow {
   readonly startedAt: number;
   /** Aborted when this worker stops driving the workflow. */
   readonly controller: AbortController;
   /** Missing until the workflow code is loaded. */
-  attempt?: WorkflowAttempt;
+  attempt?: Pick<WorkflowAttempt, 'run' | 'cancel'>;
   isCancelled: boolean;
   timer?: NodeJS.Timeout;
 }
@@ -79,23 +79,30 @@ export class WorkflowExecutor implements Executor {
     const { requests } = this.#host;
     const { signal } = running.controller;
     // Loaded lazily: most workers never run a workflow.
-    const [{ checkRun }, { WorkflowAttempt }] = await Promise.all([
+    const [{ checkRun, parseFanOutRun }, { WorkflowAttempt }] = await Promise.all([
       import('@reeve/workflows'),
       import('./workflow-attempt.ts'),
     ]);
+    const { FanOutAttempt } = await import('./fan-out-attempt.ts');
     signal.throwIfAborted();
     try {
-      running.attempt = new WorkflowAttempt({
+      const { handler = '', payload } = work.kind === 'handler' ? work : {};
+      const options: Omit<WorkflowAttemptOptions, 'run' | 'save'> = {
         owner: { taskId, redriven, schedule: spec.schedule },
-        run: checkRun(work.kind === 'handler' ? work.payload : undefined),
         ask: (request) => requests.child(spec, request),
         log: (line) => requests.output(spec, [{ at: Date.now(), stream: 'log', text: `${line}\n` }]),
         progress: ({ fraction, note }) =>
           requests.progress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) }),
         saved: checkpoint?.state,
-        save: (state) => requests.save(spec, state),
         signal,
-      });
+      };
+      const save = (state: unknown) => requests.save(spec, state);
+      const kind = parseFanOutKind(handler);
+      const resultBytesMax = this.#resultBytesMax;
+      running.attempt =
+        kind === undefined
+          ? new WorkflowAttempt({ ...options, save, run: checkRun(payload) })
+          : new FanOutAttempt({ ...options, save, run: parseFanOutRun(kind, payload), resultBytesMax });
     } catch (error) {
       return failed('payload_invalid', `Invalid workflow: ${messageOf(error)}`, 'never');
     }

@@ -188,7 +188,9 @@ function isDelayedUntil(task: PendingTask, until: number): boolean {
   return task.stage === 'delayed' && task.notBefore === until;
 }
 
-function requirementsKey({ queue, repeat, prefetch, handler, on, memoryMb }: TaskRequirements): string {
+function requirementsKey({ queue, repeat, prefetch, handler, on, memoryMb, needs, feature }: TaskRequirements): string {
   const key = `${queue} ${repeat} ${prefetch} ${handler ?? ''}`;
-  return on === undefined && memoryMb === undefined ? key : `${JSON.stringify([on, memoryMb])} ${key}`;
+  return (on ?? memoryMb ?? needs ?? feature) === undefined
+    ? key
+    : `${JSON.stringify([on, memoryMb, needs, feature])} ${key}`;
 }

@@ -1,4 +1,4 @@
-import type { ScheduleTick, TaskId, TraceContext } from '@reeve/tasks';
+import type { ScheduleTick, Shard, TaskId, TraceContext } from '@reeve/tasks';
 import type { ReeveFacts } from '../reeve-error.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
@@ -23,11 +23,21 @@ export type ChildRequest =
       readonly mark: ChildMark;
       readonly schedule?: ScheduleTick;
       readonly attached?: boolean;
+      readonly shard?: Shard;
     }
+  /** Lists the hosts whose workers can run the task, as `BroadcastHosts`. */
+  | { readonly do: 'list_hosts'; readonly task: TaskRequest }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
   | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string }
   | { readonly do: 'cancel'; readonly taskId: TaskId; readonly by?: string; readonly reason?: string };
+
+/** The hosts of a broadcast, sorted by name. */
+export interface BroadcastHosts {
+  readonly hosts: readonly string[];
+  /** The hosts whose suitable workers are all draining. */
+  readonly skipped: readonly string[];
+}
 
 /** The outcome of submitting a child. */
 export type ChildPlacement = Placed;

@@ -1,14 +1,16 @@
 import { messageOf, unreachable } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { Layout, type ScheduleTick, type TaskId, type TraceContext } from '@reeve/tasks';
+import { Layout, type ScheduleTick, type Shard, type TaskId, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
 import { Submitter } from '../submit/submitter.ts';
-import type { TaskRequest } from '../submit/task-request.ts';
+import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
+import { selectHosts } from './broadcast-hosts.ts';
 import { childId, type Parent } from './child-id.ts';
-import type { ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
+import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
 
 export { childId } from './child-id.ts';
 
@@ -28,6 +30,7 @@ interface Submission {
   readonly mark?: ChildMark;
   readonly trace?: TraceContext;
   readonly schedule?: ScheduleTick;
+  readonly shard?: Shard;
   readonly attached?: boolean;
 }
 
@@ -69,6 +72,8 @@ export class ChildTasks {
       case 'submit':
       case 'submit_step':
         return this.#submit(parent, request);
+      case 'list_hosts':
+        return this.#listHosts(request.task);
       case 'finished':
         return new SubmittedTask(
           request.taskId,
@@ -92,14 +97,34 @@ export class ChildTasks {
     }
   }
 
+  async #listHosts(task: TaskRequest): Promise<BroadcastHosts> {
+    const { layout } = this.#handles;
+    const workers = await this.#connection.run(async (client, request) => {
+      // This worker's server may not have seen a worker that registered before the submit.
+      await client.sync(layout.root, request);
+      return new MembershipReader(client, layout, request).workers();
+    }, {});
+    return selectHosts(
+      workers.flatMap(({ record }) => record ?? []),
+      buildSpec(task, Date.now()),
+    );
+  }
+
   #handle(taskId: TaskId): SubmittedTask {
     return new SubmittedTask(taskId, this.#handles);
   }
 
-  async #submit(parent: Parent, { task, mark, trace, schedule, attached }: Submission): Promise<ChildPlacement> {
+  async #submit(parent: Parent, { task, mark, trace, schedule, attached, shard }: Submission): Promise<ChildPlacement> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
     try {
-      return await this.#submitter.submitChild(task, { parent: parent.taskId, child, trace, schedule, attached });
+      return await this.#submitter.submitChild(task, {
+        parent: parent.taskId,
+        child,
+        trace,
+        schedule,
+        attached,
+        shard,
+      });
     } catch (error) {
       throw mark !== undefined && isTaken(error) ? outOfOrder(error) : error;
     }

@@ -1,5 +1,5 @@
-import type { ScheduleTick, TaskId } from '@reeve/tasks';
-import type { HandlerDefaults } from '../options/submit-options.ts';
+import type { ScheduleTick, Shard, TaskId } from '@reeve/tasks';
+import type { HandlerDefaults, HostResults } from '../options/submit-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
@@ -23,6 +23,8 @@ export interface TaskContext {
   readonly fence: number;
   /** The schedule run that submitted the task. `at` is the scheduled time. */
   readonly schedule?: ScheduleTick | undefined;
+  /** With the option `shards`: the part of the work that this task does. `index` runs from 0 to `count` - 1. */
+  readonly shard?: Shard | undefined;
   /** The last checkpoint that an earlier attempt passed to `save`, if any. */
   readonly saved?: unknown;
   /** Aborted when the task is cancelled or times out, or when the worker may have lost ownership of it. */
@@ -40,6 +42,16 @@ export interface ChildOptions extends SubmitHandlerOptions {
 
 /** Submits a child task by handler reference or name, like `reeve.submit`. */
 export interface SubmitChild {
+  <Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    payload: Input,
+    options: ChildOptions & { readonly shards: number },
+  ): Promise<TaskHandle<readonly Result[]>>;
+  <Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    payload: Input,
+    options: ChildOptions & { readonly eachHost: true },
+  ): Promise<TaskHandle<HostResults<Result>>>;
   <Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,

@@ -13,6 +13,8 @@ import { warnUnknownOptions } from './warnings.ts';
 const REPLACES: Readonly<Partial<Record<keyof TaskOptions, readonly (keyof TaskOptions)[]>>> = {
   runAt: ['delayMs', 'debounce'],
   delayMs: ['debounce'],
+  shards: ['eachHost'],
+  eachHost: ['shards'],
   unique: ['debounce'],
   debounce: ['unique', 'delayMs'],
 };

@@ -49,6 +49,15 @@ export interface TaskOptions {
   readonly on?: Readonly<Record<string, string>>;
   /** `memory` in MiB. */
   readonly memoryMb?: number;
+  /**
+   * Runs the task once per shard, up to 10,000. Each run reads its part from `context.shard`. The result is the list of their
+   * results.
+   */
+  readonly shards?: number;
+  /** Runs the task once on each host that has a suitable worker. The result maps the hosts to their outcomes. */
+  readonly eachHost?: boolean;
+  /** With `shards` or `eachHost`: the maximum number of concurrent runs. Default: 100 shards, or all hosts. */
+  readonly parallel?: number;
   /** Up to 16 searchable tags, such as `{ customer: '42' }`. Child tasks inherit them. */
   readonly tags?: Tags;
   /** The URL of a signed webhook that a console calls when the task finishes. */
@@ -86,3 +95,14 @@ export type SubmitOnlyOption = 'id' | 'delayMs' | 'delay' | 'runAt' | 'retryOf' 
 
 /** Options that a workflow sets on its steps, not on itself. */
 export type RetryOption = 'retries' | 'backoffMs' | 'backoff' | 'backoffMaxMs' | 'backoffMax' | 'repeat' | 'once';
+
+/** The result of a task with `eachHost`, by host. */
+export interface HostResults<Result = unknown> {
+  readonly [host: string]: {
+    /** `skipped`: the host's workers were draining. */
+    readonly outcome: 'succeeded' | 'skipped';
+    readonly taskId?: string;
+    /** Omitted if the results of all hosts together exceed the size limit of a result. */
+    readonly result?: Result;
+  };
+}

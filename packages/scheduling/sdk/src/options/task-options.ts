@@ -129,6 +129,24 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     scope: 'any',
     onRerun: ({ spec }) => spec.memoryMb,
   },
+  shards: {
+    description: 'Number of shards; the task runs once for each.',
+    schema: (z) => z.int(),
+    scope: 'any',
+    onRerun: omit,
+  },
+  eachHost: {
+    description: 'Whether the task runs once on each host that has a suitable worker.',
+    schema: (z) => z.boolean(),
+    scope: 'any',
+    onRerun: omit,
+  },
+  parallel: {
+    description: 'Maximum number of shards or hosts that run concurrently.',
+    schema: (z) => z.int(),
+    scope: 'any',
+    onRerun: omit,
+  },
   tags: { description: 'Searchable tags.', schema: strings, scope: 'any', onRerun: ({ spec }) => spec.tags },
   notify: {
     description: 'Webhook URL to call when the task finishes.',

@@ -47,6 +47,7 @@ export interface ChildPlan {
   readonly trace?: TraceContext | undefined;
   /** The scheduled run that a workflow passes on to its steps. */
   readonly schedule?: TaskSpec['schedule'] | undefined;
+  readonly shard?: TaskSpec['shard'] | undefined;
 }
 
 /** The number of pipelined batches per stream. */
@@ -78,11 +79,19 @@ export class Submitter {
   }
 
   /** Submits a child task, which an earlier attempt of the parent may already have submitted. */
-  async submitChild(request: TaskRequest, { parent, child, trace, schedule, attached }: ChildPlan): Promise<Placed> {
+  async submitChild(
+    request: TaskRequest,
+    { parent, child, trace, schedule, attached, shard }: ChildPlan,
+  ): Promise<Placed> {
     const own = newTask(request);
     const task = {
       ...own,
-      spec: { ...own.spec, ...(schedule && { schedule }), ...(attached !== undefined && { attached }) },
+      spec: {
+        ...own.spec,
+        ...(schedule && { schedule }),
+        ...(attached !== undefined && { attached }),
+        ...(shard && { shard }),
+      },
     };
     const known = child && ({ taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' } as const);
     const [placed] = await this.#submitNow([{ ...withTrace(trace, task), ...known }], {}, parent);

@@ -25,6 +25,7 @@ import {
   type Work,
 } from '@reeve/tasks';
 import { withDebounce } from '../options/debounce.ts';
+import { isFanOut, toFanOutRequest } from '../options/fan-out.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
 import { quoteValue } from './argument-checks.ts';
@@ -88,7 +89,8 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   const rare = parseRareOptions(task, work);
   const full = rare === undefined ? plain : { ...plain, ...rare };
   const spec = task.debounce === undefined ? full : withDebounce(full, task);
-  return validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
+  const valid = validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
+  return isFanOut(task) ? buildSpec(toFanOutRequest(task, work), now) : valid;
 }
 
 /** Records options such as `retries: 0`, so that the handler's defaults do not replace them. */

@@ -1,4 +1,4 @@
-import { parseWorkflowName } from '@reeve/tasks';
+import { parseFanOutKind, parseWorkflowName, workflowHandler } from '@reeve/tasks';
 import type { Step, Workflow } from '@reeve/workflows';
 import { resolveOptions, suggestOption, WORK_FIELDS } from '../options/resolve-options.ts';
 import { OPTION_NAMES } from '../options/task-options.ts';
@@ -29,9 +29,11 @@ export interface StepRequest {
 export async function checkedWorkflow(name: string, workflow: unknown): Promise<Workflow> {
   // Applications without workflows do not load the package.
   const library = await import('@reeve/workflows');
-  if (!library.NAME.test(name))
+  const fanOut = parseFanOutKind(workflowHandler(name));
+  if (fanOut === undefined && !library.NAME.test(name))
     throw invalid(`Invalid workflow name ${JSON.stringify(name.slice(0, 200))}.`, `Use ${library.NAME_RULE}.`);
   try {
+    if (fanOut !== undefined) return resolveSteps(library.parseFanOutRun(fanOut, { workflow }).workflow, library);
     return resolveSteps(library.checkWorkflow(await resolveStepHandlers(workflow, library)), library);
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;

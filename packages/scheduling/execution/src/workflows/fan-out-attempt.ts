@@ -1,0 +1,141 @@
+import { messageOf } from '@reeve/base';
+import type { BroadcastHosts, ChildRequest } from '@reeve/sdk/in-handler';
+import { FAN_OUT_ITEMS_MAX, HOST_LABEL, RECORD_BYTES_MAX, type Shard, type TaskError } from '@reeve/tasks';
+import { type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
+import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
+import type { SaveAnswer } from '../attempt/messages.ts';
+import { fanOut } from './fan-out.ts';
+import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
+import { RetryingRequester } from './retrying-requester.ts';
+import { StepTasks } from './step-tasks.ts';
+import type { WorkflowAttemptOptions } from './workflow-attempt.ts';
+
+export interface FanOutAttemptOptions
+  extends Pick<WorkflowAttemptOptions, 'owner' | 'ask' | 'log' | 'progress' | 'saved' | 'signal'> {
+  readonly run: FanOutRun;
+  readonly save: (state: HostsCheckpoint) => Promise<SaveAnswer>;
+  readonly resultBytesMax: number;
+}
+
+/** Fixes the hosts of a broadcast, so that a later attempt sends nothing to hosts that have joined since. */
+interface HostsCheckpoint extends BroadcastHosts {
+  readonly run: number;
+}
+
+/** The task of one shard or host. */
+interface Part {
+  /** The shard's index, or the host. */
+  readonly name: string;
+  readonly task: TaskTemplate;
+  readonly shard?: Shard;
+}
+
+/** A host that is gone or busy must not keep a broadcast open for ever. */
+const HOST_START_WITHIN_MS = 5 * 60_000;
+
+/**
+ * Runs a task once per shard or per host. Every part runs, even if others fail. A later attempt requests the same task ids
+ * and finds the existing tasks.
+ */
+export class FanOutAttempt {
+  readonly #options: FanOutAttemptOptions;
+  readonly #step: string;
+  readonly #requester: RetryingRequester;
+  readonly #tasks: StepTasks;
+  #cancelCause: TaskError | undefined;
+
+  constructor(options: FanOutAttemptOptions) {
+    const { run, owner, ask, signal, log } = options;
+    this.#options = options;
+    this.#step = run.shards === undefined ? 'hosts' : 'shards';
+    this.#requester = new RetryingRequester({ send: ask, signal, onBlocked: (reason) => log(`waiting: ${reason}`) });
+    this.#tasks = new StepTasks(owner, this.#requester, log);
+  }
+
+  /** Resolves when all parts have finished. Rejects if the attempt is aborted. */
+  async run(): Promise<AttemptResult> {
+    const { task, shards: count } = this.#options.run;
+    if (count === undefined) return this.#broadcast();
+    const parts = Array.from({ length: count }, (_, index) => ({ name: `${index}`, task, shard: { index, count } }));
+    const results = await this.#runParts(parts);
+    return this.#toCancellation() ?? results.ofShards();
+  }
+
+  /** Cancels the unfinished parts, starts no others, and then fails with `cause`. */
+  cancel(cause: TaskError = abortError('cancelled')): void {
+    this.#cancelCause ??= cause;
+    this.#tasks.cancelAll();
+  }
+
+  async #broadcast(): Promise<AttemptResult> {
+    const { run, owner, saved, save } = this.#options;
+    let list = saved as HostsCheckpoint | undefined;
+    if (list?.run !== owner.redriven) {
+      const request = { do: 'list_hosts', task: run.task } as unknown as ChildRequest;
+      list = { ...(await this.#requester.request<BroadcastHosts>(request)), run: owner.redriven };
+      const problem = findProblem(list);
+      if (problem !== undefined) return this.#toCancellation() ?? problem;
+      if ((await save(list)) !== 'saved') return failed('handler_failed', 'The broadcast was reassigned', 'reassign');
+    }
+    const parts = list.hosts.map((name) => {
+      const on = { ...(run.task.on as object | undefined), [HOST_LABEL]: name };
+      return { name, task: { startWithinMs: HOST_START_WITHIN_MS, ...run.task, on } };
+    });
+    const results = await this.#runParts(parts);
+    return this.#toCancellation() ?? results.ofHosts(list.skipped);
+  }
+
+  async #runParts(parts: readonly Part[]): Promise<FanOutResults> {
+    const { run, progress, log, resultBytesMax } = this.#options;
+    const names = parts.map(({ name }) => name);
+    const results = new FanOutResults({ names, isCommand: !('handler' in run.task), resultBytesMax, log });
+    let finished = 0;
+    await fanOut(parts, {
+      parallel: run.parallel,
+      mayStart: (part) => this.#cancelCause === undefined || this.#tasks.exists(this.#lookup(part)),
+      run: async (part) => {
+        results.add(part.name, await this.#runPart(part));
+        finished += 1;
+        progress({ fraction: finished / parts.length, note: `${finished} of ${parts.length} ${this.#step}` });
+        return part;
+      },
+    });
+    return results;
+  }
+
+  async #runPart(part: Part): Promise<PartOutcome> {
+    try {
+      const { taskId, status } = await this.#tasks.run({
+        ...this.#lookup(part),
+        mode: this.#cancelCause === undefined ? 'run' : 'cancel',
+        isUsable: () => true,
+        build: () => ({ ...part.task, tags: { step: this.#step, item: part.name } }),
+        shard: part.shard,
+      });
+      return { outcome: status.outcome, taskId, result: status.result, message: status.error?.message };
+    } catch (error) {
+      this.#options.signal.throwIfAborted();
+      return { outcome: 'failed', message: messageOf(error) };
+    }
+  }
+
+  #lookup({ name }: Part): { readonly key: string; readonly sinceRun: number } {
+    return { key: taskKey(this.#step, name), sinceRun: 0 };
+  }
+
+  #toCancellation(): AttemptResult | undefined {
+    return this.#cancelCause && { kind: 'failed', error: this.#cancelCause, retry: 'never' };
+  }
+}
+
+function findProblem(list: BroadcastHosts): AttemptResult | undefined {
+  const { hosts, skipped } = list;
+  if (hosts.length > FAN_OUT_ITEMS_MAX || Buffer.byteLength(JSON.stringify(list)) > RECORD_BYTES_MAX)
+    return failed('too_wide', `${hosts.length} hosts are too many for one broadcast. Select some with "on".`, 'never');
+  if (hosts.length > 0) return undefined;
+  const reason =
+    skipped.length === 0
+      ? 'Check its queue, handler and labels against "reeve workers".'
+      : 'Every suitable worker is draining.';
+  return failed('no_hosts', `No host has a worker that can run this task. ${reason}`, 'never');
+}

@@ -1,0 +1,150 @@
+import { describe, expect, test } from '@jest/globals';
+import { childId } from '@reeve/sdk/child-tasks';
+import type { BroadcastHosts, ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
+import { buildSpec } from '@reeve/sdk/requests';
+import { parseFanOutKind, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { parseFanOutRun } from '@reeve/workflows';
+import { FanOutAttempt } from '../src/workflows/fan-out-attempt.ts';
+
+const WORKFLOW_ID = '01900000-0000-7000-8000-000000000000' as TaskId;
+type Submit = Extract<ChildRequest, { do: 'submit_step' }>;
+type Fate = Pick<TaskStatus, 'outcome' | 'result' | 'error'> | 'hangs';
+
+/** A fake cluster that keeps its tasks and the checkpoint across attempts. */
+class Cluster {
+  readonly submitted: Submit[] = [];
+  hosts: BroadcastHosts = { hosts: ['a', 'b'], skipped: [] };
+  redriven = 0;
+  runningMax = 0;
+  fate: (item: string) => Fate = (item) => ({ outcome: 'succeeded', result: item });
+  readonly #tasks = new Map<string, { status?: TaskStatus; end: Promise<TaskStatus>; cancel: () => void }>();
+  #saved: unknown;
+
+  start(request: object) {
+    const { work } = JSON.parse(JSON.stringify(buildSpec(request as never, 0)));
+    const controller = new AbortController();
+    const attempt = new FanOutAttempt({
+      owner: { taskId: WORKFLOW_ID, redriven: this.redriven },
+      run: parseFanOutRun(parseFanOutKind(work.handler) ?? 'hosts', work.payload),
+      ask: (question) => this.#answer(question),
+      log: () => undefined,
+      progress: () => undefined,
+      saved: this.#saved,
+      save: async (state) => {
+        this.#saved = state;
+        return 'saved';
+      },
+      resultBytesMax: 256 * 1024,
+      signal: controller.signal,
+    });
+    return { attempt, result: attempt.run(), abort: () => controller.abort() };
+  }
+
+  async #answer(request: ChildRequest): Promise<ChildAnswer> {
+    if (request.do === 'list_hosts') return { kind: 'done', value: this.hosts };
+    if (request.do === 'submit_step')
+      return { kind: 'done', value: { taskId: this.#submit(request), how: 'submitted' } };
+    const task = 'taskId' in request ? this.#tasks.get(request.taskId) : undefined;
+    if (task === undefined) return { kind: 'failed', facts: { code: 'task_unknown' }, message: 'Unknown task' };
+    if (request.do === 'cancel') task.cancel();
+    return { kind: 'done', value: request.do === 'finished' ? await task.end : { status: task.status } };
+  }
+
+  #submit(request: Submit): TaskId {
+    const taskId = childId({ taskId: WORKFLOW_ID, redriven: this.redriven }, request.mark);
+    if (this.#tasks.has(taskId)) return taskId;
+    this.submitted.push(request);
+    const fate = this.fate(request.task.tags?.item ?? '');
+    let finish: (outcome: Exclude<Fate, 'hangs'>) => void = () => undefined;
+    const end = new Promise<TaskStatus>((resolve) => {
+      finish = (outcome) => resolve(Object.assign(task, { status: { ...outcome, attempts: 1, finishedAt: 0 } }).status);
+    });
+    const task = { end, cancel: () => finish({ outcome: 'cancelled' }) };
+    this.#tasks.set(taskId, task);
+    const running = [...this.#tasks.values()].filter(({ status }) => status === undefined).length;
+    this.runningMax = Math.max(this.runningMax, running);
+    if (fate !== 'hangs') setImmediate(() => finish(fate));
+    return taskId;
+  }
+}
+
+const failure = { outcome: 'failed', error: { code: 'handler_failed', message: 'disk full' } } as const;
+
+describe('FanOutAttempt with shards', () => {
+  test('runs each shard with the unchanged payload, within the parallel limit', async () => {
+    const cluster = new Cluster();
+    const payload = { query: { $from: 'item' } };
+    const { result } = cluster.start({ handler: 'reindex', payload, shards: 5, parallel: 2, retries: 3 });
+    expect(await result).toEqual({ kind: 'succeeded', result: ['0', '1', '2', '3', '4'] });
+    expect(cluster.submitted.map(({ shard }) => shard)).toEqual([0, 1, 2, 3, 4].map((index) => ({ index, count: 5 })));
+    expect(cluster.submitted[4]?.task).toMatchObject({ handler: 'reindex', payload, retries: 3 });
+    expect(cluster.runningMax).toBe(2);
+  });
+
+  test('runs all shards after a failure, and only the failed one in a retry', async () => {
+    const cluster = new Cluster();
+    const request = { handler: 'reindex', shards: 4, parallel: 1 };
+    const succeed = cluster.fate;
+    cluster.fate = (item) => (item === '1' ? failure : succeed(item));
+    expect(await cluster.start(request).result).toMatchObject({ kind: 'failed', error: { code: 'step_failed' } });
+    Object.assign(cluster, { redriven: 1, fate: succeed });
+    expect(await cluster.start(request).result).toEqual({ kind: 'succeeded', result: ['0', '1', '2', '3'] });
+    expect(cluster.submitted.map(({ shard }) => shard?.index)).toEqual([0, 1, 2, 3, 1]);
+  });
+
+  test('cancels the shards of an earlier attempt, and starts no others', async () => {
+    const cluster = new Cluster();
+    const request = { handler: 'reindex', shards: 9, parallel: 2 };
+    cluster.fate = () => 'hangs';
+    const first = cluster.start(request);
+    await new Promise(setImmediate);
+    first.abort();
+    const second = cluster.start(request);
+    second.attempt.cancel();
+    await expect(first.result).rejects.toMatchObject({ name: 'AbortError' });
+    expect(await second.result).toMatchObject({ kind: 'failed', error: { code: 'cancelled' } });
+    expect(cluster.submitted).toHaveLength(2);
+  });
+
+  test('drops the output of commands that exceeds one result, and fails for such results of handlers', async () => {
+    const result = { exitCode: 0, stdout: 'x'.repeat(8_000), stderr: '' };
+    const run = (request: object) =>
+      Object.assign(new Cluster(), { fate: () => ({ outcome: 'succeeded', result }) }).start({
+        ...request,
+        shards: 40,
+      });
+    expect(await run({ argv: ['ls'] }).result).toEqual({ kind: 'succeeded', result: Array(40).fill({ exitCode: 0 }) });
+    expect(await run({ handler: 'h' }).result).toMatchObject({ kind: 'failed', error: { code: 'result_invalid' } });
+  });
+});
+
+describe('FanOutAttempt with eachHost', () => {
+  const request = { argv: ['./prune.sh'], eachHost: true, on: { zone: 'x' } };
+
+  test('pins one task to each host, and ignores hosts that join before a later attempt', async () => {
+    const cluster = new Cluster();
+    cluster.hosts = { hosts: ['a', 'b'], skipped: ['drained'] };
+    const hosts = { a: { outcome: 'succeeded', result: 'a' }, b: { result: 'b' }, drained: { outcome: 'skipped' } };
+    expect(await cluster.start(request).result).toMatchObject({ kind: 'succeeded', result: hosts });
+    cluster.hosts = { hosts: ['b', 'late'], skipped: [] };
+    expect(await cluster.start(request).result).toMatchObject({ kind: 'succeeded', result: hosts });
+    expect(cluster.submitted.map(({ task }) => task)).toMatchObject(
+      ['a', 'b'].map((host) => ({ on: { zone: 'x', 'reeve.host': host }, startWithinMs: 300_000 })),
+    );
+  });
+
+  test('fails with the outcome of each host if one expires', async () => {
+    const cluster = new Cluster();
+    cluster.fate = (host) => ({ outcome: host === 'b' ? 'expired' : 'succeeded' });
+    const hosts = { a: { outcome: 'succeeded' }, b: { outcome: 'expired' } };
+    expect(await cluster.start(request).result).toMatchObject({
+      kind: 'failed',
+      error: { code: 'step_failed', hosts },
+    });
+  });
+
+  test('fails if no host can run the task', async () => {
+    const cluster = Object.assign(new Cluster(), { hosts: { hosts: [], skipped: ['a'] } });
+    expect(await cluster.start(request).result).toMatchObject({ kind: 'failed', error: { code: 'no_hosts' } });
+  });
+});

@@ -1,0 +1,58 @@
+import {
+  FAN_OUT_ITEMS_MAX,
+  fanOutHandler,
+  HOST_LABEL,
+  LABELS_MAX,
+  parseWorkflowName,
+  programName,
+  type Work,
+} from '@reeve/tasks';
+import { quoteValue } from '../submit/argument-checks.ts';
+import { invalid, within } from '../submit/invalid-task.ts';
+import type { TaskOptions } from './submit-options.ts';
+import { TASK_OPTIONS } from './task-options.ts';
+
+/** The options that only the workflow gets. Its tasks inherit the tags. */
+const OF_WORKFLOW = ['id', 'delayMs', 'runAt', 'unique', 'debounce', 'tags', 'notify', 'retryOf', 'trace'];
+/** The options that the workflow and each of its tasks get. All others apply only to the tasks. */
+const OF_BOTH = ['queue', 'priority'];
+const OF_NEITHER = ['shards', 'eachHost', 'parallel'];
+
+/** Whether the options ask for shards or a broadcast. @throws ReeveError `invalid_task` */
+export function isFanOut({ shards, eachHost, parallel }: TaskOptions): boolean {
+  if (eachHost !== undefined && typeof eachHost !== 'boolean')
+    throw invalid(`Invalid eachHost ${quoteValue(eachHost)}.`, 'Use true or false.');
+  if (shards !== undefined && eachHost === true)
+    throw invalid('A task cannot have both "shards" and "eachHost".', 'Remove one of them.');
+  if (shards !== undefined || eachHost === true) return true;
+  if (parallel === undefined) return false;
+  throw invalid('"parallel" requires "shards" or "eachHost".', 'To limit other tasks, use a concurrency key.');
+}
+
+/** Builds the request for the one-step workflow that runs `work` per shard or per host. @throws ReeveError `invalid_task` */
+export function toFanOutRequest(options: TaskOptions, work: Work): TaskOptions & { handler: string; payload: unknown } {
+  const { shards, parallel, on = {} } = options;
+  const kind = shards === undefined ? 'hosts' : 'shards';
+  if (work.kind === 'handler' && parseWorkflowName(work.handler) !== undefined)
+    throw invalid(`A workflow cannot have "${kind === 'hosts' ? 'eachHost' : kind}".`, 'Set it on the task of a step.');
+  if (kind === 'hosts' && Object.keys({ ...on, [HOST_LABEL]: '' }).length > LABELS_MAX)
+    throw invalid(`A task with "eachHost" can require at most ${LABELS_MAX - 1} labels.`);
+  const given = Object.entries(options).filter(
+    ([name]) => Object.hasOwn(TASK_OPTIONS, name) && !OF_NEITHER.includes(name),
+  );
+  const ofTasks = Object.fromEntries(given.filter(([name]) => !OF_WORKFLOW.includes(name)));
+  const ofWorkflow = Object.fromEntries(given.filter(([name]) => OF_WORKFLOW.includes(name) || OF_BOTH.includes(name)));
+  const count = (value: number, name: string) => within(value, { name, min: 1, max: FAN_OUT_ITEMS_MAX });
+  const { kind: _, ...call } = work.kind === 'handler' ? { ...work, payload: { $from: 'input' } } : work;
+  const step = {
+    task: { ...call, ...ofTasks },
+    each: shards === undefined ? { $hosts: true } : { $shards: count(shards, 'shards') },
+    ...(parallel !== undefined && { parallel: count(parallel, 'parallel') }),
+  };
+  const workflow = { steps: { [kind]: step }, onFailure: 'continue' };
+  return {
+    ...ofWorkflow,
+    handler: fanOutHandler(kind, work.kind === 'handler' ? work.handler : programName(work)),
+    payload: work.kind === 'handler' ? { workflow, input: work.payload } : { workflow },
+  };
+}

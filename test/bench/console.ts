@@ -11,6 +11,8 @@ const PATHS = [
   '/failures',
   '/tasks',
   '/tasks?state=cancelled',
+  '/tasks?phase=delayed',
+  '/tasks/counts',
   '/tasks/groups?by=state',
   '/tasks/groups?by=state&handler=resize&state=failed',
   '/tasks/groups?by=handler,cause,worker',

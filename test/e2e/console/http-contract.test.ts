@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { FleetReport } from '@reeve/console/fleet-answers';
+import type { TaskChildren } from '@reeve/console/run-answers';
 import type { Statistics } from '@reeve/console/statistics-answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
@@ -256,6 +257,54 @@ test('statistics and the queue list cover finished tasks, within the queues of a
   const isListed = async () => (await send('GET /queues', undefined, options)).body.includes('"unserved","waiting":0');
   await eventually(isListed, { what: 'the empty queue is listed' });
   expect((await send('GET /statistics?range=5')).status).toBe(400);
+});
+
+describe('views of tasks', () => {
+  const withKey = async (name: string, token: object) => {
+    const { key } = await call<{ readonly key: string }>('POST /tokens', { name, ...token });
+    return { headers: { authorization: `Bearer ${key}` } };
+  };
+
+  test('count and filter waiting tasks by phase', async () => {
+    const tags = { case: 'phases' };
+    const delayed = await call('POST /tasks', { handler: 'echo', tags, delayMs: 600_000 });
+    await call('POST /tasks', { handler: 'fail', tags, retries: 1, backoffMs: 600_000, backoffMaxMs: 600_000 });
+    const read = () => call<TaskChildren['counts']>('GET /tasks/counts?tag.case=phases');
+    await eventually(async () => (await read()).phases.retrying === 1, { what: 'the first attempt has failed' });
+    expect(await read()).toMatchObject({ tasks: 2, states: { waiting: 2 }, phases: { ready: 0, delayed: 1 } });
+    expect(await call('GET /tasks?tag.case=phases&phase=delayed')).toMatchObject({ tasks: [delayed] });
+    const change = { do: 'cancel', filter: { 'tag.case': 'phases', phase: 'delayed' }, dryRun: true };
+    expect(await call('POST /tasks/change', change)).toMatchObject({ tasks: 1 });
+    expect((await send('GET /tasks?phase=asleep')).status).toBe(400);
+  });
+
+  test('list children with failures first, by step, within the queues of an API key', async () => {
+    const steps = {
+      // This tag makes the workflow name its steps in the tag "reeve.step".
+      first: { task: { handler: 'echo', tags: { step: 'second' } } },
+      second: { task: { handler: 'fail' }, after: 'first' },
+    };
+    const { taskId } = await call('POST /workflows', { name: 'family', workflow: { steps } });
+    await finish(taskId);
+    const read = (query = '', options = {}) =>
+      call<TaskChildren>(`GET /tasks/${taskId}/children${query}`, undefined, options);
+    await eventually(async () => (await read()).counts.states.failed === 1, { what: 'the children are indexed' });
+    expect(await read('?limit=1')).toMatchObject({ children: [{ state: 'failed' }], counts: { tasks: 2 } });
+    expect(await read('?state=succeeded')).toMatchObject({ children: [{ state: 'succeeded' }], counts: { tasks: 2 } });
+    const filter = { parent: taskId, 'tag.reeve.step': 'second' };
+    expect(await read('?step=second')).toMatchObject({ children: [{ state: 'failed' }], filter });
+    const restricted = await withKey('no-children', { may: ['read'], queues: ['other'] });
+    expect(await read('', restricted)).toMatchObject({ children: [], counts: { tasks: 0 } });
+  });
+
+  test('preview payloads only with the "payloads" right and access to the queue', async () => {
+    const { taskId } = await call('POST /tasks', { handler: 'echo', payload: { to: 'ada' } });
+    const route = `GET /tasks/previews?id=${taskId}&id=${newTaskId()}`;
+    expect(await call(route)).toEqual({ previews: { [taskId]: 'to: "ada"' } });
+    expect((await send(route, undefined, await withKey('no-payloads', { may: ['read'] }))).status).toBe(403);
+    const restricted = await withKey('no-queue', { may: ['read', 'payloads'], queues: ['other'] });
+    expect(await call(route, undefined, restricted)).toEqual({ previews: {} });
+  });
 });
 
 test('a request without a key gets a Bearer challenge', async () => {

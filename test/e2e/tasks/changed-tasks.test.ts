@@ -107,6 +107,17 @@ describe('a bulk change from the CLI', () => {
     expect([await countOf('waiting', 'early'), await countOf('waiting', 'late')]).toEqual([2, 3]);
   });
 
+  test('selects waiting tasks by phase', async () => {
+    const tags = { case: 'phases' };
+    await it.submit('nobody', null, { tags });
+    await it.submit('work', null, { tags, queue: 'later', delay: '1h' });
+    const payload = { directory: temporaryDirectory(), ms: 0, failures: 1 };
+    const failing = await it.submit('work', payload, { tags, retries: 1, backoff: '1h', backoffMax: '1h' });
+    await eventually(async () => (await failing.describe()).retry !== undefined, { what: 'the first attempt fails' });
+    const { stdout } = await give('cancel', '--tag', 'case=phases', '--phase', 'retrying', '--dry-run', '--json');
+    expect(JSON.parse(stdout)).toMatchObject({ tasks: 1, by: [{ latest: failing.taskId }] });
+  });
+
   test.each([
     [['retry'], /No tasks were selected/],
     [['retry', '--state', 'failed'], /nothing was changed\nPass --yes/],

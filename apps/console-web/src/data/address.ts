@@ -38,6 +38,7 @@ export function followLinks(): void {
 /** Filter fields in display order. */
 export const FILTER_NAMES = [
   'state',
+  'phase',
   'queue',
   'handler',
   'command',

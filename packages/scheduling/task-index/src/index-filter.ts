@@ -1,8 +1,11 @@
+import type { Phase } from './phases.ts';
 import type { IndexedState } from './task-row.ts';
 
 /** Selects tasks. Values within a field are ORed, and fields are ANDed. */
 export interface IndexFilter {
   readonly state?: readonly IndexedState[] | undefined;
+  /** Waiting, and in one of these phases at the time `at`. */
+  readonly phase?: { readonly among: readonly Phase[]; readonly at: number } | undefined;
   readonly queue?: readonly string[] | undefined;
   readonly handler?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;

@@ -160,7 +160,8 @@ export class IndexRows {
     const { columns } = this;
     if (columns.cell[row] === NO_CELL) return;
     this.change(row, { state: STATE_NUMBERS.gone });
-    for (const column of [columns.unread, columns.suspect, columns.attempts, columns.at]) column[row] = 0;
+    for (const column of [columns.unread, columns.suspect, columns.suspended, columns.attempts, columns.at])
+      column[row] = 0;
     this.dropKeys(row);
     this.tags.remove(row);
     this.payloads.remove(row);
@@ -226,6 +227,7 @@ export class IndexRows {
       ...(worker && { worker }),
       attempts: columns.attempts[row] as number,
       ...(state === 'waiting' && at > 0 && { notBefore: at }),
+      ...(state === 'waiting' && columns.suspended[row] === 1 && { suspended: true }),
       ...(state === 'running' && at > 0 && { startedAt: at }),
       ...(hasEnded && { finishedAt: at, ...(tookMs >= 0 && { startedAt: at - Math.round(tookMs) }) }),
       ...(cause && { cause }),

@@ -4,6 +4,7 @@ import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import type { Interned } from './interned.ts';
 import { searchable } from './payload-text.ts';
+import { inPhases } from './phases.ts';
 import { RowSelection, type RowTest, withinRange, withValue } from './row-selection.ts';
 import { encodeLink, encodeTag } from './tag-text.ts';
 import { NO_CELL } from './task-cells.ts';
@@ -81,6 +82,7 @@ function compileFilter(rows: IndexRows, filter: IndexFilter): readonly RowTest[]
   // Skip the test if every row would pass.
   const isAnyRow = rows.tasks === rows.length && !cells.includes(0, NO_CELL + 1);
   const tests: RowTest[] = isAnyRow ? [] : [inCells(rows, cells)];
+  if (filter.phase !== undefined) tests.push(inPhases(rows, filter.phase.among, filter.phase.at));
   const keys = valueMask(rows.keys, [filter.key && ((all) => all.some((key) => filter.key?.includes(key)))]);
   if (keys !== undefined) tests.push(withValue(columns.keys, keys));
   for (const [name, values] of Object.entries(filter.tag ?? {}))

@@ -10,6 +10,7 @@ const NUMBER_COLUMNS = [
   'unread',
   'seen',
   'suspect',
+  'suspended',
   'attempts',
   'keys',
   'at',
@@ -20,7 +21,7 @@ const NUMBER_COLUMNS = [
 
 type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One typed array per task attribute: 47 bytes per task. */
+/** One typed array per task attribute: 48 bytes per task. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
@@ -32,6 +33,8 @@ export class TaskColumns {
   readonly seen: Uint8Array;
   /** 1 if the task may have changed unnoticed and must be read again. */
   readonly suspect: Uint8Array;
+  /** 1 if the task's retry record says that it is suspended. */
+  readonly suspended: Uint8Array;
   readonly attempts: Uint16Array;
   /** The interned concurrency keys, while the task is unfinished. */
   readonly keys: Uint16Array;
@@ -51,6 +54,7 @@ export class TaskColumns {
     this.unread = new Uint8Array(capacity);
     this.seen = new Uint8Array(capacity);
     this.suspect = new Uint8Array(capacity);
+    this.suspended = new Uint8Array(capacity);
     this.attempts = new Uint16Array(capacity);
     this.keys = new Uint16Array(capacity);
     this.at = new Float64Array(capacity);

@@ -106,6 +106,7 @@ export class TaskIndex {
     this.rows.change(row, { state: STATE_NUMBERS.waiting, cause: 0 });
     columns.at[row] = 0;
     columns.attempts[row] = 0;
+    columns.suspended[row] = 0;
     this.statistics.opened(row);
     this.#unread.add(row, 'spec');
   }
@@ -177,6 +178,7 @@ export class TaskIndex {
     this.version += 1;
     const { columns } = this.rows;
     columns.attempts[row] = Math.min(record.attempts, ATTEMPTS_MAX);
+    columns.suspended[row] = Number(record.suspended !== undefined);
     if (record.lastError !== undefined) this.rows.change(row, { cause: this.rows.causeOf(record.lastError) });
     if (this.rows.stateAt(row) !== STATE_NUMBERS.waiting) return;
     columns.at[row] = record.notBefore;

@@ -44,6 +44,8 @@ export interface IndexedTask {
   readonly attempts: number;
   /** The earliest start time of a waiting task. */
   readonly notBefore?: number;
+  /** Present while it waits for a timer, a signal or its children. */
+  readonly suspended?: true;
   readonly startedAt?: number;
   readonly finishedAt?: number;
   /** Why the last attempt failed. */

@@ -1,14 +1,16 @@
-import type { IndexFilter } from '@reeve/task-index';
+import type { IndexFilter, Phase } from '@reeve/task-index';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { quote, usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
 import { queueName } from '../../input/names.ts';
 
 export const TASK_STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
+const PHASES: readonly Phase[] = ['ready', 'delayed', 'retrying', 'sleeping'];
 
 /** Parsed filter options. Repeating an option matches any of its values. */
 export interface RawFilter {
   readonly state?: NonNullable<IndexFilter['state']>;
+  readonly phase?: readonly Phase[];
   readonly queue?: readonly string[];
   readonly handler?: readonly string[];
   readonly command?: readonly string[];
@@ -30,6 +32,7 @@ export interface RawFilter {
 /** Fails to compile when `IndexFilter` gains a condition that has no flag. */
 const OPTIONS: Readonly<Record<Exclude<keyof IndexFilter, 'repeat' | 'finishedUntil'>, true>> = {
   state: true,
+  phase: true,
   queue: true,
   handler: true,
   command: true,
@@ -58,7 +61,12 @@ export function withFilter(command: Command): Command {
     'Filter by state; repeat a filter to match any of its values',
   ).choices(TASK_STATES);
   return command
-    .addOption(state.argParser(addState))
+    .addOption(state.argParser(addChoice(TASK_STATES)))
+    .addOption(
+      new Option('--phase <phase>', 'Filter for waiting tasks in this phase')
+        .choices(PHASES)
+        .argParser(addChoice(PHASES)),
+    )
     .addOption(nameOption('task_queue', '-q, --queue <name>', 'Filter by queue').argParser(repeatable(queueName)))
     .addOption(nameOption('handler', '--handler <name>', 'Filter by handler').argParser(addText))
     .option('--command <program>', 'Filter by command name', addText)
@@ -97,7 +105,8 @@ export async function toFilter(raw: RawFilter): Promise<IndexFilter | undefined>
     ...(raw.parent && { parent: raw.parent.map(taskIdOf) }),
     ...(raw.retryOf && { retryOf: raw.retryOf.map(taskIdOf) }),
   };
-  return { ...named, ...ids, ...parseTime('since'), ...parseTime('until'), ...parseTime('finishedSince') };
+  const phase = raw.phase && { phase: { among: raw.phase, at: Date.now() } };
+  return { ...named, ...ids, ...phase, ...parseTime('since'), ...parseTime('until'), ...parseTime('finishedSince') };
 }
 
 function repeatable<T>(parse: (text: string) => T): (text: string, before?: readonly T[]) => readonly T[] {
@@ -109,11 +118,13 @@ const addText = repeatable((text) => {
   throw new InvalidArgumentError('The value must not be empty.');
 });
 
-const addState = repeatable((text) => {
-  const found = TASK_STATES.find((state) => state === text);
-  if (found !== undefined) return found;
-  throw new InvalidArgumentError(`Allowed choices are ${TASK_STATES.join(', ')}.`);
-});
+function addChoice<T extends string>(choices: readonly T[]): (text: string, before?: readonly T[]) => readonly T[] {
+  return repeatable((text) => {
+    const found = choices.find((choice) => choice === text);
+    if (found !== undefined) return found;
+    throw new InvalidArgumentError(`Allowed choices are ${choices.join(', ')}.`);
+  });
+}
 
 /** Several values for one tag match any of them. */
 function addTagValue(

@@ -10,6 +10,7 @@ import { LOG_ROUTES } from './logs.ts';
 import { QUEUE_ROUTES } from './queues.ts';
 import { SCHEDULE_ROUTES } from './schedules.ts';
 import { STATISTICS_ROUTES } from './statistics.ts';
+import { TASK_VIEW_ROUTES } from './task-views.ts';
 import { TASK_ROUTES } from './tasks.ts';
 import { TOKEN_ROUTES } from './tokens.ts';
 import { WORKFLOW_ROUTES } from './workflows.ts';
@@ -25,6 +26,7 @@ export const ROUTES: readonly ApiRoute[] = [
   ...HANDLER_ROUTES,
   ...HOST_ROUTES,
   ...TASK_ROUTES,
+  ...TASK_VIEW_ROUTES,
   ...WORKFLOW_ROUTES,
   ...LOG_ROUTES,
   ...CHANGE_ROUTES,

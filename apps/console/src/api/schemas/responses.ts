@@ -50,6 +50,7 @@ export const taskSummary = z
     host: z.string().optional(),
     attempts: count,
     notBefore: recordTime.optional(),
+    suspended: z.literal(true).optional().describe('Present while it waits for a timer, a signal or its children.'),
     startedAt: recordTime.optional(),
     finishedAt: recordTime.optional(),
     error: errorSummary.optional(),

@@ -2,6 +2,7 @@ import type { IndexFilter } from '@reeve/task-index';
 import * as z from 'zod';
 import { parseTaskId } from '../tasks/requested-task.ts';
 import { taskState } from './responses.ts';
+import { taskPhase } from './run-responses.ts';
 import { parseTime, TIME_FORMS } from './time-input.ts';
 
 const NAMES_MAX = 100;
@@ -39,6 +40,10 @@ export const filterFields = {
   state: oneOrMany(taskState, `must be one of ${taskState.options.join(', ')}`)
     .optional()
     .meta({ description: 'Task state.' }),
+  phase: oneOrMany(taskPhase, `must be one of ${taskPhase.options.join(', ')}`)
+    .transform((among) => ({ among, at: Date.now() }))
+    .optional()
+    .meta({ description: 'Phase of a waiting task. Matches only waiting tasks.' }),
   queue: names.describe('Queue name.'),
   handler: names.describe('Handler name.'),
   command: names.meta({ description: 'Program name of a command task.' }),

@@ -35,8 +35,8 @@ export class MatchingTasks {
     this.#reeve = reeve;
     this.#session = getSession(reeve);
     this.#filter = filter;
-    const { state, cause, worker, host, release } = filter;
-    this.#needsRetryRecords = (cause ?? worker ?? host ?? release) !== undefined;
+    const { state, phase, cause, worker, host, release } = filter;
+    this.#needsRetryRecords = (phase ?? cause ?? worker ?? host ?? release) !== undefined;
     const isOpen = (one: string) => one === 'waiting' || one === 'running';
     this.#wants = {
       open: state === undefined || state.some(isOpen),

@@ -1,0 +1,25 @@
+import { parseWorkflowName, type Work } from '@reeve/tasks';
+
+const PREVIEW_MAX = 160;
+
+/** Summarizes a task's input in one line: its payload, a workflow's input, or a command line. */
+export function previewWork(work: Work): string {
+  if (work.kind === 'command') return truncate(work.shell ?? work.argv.join(' '));
+  const { handler, payload } = work;
+  const isWorkflow = parseWorkflowName(handler) !== undefined && isObject(payload) && 'workflow' in payload;
+  const input = isWorkflow ? payload.input : payload;
+  if (input === undefined || input === null) return '';
+  if (!isObject(input)) return truncate(JSON.stringify(input));
+  const fields = Object.entries(input).slice(0, PREVIEW_MAX);
+  return truncate(fields.map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(', '));
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function truncate(text: string): string {
+  if (text.length <= PREVIEW_MAX) return text;
+  // Do not cut a surrogate pair in half.
+  return `${text.slice(0, PREVIEW_MAX - 1).replace(/[\ud800-\udbff]$/, '')}…`;
+}

@@ -8,14 +8,20 @@ export async function eachLimited<T>(
   work: (element: T) => Promise<void>,
 ): Promise<void> {
   const left = elements[Symbol.iterator]();
-  let hasFailed = false;
+  let isOver = false;
   const runner = async () => {
     try {
-      for (let next = left.next(); !hasFailed && next.done !== true; next = left.next()) await work(next.value);
+      while (!isOver) {
+        const next = left.next();
+        if (next.done === true) isOver = true;
+        else await work(next.value);
+      }
     } catch (error) {
-      hasFailed = true;
+      isOver = true;
       throw error;
     }
   };
-  await Promise.all(Array.from({ length: inFlightMax }, runner));
+  const runners: Promise<void>[] = [];
+  while (runners.length < inFlightMax && !isOver) runners.push(runner());
+  await Promise.all(runners);
 }

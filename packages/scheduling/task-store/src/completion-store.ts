@@ -55,8 +55,10 @@ export async function writeCompletions(
   batch: CompletionWrite,
   options?: RequestOptions,
 ): Promise<Refusals> {
-  const target = { ...batch, client, options };
-  const items = batch.completions.map((owned): Item => ({ ...owned, form: expectedForm(owned.completion) }));
+  const target = { client, options, ...batch };
+  const items = batch.completions.map(
+    ({ completion, workerId }): Item => ({ completion, workerId, form: expectedForm(completion) }),
+  );
   const refusals = await writeItems(target, items);
   if (!refusals.some((refusal) => refusal !== undefined)) return refusals;
   const corrected = await writeOtherForm(target, items, refusals);
@@ -80,7 +82,7 @@ function expectedForm(completion: Completion): RetryForm {
 
 async function writeItems(target: Target, items: readonly Item[]): Promise<Refusals> {
   const groups = groupByBatch(items);
-  if (groups.length === 1) return writeGroup(target, items);
+  if (groups.length === 1) return await writeGroup(target, items);
   const refusals: (Refusal | undefined)[] = new Array(items.length);
   await Promise.all(
     groups.map(async (positions) => {

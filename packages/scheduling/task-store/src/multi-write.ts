@@ -38,10 +38,10 @@ export async function writeMulti<T>(
   options?: RequestOptions,
 ): Promise<readonly (Refusal | undefined)[]> {
   const refusals: Refusals = new Array(batch.items.length).fill(undefined);
-  const prefix = batch.prefix ?? [];
-  await eachLimited(splitIntoMultis(client, batch), batch.ordered ? 1 : REQUESTS_IN_FLIGHT, (chunk) =>
-    writeChunk({ client, prefix, options, refusals }, chunk),
-  );
+  const target = { client, prefix: batch.prefix ?? [], options, refusals };
+  const chunks = splitIntoMultis(client, batch);
+  if (batch.ordered || batch.items.length <= 1) for (const chunk of chunks) await writeChunk(target, chunk);
+  else await eachLimited(chunks, REQUESTS_IN_FLIGHT, (chunk) => writeChunk(target, chunk));
   return refusals;
 }
 

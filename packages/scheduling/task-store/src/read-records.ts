@@ -43,6 +43,7 @@ export async function readParts(
   { parts, perRequest }: { readonly parts: readonly ReadPart[]; readonly perRequest: number },
   options?: RequestOptions,
 ): Promise<readonly ReadResult[]> {
+  if (parts.length <= perRequest) return parts.length === 0 ? [] : await client.multiRead(parts, options);
   const results: ReadResult[] = new Array(parts.length);
   const starts: number[] = [];
   for (let start = 0; start < parts.length; start += perRequest) starts.push(start);
@@ -84,8 +85,8 @@ export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskS
 export function toCarriedSpecResult(assignment: Znode): RecordResult<TaskSpec> | undefined {
   const found = toRecordResult('assignment', { ok: true, ...assignment }, decodeCarriedSpec);
   if (found.kind !== 'found' || found.value === undefined) return undefined;
-  const { spec, ...stat } = found.value;
-  return correctClockSkew({ kind: 'found', value: spec, ...stat });
+  const { spec, czxid, ctime, version } = found.value;
+  return correctClockSkew({ kind: 'found', value: spec, czxid, ctime, version });
 }
 
 function correctClockSkew(found: RecordResult<TaskSpec>): RecordResult<TaskSpec> {

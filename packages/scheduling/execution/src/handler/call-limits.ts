@@ -27,19 +27,24 @@ export async function withCallLimits<T>(
   if (signal?.aborted === true) throw aborted();
   if (stop?.signal.aborted === true) throw stopped();
   const release: (() => void)[] = [];
-  const interrupted = new Promise<never>((_, reject) => {
-    if (signal !== undefined) release.push(onAbort(signal, () => reject(aborted())));
-    if (stop !== undefined) release.push(onAbort(stop.signal, () => reject(stopped())));
-    if (timeoutMs === undefined || timeoutMs === Number.POSITIVE_INFINITY) return;
-    const expire = () =>
-      reject(new ReeveError({ code: 'deadline_exceeded' }, `The call timed out after ${timeoutMs} ms`));
-    // Lets a reply that arrived while the event loop was blocked be read first.
-    const timer = setTimeout(() => setImmediate(expire), timeoutMs);
-    release.push(() => clearTimeout(timer));
-  });
   try {
-    return await Promise.race([start(), interrupted]);
+    return await new Promise<T>((resolve, reject) => {
+      if (signal !== undefined) release.push(onAbort(signal, () => reject(aborted())));
+      if (stop !== undefined) release.push(onAbort(stop.signal, () => reject(stopped())));
+      if (timeoutMs !== undefined && timeoutMs !== Number.POSITIVE_INFINITY)
+        release.push(rejectAfter(timeoutMs, reject));
+      start().then(resolve, reject);
+    });
   } finally {
     for (const one of release) one();
   }
+}
+
+/** Returns a function that cancels the timer. */
+function rejectAfter(timeoutMs: number, reject: (error: ReeveError) => void): () => void {
+  const expire = () =>
+    reject(new ReeveError({ code: 'deadline_exceeded' }, `The call timed out after ${timeoutMs} ms`));
+  // Lets a reply that arrived while the event loop was blocked be read first.
+  const timer = setTimeout(() => setImmediate(expire), timeoutMs);
+  return () => clearTimeout(timer);
 }

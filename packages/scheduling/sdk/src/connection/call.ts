@@ -60,11 +60,10 @@ export class Call {
 
   /** The options for the next request of this operation. */
   get request(): RequestOptions {
-    const leftMs = Math.max(REQUEST_MS_MIN, this.#dueAt - performance.now());
-    return {
-      ...(this.#caller === undefined ? {} : { signal: this.#caller }),
-      ...(Number.isFinite(leftMs) ? { timeoutMs: leftMs } : {}),
-    };
+    const signal = this.#caller;
+    const timeoutMs = Math.max(REQUEST_MS_MIN, this.#dueAt - performance.now());
+    if (!Number.isFinite(timeoutMs)) return signal === undefined ? {} : { signal };
+    return signal === undefined ? { timeoutMs } : { signal, timeoutMs };
   }
 
   /** Throws if the operation was closed, aborted or has timed out. `obstacle` becomes the cause. */
@@ -89,16 +88,21 @@ export class Call {
    * Resolves with the promise's value, or with `undefined` if the operation ends first; `check` then throws. Racing
    * against one shared promise would leak a reaction per wait, and a watch waits millions of times.
    */
-  async until<T>(promise: Promise<T>): Promise<T | undefined> {
-    const over = deferred<undefined>();
-    const end = () => over.resolve(undefined);
-    if (this.#isExpired || this.#failure !== undefined || this.#closed.aborted || this.#caller?.aborted === true) end();
-    this.#waits.add(end);
-    try {
-      return await Promise.race([promise, over.promise]);
-    } finally {
-      this.#waits.delete(end);
-    }
+  until<T>(promise: Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve, reject) => {
+      const end = (value?: T) => {
+        this.#waits.delete(end);
+        resolve(value);
+      };
+      promise.then(end, (error: unknown) => {
+        this.#waits.delete(end);
+        reject(error);
+      });
+      const isOver = this.#isExpired || this.#failure !== undefined || this.#closed.aborted || this.#caller?.aborted;
+      // A promise that has already settled still wins.
+      if (isOver === true) void Promise.resolve().then(() => end());
+      else this.#waits.add(end);
+    });
   }
 
   /** Sleeps until `ms` have passed or the operation ends. */

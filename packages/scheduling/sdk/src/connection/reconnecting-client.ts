@@ -90,7 +90,8 @@ export class ReconnectingClient {
     for (let failures = 1; ; failures += 1) {
       try {
         call.check();
-        return await work(await this.#live());
+        const client = this.#client;
+        return await work(client !== undefined && isLive(client.state) ? client : await this.#live());
       } catch (error) {
         if (!TRANSIENT_CODES.has(codeOf(error) ?? '')) throw this.#toFinalError(error, call);
         await call.pause(backoffMs(backoff, failures, Math.random));

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { BatchStore, initialise, PrimaryStore, readBatches } from '@reeve/task-store';
-import { type Completion, encodePrimary, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import { BatchStore, existAll, initialise, PrimaryStore, readBatches, UniqueStore } from '@reeve/task-store';
+import { type Completion, encodePrimary, FIRST_ATTEMPT, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { newId, RestartableCoordinator, Stage, type StageWorker } from './stage.ts';
 
@@ -150,5 +150,49 @@ describe('batched tasks', () => {
     });
     expect(new Set(await worker.store.assigned())).toEqual(new Set(taskIds));
     expect(await readBatches(stage.client, stage.layout)).toEqual(before);
+  });
+});
+
+describe('unique tasks', () => {
+  /** Submits unique tasks before any master runs, and returns the paths of their never-assigned markers. */
+  async function submitUnique(root: string) {
+    const stage = await Stage.open(coordinator, root);
+    await initialise(stage.client, stage.layout);
+    const tasks = Array.from({ length: TASKS }, (_, n) => {
+      const unique = { key: `k${n}`, hash: String(n).padStart(40, '0') };
+      return { taskId: newId(), spec: { work: WORK, ...SPEC_DEFAULTS, unique, submittedAt: 0 } };
+    });
+    await new UniqueStore(stage.client, stage.layout).submit(tasks);
+    const markers = tasks.map(({ taskId, spec }) => stage.layout.unstarted(spec.unique.hash, taskId));
+    const start = async () => {
+      const now = Date.now();
+      await stage.master('first', { clock: { now: () => now } });
+      await stage.worker('w', { slots: 10_000, takes: 'batches' });
+      for (const { taskId } of tasks) await stage.stands(taskId, 'running');
+    };
+    return { stage, markers, start };
+  }
+
+  test('are assigned in a batch that deletes their markers', async () => {
+    const { stage, markers, start } = await submitUnique('/batches-unique');
+    await start();
+    expect(await readBatches(stage.client, stage.layout)).toMatchObject([{ taskIds: { length: TASKS } }]);
+    expect(await existAll(stage.client, markers)).not.toContain(true);
+  });
+
+  test('get no batch if one of their markers is gone', async () => {
+    const { stage, markers } = await submitUnique('/batches-marker');
+    const { client, layout } = stage;
+    const record = { masterId: 'm', host: 'test', pid: 1, since: 0 };
+    const candidatePath = await client.create(`${layout.masters}/m`, encodePrimary(record));
+    const store = await PrimaryStore.takeOver(client, { layout, record, candidatePath });
+    await client.create(layout.batchesOf('w'), null);
+    await client.delete(markers[1] as string);
+    const decisions = markers.map((marker) => {
+      const [unstarted, taskId] = marker.split('/').slice(-2) as [string, TaskId];
+      return { taskId, workerId: 'w', assignment: FIRST_ATTEMPT, unstarted };
+    });
+    expect(await new BatchStore({ client, layout, store }).give(decisions, 0)).toBe('refused');
+    expect((await existAll(client, markers)).filter(Boolean)).toHaveLength(TASKS - 1);
   });
 });

@@ -87,11 +87,10 @@ export class Assigner {
 
   async #assignBatch(decisions: readonly Decision[]): Promise<void> {
     const { batches, cluster, clock } = this.#options;
-    const taskIds = decisions.map(({ taskId }) => taskId);
-    const workerId = (decisions[0] as Decision).workerId;
-    const batch = await batches.give({ workerId, taskIds, since: clock.now() });
-    if (batch !== 'refused') return cluster.give(batch);
-    for (const decision of decisions) this.#refused(decision, { code: 'no_node', part: 0 });
+    const batch = await batches.give(decisions, clock.now());
+    // Single assignments show which of the tasks was the cause.
+    if (batch === 'refused') await this.#assignEach(decisions);
+    else cluster.give(batch);
   }
 
   #refused(decision: Decision, refusal: Refusal): void {

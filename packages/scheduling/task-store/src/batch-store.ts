@@ -3,7 +3,6 @@ import type { Coordination, RequestOptions, TransactionPart } from '@reeve/clien
 import type { Decision, GivenBatch } from '@reeve/scheduler';
 import {
   type Assignment,
-  type BatchRecord,
   decodeBatch,
   encodeAssignment,
   encodeBatch,
@@ -65,16 +64,23 @@ export class BatchStore {
     await this.#primary.write({ items, toParts });
   }
 
-  /** Assigns a batch to a worker. Rejected if the worker is gone. */
-  async give(
-    given: BatchRecord & { readonly workerId: string; readonly since: number },
-  ): Promise<GivenBatch | 'refused'> {
+  /**
+   * Assigns one worker's decisions as a batch, and deletes the never-assigned markers of its unique tasks. Rejected if
+   * the worker or one of the markers is gone.
+   */
+  async give(decisions: readonly Decision[], since: number): Promise<GivenBatch | 'refused'> {
     this.#given += 1;
-    const batch = { ...given, name: `${this.#primary.epoch}-${this.#given}` };
-    const path = this.#layout.batch(batch.workerId, batch.name);
-    const data = encodeBatch({ taskIds: batch.taskIds });
-    const [refusal] = await this.#primary.write({ items: [path], toParts: () => [{ op: 'create', path, data }] });
-    return refusal === undefined ? batch : 'refused';
+    const { workerId } = decisions[0] as Decision;
+    const taskIds = decisions.map(({ taskId }) => taskId);
+    const name = `${this.#primary.epoch}-${this.#given}`;
+    const parts: TransactionPart[] = [
+      { op: 'create', path: this.#layout.batch(workerId, name), data: encodeBatch({ taskIds }) },
+    ];
+    for (const { taskId, unstarted } of decisions) {
+      if (unstarted !== undefined) parts.push({ op: 'delete', path: this.#layout.unstarted(unstarted, taskId) });
+    }
+    const [refusal] = await this.#primary.write({ items: [name], toParts: () => parts });
+    return refusal === undefined ? { workerId, taskIds, since, name } : 'refused';
   }
 
   /** The maximum batch size: the multi that dissolves it creates an assignment, with its ACL, for each task. */

@@ -36,6 +36,12 @@ export type UniqueOutcome =
   | { readonly kind: 'taken'; readonly by: TaskId }
   | { readonly kind: 'open' };
 
+/** A claim with its index among the submitted tasks, and its encoded spec. */
+interface EncodedClaim extends Claim {
+  readonly at: number;
+  readonly data: Buffer;
+}
+
 /** Submits deduplicated tasks: at most one unfinished task per key. */
 export class UniqueStore {
   readonly #client: Coordination;
@@ -52,14 +58,15 @@ export class UniqueStore {
    */
   async submit(tasks: readonly UniqueTask[], options?: RequestOptions): Promise<readonly UniqueOutcome[]> {
     // Validate all specs before writing any.
-    for (const { taskId, spec } of tasks) specBytes(taskId, spec);
+    const encoded = tasks.map(({ taskId, spec }) => specBytes(taskId, spec));
     const keys = await readKeys(this.#client, { layout: this.#layout, hashes: tasks.map(keyHash) }, options);
-    const claims = new Map<string, Claim & { readonly at: number }>();
+    const claims = new Map<string, EncodedClaim>();
     const holders = tasks.map((task, at): TaskId | undefined => {
       const hash = keyHash(task);
       const found = keys.get(hash);
       if (decideClaim(task.spec.unique, found, task.spec.submittedAt) === 'taken') return found?.taskId;
-      if (!claims.has(hash)) claims.set(hash, { ...task, at, found });
+      if (!claims.has(hash))
+        claims.set(hash, { taskId: task.taskId, spec: task.spec, found, at, data: encoded[at] as Buffer });
       return undefined;
     });
     const existing = await this.#write([...claims.values()], options);
@@ -109,9 +116,10 @@ export class UniqueStore {
   }
 
   /** Writes tasks with their keys. Returns the indexes of those that now exist. */
-  async #write(claims: readonly (Claim & { readonly at: number })[], options?: RequestOptions): Promise<Set<number>> {
+  async #write(claims: readonly EncodedClaim[], options?: RequestOptions): Promise<Set<number>> {
     const write = (ends?: 'primary') => {
-      const toParts = (claim: Claim) => claimParts(this.#layout, { ...claim, ends });
+      const toParts = (claim: EncodedClaim) =>
+        claimParts(this.#layout, ends === undefined ? claim : { ...claim, ends });
       return writeMulti(
         this.#client,
         { items: claims, toParts, ordered: claims.some(({ spec }) => hasSerialKey(spec)) },
@@ -135,12 +143,10 @@ export class UniqueStore {
 /**
  * Writes a task and its key atomically. The key comes first, so that watchers never see two unfinished tasks for it.
  */
-function claimParts(layout: Layout, claim: Claim): readonly TransactionPart[] {
+function claimParts(layout: Layout, claim: EncodedClaim): readonly TransactionPart[] {
   const spec = buildClaimedSpec(claim);
-  return [
-    ...buildClaimParts(layout, claim),
-    ...newTaskParts(layout, { ...claim, spec }, specBytes(claim.taskId, spec)),
-  ];
+  const data = spec === claim.spec ? claim.data : specBytes(claim.taskId, spec);
+  return [...buildClaimParts(layout, claim), ...newTaskParts(layout, claim, data)];
 }
 
 /** Whether a task was submitted, by this write or an earlier one. Throws if a folder is missing. */
@@ -195,31 +201,37 @@ export async function readKeys(
   const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
   const found = names.flatMap((hash, i) => heldBy(hash, results[2 * i], results[2 * i + 1]));
   // Read the status first: a task that has none, and exists afterwards, was unfinished.
-  const paths = found.flatMap(({ taskId }) => [layout.status(taskId), layout.task(taskId)]);
+  const paths = found.flatMap(({ record: { taskId } }) => [layout.status(taskId), layout.task(taskId)]);
   const existing = await existAll(client, paths, options);
   return new Map(
-    found.map(({ hash, ...held }, i) => [hash, { ...held, task: toHolderState(held, existing.slice(2 * i)) }]),
+    found.map((held, i) => {
+      const { hash, record, version, marks } = held;
+      const task = toHolderState(held, { isFinished: existing[2 * i], hasSpec: existing[2 * i + 1] });
+      return [hash, { version, marks, task, ...record }];
+    }),
   );
 }
 
-type Held = UniqueRecord & Pick<FoundKey, 'version' | 'marks'>;
-
-function toHolderState({ taskId, marks }: Held, [isFinished, hasSpec]: readonly boolean[]): FoundKey['task'] {
-  if (isFinished === true) return 'finished';
-  if (hasSpec !== true) return 'gone';
-  return marks.includes(taskId) ? 'waiting' : 'started';
+interface Held extends Pick<FoundKey, 'version' | 'marks'> {
+  readonly hash: string;
+  readonly record: UniqueRecord;
 }
 
-function heldBy(
-  hash: string,
-  record: ReadResult | undefined,
-  marks: ReadResult | undefined,
-): readonly (Held & { readonly hash: string })[] {
+function toHolderState(
+  { record, marks }: Held,
+  { isFinished, hasSpec }: Readonly<Record<'isFinished' | 'hasSpec', boolean | undefined>>,
+): FoundKey['task'] {
+  if (isFinished === true) return 'finished';
+  if (hasSpec !== true) return 'gone';
+  return marks.includes(record.taskId) ? 'waiting' : 'started';
+}
+
+function heldBy(hash: string, record: ReadResult | undefined, marks: ReadResult | undefined): readonly Held[] {
   const found = toRecordResult('unique', record, decodeUnique);
   if (found.kind === 'unreadable') throw found.error;
   if (found.kind === 'missing') return [];
   const children = marks !== undefined && 'children' in marks ? marks.children : [];
-  return [{ ...found.value, hash, version: found.version, marks: children as readonly TaskId[] }];
+  return [{ hash, record: found.value, version: found.version, marks: children as readonly TaskId[] }];
 }
 
 function keyHash({ spec }: UniqueTask): string {

@@ -134,10 +134,16 @@ function reserve(readyQueue: ReadyQueue, load: WorkerLoad): Decision {
   task.reservedFor = load;
   load.reserve();
   const { taskId, unstarted } = task;
-  const decision = { taskId, workerId: load.worker.workerId, assignment: assignmentFor(task, load) };
-  if (unstarted !== undefined) return { ...decision, unstarted };
-  const isPlain = task.isUntried && decision.assignment.repeat === 'repeatable';
-  return isPlain && load.record.takes === 'batches' ? { ...decision, batch: 'possible' } : decision;
+  const assignment = assignmentFor(task, load);
+  const decision: { -readonly [K in keyof Decision]: Decision[K] } = {
+    taskId,
+    workerId: load.worker.workerId,
+    assignment,
+  };
+  if (unstarted !== undefined) decision.unstarted = unstarted;
+  if (task.isUntried && assignment.repeat === 'repeatable' && load.record.takes === 'batches')
+    decision.batch = 'possible';
+  return decision;
 }
 
 /** An at-most-once task that never started may still be reassigned, so its worker must announce the start. */

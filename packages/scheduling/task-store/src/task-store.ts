@@ -52,6 +52,11 @@ export interface TaskDescription {
   readonly retried?: Retried;
 }
 
+/** A task to submit, with the result of `specBytes`. */
+export interface EncodedTask extends NewTask {
+  readonly data: Buffer;
+}
+
 /** The client's view of tasks: submits and reads them. Independent of masters and workers. */
 export class TaskStore {
   readonly #client: Coordination;
@@ -66,15 +71,21 @@ export class TaskStore {
    * Submits tasks durably, and returns the ids that already existed. Idempotent: after an unknown outcome, call it
    * again with the same ids. Rejects with a `TaskStoreError`; an invalid spec is rejected before anything is written.
    */
-  async submit(tasks: readonly NewTask[], options?: RequestOptions): Promise<readonly TaskId[]> {
-    const items = tasks.map(({ taskId, spec }) => ({ taskId: checkedId(taskId), spec, data: specBytes(taskId, spec) }));
+  async submit(tasks: readonly (NewTask | EncodedTask)[], options?: RequestOptions): Promise<readonly TaskId[]> {
+    const items = tasks.map(toEncodedTask);
     const ordered = tasks.some(({ spec }) => hasSerialKey(spec));
-    const toParts = (item: NewTask & { data: Buffer }) => newTaskParts(this.#layout, item, item.data);
+    const toParts = (item: EncodedTask) => newTaskParts(this.#layout, item, item.data);
     const refusals = await writeMulti(this.#client, { items, toParts, ordered }, options);
     if (refusals.some((refusal) => refusal?.part === 1))
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
     this.#checkFolders(refusals);
     return items.flatMap(({ taskId }, at) => (refusals[at] === undefined ? [] : [taskId]));
+  }
+
+  /** Submits all of the tasks or none. Rejects with the client's error, for example if one of the ids exists. */
+  async submitAtomically(tasks: readonly EncodedTask[], options?: RequestOptions): Promise<void> {
+    const parts = tasks.map(toEncodedTask).flatMap((task) => newTaskParts(this.#layout, task, task.data));
+    await this.#client.multi(parts, options);
   }
 
   /** Adds webhooks to tasks that others have submitted. Idempotent. */
@@ -200,9 +211,10 @@ export class TaskStore {
   }
 }
 
-function checkedId(taskId: TaskId): TaskId {
+function toEncodedTask(task: NewTask | EncodedTask): EncodedTask {
+  const { taskId, spec } = task;
   if (!isTaskId(taskId)) throw new TaskStoreError({ code: 'task_id_invalid', taskId });
-  return taskId;
+  return 'data' in task ? task : { taskId, spec, data: specBytes(taskId, spec) };
 }
 
 function value<T>(found: RecordResult<T>): T | undefined {

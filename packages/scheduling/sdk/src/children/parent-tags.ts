@@ -11,16 +11,25 @@ export class ParentTags {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #cache = new Map<TaskId, Tags>();
+  readonly #reads = new Map<TaskId, Promise<Tags>>();
 
   constructor(connection: ReconnectingClient, layout: Layout) {
     this.#connection = connection;
     this.#layout = layout;
   }
 
-  /** Returns no tags if the parent is missing or unreadable. */
+  /** Returns no tags if the parent is missing or unreadable. Calls without limits of their own share one read. */
   async of(parent: TaskId, options: CallOptions): Promise<Tags> {
     const known = this.#cache.get(parent);
-    if (known !== undefined) return known;
+    // While the shared read settles, a later submit must not pass those that wait for it.
+    if (known !== undefined && !this.#reads.has(parent)) return known;
+    if (options.signal !== undefined || options.timeoutMs !== undefined) return await this.#read(parent, options);
+    const shared = this.#reads.get(parent) ?? this.#read(parent, {}).finally(() => this.#reads.delete(parent));
+    this.#reads.set(parent, shared);
+    return await shared;
+  }
+
+  async #read(parent: TaskId, options: CallOptions): Promise<Tags> {
     const [spec] = await this.#connection.run(
       (client, request) => new TaskStore(client, this.#layout).readSpecs([parent], request),
       options,

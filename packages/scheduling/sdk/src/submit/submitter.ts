@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { specBytes, TaskStore, type UniqueTask } from '@reeve/task-store';
+import { TaskStore, type UniqueTask } from '@reeve/task-store';
 import {
   hasSerialKey,
   type Layout,
@@ -13,13 +13,13 @@ import {
 import { ParentTags } from '../children/parent-tags.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { Admission } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
+import { type Duplicates, encodeTask, NO_DUPLICATES, TaskWriter } from './task-writer.ts';
 import { submitTraced } from './tracing.ts';
 import { parseUniqueThen, type UniqueThen } from './unique-options.ts';
 import { type OrderedCallOptions, type Placed, submitUnique } from './unique-submitter.ts';
@@ -61,6 +61,7 @@ export class Submitter {
   readonly #layout: Layout;
   readonly #admission: Admission;
   readonly #parentTags: ParentTags;
+  readonly #writer: TaskWriter;
   readonly #debounceOrder = new DebounceOrder();
   readonly #parent: () => TaskId | undefined;
 
@@ -70,6 +71,7 @@ export class Submitter {
     this.#layout = layout;
     this.#admission = new Admission(connection, layout);
     this.#parentTags = new ParentTags(connection, layout);
+    this.#writer = new TaskWriter(connection, layout);
     this.#parent = parent;
   }
 
@@ -84,17 +86,13 @@ export class Submitter {
     { parent, child, trace, schedule, attached, shard }: ChildPlan,
   ): Promise<Placed> {
     const own = newTask(request);
-    const task = {
-      ...own,
-      spec: {
-        ...own.spec,
-        ...(schedule && { schedule }),
-        ...(attached !== undefined && { attached }),
-        ...(shard && { shard }),
-      },
-    };
-    const known = child && ({ taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' } as const);
-    const [placed] = await this.#submitNow([{ ...withTrace(trace, task), ...known }], {}, parent);
+    const spec: WritableSpec = own.spec;
+    if (schedule !== undefined) spec.schedule = schedule;
+    if (attached !== undefined) spec.attached = attached;
+    if (shard !== undefined) spec.shard = shard;
+    const task: OwnTask =
+      child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };
+    const [placed] = await this.#submitNow([withTrace(trace, task)], {}, parent);
     return placed as Placed;
   }
 
@@ -114,7 +112,7 @@ export class Submitter {
         for (const sent of inFlight) yield await sent;
         throw batch.failure;
       }
-      const tasks = by === undefined ? batch : batch.map((task) => ({ ...task, spec: { ...task.spec, by } }));
+      const tasks = by === undefined ? batch : batch.map((task) => ({ ...task, spec: { by, ...task.spec } }));
       const send = () => this.#send(tasks, { signal, timeoutMs });
       // A batch that is sent again after a lost connection would fall behind the batches in flight.
       const isSerial = tasks.some(({ spec }) => hasSerialKey(spec));
@@ -163,8 +161,8 @@ export class Submitter {
   async #place(tasks: readonly OwnTask[], options: OrderedCallOptions): Promise<readonly Placed[]> {
     const unique = tasks.filter(isUnique);
     const others = unique.length === 0 ? tasks : tasks.filter((task) => !isUnique(task));
-    const existing =
-      others.length === 0 ? new Map<TaskId, DuplicateOrigin>() : await this.#submitOthers(others, options);
+    const existing = others.length === 0 ? NO_DUPLICATES : await this.#writer.write(others, options);
+    if (unique.length === 0 && existing.size === 0) return tasks.map(({ taskId }) => ({ taskId, how: 'submitted' }));
     const places = { connection: this.#connection, layout: this.#layout };
     const found = unique.length === 0 ? [] : await submitUnique(places, unique, options);
     const joined = new Map(unique.flatMap(({ taskId }, i) => (found[i]?.how === 'joined' ? [[taskId, found[i]]] : [])));
@@ -179,24 +177,13 @@ export class Submitter {
     });
   }
 
-  /** Submits tasks without deduplication keys. Returns those whose id already existed. */
-  async #submitOthers(tasks: readonly NewTask[], options: CallOptions): Promise<ReadonlyMap<TaskId, DuplicateOrigin>> {
-    let tries = 0;
-    const existing = await this.#connection.run((client, request) => {
-      tries += 1;
-      return new TaskStore(client, this.#layout).submit(tasks, request);
-    }, options);
-    const how = tries === 1 ? 'first try' : 'retry';
-    return new Map(existing.map((taskId) => [taskId, how]));
-  }
-
   /**
    * The store ignores an existing id, which is right after a lost reply but wrong if another task has it, so compare
    * the specs. Returns the tasks that this call did not create.
    */
   async #checkSame(
     tasks: readonly NewTask[],
-    existing: ReadonlyMap<TaskId, DuplicateOrigin>,
+    existing: Duplicates,
     options: CallOptions,
   ): Promise<ReadonlySet<TaskId>> {
     const taskIds = tasks.map((task) => task.taskId);
@@ -222,12 +209,7 @@ export class Submitter {
  * @throws ReeveError `invalid_task`
  */
 export function checkTask(request: TaskRequest): void {
-  const { taskId, spec } = newTask(request);
-  try {
-    specBytes(taskId, spec);
-  } catch (error) {
-    throw translateError(error, '');
-  }
+  encodeTask(newTask(request));
 }
 
 /** A task to submit. A `made` id is generated, so no other task can have it. */
@@ -238,8 +220,7 @@ interface OwnTask extends NewTask {
   readonly spans: TaskRequest['trace'];
 }
 
-/** When a submit found an existing task with its id. After a retry, that task may be its own. */
-type DuplicateOrigin = 'first try' | 'retry';
+type WritableSpec = { -readonly [K in keyof TaskSpec]: TaskSpec[K] };
 
 function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
   return task.spec.unique !== undefined;
@@ -254,7 +235,7 @@ function groupInOrder(tasks: readonly OwnTask[]): readonly (readonly OwnTask[])[
   for (const [position, task] of tasks.entries()) {
     const previous = tasks[position - 1];
     if (previous === undefined || isUnique(previous) !== isUnique(task)) groups.push([]);
-    groups.at(-1)?.push(hasSerialKey(task.spec) ? { ...task, spec: { ...task.spec, position } } : task);
+    groups.at(-1)?.push(hasSerialKey(task.spec) ? { ...task, spec: { position, ...task.spec } } : task);
   }
   return groups;
 }
@@ -269,12 +250,14 @@ function newTask(request: TaskRequest): OwnTask {
 
 function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
   if (trace === undefined) return task;
-  return { ...task, spec: { ...task.spec, trace: task.spans === 'child' ? { ...trace, as: 'child' } : trace } };
+  return { ...task, spec: { trace: task.spans === 'child' ? { as: 'child', ...trace } : trace, ...task.spec } };
 }
 
 function asChild({ parent, tags }: { readonly parent: TaskId; readonly tags: Tags }, task: OwnTask): OwnTask {
-  const all = tagsWithin(tags, task.spec.tags);
-  return { ...task, spec: { ...task.spec, ...(Object.keys(all).length > 0 && { tags: all }), parent } };
+  // On Node.js 20, a literal that starts with a spread and then adds a field is ten times slower to build and to read.
+  const spec: WritableSpec = { parent, ...task.spec };
+  if (Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
+  return { ...task, spec };
 }
 
 /** After a timeout or abort the task may exist, so give the caller its id for a safe retry. */

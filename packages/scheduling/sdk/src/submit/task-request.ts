@@ -86,8 +86,7 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   };
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
     throw invalid(`Invalid trace ${quoteValue(task.trace)}.`, 'Use "link" or "child".');
-  const rare = parseRareOptions(task, work);
-  const full = rare === undefined ? plain : { ...plain, ...rare };
+  const full = Object.assign(plain, parseRareOptions(task, work));
   const spec = task.debounce === undefined ? full : withDebounce(full, task);
   const valid = validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
   return isFanOut(task) ? buildSpec(toFanOutRequest(task, work), now) : valid;
@@ -97,7 +96,7 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
 function markExplicit(spec: TaskSpec, { retries, backoffMs, backoffMaxMs, timeoutMs }: TaskRequest): TaskSpec {
   if ((retries ?? backoffMs ?? backoffMaxMs ?? timeoutMs) === undefined) return spec;
   const explicit = listExplicitOptions({ retries, backoffMs, backoffMaxMs, timeoutMs });
-  return explicit.length === 0 ? spec : { ...spec, explicit };
+  return explicit.length === 0 ? spec : { explicit, ...spec };
 }
 
 /** Parses the rare options. Most tasks have none, and an object spread would dominate the cost of a submit. */
@@ -107,7 +106,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
   if (isPlain && tags === undefined && notify === undefined && retryOf === undefined) return undefined;
   const found = { ...parseTags(tags), ...parseNotify(notify), ...parseRetryOf(task) };
-  return { ...parseKeys(keys ?? []), ...parseUnique(unique, work), ...parseDemands(task), ...found };
+  return Object.assign(parseKeys(keys ?? []), parseUnique(unique, work), parseDemands(task), found);
 }
 
 function parseRetryOf({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {

@@ -1,0 +1,108 @@
+import { type EncodedTask, specBytes, TaskStore } from '@reeve/task-store';
+import { hasSerialKey, type Layout, type NewTask, type TaskId } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { translateError } from '../connection/translate-error.ts';
+import { ReeveError } from '../reeve-error.ts';
+
+/** When a submit found an existing task with its id. After a retry, that task may be its own. */
+type DuplicateOrigin = 'first try' | 'retry';
+
+/** The tasks of a write whose id already existed. */
+export type Duplicates = ReadonlyMap<TaskId, DuplicateOrigin>;
+
+interface Member {
+  readonly task: EncodedTask;
+  readonly resolve: (duplicates: Duplicates | Promise<Duplicates>) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The limits of one group. A larger one saves no more time, and delays its first task. */
+const GROUP_TASKS_MAX = 250;
+const GROUP_BYTES_MAX = 128 * 1024;
+
+export const NO_DUPLICATES: Duplicates = new Map();
+
+/**
+ * Writes tasks without deduplication keys. Single submits of the same tick share one transaction, so a burst of
+ * `submit()` calls costs about as much as `submitAll()`. No submit waits for a group to fill.
+ */
+export class TaskWriter {
+  readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+  #group: Member[] = [];
+  #groupBytes = 0;
+
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
+    this.#layout = layout;
+  }
+
+  write(tasks: readonly NewTask[], options: CallOptions): Promise<Duplicates> {
+    const [task] = tasks;
+    const hasOwnLimits = options.signal !== undefined || options.timeoutMs !== undefined;
+    // Serial tasks are ordered by their transactions.
+    if (task === undefined || tasks.length > 1 || hasOwnLimits || hasSerialKey(task.spec)) {
+      this.#flush();
+      return this.#writeAlone(tasks, options, 0);
+    }
+    return new Promise((resolve, reject) => this.#join({ task: encodeTask(task), resolve, reject }));
+  }
+
+  #join(member: Member): void {
+    if (this.#group.length === 0) process.nextTick(this.#flush);
+    this.#group.push(member);
+    this.#groupBytes += member.task.data.length;
+    if (this.#group.length >= GROUP_TASKS_MAX || this.#groupBytes >= GROUP_BYTES_MAX) this.#flush();
+  }
+
+  readonly #flush = (): void => {
+    const group = this.#group;
+    const [first] = group;
+    if (first === undefined) return;
+    this.#group = [];
+    this.#groupBytes = 0;
+    if (group.length === 1) first.resolve(this.#writeAlone([first.task], {}, 0));
+    else void this.#writeGroup(group);
+  };
+
+  /** If the coordinator rejects the group, each task is written alone, so that each caller gets its own outcome. */
+  async #writeGroup(group: readonly Member[]): Promise<void> {
+    const tasks = group.map(({ task }) => task);
+    let tries = 0;
+    try {
+      await this.#connection.run((client, request) => {
+        tries += 1;
+        return new TaskStore(client, this.#layout).submitAtomically(tasks, request);
+      });
+      for (const { resolve } of group) resolve(NO_DUPLICATES);
+    } catch (error) {
+      const isFinal = error instanceof ReeveError && ['deadline_exceeded', 'closed'].includes(error.code);
+      for (const { task, resolve, reject } of group) {
+        if (isFinal) reject(error);
+        else resolve(this.#writeAlone([task], {}, tries - 1));
+      }
+    }
+  }
+
+  /** @param doubtfulTries the number of earlier writes of these tasks whose outcome is unknown */
+  async #writeAlone(tasks: readonly NewTask[], options: CallOptions, doubtfulTries: number): Promise<Duplicates> {
+    let tries = doubtfulTries;
+    const existing = await this.#connection.run((client, request) => {
+      tries += 1;
+      return new TaskStore(client, this.#layout).submit(tasks, request);
+    }, options);
+    if (existing.length === 0) return NO_DUPLICATES;
+    const origin = tries <= 1 ? 'first try' : 'retry';
+    return new Map(existing.map((taskId) => [taskId, origin]));
+  }
+}
+
+/** @throws ReeveError `invalid_task` */
+export function encodeTask({ taskId, spec }: NewTask): EncodedTask {
+  try {
+    return { taskId, spec, data: specBytes(taskId, spec) };
+  } catch (error) {
+    throw translateError(error, '');
+  }
+}

@@ -104,6 +104,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   snapshot_install_resumed: NO_ACTION,
   soft_quota_exceeded: RAISE_QUOTA,
   start_not_announced: CHECK_COORDINATOR,
+  journal_unavailable: 'Check the connection to the coordinator. With roles, start a master of this release once.',
   state_not_saved: CHECK_COORDINATOR,
   status_file_unwritten: "Check the disk and the directory's permissions. The agent treats the worker as not ready.",
   synchronisation_failed: CHECK_DISK,

@@ -110,6 +110,7 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
         return probe(spec).answer.promise;
       },
       requests: {
+        journal: async () => ({ kind: 'taken' }),
         save: async () => 'saved',
         child: (spec, request) => probe(spec).child(request),
         output: (spec) => name !== 'workflow' && probe(spec).started.resolve(),

@@ -7,6 +7,7 @@ import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
 /** Fakes child tasks that succeed with their name, except for `endless` and `bad`. */
 class Children implements AttemptRequests {
+  readonly journal = async () => ({ kind: 'taken' }) as const;
   readonly asked: ChildRequest[] = [];
 
   async save(): Promise<'saved'> {

@@ -6,5 +6,11 @@ export const IGNORED_EVENTS: PoolEvents = {
   onHandlers: () => {},
   onSlots: () => {},
   announceStart: async () => 'announced',
-  requests: { save: async () => 'saved', child: async () => ({ kind: 'done' }), output: () => {}, progress: () => {} },
+  requests: {
+    journal: async () => ({ kind: 'taken' }),
+    save: async () => 'saved',
+    child: async () => ({ kind: 'done' }),
+    output: () => {},
+    progress: () => {},
+  },
 };

@@ -5,6 +5,7 @@ import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
 /** Records the requests of each attempt. */
 class Requests implements AttemptRequests {
+  readonly journal = async () => ({ kind: 'taken' }) as const;
   answer: SaveAnswer = 'saved';
   readonly states: [AttemptSpec, unknown][] = [];
   readonly updates: [AttemptSpec, { readonly fraction: number; readonly note: string }][] = [];

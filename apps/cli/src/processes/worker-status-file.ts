@@ -37,8 +37,8 @@ export class WorkerStatusFile {
 
   count({ result, error }: AttemptReport): void {
     if (result === 'succeeded') this.#attempts.succeeded += 1;
-    // A deferral says nothing about the health of a release.
-    else if (result === 'failed' && error !== 'deferred') this.#attempts.failed += 1;
+    // A deferral or suspension says nothing about the health of a release.
+    else if (result === 'failed' && error !== 'deferred' && error !== 'suspended') this.#attempts.failed += 1;
     this.#writing ??= setTimeout(() => this.#write(), WRITE_INTERVAL_MS).unref();
   }
 

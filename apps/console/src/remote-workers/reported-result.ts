@@ -3,7 +3,7 @@ import { reassignedResult } from '@reeve/execution/remote';
 import type { ReportedFinished } from './turn-schemas.ts';
 
 /** Error codes that only Reeve itself may set. */
-const RESERVED_CODES: ReadonlySet<string> = new Set(['worker_lost', 'cancelled', 'timed_out', 'deferred']);
+const RESERVED_CODES: ReadonlySet<string> = new Set(['worker_lost', 'cancelled', 'timed_out', 'deferred', 'suspended']);
 
 const NO_REASON: NonNullable<ReportedFinished['error']> = { message: 'The handler asked to run again later' };
 

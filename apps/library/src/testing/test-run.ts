@@ -140,6 +140,7 @@ export class TestRun {
   #buildRequests(): AttemptRequests {
     return {
       child: (_, request) => this.#children.answer(request),
+      journal: async () => ({ kind: 'unreadable', message: 'runHandler has no journal' }),
       save: async (_, state) => {
         this.#saved = { state };
         return 'saved';

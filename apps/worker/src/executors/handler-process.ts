@@ -78,6 +78,7 @@ export abstract class HandlerProcess implements SupervisedRunner {
         return this.exitIfDrained();
       case 'save':
       case 'ask':
+      case 'journal':
       case 'output':
       case 'progress':
         return this.process.serve(report, this.findRunning(report.n), host.requests);

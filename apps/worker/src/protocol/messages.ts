@@ -56,6 +56,7 @@ const REPORT_KINDS: Readonly<Record<FromRunner['kind'], true>> = {
   resumed: true,
   save: true,
   ask: true,
+  journal: true,
   progress: true,
   output: true,
   succeeded: true,
@@ -79,8 +80,8 @@ export function parseReport(line: string): FromRunner | undefined {
 
 export function toAttemptResult(report: ResultReport): AttemptResult {
   if (report.kind === 'succeeded') return { kind: 'succeeded', result: report.result, startedAt: report.at };
-  const { error, retry, tryAfterMs, holdKey } = report;
-  return { kind: 'failed', error, retry, tryAfterMs, holdKey, startedAt: report.at };
+  const { error, retry, tryAfterMs, holdKey, wake } = report;
+  return { kind: 'failed', error, retry, tryAfterMs, holdKey, wake, startedAt: report.at };
 }
 
 /** A runner's only command-line argument, as JSON. `WorkerOptions` describes the limits. */

@@ -19,6 +19,7 @@ function poolWith(answer: (request: ChildRequest) => ChildAnswer) {
       onSlots: () => {},
       announceStart: async () => 'announced',
       requests: {
+        journal: async () => ({ kind: 'taken' }),
         save: async () => 'saved',
         child: async (_, request) => answer(request),
         output: () => {},

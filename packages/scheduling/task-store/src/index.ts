@@ -2,12 +2,15 @@
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export * from './initialise.ts';
+export { planJournalDeletes } from './journal-folders.ts';
+export { JournalStore, readCancellation, readJournal } from './journal-store.ts';
 export { countFitting, type MultiWrite, writeMulti } from './multi-write.ts';
 export * from './namespace-bounds.ts';
 export * from './namespace-store.ts';
 export * from './primary-store.ts';
 export { existAll, readAll, toSpecResult } from './read-records.ts';
 export { type GuardedOptions, RunGuard, runNumber } from './run-guard.ts';
+export { SignalStore } from './signal-store.ts';
 export { specBytes } from './spec-bytes.ts';
 export { SpecCache } from './spec-cache.ts';
 export { type KeySearch, sweepKeys } from './stale-keys.ts';

@@ -1,5 +1,6 @@
 import { backoffMs, type Random, unreachable } from '@reeve/base';
 import { describeCanceller, historyWith } from './attempt-history.ts';
+import { WAIT_MS_MAX } from './journal.ts';
 import { findHeldKeys, type KeyHold } from './key-holds.ts';
 import type {
   Assignment,
@@ -11,6 +12,7 @@ import type {
   TaskError,
   TaskId,
   TaskStatus,
+  WakeConditions,
 } from './task.ts';
 
 /** A repeatable task that loses more workers than this is suspected of crashing them, and finishes as `lost`. */
@@ -62,9 +64,9 @@ export interface Attempt {
 /**
  * Whether to run a failed task again. `policy`: as its retry policy allows. `never`: another attempt cannot help.
  * `reassign`: the worker is shutting down, so the task moves to another worker without using up a retry.
- * `later`: the handler deferred the task, which does not use up a retry either.
+ * `later`: the handler deferred the task, which does not use up a retry either. `resume`: the task is suspended.
  */
-export type RetryDecision = 'policy' | 'never' | 'reassign' | 'later';
+export type RetryDecision = 'policy' | 'never' | 'reassign' | 'later' | 'resume';
 
 /** The result of one attempt, from the handler's return to the stored record. A cancellation is the error `cancelled`. */
 export type AttemptResult = (
@@ -77,6 +79,8 @@ export type AttemptResult = (
       readonly tryAfterMs?: number | undefined;
       /** A key of the task, or its family, to pause for as long as the task itself waits. */
       readonly holdKey?: string | undefined;
+      /** With `resume`: what the task waits for. */
+      readonly wake?: WakeConditions | undefined;
     }
 ) & {
   /** Set by the executor, in epoch milliseconds. Missing if the attempt never started. */
@@ -103,6 +107,9 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, context
       return buildFinal(attempt, 'succeeded', { result: result.result, now: context.now });
     case 'failed':
       if (isCancellation(result.error)) return buildCancelled(attempt, result.error, context.now);
+      if (result.wake !== undefined && attempt.assignment.repeat === 'repeatable') {
+        return buildSuspension(attempt, result.wake, context.now);
+      }
       if (result.retry === 'reassign' && attempt.assignment.repeat === 'repeatable') {
         return buildReassignment(attempt, context.now);
       }
@@ -116,6 +123,15 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, context
 function buildReassignment(ended: Attempt, now: number): Completion {
   const lastError = { code: 'worker_lost', message: `worker ${ended.workerId} was stopped` };
   return buildRequeue(ended, { notBefore: 0, lastError, history: historyWith(ended, lastError, now) });
+}
+
+/** Without a timer, `notBefore` is far ahead, because a master of an earlier release sees only that. */
+function buildSuspension(ended: Attempt, suspended: WakeConditions, now: number): Completion {
+  const { assignment, history } = ended;
+  // The task has reached a wait, so it is not what crashed its earlier workers.
+  const excused = { ...ended, assignment: { ...assignment, workersStopped: assignment.workersLost } };
+  const notBefore = Math.max(0, Math.ceil(suspended.until ?? now + WAIT_MS_MAX));
+  return buildRequeue(excused, { notBefore, suspended, ...(history && { history }) });
 }
 
 /**

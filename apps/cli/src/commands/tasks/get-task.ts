@@ -104,7 +104,7 @@ function formatAttempts({ status, assignment, retry }: TaskReport): string {
   const attempts = status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
   const lastError = status === undefined ? retry?.lastError : undefined;
   const deferrals = status?.deferrals ?? retry?.deferrals ?? 0;
-  const lost = retry === undefined ? 0 : retry.workersLost - (retry.deferrals ?? 0);
+  const lost = retry === undefined ? 0 : retry.workersLost - (retry.workersStopped ?? 0);
   const parts = [
     attempts,
     deferrals > 0 && `${deferrals} deferred`,

@@ -1,5 +1,5 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
-import type { AttemptResult, RetryDecision, TaskError, Work } from '@reeve/tasks';
+import type { AttemptResult, RetryDecision, TaskError, WakeConditions, Work } from '@reeve/tasks';
 import type { AbortReason } from './messages.ts';
 import { isPermanent, readRetryAfter, toTaskError } from './task-error.ts';
 
@@ -51,6 +51,11 @@ export function toHandlerFailure(thrown: unknown, messagePrefix?: string): Failu
 /** Turns a failure into a deferral. The stack is dropped, because a deferral is not a bug. */
 export function toDeferral({ error: { stack: _, ...error }, ...failure }: Failure): Failure {
   return { ...failure, error: { ...error, code: 'deferred' }, retry: 'later' };
+}
+
+/** Ends an attempt whose task resumes when one of the conditions holds. */
+export function toSuspension(wake: WakeConditions): Failure {
+  return { kind: 'failed', error: { code: 'suspended', message: 'The task is suspended' }, retry: 'resume', wake };
 }
 
 export function unknownHandlerFailure(work: Work, known: readonly string[]): Failure {

@@ -1,5 +1,6 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { TaskId, TaskSpec, Work } from '@reeve/tasks';
+import type { JournalAnswer, JournalRequest } from '../journal/journal-messages.ts';
 import type { OutputPiece, RunMessage, SaveAnswer } from './messages.ts';
 
 /** One attempt that this worker has to run. Pools and executors compare these by identity. */
@@ -40,6 +41,8 @@ export interface AttemptRequests {
   save(spec: AttemptSpec, state: unknown): Promise<SaveAnswer>;
   /** Submits, awaits or changes a child task. Never rejects. */
   child(spec: AttemptSpec, request: ChildRequest): Promise<ChildAnswer>;
+  /** Serves the journal of a durable handler or workflow. Never rejects. */
+  journal(spec: AttemptSpec, request: JournalRequest): Promise<JournalAnswer>;
   output(spec: AttemptSpec, pieces: readonly OutputPiece[]): void;
   progress(spec: AttemptSpec, progress: { readonly fraction: number; readonly note: string }): void;
 }

@@ -1,5 +1,6 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
+import type { JournalAnswer, JournalRequest } from '../journal/journal-messages.ts';
 
 /** Starts an attempt. `n` is its sequence number within the runner. */
 export interface RunMessage {
@@ -40,15 +41,17 @@ export interface OutputPiece {
 /** `taken`: the state was not written, because the attempt no longer owns the task. */
 export type SaveAnswer = 'saved' | 'taken';
 
-/** A message from a running handler to its worker. `save` and `ask` get a reply. */
+/** A message from a running handler to its worker. `save`, `ask` and `journal` get a reply. */
 export type HandlerMessage =
   | { readonly kind: 'save'; readonly n: number; readonly state: unknown }
   /** A request about a child task. `call` numbers these requests within the attempt. */
   | { readonly kind: 'ask'; readonly n: number; readonly call: number; readonly request: ChildRequest }
+  | { readonly kind: 'journal'; readonly n: number; readonly call: number; readonly request: JournalRequest }
   | { readonly kind: 'progress'; readonly n: number; readonly fraction: number; readonly note: string }
   | { readonly kind: 'output'; readonly n: number; readonly pieces: readonly OutputPiece[] };
 
 /** The worker's reply to a `HandlerMessage`. */
 export type HandlerReply =
   | { readonly kind: 'saved'; readonly n: number; readonly answer: SaveAnswer }
+  | { readonly kind: 'journal'; readonly n: number; readonly call: number; readonly answer: JournalAnswer }
   | { readonly kind: 'answer'; readonly n: number; readonly call: number; readonly answer: ChildAnswer };

@@ -42,7 +42,10 @@ function runInSpan(
   const { taskId, queue, attempt: nth, workerId, schedule, work, trace } = attempt.message;
   const handler = work.kind === 'handler' ? work.handler : '';
   const span = startAttempt(api, { taskId, queue, attempt: nth, workerId, handler, schedule: schedule?.name, trace });
-  attempt.onEnd = (result) => span.end(result.kind === 'failed' && result.retry !== 'later' ? result.error : undefined);
+  attempt.onEnd = (result) =>
+    span.end(
+      result.kind === 'failed' && result.retry !== 'later' && result.retry !== 'resume' ? result.error : undefined,
+    );
   span.run(run);
 }
 

@@ -8,6 +8,8 @@ export interface HandlerRunOptions {
   readonly isolate?: boolean;
   /** Maximum number of concurrent attempts per worker. */
   readonly concurrency?: number;
+  /** Whether it is a durable handler. */
+  readonly durable?: true;
   /** The retries and the timeout of tasks whose submitter did not set them. */
   readonly defaults?: AttemptOptions;
   /** The queue that its tasks are submitted to by default. */

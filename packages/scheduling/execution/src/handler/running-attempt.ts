@@ -10,8 +10,11 @@ import {
   timeoutError,
   toFailure,
   toHandlerFailure,
+  toSuspension,
 } from '../attempt/attempt-result.ts';
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
+import type { Journal } from '../journal/journal.ts';
+import { JournalChannel } from '../journal/journal-channel.ts';
 import { ChildSubmitter } from './child-submitter.ts';
 import { AttemptError, toFailedAttempt } from './failed-attempt.ts';
 import { ProgressReporter } from './progress-reporter.ts';
@@ -49,6 +52,7 @@ export class RunningAttempt implements MiddlewareContext {
   #controller: AbortController | undefined;
   #saver: StateSaver | undefined;
   #children: ChildSubmitter | undefined;
+  #journal: JournalChannel | undefined;
   #progress: ProgressReporter | undefined;
   #output: AttemptOutput | undefined;
   #abortError: TaskError | undefined;
@@ -120,10 +124,22 @@ export class RunningAttempt implements MiddlewareContext {
   }
 
   get submit(): HandlerContext['submit'] {
+    return this.children.submit;
+  }
+
+  get children(): ChildSubmitter {
     this.#children ??= new ChildSubmitter(this, (call, request) =>
       this.#send({ kind: 'ask', n: this.message.n, call, request }),
     );
-    return this.#children.submit;
+    return this.#children;
+  }
+
+  get journal(): Journal {
+    this.#journal ??= new JournalChannel({
+      send: (call, request) => this.#send({ kind: 'journal', n: this.message.n, call, request }),
+      onSuspend: (conditions) => this.end(toSuspension(conditions)),
+    });
+    return this.#journal.journal;
   }
 
   get output(): AttemptOutput {
@@ -179,6 +195,7 @@ export class RunningAttempt implements MiddlewareContext {
 
   receive(reply: HandlerReply): void {
     if (reply.kind === 'saved') this.#stateSaver.onReply(reply.answer);
+    else if (reply.kind === 'journal') this.#journal?.onReply(reply.call, reply.answer);
     else this.#children?.onReply(reply.call, reply.answer);
   }
 
@@ -196,6 +213,7 @@ export class RunningAttempt implements MiddlewareContext {
     this.#progress?.stop();
     this.#output?.flush();
     this.#saver?.close();
+    this.#journal?.close();
     this.onEnd?.(this.#result);
     this.#resolve?.(this.#result);
   }

@@ -34,6 +34,10 @@ export class HandlerCatalog {
     return work.kind === 'handler' && this.#options.get(work.handler)?.isolate === true;
   }
 
+  isDurable({ work }: AttemptSpec): boolean {
+    return work.kind === 'handler' && this.#options.get(work.handler)?.durable === true;
+  }
+
   /** Whether the attempt's handler has reached its concurrency limit. */
   isAtLimit({ work }: AttemptSpec): boolean {
     if (work.kind === 'command') return false;

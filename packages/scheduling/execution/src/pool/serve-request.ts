@@ -12,6 +12,9 @@ export function serveRequest(
   else if (message.kind === 'output') requests.output(spec, message.pieces);
   else if (message.kind === 'save') {
     void requests.save(spec, message.state).then((answer) => reply({ kind: 'saved', n, answer }));
+  } else if (message.kind === 'journal') {
+    const { call, request } = message;
+    void requests.journal(spec, request).then((answer) => reply({ kind: 'journal', n, call, answer }));
   } else {
     const { call, request } = message;
     void requests.child(spec, request).then((answer) => reply({ kind: 'answer', n, call, answer }));

@@ -22,7 +22,7 @@ export interface WorkerPool {
   /** Slots in addition to the configured ones, freed by attempts that wait for other tasks. */
   readonly extraSlots: number;
   /** The loaded handlers. HTTP workers have none. */
-  readonly handlers?: Pick<HandlerCatalog, 'findDefaults' | 'queues'>;
+  readonly handlers?: Pick<HandlerCatalog, 'findDefaults' | 'isDurable' | 'queues'>;
   /** Changes the number of slots. Running attempts continue. */
   resize(slots: number): void;
   /** Queues an attempt. Attempts start in this order. */

@@ -36,8 +36,9 @@ export interface ActiveAssignment {
   readonly history: readonly PastAttempt[] | undefined;
   readonly parent: TaskId | undefined;
   readonly keys: readonly string[] | undefined;
-  /** Undefined if the task spec is missing or unreadable. */
-  readonly attemptSpec: AttemptSpec | undefined;
+  readonly submittedAt: number;
+  /** Undefined if the task spec is missing or unreadable. Replaced when a parked task runs again. */
+  attemptSpec: AttemptSpec | undefined;
   /** When the task was first due, in epoch milliseconds. 0 if its spec is unreadable. */
   readonly dueAt: number;
   /**
@@ -72,6 +73,7 @@ export function toActiveAssignment(task: AssignedTask, workerId: string, nowMs: 
     history: task.history,
     parent: spec?.value.parent,
     keys: spec?.value.keys,
+    submittedAt: spec?.value.submittedAt ?? 0,
     attemptSpec,
     dueAt: spec === undefined ? 0 : Math.max(spec.ctime, spec.value.notBefore),
     phase: 'open',
@@ -125,7 +127,8 @@ export function toAttempt(
   result: AttemptResult,
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
-  const log = output?.toLog(result.kind === 'succeeded' ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
+  const isHealthy = result.kind === 'succeeded' || result.retry === 'resume';
+  const log = output?.toLog(isHealthy ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
   const { host, release } = origin;
   const deferrals = attemptSpec?.deferrals;
   return { taskId, workerId, assignment, host, release, history, parent, log, startedAt, batch, deferrals, keys };
@@ -166,11 +169,7 @@ export function validateAssignment(
   return { code: 'command_refused', message: `Worker ${workerId} does not run commands. Start it with --commands.` };
 }
 
-/**
- * Whether an earlier attempt has started this workflow. If it is cancelled, it still has to run, to cancel and clean up
- * its steps.
- */
-export function isBegunWorkflow({ assignment, attemptSpec }: ActiveAssignment): boolean {
+export function isWorkflow({ attemptSpec }: ActiveAssignment): boolean {
   const work = attemptSpec?.work;
-  return assignment.attempt > 1 && work?.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
+  return work?.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
 }

@@ -1,5 +1,6 @@
 import type { ChildTasks, ChildTasksOptions } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
+import type { TaskId } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 
 /** Serves the child task requests of handlers through the worker's session. */
@@ -13,11 +14,20 @@ export class ChildService {
     this.#options = options;
   }
 
-  /** Never rejects. */
-  async answer(spec: AttemptSpec, request: ChildRequest): Promise<ChildAnswer> {
+  /** Never rejects. @param run the run from which the ids of children derive */
+  async answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
     const wait = this.#waits.get(spec) ?? new AbortController();
     this.#waits.set(spec, wait);
-    return (await this.#open()).answer(spec, request, wait.signal);
+    return (await this.#open()).answer({ taskId: spec.taskId, redriven: run }, request, wait.signal);
+  }
+
+  /** Resolves when the child has finished or cannot be awaited, or when `signal` is aborted. */
+  async awaitChild(parent: TaskId, taskId: TaskId, signal: AbortSignal): Promise<void> {
+    await (await this.#open()).answer(
+      { taskId: parent, redriven: 0 },
+      { do: 'finished', taskId, how: 'found' },
+      signal,
+    );
   }
 
   /** Aborts the pending requests of a finished attempt. */

@@ -11,6 +11,7 @@ export function logCompletion(logger: Logger, { attempt, result, completion }: E
   const { workerId, taskId, assignment } = attempt;
   const facts = { workerId, taskId, attempt: assignment.attempt };
   if (result.kind === 'succeeded') return logger.debug(facts, 'task succeeded');
+  if (result.wake !== undefined && completion.kind === 'retry') return logger.debug(facts, 'task suspended');
   if (isCancellation(result.error))
     return logger.info({ event: 'task_cancelled', ...facts, code: result.error.code }, 'task cancelled');
   if (completion.holds?.length === 0) {

@@ -10,6 +10,7 @@ import {
   type AttemptResult,
   completeAttempt,
   coordinatorClock,
+  Layout,
   LOG_BYTES_MAX,
   type RecordResult,
   type TaskError,
@@ -18,17 +19,17 @@ import {
   type WorkerOrigin,
   type WorkerRecord,
 } from '@reeve/tasks';
-import { abortError, type Failure, toFailure } from '../attempt/attempt-result.ts';
+import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputPiece, SaveAnswer } from '../attempt/messages.ts';
 import { monotonicMs } from '../attempt/monotonic-clock.ts';
 import { OutputTail } from '../attempt/output-tail.ts';
+import type { JournalAnswer, JournalRequest } from '../journal/journal-messages.ts';
 import type { StartAnswer } from '../pool/start-gate.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 import {
   type ActiveAssignment,
-  isBegunWorkflow,
   toActiveAssignment,
   toAttempt,
   toAttemptReport,
@@ -36,6 +37,7 @@ import {
 } from './active-assignment.ts';
 import { AssignmentWatcher } from './assignment-watcher.ts';
 import { CompletionWriter } from './completion-writer.ts';
+import { DurableAttempts, type DurableAttemptsOptions } from './durable-attempts.ts';
 import { computeLease, type Lease } from './lease.ts';
 import { LiveSettings } from './live-settings.ts';
 import { logCompletion } from './log-completion.ts';
@@ -72,6 +74,8 @@ export interface WorkerSessionOptions {
   readonly logger: Logger;
   /** Called once when the session is lost or about to expire, before any attempt is stopped. */
   readonly onLost: (reason: string) => void;
+  /** Needed only to run durable handlers and workflows. */
+  readonly awaitChild?: DurableAttemptsOptions['awaitChild'];
   /** Set if the session acts for an HTTP worker. */
   readonly remote?: RemoteWorker;
 }
@@ -93,6 +97,7 @@ export class WorkerSession {
   readonly #writer: CompletionWriter;
   readonly #live: LiveSettings;
   readonly #progress: ProgressWriter;
+  readonly #durable: DurableAttempts;
   readonly #assignments = new Map<TaskId, ActiveAssignment>();
   #phase: 'accepting' | 'draining' | 'over' = 'accepting';
   #isRegistered = false;
@@ -129,6 +134,17 @@ export class WorkerSession {
       identify: (completion) => this.#identify(completion),
     });
     this.#progress = new ProgressWriter({ store, logger });
+    this.#durable = new DurableAttempts({
+      client,
+      layout: new Layout(settings.root),
+      workerId: this.workerId,
+      pool: options.pool,
+      clock: { now: () => this.#clock.now() },
+      logger,
+      awaitChild: options.awaitChild ?? (async () => {}),
+      finish: (active, result) => this.#finish(active, result),
+      onSlots: () => this.slotsChanged(),
+    });
     const report = options.remote === undefined ? 'on' : 'off';
     this.#live = new LiveSettings({
       handlerQueues: () => options.pool.handlers?.queues ?? [],
@@ -142,7 +158,7 @@ export class WorkerSession {
 
   /** The current maximum number of concurrent attempts. */
   get slots(): number {
-    return this.#live.slots + this.#options.pool.extraSlots;
+    return this.#live.slots + this.#options.pool.extraSlots + this.#durable.parked;
   }
 
   /** Publishes the slot count and the handlers after a short delay, which coalesces changes. */
@@ -230,6 +246,23 @@ export class WorkerSession {
     return answer;
   }
 
+  /** Serves a journal request of a running attempt. Never rejects. */
+  journal(spec: AttemptSpec, request: JournalRequest): Promise<JournalAnswer> {
+    const active = this.#findOpen(spec);
+    return active === undefined ? Promise.resolve({ kind: 'taken' }) : this.#durable.answer(active, request);
+  }
+
+  /** The run from which the ids of the attempt's children derive. */
+  findChildRun(spec: AttemptSpec): number {
+    const active = this.#findOpen(spec);
+    return (active && this.#durable.findFirstRun(active)) ?? spec.redriven;
+  }
+
+  #findOpen(spec: AttemptSpec): ActiveAssignment | undefined {
+    const active = this.#assignments.get(spec.taskId);
+    return active?.attemptSpec === spec && active.phase === 'open' ? active : undefined;
+  }
+
   reportProgress(
     { taskId }: AttemptSpec,
     { fraction, note }: { readonly fraction: number; readonly note: string },
@@ -248,9 +281,10 @@ export class WorkerSession {
   }
 
   /** Records the result of an attempt. Ignores attempts of earlier sessions. */
-  ended(attemptSpec: AttemptSpec, end: AttemptResult): void {
-    const active = this.#assignments.get(attemptSpec.taskId);
-    if (active === undefined || active.attemptSpec !== attemptSpec || active.phase !== 'open') return;
+  ended(attemptSpec: AttemptSpec, result: AttemptResult): void {
+    const active = this.#findOpen(attemptSpec);
+    const end = active && this.#durable.ended(active, result);
+    if (active === undefined || end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
     else this.#finish(active, end);
   }
@@ -262,6 +296,7 @@ export class WorkerSession {
     const { pool } = this.#options;
     // The phase is only a hint for the primary. Tasks that it still assigns are handed back.
     this.#publish();
+    this.#durable.drain();
     this.#handBack(pool.takeUnstarted());
     await pool.idle();
     await this.#writer.flushed();
@@ -301,6 +336,7 @@ export class WorkerSession {
     this.#writer.stop();
     this.#live.stop().catch(() => undefined);
     this.#progress.stop();
+    this.#durable.close();
     this.#assignments.clear();
   }
 
@@ -340,7 +376,7 @@ export class WorkerSession {
     if (this.#pace === 'idle') this.#tick();
     if (this.#phase !== 'accepting' || this.#assignments.size > ASSIGNMENTS_MAX) return this.#handBackOne(active);
     const error = validateAssignment(task, this.workerId, this.#options.settings.commands);
-    if (active.assignment.cancel === 'requested' && !isBegunWorkflow(active)) this.#cancelUnstarted(active);
+    if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
     else if (error !== undefined) this.#failUnstarted(active, error);
     else if (active.attemptSpec !== undefined) {
       this.#options.pool.add(active.attemptSpec);
@@ -370,7 +406,7 @@ export class WorkerSession {
       { event: 'cancel_requested', workerId: this.workerId, taskId },
       'cancelling a running task',
     );
-    this.#options.pool.abort(active.attemptSpec, 'cancelled');
+    this.#durable.cancel(active, assignment.value.cancellation ?? {});
   }
 
   /** The assignment was removed by another process: the worker knows of its own writes before their events arrive. */
@@ -378,6 +414,7 @@ export class WorkerSession {
     const active = this.#assignments.get(taskId);
     if (active?.phase !== 'open') return;
     this.#assignments.delete(taskId);
+    this.#durable.release(active);
     this.#options.remote?.onReleased(taskId, 'taken');
     this.#options.logger.warn(
       { event: 'assignment_removed', workerId: this.workerId, taskId },
@@ -401,6 +438,7 @@ export class WorkerSession {
     const attempt = toAttempt(active, result, { workerId: this.workerId, origin: this.#origin, startedAt: started });
     const completion = completeAttempt(attempt, result, { now, random: Math.random, policy: active.retry });
     active.phase = 'ending';
+    this.#durable.release(active);
     active.report = toAttemptReport(active, { attempt, result, completion }, now);
     this.#writer.finish(completion);
     logCompletion(this.#options.logger, { attempt, result, completion });
@@ -416,10 +454,13 @@ export class WorkerSession {
       return this.#finish(active, { ...end, retry: 'reassign' });
     }
     this.#assignments.delete(active.taskId);
+    this.#durable.release(active);
     if (this.#phase === 'accepting') this.#lose('an attempt was killed because its lease expired');
   }
 
   #handBackOne(active: ActiveAssignment): void {
+    // The wake conditions in its retry record may no longer hold, so that record has to be replaced.
+    if (this.#durable.has(active)) return this.#finish(active, toSuspension({ until: 0 }));
     const { taskId, batch } = active;
     active.phase = 'returning';
     if (batch === undefined) this.#writer.handBack([taskId]);
@@ -504,13 +545,10 @@ export class WorkerSession {
   }
 
   #record(): WorkerRecord {
-    const { settings, handlers, startedAt, pool } = this.#options;
-    const { slots, queues } = this.#live;
+    const { settings, handlers, startedAt } = this.#options;
+    const { queues } = this.#live;
     const phase = this.#phase === 'accepting' ? 'accepting' : 'draining';
-    const record = workerRecord(
-      { ...settings, slots: slots + pool.extraSlots, queues },
-      { handlers: handlers(), startedAt, phase },
-    );
+    const record = workerRecord({ ...settings, slots: this.slots, queues }, { handlers: handlers(), startedAt, phase });
     const { remote } = this.#options;
     // HTTP workers cannot run workflows.
     const workflows = remote === undefined ? { workflows: 'run' as const } : {};

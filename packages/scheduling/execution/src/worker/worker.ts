@@ -78,7 +78,9 @@ class Worker implements RunningWorker {
         this.#session?.slotsChanged();
       },
       requests: {
-        child: async (spec, request) => (await this.#children?.answer(spec, request)) ?? SESSION_LOST,
+        child: async (spec, request) =>
+          (await this.#children?.answer(spec, request, this.#session?.findChildRun(spec))) ?? SESSION_LOST,
+        journal: async (spec, request) => (await this.#session?.journal(spec, request)) ?? { kind: 'taken' },
         save: async (spec, state) => (await this.#session?.save(spec, state)) ?? 'taken',
         output: (spec, pieces) => {
           settings.taskLogs?.logs.write(spec, pieces);
@@ -165,6 +167,8 @@ class Worker implements RunningWorker {
   }
 
   async #begin(client: Client, store: WorkerStore): Promise<void> {
+    const { root, connect } = this.#settings;
+    const children = new ChildService({ client, root, connect });
     const session: WorkerSession = new WorkerSession({
       client,
       store,
@@ -174,10 +178,10 @@ class Worker implements RunningWorker {
       startedAt: this.#startedAt,
       logger: this.#logger,
       onLost: () => void this.#reopen(client),
+      awaitChild: (parent, child, signal) => children.awaitChild(parent, child, signal),
     });
     this.#session = session;
-    const { root, connect } = this.#settings;
-    this.#children = new ChildService({ client, root, connect });
+    this.#children = children;
     try {
       await session.begin();
     } catch (error) {

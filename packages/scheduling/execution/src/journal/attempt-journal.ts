@@ -1,0 +1,123 @@
+import { type Backoff, type Clock, codeOf, deferred, type Logger, messageOf, unreachable } from '@reeve/base';
+import { retry } from '@reeve/base/async';
+import type { JournalStore } from '@reeve/task-store';
+import { type Cancellation, RecordError, type RetryPolicy, type TaskId, type WakeConditions } from '@reeve/tasks';
+import type { JournalAnswer, JournalRequest } from './journal-messages.ts';
+import type { WakeWaiter } from './wake-waiter.ts';
+
+const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
+
+const TAKEN: JournalAnswer = { kind: 'taken' };
+
+export interface AttemptJournalOptions {
+  readonly taskId: TaskId;
+  readonly retry: RetryPolicy;
+  readonly store: JournalStore;
+  readonly waiter: WakeWaiter;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Reads the task's cancellation request, which the primary may not have relayed yet. */
+  readonly readCancellation: () => Promise<Cancellation | undefined>;
+}
+
+/** Serves the journal requests of one attempt on the worker's side. */
+export class AttemptJournal {
+  /** The run that began the journal, once it is loaded. */
+  firstRun: number | undefined;
+  /** Whether the task was already cancelled when the attempt loaded the journal. */
+  beganCancelled = false;
+  readonly #options: AttemptJournalOptions;
+  readonly #closed = new AbortController();
+  readonly #cancelled = deferred<void>();
+  readonly #waits = new Map<number, AbortController>();
+  readonly #writes = new Set<Promise<JournalAnswer>>();
+
+  constructor(options: AttemptJournalOptions) {
+    this.#options = options;
+  }
+
+  /** Never rejects. */
+  async answer(request: JournalRequest): Promise<JournalAnswer> {
+    const { store, clock } = this.#options;
+    switch (request.do) {
+      case 'load':
+        // An attempt whose process has crashed starts again, and must see what that process has sent.
+        await Promise.all(this.#writes);
+        return this.#withRetries(() => this.#load());
+      case 'record':
+        return this.#write(async () => ((await store.record(request.entry)) === 'taken' ? TAKEN : { kind: 'done' }));
+      case 'receive':
+        return this.#write(async () => {
+          const value = await store.receive(request.entry, clock.now());
+          return value === 'taken' ? TAKEN : { kind: 'done', value };
+        });
+      case 'wait':
+        return this.#wait(request.id, request.conditions);
+      case 'stop_wait':
+        this.#waits.get(request.id)?.abort();
+        return { kind: 'done' };
+      case 'await_cancel':
+        await this.#cancelled.promise;
+        return { kind: 'done' };
+      default:
+        return unreachable(request);
+    }
+  }
+
+  /** Notifies the attempt that its task is cancelled. */
+  cancel(): void {
+    this.#cancelled.resolve();
+  }
+
+  /** Stops the attempt's waits and retries. */
+  close(): void {
+    this.#closed.abort();
+    for (const wait of this.#waits.values()) wait.abort();
+  }
+
+  async #load(): Promise<JournalAnswer> {
+    const { store, clock, retry: policy, readCancellation } = this.#options;
+    const [journal, cancellation] = await Promise.all([store.open(), readCancellation()]);
+    if (journal === 'taken') return TAKEN;
+    const run = journal.record.firstRun;
+    const isCancelled = cancellation !== undefined;
+    this.firstRun = run;
+    this.beganCancelled = isCancelled;
+    return { kind: 'done', value: { entries: journal.entries, run, retry: policy, now: clock.now(), isCancelled } };
+  }
+
+  async #wait(id: number, conditions: WakeConditions): Promise<JournalAnswer> {
+    const wait = new AbortController();
+    // The same id comes again from an attempt that starts again in another process.
+    this.#waits.get(id)?.abort();
+    this.#waits.set(id, wait);
+    await this.#options.waiter.wait(this.#options.taskId, conditions, wait.signal);
+    if (this.#waits.get(id) === wait) this.#waits.delete(id);
+    return this.#closed.signal.aborted ? TAKEN : { kind: 'done' };
+  }
+
+  async #write(write: () => Promise<JournalAnswer>): Promise<JournalAnswer> {
+    const writing = this.#withRetries(write);
+    this.#writes.add(writing);
+    const answer = await writing;
+    this.#writes.delete(writing);
+    return answer;
+  }
+
+  async #withRetries(request: () => Promise<JournalAnswer>): Promise<JournalAnswer> {
+    const { taskId, logger } = this.#options;
+    try {
+      return await retry(request, {
+        backoff: retryBackoff,
+        signal: this.#closed.signal,
+        onError: (error, { waitMs }) => {
+          if (error instanceof RecordError) throw error;
+          const facts = { taskId, code: codeOf(error), reason: messageOf(error), waitMs };
+          logger.warn({ event: 'journal_unavailable', ...facts }, "cannot access a task's journal; retrying");
+        },
+      });
+    } catch (error) {
+      return error instanceof RecordError ? { kind: 'unreadable', message: error.message } : TAKEN;
+    }
+  }
+}

@@ -1,0 +1,72 @@
+import { CodedError } from '@reeve/base';
+import type { JournalEntry, WakeConditions } from '@reeve/tasks';
+import type { Journal, LoadedJournal } from './journal.ts';
+import type { JournalAnswer, JournalRequest, LoadAnswer } from './journal-messages.ts';
+
+export interface JournalClientOptions {
+  /** Sends a request to the worker. Never rejects. */
+  readonly ask: (request: JournalRequest) => Promise<JournalAnswer>;
+  /** Ends the attempt. */
+  readonly onSuspend: (conditions: WakeConditions) => void;
+}
+
+class JournalError extends CodedError<{ readonly code: 'journal_unreadable' }> {}
+
+/** Implements `Journal` by sending requests to the worker. */
+export class JournalClient implements Journal {
+  readonly #options: JournalClientOptions;
+  readonly #cancellation = new AbortController();
+  /** The coordinators' clock minus `performance.now()`. */
+  #offsetMs = Date.now() - performance.now();
+  #waits = 0;
+
+  constructor(options: JournalClientOptions) {
+    this.#options = options;
+  }
+
+  get cancellation(): AbortSignal {
+    return this.#cancellation.signal;
+  }
+
+  now(): number {
+    return Math.round(performance.now() + this.#offsetMs);
+  }
+
+  async load(): Promise<LoadedJournal> {
+    const { now, isCancelled, ...loaded } = (await this.#call({ do: 'load' })) as LoadAnswer;
+    this.#offsetMs = now - performance.now();
+    const cancel = () => this.#cancellation.abort(new DOMException('The task was cancelled', 'AbortError'));
+    if (isCancelled) cancel();
+    else void this.#call({ do: 'await_cancel' }).then(cancel);
+    return loaded;
+  }
+
+  async record(entry: JournalEntry): Promise<void> {
+    await this.#call({ do: 'record', entry });
+  }
+
+  async receive(entry: JournalEntry): Promise<JournalEntry | undefined> {
+    return (await this.#call({ do: 'receive', entry })) as JournalEntry | undefined;
+  }
+
+  async wait(conditions: WakeConditions, signal?: AbortSignal): Promise<void> {
+    if (signal?.aborted === true) return;
+    this.#waits += 1;
+    const id = this.#waits;
+    const stop = () => void this.#options.ask({ do: 'stop_wait', id });
+    signal?.addEventListener('abort', stop, { once: true });
+    await this.#call({ do: 'wait', id, conditions });
+    signal?.removeEventListener('abort', stop);
+  }
+
+  suspend(conditions: WakeConditions): void {
+    this.#options.onSuspend(conditions);
+  }
+
+  async #call(request: JournalRequest): Promise<unknown> {
+    const answer = await this.#options.ask(request);
+    if (answer.kind === 'unreadable') throw new JournalError({ code: 'journal_unreadable' }, answer.message);
+    // A rejection would run the handler's catch blocks, although the task continues elsewhere.
+    return answer.kind === 'done' ? answer.value : new Promise<never>(() => {});
+  }
+}

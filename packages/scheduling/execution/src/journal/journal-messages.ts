@@ -1,0 +1,25 @@
+import type { JournalEntry, WakeConditions } from '@reeve/tasks';
+import type { LoadedJournal } from './journal.ts';
+
+/** An attempt's request to its worker about its journal. Plain data, because it may cross a process boundary. */
+export type JournalRequest =
+  | { readonly do: 'load' }
+  | { readonly do: 'record' | 'receive'; readonly entry: JournalEntry }
+  /** `id` numbers the waits of the attempt. */
+  | { readonly do: 'wait'; readonly id: number; readonly conditions: WakeConditions }
+  | { readonly do: 'stop_wait'; readonly id: number }
+  /** Answered when the task is cancelled. */
+  | { readonly do: 'await_cancel' };
+
+/** The value of the answer to `load`. */
+export interface LoadAnswer extends LoadedJournal {
+  /** The coordinators' clock. */
+  readonly now: number;
+  readonly isCancelled: boolean;
+}
+
+/** `taken`: the attempt no longer owns the task. `unreadable`: the stored journal is invalid. */
+export type JournalAnswer =
+  | { readonly kind: 'done'; readonly value?: LoadAnswer | JournalEntry | undefined }
+  | { readonly kind: 'taken' }
+  | { readonly kind: 'unreadable'; readonly message: string };

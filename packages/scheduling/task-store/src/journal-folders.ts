@@ -1,0 +1,48 @@
+import type { Coordination, ReadPart, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import { bucketOf, type Layout, RecordError, type TaskId } from '@reeve/tasks';
+import { addPlainFolders } from './initialise.ts';
+import { readParts } from './read-records.ts';
+
+/** A task's folder has at most about 1,200 children, or 100 kB of names. */
+const FOLDERS_PER_READ = 100;
+
+/** Lists the children of each folder. Returns undefined for a missing one. */
+export async function listFolders(
+  client: Coordination,
+  folders: readonly string[],
+  options?: RequestOptions,
+): Promise<readonly (readonly string[] | undefined)[]> {
+  const parts = folders.map((path): ReadPart => ({ op: 'getChildren', path }));
+  return (await readParts(client, { parts, perRequest: FOLDERS_PER_READ }, options)).map(toChildren);
+}
+
+function toChildren(result: ReadResult): readonly string[] | undefined {
+  if ('children' in result) return result.children;
+  const issue = result.ok ? 'no answer' : result.code;
+  if (issue === 'no_node') return undefined;
+  throw new RecordError({ code: 'record_refused', record: 'journal', issue });
+}
+
+/**
+ * Returns, by task, the operations that delete its journal and signals. A multi with them is refused if a child was added
+ * after this listing.
+ */
+export async function planJournalDeletes(
+  client: Coordination,
+  { layout, taskIds }: { readonly layout: Layout; readonly taskIds: readonly TaskId[] },
+  options?: RequestOptions,
+): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
+  const folders = taskIds.flatMap((taskId) => [layout.stepsOf(taskId), layout.signalsOf(taskId)]);
+  const listings = await listFolders(client, folders, options);
+  const toDeletes = (at: number): TransactionPart[] => {
+    const folder = folders[at] as string;
+    const paths = listings[at]?.map((child) => `${folder}/${child}`).concat(folder) ?? [];
+    return paths.map((path) => ({ op: 'delete', path }));
+  };
+  return new Map(taskIds.map((taskId, at) => [taskId, [...toDeletes(2 * at), ...toDeletes(2 * at + 1)]]));
+}
+
+/** Creates a task's bucket below `steps` or `signals`. Most namespaces never need these. */
+export function addBucket(client: Coordination, folder: string, taskId: TaskId): Promise<void> {
+  return addPlainFolders(client, [folder, `${folder}/${bucketOf(taskId)}`]);
+}

@@ -1,0 +1,207 @@
+import { createHash } from 'node:crypto';
+import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
+import {
+  type Cancellation,
+  decodeCancellation,
+  decodeJournal,
+  decodeStep,
+  encodeJournal,
+  encodeStep,
+  type JournalEntry,
+  type JournalRecord,
+  type Layout,
+  type Refusal,
+  type TaskId,
+} from '@reeve/tasks';
+import { addBucket, listFolders } from './journal-folders.ts';
+import { writeMulti } from './multi-write.ts';
+import { readAll, toRecordResult } from './read-records.ts';
+import { SignalStore } from './signal-store.ts';
+import { TaskStoreError } from './task-store-error.ts';
+
+/** A journal as stored. */
+export interface StoredJournal {
+  readonly record: JournalRecord;
+  /** In the order in which they were first recorded. */
+  readonly entries: readonly JournalEntry[];
+}
+
+/** Reads a task's journal. Returns undefined if it has none. @throws RecordError */
+export async function readJournal(
+  client: Coordination,
+  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
+  options?: RequestOptions,
+): Promise<StoredJournal | undefined> {
+  const folder = layout.stepsOf(taskId);
+  const [[stored], [children = []]] = await Promise.all([
+    readAll(client, [folder], options),
+    listFolders(client, [folder], options),
+  ]);
+  const record = toRecordResult('journal', stored, decodeJournal);
+  if (record.kind === 'missing') return undefined;
+  if (record.kind === 'unreadable') throw record.error;
+  const paths = children.map((child) => `${folder}/${child}`);
+  const entries = (await readAll(client, paths, options)).flatMap((result) => {
+    const entry = toRecordResult('step', result, decodeStep);
+    if (entry.kind === 'unreadable') throw entry.error;
+    return entry.kind === 'found' ? [entry] : [];
+  });
+  return { record: record.value, entries: entries.sort((a, b) => a.czxid - b.czxid).map(({ value }) => value) };
+}
+
+/** The attempt that writes a journal. */
+export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'> {
+  readonly taskId: TaskId;
+  readonly workerId: string;
+  /** The batch that delivered the task, until the task gets an assignment of its own. */
+  batch(): string | undefined;
+  /** Must be false once the worker has begun to complete the attempt: its path may then name a later assignment. */
+  isActive(): boolean;
+}
+
+/** The attempt no longer owns the task, and nothing was written. */
+type Taken = 'taken';
+
+/** One attempt's reads and fenced writes of its task's journal. Every method may be repeated after a lost reply. */
+export class JournalStore {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+  readonly #owner: JournalOwner;
+  readonly #signals: SignalStore;
+  /** The names whose znodes are known to exist. */
+  readonly #recorded = new Set<string>();
+  /** Signal waits whose decision was sent, and may have been written. */
+  readonly #inDoubt = new Set<string>();
+
+  constructor(client: Coordination, layout: Layout, owner: JournalOwner) {
+    this.#client = client;
+    this.#layout = layout;
+    this.#owner = owner;
+    this.#signals = new SignalStore(client, layout);
+  }
+
+  /** Reads the journal, after creating it or preparing it for this run. @throws RecordError */
+  async open(): Promise<StoredJournal | Taken> {
+    const { taskId } = this.#owner;
+    const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
+    const { journal, parts } = this.#planOpen(stored);
+    let refusal = parts.length === 0 ? undefined : await this.#write(parts);
+    if (refusal !== 'taken' && refusal?.code === 'no_node' && stored === undefined) {
+      await addBucket(this.#client, this.#layout.steps, taskId);
+      refusal = await this.#write(parts);
+    }
+    if (refusal === 'taken') return refusal;
+    if (refusal !== undefined) throw new TaskStoreError({ code: 'task_contended', taskId });
+    for (const { name } of journal.entries) this.#recorded.add(name);
+    return journal;
+  }
+
+  /** Clients of earlier releases retry and delete tasks without knowing of journals, so the worker reconciles them. */
+  #planOpen(stored: StoredJournal | undefined): { journal: StoredJournal; parts: readonly TransactionPart[] } {
+    const { taskId, submittedAt, run } = this.#owner;
+    const isOwn = stored?.record.submittedAt === submittedAt;
+    if (isOwn && stored.record.run === run) return { journal: stored, parts: [] };
+    const record = { submittedAt, firstRun: isOwn ? stored.record.firstRun : run, run };
+    const isKept = ({ state }: JournalEntry) => isOwn && state !== 'failed';
+    const entries = stored?.entries ?? [];
+    const parts: TransactionPart[] = [
+      {
+        op: stored === undefined ? 'create' : 'setData',
+        path: this.#layout.stepsOf(taskId),
+        data: encodeJournal(record),
+      },
+      ...entries
+        .filter((entry) => !isKept(entry))
+        .map(({ name }) => ({ op: 'delete' as const, path: this.#path(name) })),
+    ];
+    return { journal: { record, entries: entries.filter(isKept) }, parts };
+  }
+
+  /** Creates or replaces an entry. */
+  record(entry: JournalEntry): Promise<'recorded' | Taken> {
+    return this.#record(entry, []);
+  }
+
+  /**
+   * Decides a signal wait: records the oldest matching signal that was sent before the timeout, and deletes that signal
+   * in the same transaction. Records the timeout if it has passed. Returns undefined if the wait goes on.
+   */
+  async receive(entry: JournalEntry, now: number): Promise<JournalEntry | undefined | Taken> {
+    const { taskId, submittedAt } = this.#owner;
+    const { name, signals: names = [], wakeAt = Number.POSITIVE_INFINITY } = entry;
+    // A lagging server would hide a signal that was sent in time, or this attempt's own earlier decision.
+    if (now >= wakeAt || this.#inDoubt.has(name)) await this.#client.sync(this.#layout.root);
+    const earlier = this.#inDoubt.has(name) ? await this.#readEntry(name) : undefined;
+    if (earlier !== undefined && earlier.state !== 'pending') return earlier;
+    const pending = await this.#signals.readPending(taskId, { names });
+    // These would wake the task again and again.
+    const foreign = pending.filter(({ record }) => record?.submittedAt !== submittedAt);
+    if (foreign.length > 0) await this.#write(foreign.map(({ path }) => ({ op: 'delete', path })));
+    const oldest = pending.find((signal) => !foreign.includes(signal));
+    // A late signal shows that the timeout has passed, whatever this worker's clock says.
+    if (oldest === undefined && now < wakeAt) return undefined;
+    const winner = oldest !== undefined && oldest.sentAt < wakeAt ? oldest : undefined;
+    let decided: JournalEntry = { ...entry, state: 'succeeded', finishedAt: now };
+    if (winner?.record !== undefined) {
+      const { submittedAt: _, ...signal } = winner.record;
+      decided = { ...decided, signal };
+    }
+    this.#inDoubt.add(name);
+    const result = await this.#record(decided, winner === undefined ? [] : [{ op: 'delete', path: winner.path }]);
+    this.#inDoubt.delete(name);
+    return result === 'taken' ? result : decided;
+  }
+
+  async #record(entry: JournalEntry, more: readonly TransactionPart[]): Promise<'recorded' | Taken> {
+    const write = { path: this.#path(entry.name), data: encodeStep(entry) };
+    // A create whose reply was lost may have succeeded.
+    const forms = this.#recorded.has(entry.name) ? (['setData'] as const) : (['create', 'setData'] as const);
+    for (const op of forms) {
+      const refusal = await this.#write([{ op, ...write }, ...more]);
+      if (refusal === 'taken') return refusal;
+      if (refusal !== undefined) continue;
+      this.#recorded.add(entry.name);
+      return 'recorded';
+    }
+    throw new TaskStoreError({ code: 'task_contended', taskId: this.#owner.taskId });
+  }
+
+  async #readEntry(name: string): Promise<JournalEntry | undefined> {
+    const [result] = await readAll(this.#client, [this.#path(name)]);
+    const found = toRecordResult('step', result, decodeStep);
+    return found.kind === 'found' ? found.value : undefined;
+  }
+
+  /** Writes behind a check of the attempt's assignment. */
+  async #write(parts: readonly TransactionPart[]): Promise<Refusal | undefined | Taken> {
+    const { taskId, workerId } = this.#owner;
+    const batch = this.#owner.batch();
+    const assignment = this.#layout.assignment(workerId, taskId);
+    // The primary may have replaced the batch with single assignments.
+    for (const path of batch === undefined ? [assignment] : [this.#layout.batch(workerId, batch), assignment]) {
+      if (!this.#owner.isActive()) break;
+      const toParts = (): TransactionPart[] => [{ op: 'check', path }, ...parts];
+      const [refusal] = await writeMulti(this.#client, { items: [path], toParts });
+      if (refusal?.part !== 0) return refusal;
+    }
+    return 'taken';
+  }
+
+  #path(name: string): string {
+    // JSON keeps names apart that differ only in unpaired surrogates, which UTF-8 would merge.
+    const hash = createHash('sha256').update(JSON.stringify(name)).digest('base64url');
+    return `${this.#layout.stepsOf(this.#owner.taskId)}/${hash.slice(0, 22)}`;
+  }
+}
+
+/** Reads a task's cancellation request. Returns undefined if there is none. */
+export async function readCancellation(
+  client: Coordination,
+  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
+): Promise<Cancellation | undefined> {
+  const [result] = await readAll(client, [layout.cancel(taskId)]);
+  if (result?.ok !== true) return undefined;
+  const found = toRecordResult('cancellation', result, decodeCancellation);
+  // A request without details has no data.
+  return found.kind === 'found' ? found.value : {};
+}

@@ -132,6 +132,9 @@ importers:
       typescript:
         specifier: 7.0.2
         version: 7.0.2
+      uplot:
+        specifier: 1.6.32
+        version: 1.6.32
       uuid:
         specifier: 14.0.3
         version: 14.0.3
@@ -352,6 +355,9 @@ importers:
       preact:
         specifier: 11.3.0
         version: 11.3.0
+      uplot:
+        specifier: 1.6.32
+        version: 1.6.32
     devDependencies:
       esbuild:
         specifier: 0.28.2
@@ -3632,6 +3638,9 @@ packages:
     peerDependencies:
       browserslist: '>= 4.21.0'
 
+  uplot@1.6.32:
+    resolution: {integrity: sha512-KIMVnG68zvu5XXUbC4LQEPnhwOxBuLyW1AHtpm6IKTXImkbLgkMy+jabjLgSLMasNuGGzQm/ep3tOkyTxpiQIw==}
+
   uuid@14.0.3:
     resolution: {integrity: sha512-Sc5u1VVln93y1Xnz4R+CunOZc7R9LUcTmhj7Rc7Eg3HVcf7rVn2FOoa812fe0W8p3jD7xeoGSYbfqCGGH2B6xw==}
     hasBin: true
@@ -6343,6 +6352,8 @@ snapshots:
       browserslist: 4.29.6
       escalade: 3.2.0
       picocolors: 1.1.1
+
+  uplot@1.6.32: {}
 
   uuid@14.0.3: {}
 

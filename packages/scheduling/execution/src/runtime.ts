@@ -5,6 +5,7 @@ export * from './attempt/attempt-spec.ts';
 export * from './attempt/messages.ts';
 export * from './attempt/output-tail.ts';
 export * from './attempt/task-error.ts';
+export type { ReplayHooks } from './durable/durable-attempt.ts';
 export * from './handler/current-attempt.ts';
 export * from './handler/progress-reporter.ts';
 export * from './handler/run-handler.ts';

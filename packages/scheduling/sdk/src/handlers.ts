@@ -1,4 +1,6 @@
 /** The API for handler modules. It does not import the client, so runner processes start fast. */
+export type * from './handlers/durable-context.ts';
+export * from './handlers/durable-handler.ts';
 export * from './handlers/handler.ts';
 export * from './handlers/retry-after.ts';
 export * from './handlers/schema.ts';

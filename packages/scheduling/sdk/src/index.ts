@@ -5,6 +5,7 @@ export type {
   Assignment,
   Cancellation,
   ErrorDetail,
+  JournalEntry,
   NamespaceBounds,
   Outcome,
   PastAttempt,
@@ -17,6 +18,7 @@ export type {
   TaskSpec,
   TaskStatus,
   WaitingReason,
+  WakeConditions,
   WorkerRecord,
 } from '@reeve/tasks';
 export type { Condition, Reference, Step, StepSummary, Workflow } from '@reeve/workflows';

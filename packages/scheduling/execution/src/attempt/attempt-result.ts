@@ -1,4 +1,5 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
+import { StepFailedError } from '@reeve/sdk/handlers';
 import type { AttemptResult, RetryDecision, TaskError, WakeConditions, Work } from '@reeve/tasks';
 import type { AbortReason } from './messages.ts';
 import { isPermanent, readRetryAfter, toTaskError } from './task-error.ts';
@@ -41,11 +42,27 @@ export function toFailure(error: TaskError, retry: RetryDecision = 'policy'): Fa
 }
 
 export function toHandlerFailure(thrown: unknown, messagePrefix?: string): Failure {
+  if (isStepFailure(thrown)) return toStepFailure(toTaskError(thrown, messagePrefix));
   const failure = toFailure(toTaskError(thrown, messagePrefix), isPermanent(thrown) ? 'never' : 'policy');
   const request = readRetryAfter(thrown);
   if (request === undefined) return failure;
   const delayed = { ...failure, tryAfterMs: request.delayMs, holdKey: request.key };
   return request.useRetry ? delayed : toDeferral(delayed);
+}
+
+/** A getter or proxy of a thrown value may throw in turn. */
+function isStepFailure(thrown: unknown): boolean {
+  try {
+    return thrown instanceof StepFailedError;
+  } catch {
+    return false;
+  }
+}
+
+/** An uncaught step failure is final, because every further attempt would replay it. */
+function toStepFailure({ errorCode: _, ...error }: TaskError): Failure {
+  const errorCode = error.cause?.code;
+  return toFailure({ ...error, code: 'step_failed', ...(errorCode !== undefined && { errorCode }) }, 'never');
 }
 
 /** Turns a failure into a deferral. The stack is dropped, because a deferral is not a bug. */

@@ -30,6 +30,11 @@ export function toTaskError(thrown: unknown, messagePrefix = ''): TaskError {
   };
 }
 
+/** The name, code and message of a thrown value, with its causes. Never throws. */
+export function toErrorDetail(thrown: unknown): ErrorDetail {
+  return describeDetail(thrown, '', { seen: new Set(), stacks: [] }) as ErrorDetail;
+}
+
 /** An error as a worker in another language reports it. Its `code` is the code of the task error. */
 export interface ReportedError {
   readonly code: string;

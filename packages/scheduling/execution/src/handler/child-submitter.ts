@@ -22,6 +22,16 @@ export interface SubmittingAttempt {
   readonly ended: boolean;
 }
 
+export type SubmittedHandler = Parameters<typeof checkedName>[0] | string;
+
+interface Submission {
+  readonly handler: SubmittedHandler;
+  readonly payload: unknown;
+  readonly options: ChildOptions;
+  /** Whether the parent's cancellation cancels the child. */
+  readonly attached?: boolean;
+}
+
 type Ask = (call: number, request: ChildRequest) => void;
 
 /** Implements `context.submit` by sending requests to the worker. */
@@ -40,10 +50,13 @@ export class ChildSubmitter implements ChildCalls {
 
   /** An arrow function, because handlers destructure their context. */
   readonly submit: SubmitChild = async (
-    handler: Parameters<typeof checkedName>[0] | string,
-    payload: unknown = null,
-    { signal, childKey, ...given }: ChildOptions = {},
-  ): Promise<TaskHandle<never>> => {
+    handler: SubmittedHandler,
+    payload?: unknown,
+    options: ChildOptions = {},
+  ): Promise<TaskHandle<never>> => new ChildTask(await this.place({ handler, payload, options }), this);
+
+  async place({ handler, payload = null, options: all, attached }: Submission): Promise<ChildPlacement> {
+    const { signal, childKey, ...given } = all;
     // Numbered before the first await, so that children are numbered in call order.
     const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
     const name = typeof handler === 'string' ? handler : await checkedName(handler, payload);
@@ -54,12 +67,13 @@ export class ChildSubmitter implements ChildCalls {
       payload: copyAsJson(payload),
     };
     const ask = async (trace: TraceContext | undefined) => {
-      const request = { do: 'submit', task, ...(mark && { mark }), ...(trace && { trace }) } as const;
+      const optional = { ...(mark && { mark }), ...(trace && { trace }), ...(attached !== undefined && { attached }) };
+      const request = { do: 'submit', task, ...optional } as const;
       return [(await this.untilAborted(() => this.ask(request), { signal })) as ChildPlacement];
     };
     const [placement] = await submitTraced({ queues: [options.queue] }, ask);
-    return new ChildTask(placement as ChildPlacement, this);
-  };
+    return placement as ChildPlacement;
+  }
 
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown> {
     return withCallLimits(() => this.ask(request), limits);

@@ -1,6 +1,8 @@
 import { check, type FailedAttempt, type Handler, type Middleware } from '@reeve/sdk/handlers';
+import { isDurable } from '@reeve/sdk/in-handler';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
 import { type AttemptResult, failed, toHandlerFailure, unknownHandlerFailure } from '../attempt/attempt-result.ts';
+import type { ReplayHooks } from '../durable/durable-attempt.ts';
 import { AttemptError } from './failed-attempt.ts';
 import { runMiddleware } from './middleware.ts';
 import type { RunningAttempt } from './running-attempt.ts';
@@ -9,6 +11,7 @@ import type { RunningAttempt } from './running-attempt.ts';
 export interface HostedHandler extends Handler {
   readonly middleware?: readonly Middleware[] | undefined;
   readonly onFailure?: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
+  readonly replayHooks?: ReplayHooks | undefined;
 }
 
 const NO_MIDDLEWARE: readonly Middleware[] = [];
@@ -25,10 +28,11 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
   const { middleware = NO_MIDDLEWARE } = handler;
   const isPlain = handler.payload === undefined && handler.result === undefined && middleware.length === 0;
   const validated = () => runValidated(handler, work.payload, attempt);
-  const run = () =>
-    isPlain
-      ? runPlain(handler, work.payload, attempt)
-      : attempt.endWith(runMiddleware(middleware, attempt, validated), toSuccess);
+  const run = () => {
+    if (isDurable(handler)) attempt.endWith(runDurable(handler, attempt), toSuccess);
+    else if (isPlain) runPlain(handler, work.payload, attempt);
+    else attempt.endWith(runMiddleware(middleware, attempt, validated), toSuccess);
+  };
   const api = tracing();
   if (api === undefined) run();
   else api.then((loaded) => runInSpan(loaded, attempt, run)).catch((thrown) => attempt.end(toHandlerFailure(thrown)));
@@ -61,9 +65,30 @@ function runPlain(handler: Handler, payload: unknown, attempt: RunningAttempt): 
 }
 
 async function runValidated(handler: Handler, payload: unknown, attempt: RunningAttempt): Promise<unknown> {
+  return parseResult(handler, await handler.run(await parsePayload(handler, payload), attempt));
+}
+
+async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Promise<unknown> {
+  // Loaded lazily: runner processes must start fast, and many have no durable handler.
+  const { DurableAttempt } = await import('../durable/durable-attempt.ts');
+  const durable = await DurableAttempt.load(attempt, handler.replayHooks);
+  const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, durable.context, async () => {
+    const payload = await parsePayload(handler, attempt.payload);
+    const value = await durable.replay(() => handler.run(payload, durable.context));
+    return durable.isSuspended ? undefined : parseResult(handler, value);
+  });
+  durable.endIfSuspended();
+  return result;
+}
+
+async function parsePayload(handler: Handler, payload: unknown): Promise<unknown> {
   const input = await check(handler.payload, payload);
   if (!input.ok) throw new AttemptError(failed('payload_invalid', `Invalid payload: ${input.message}`, 'never'));
-  const output = await check(handler.result, await handler.run(input.value, attempt));
+  return input.value;
+}
+
+async function parseResult(handler: Handler, result: unknown): Promise<unknown> {
+  const output = await check(handler.result, result);
   if (!output.ok) throw new AttemptError(failed('result_invalid', `Invalid result: ${output.message}`, 'policy'));
   return output.value;
 }

@@ -1,4 +1,4 @@
-import { checkHandler, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { checkHandler, isDurable, toAttemptOptions } from '@reeve/sdk/in-handler';
 import type { AttemptOptions } from '@reeve/tasks';
 import type { HostedHandler } from './run-handler.ts';
 
@@ -20,16 +20,20 @@ export interface HandlerRunOptions {
 export type RunOptionsByHandler = Readonly<Record<string, HandlerRunOptions>>;
 
 export function collectRunOptions(handlers: ReadonlyMap<string, HostedHandler>): RunOptionsByHandler {
-  // The worker has attached the first two; the application did not declare them.
-  for (const [name, { middleware: _, onFailure: __, ...declared }] of handlers) checkHandler(declared, name);
-  const all = [...handlers].map(([name, { isolate, concurrency, defaults }]): [string, HandlerRunOptions] => [
-    name,
-    {
-      ...(isolate !== undefined && { isolate }),
-      ...(concurrency !== undefined && { concurrency }),
-      ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
-      ...(defaults?.queue !== undefined && { queue: defaults.queue }),
-    },
-  ]);
+  // The worker has attached the first three; the application did not declare them.
+  for (const [name, { middleware: _, onFailure: __, replayHooks: ___, ...declared }] of handlers)
+    checkHandler(declared, name);
+  const all = [...handlers].map(([name, handler]) => [name, toRunOptions(handler)] as const);
   return Object.fromEntries(all.filter(([, options]) => Object.keys(options).length > 0));
+}
+
+function toRunOptions(handler: HostedHandler): HandlerRunOptions {
+  const { isolate, concurrency, defaults } = handler;
+  return {
+    ...(isolate !== undefined && { isolate }),
+    ...(concurrency !== undefined && { concurrency }),
+    ...(isDurable(handler) && { durable: true }),
+    ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
+    ...(defaults?.queue !== undefined && { queue: defaults.queue }),
+  };
 }

@@ -4,6 +4,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AsJson } from './as-json.ts';
+import { isDurable, revealMembers } from './durable-mark.ts';
 import type { Schema } from './schema.ts';
 import type { TaskLogger } from './task-logger.ts';
 
@@ -195,9 +196,10 @@ export function handler<Input, Payload, Result>(
   };
 }
 
-/** Whether a value was created by `handler()`. */
+/** Whether a value was created by `handler()` or `durableHandler()`. */
 export function isHandler(value: unknown): value is Handler {
-  return typeof value === 'object' && value !== null && (value as Partial<Handler>)[mark] === true;
+  if (typeof value !== 'object' || value === null) return false;
+  return (value as Partial<Handler>)[mark] === true || isDurable(value);
 }
 
 /**
@@ -210,7 +212,7 @@ export function handlersOf(module: Readonly<Record<string, unknown>>): ReadonlyM
     const one = typeof value === 'function' ? handler({ run: value as HandlerFunction }) : value;
     if (!isHandler(one)) continue;
     const name = one.name ?? key;
-    if (name !== 'default') found.set(name, one);
+    if (name !== 'default') found.set(name, revealMembers(one));
   }
   const main = module.default;
   // An anonymous default export is named "default" or "".

@@ -1,4 +1,5 @@
 import { ReeveError } from '../reeve-error.ts';
+import { revealMembers } from './durable-mark.ts';
 import { type Handler, type HandlerFunction, type HandlerParts, handler, isHandler } from './handler.ts';
 
 type Entry = readonly [name: string, handler: Handler];
@@ -46,7 +47,8 @@ function classPrototypes(value: object): readonly object[] {
 function toEntry(key: string, value: unknown, owner: object | undefined): Entry {
   const label = key === '' ? 'An entry of handlers' : `The handler "${key.slice(0, 200)}"`;
   if (isClass(value)) throw invalid(`${label} is a class. Pass an instance, created with "new".`);
-  const parts = typeof value === 'function' ? { run: (value as HandlerFunction).bind(owner) } : value;
+  const given = typeof value === 'function' ? { run: (value as HandlerFunction).bind(owner) } : value;
+  const parts = isHandler(given) ? revealMembers(given) : given;
   if (!hasRun(parts)) {
     throw invalid(
       `${label} must be a function, the result of handler(), or an object with run(); got ${describe(value)}.`,

@@ -1,0 +1,132 @@
+/** Validates the arguments of a durable handler's calls, which may come from JavaScript. */
+import { isNestedDeeper, messageOf, NESTING_MAX, nearest, parseDurationMs } from '@reeve/base';
+import type { SignalWaitOptions, StepOptions } from '@reeve/sdk/handlers';
+import { quoteValue } from '@reeve/sdk/in-handler';
+import type { RetryPolicy } from '@reeve/tasks';
+import { isSignalName, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, WAIT_MS_MAX } from '@reeve/tasks/journal';
+import { RETRIES_MAX } from '@reeve/tasks/task';
+import type { WaitRequest } from './durable-waits.ts';
+import { MisuseError, misuse } from './misuse-error.ts';
+
+const NAME_CHARACTERS_MAX = 200;
+
+/** Starts the names of the entries that Reeve records for itself. */
+export const RESERVED_PREFIX = 'reeve:';
+
+export interface StepPolicy extends RetryPolicy {
+  readonly cancellable: boolean;
+}
+
+/** @param example a valid call, for the error message */
+export function checkName(name: unknown, example: string): void {
+  const isText = typeof name === 'string' && name !== '' && name.length <= NAME_CHARACTERS_MAX;
+  if (isText && !name.startsWith(RESERVED_PREFIX)) return;
+  throw misuse(
+    'step_invalid',
+    `Invalid step name ${describe(name)}. Use 1 to ${NAME_CHARACTERS_MAX} characters that do not start with "${RESERVED_PREFIX}", as in ${example}.`,
+  );
+}
+
+export function toStepPolicy(name: string, options: StepOptions, task: RetryPolicy): StepPolicy {
+  checkOptions(name, options, ['retries', 'backoff', 'backoffMax', 'cancellable']);
+  const { retries = task.attemptsMax - 1, backoff, backoffMax, cancellable = true } = options;
+  if (!Number.isInteger(retries) || retries < 0 || retries > RETRIES_MAX) {
+    throw invalid(name, `retries ${describe(retries)}`, `Use a whole number from 0 to ${RETRIES_MAX}.`);
+  }
+  if (typeof cancellable !== 'boolean')
+    throw invalid(name, `cancellable ${describe(cancellable)}`, 'Use true or false.');
+  const backoffMs = backoff === undefined ? task.backoffMs : toMs(name, 'backoff', backoff);
+  const backoffMaxMs =
+    backoffMax === undefined ? Math.max(task.backoffMaxMs, backoffMs) : toMs(name, 'backoffMax', backoffMax);
+  return { attemptsMax: retries + 1, backoffMs, backoffMaxMs, cancellable };
+}
+
+export function toSleepRequest(name: string, duration: unknown): WaitRequest {
+  return { name, durationMs: toMs(name, 'duration', duration) };
+}
+
+export function toSignalRequest(name: string, options: SignalWaitOptions): WaitRequest {
+  checkOptions(name, options, ['signals', 'timeout']);
+  const { signals = [name], timeout } = options;
+  if (!Array.isArray(signals) || signals.length === 0 || signals.length > SIGNALS_PENDING_MAX) {
+    const advice = `List 1 to ${SIGNALS_PENDING_MAX} names, as in { signals: ['approve', 'reject'] }.`;
+    throw invalid(name, `signals ${describe(signals)}`, advice);
+  }
+  for (const signal of signals) {
+    if (!isSignalName(signal)) throw invalid(name, `signal name ${describe(signal)}`, `Use ${SIGNAL_NAME_RULE}.`);
+  }
+  return {
+    name,
+    signals: [...signals],
+    durationMs: timeout === undefined ? undefined : toMs(name, 'timeout', timeout),
+  };
+}
+
+/** Copies a step's result through JSON. A value that JSON would silently empty or drop is an error. */
+export function toStoredResult(name: string, result: unknown): unknown {
+  const refuse = (reason: string) =>
+    misuse(
+      'step_result_invalid',
+      `The result of step ${quoteValue(name)} is not JSON: ${reason}. Return plain objects, arrays, strings, numbers, booleans or nothing.`,
+    );
+  const replacer = (key: string, value: unknown) => {
+    const found = findNonJson(value);
+    if (found !== undefined) throw refuse(`${key === '' ? 'it' : `the property ${quoteValue(key)}`} is ${found}`);
+    return value;
+  };
+  try {
+    const json = JSON.stringify(result, replacer) as string | undefined;
+    if (json === undefined) return undefined;
+    if (isNestedDeeper(json, NESTING_MAX)) throw refuse(`it is nested more than ${NESTING_MAX} levels deep`);
+    return JSON.parse(json);
+  } catch (error) {
+    throw error instanceof MisuseError ? error : refuse(messageOf(error).replace(/\n.*/s, '').slice(0, 200));
+  }
+}
+
+function findNonJson(value: unknown): string | undefined {
+  const type = typeof value;
+  if (type === 'function' || type === 'symbol' || type === 'bigint') return `a ${type}`;
+  if (type === 'number') return Number.isFinite(value) ? undefined : String(value);
+  if (type !== 'object' || value === null || Array.isArray(value)) return undefined;
+  // A Map, Set, Promise, Error or Response keeps its content where JSON cannot see it.
+  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  return tag === 'Object' ? undefined : `an instance of ${tag.slice(0, 200)}`;
+}
+
+function toMs(name: string, option: string, value: unknown): number {
+  const ms = typeof value === 'string' ? parseDurationMs(value) : value;
+  if (typeof ms !== 'number' || !(ms >= 0)) {
+    throw invalid(
+      name,
+      `${option} ${describe(value)}`,
+      "Use milliseconds, or a duration such as '30s', '1h30m' or '3d'.",
+    );
+  }
+  if (ms <= WAIT_MS_MAX) return Math.ceil(ms);
+  throw misuse(
+    'step_limit',
+    `The ${option} ${describe(value)} of step ${quoteValue(name)} exceeds the limit of one year. Use several shorter waits.`,
+  );
+}
+
+function checkOptions(name: string, options: unknown, known: readonly string[]): void {
+  const advice = `The options are ${known.join(', ')}.`;
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+    throw invalid(name, `options ${describe(options)}`, `Pass an object. ${advice}`);
+  }
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown === undefined) return;
+  const meant = nearest(unknown.slice(0, 200), known);
+  throw invalid(name, `option ${quoteValue(unknown)}`, meant === undefined ? advice : `Did you mean "${meant}"?`);
+}
+
+function invalid(name: string, what: string, advice: string): MisuseError {
+  return misuse('step_invalid', `Invalid ${what} in step ${quoteValue(name)}. ${advice}`);
+}
+
+function describe(value: unknown): string {
+  if (typeof value === 'function') return '(a function)';
+  if (typeof value !== 'object' || value === null) return quoteValue(value);
+  return Array.isArray(value) ? `(a list of ${value.length})` : '(an object)';
+}

@@ -1,0 +1,88 @@
+import { quoteValue } from '@reeve/sdk/in-handler';
+import type { JournalEntry } from '@reeve/tasks';
+import { JOURNAL_BYTES_MAX, JOURNAL_ENTRIES_MAX, JOURNAL_ENTRY_BYTES_MAX } from '@reeve/tasks/journal';
+import type { Journal } from '../journal/journal.ts';
+import { misuse } from './misuse-error.ts';
+
+const SIZE_ADVICE = 'Store large data elsewhere, and return a reference to it.';
+
+/** The entries of a task's journal by name. It enforces the limits of a journal. */
+export class JournalEntries {
+  readonly #journal: Journal;
+  readonly #entries = new Map<string, JournalEntry>();
+  /** The size of each entry; 0 for a name that is reserved but not recorded yet. */
+  readonly #sizes = new Map<string, number>();
+  #bytes = 0;
+
+  constructor(journal: Journal, loaded: readonly JournalEntry[]) {
+    this.#journal = journal;
+    for (const entry of loaded) this.#keep(entry, measure(entry));
+  }
+
+  find(name: string): JournalEntry | undefined {
+    return this.#entries.get(name);
+  }
+
+  /** Returns the entry with this name, or reserves room for it. @throws MisuseError */
+  open(name: string, kind: JournalEntry['kind']): JournalEntry | undefined {
+    const entry = this.#entries.get(name);
+    if (entry !== undefined && entry.kind !== kind) {
+      throw misuse(
+        'step_changed',
+        `${quoteValue(name)} was recorded as a ${entry.kind}, but the code uses it as a ${kind}. Give the ${kind} a new name, then retry the task.`,
+      );
+    }
+    if (this.#sizes.has(name)) return entry;
+    if (this.#sizes.size >= JOURNAL_ENTRIES_MAX) {
+      throw misuse(
+        'step_limit',
+        `Step ${quoteValue(name)} exceeds the limit of ${JOURNAL_ENTRIES_MAX} steps and waits per task. Move work into child tasks, or continue in a detached child.`,
+      );
+    }
+    this.#sizes.set(name, 0);
+    return undefined;
+  }
+
+  /** @throws MisuseError */
+  async record(entry: JournalEntry): Promise<JournalEntry> {
+    const bytes = measure(entry);
+    if (bytes > JOURNAL_ENTRY_BYTES_MAX) {
+      throw misuse(
+        'step_limit',
+        `The record of step ${quoteValue(entry.name)} is ${bytes} bytes as JSON; the limit is ${JOURNAL_ENTRY_BYTES_MAX}. ${SIZE_ADVICE}`,
+      );
+    }
+    this.#checkTotal(entry.name, bytes);
+    this.#keep(entry, bytes);
+    await this.#journal.record(entry);
+    return entry;
+  }
+
+  /** Like `Journal.receive`. @throws MisuseError */
+  async receive(entry: JournalEntry): Promise<JournalEntry | undefined> {
+    // The size of the payload is known only after it is recorded, so the next write reports an excess.
+    this.#checkTotal(entry.name, measure(entry));
+    const decided = await this.#journal.receive(entry);
+    if (decided !== undefined) this.#keep(decided, measure(decided));
+    return decided;
+  }
+
+  #checkTotal(name: string, bytes: number): void {
+    const total = this.#bytes - (this.#sizes.get(name) ?? 0) + bytes;
+    if (total <= JOURNAL_BYTES_MAX) return;
+    throw misuse(
+      'step_limit',
+      `With step ${quoteValue(name)}, the task's steps take ${total} bytes as JSON; the limit is ${JOURNAL_BYTES_MAX}. ${SIZE_ADVICE}`,
+    );
+  }
+
+  #keep(entry: JournalEntry, bytes: number): void {
+    this.#bytes += bytes - (this.#sizes.get(entry.name) ?? 0);
+    this.#sizes.set(entry.name, bytes);
+    this.#entries.set(entry.name, entry);
+  }
+}
+
+function measure(entry: JournalEntry): number {
+  return Buffer.byteLength(JSON.stringify(entry));
+}

@@ -1,0 +1,162 @@
+import { type Deferred, deferred } from '@reeve/base';
+import type { TaskId, WakeConditions } from '@reeve/tasks';
+import { AWAITED_TASKS_MAX } from '@reeve/tasks/journal';
+import type { Journal } from '../journal/journal.ts';
+
+/** How long an attempt stays on its worker when it only waits. A shorter wait is cheaper than a replay. */
+const LINGER_MS = 2_000;
+
+/** One thing that an attempt waits for. */
+export interface Wait {
+  readonly until?: number | undefined;
+  readonly signals?: readonly string[] | undefined;
+  readonly taskId?: TaskId;
+  /** Waits for tasks in the same group are of use only when all of them have ended. */
+  readonly group?: object | undefined;
+}
+
+export interface SuspenderOptions {
+  readonly journal: Pick<Journal, 'now' | 'wait'>;
+  /** When the attempt times out. It suspends before that rather than linger. */
+  readonly timeoutAt?: number | undefined;
+  readonly onSuspend: (conditions: WakeConditions) => void;
+}
+
+interface Timer {
+  readonly at: number;
+  readonly controller: AbortController;
+}
+
+/** Tracks the work and the waits of an attempt, and decides when to suspend it. */
+export class Suspender {
+  readonly #options: SuspenderOptions;
+  readonly #waits = new Set<Wait>();
+  #working = 0;
+  #changes = 0;
+  #changed: Deferred<void> | undefined;
+  #suspendAt = 0;
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(options: SuspenderOptions) {
+    this.#options = options;
+  }
+
+  /** Runs work that a suspension must not interrupt. */
+  async work<T>(run: () => Promise<T>): Promise<T> {
+    this.#working += 1;
+    this.#clearTimer();
+    try {
+      return await run();
+    } finally {
+      this.#working -= 1;
+      this.#onChange();
+    }
+  }
+
+  /** Awaits `ended`. The attempt may be suspended meanwhile, and then resumes when the wait is over. */
+  async wait<T>(wait: Wait, ended: Promise<T>): Promise<T> {
+    this.#waits.add(wait);
+    this.#onChange();
+    try {
+      return await ended;
+    } finally {
+      this.#waits.delete(wait);
+      this.#onChange();
+    }
+  }
+
+  /** Resolves when there is neither work nor a wait, and no promise callback is about to start one. */
+  async whenQuiet(): Promise<void> {
+    const { journal } = this.#options;
+    const isBusy = () => this.#working > 0 || this.#waits.size > 0;
+    for (;;) {
+      while (isBusy()) await this.#nextChange();
+      const changes = this.#changes;
+      await journal.wait({ until: journal.now() });
+      if (!isBusy() && this.#changes === changes) return;
+    }
+  }
+
+  /** Rules out a suspension. Resolves when the work in flight has finished. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#clearTimer();
+    while (this.#working > 0) await this.#nextChange();
+  }
+
+  #nextChange(): Promise<void> {
+    this.#changed ??= deferred();
+    return this.#changed.promise;
+  }
+
+  get #isOnlyWaiting(): boolean {
+    return !this.#isClosed && this.#working === 0 && this.#waits.size > 0;
+  }
+
+  #onChange(): void {
+    this.#changes += 1;
+    this.#changed?.resolve();
+    this.#changed = undefined;
+    if (!this.#isOnlyWaiting) return this.#clearTimer();
+    const { journal, timeoutAt = Number.POSITIVE_INFINITY } = this.#options;
+    const now = journal.now();
+    const lingerUntil = now + Math.min(LINGER_MS, Math.max(0, Math.floor((timeoutAt - now) / 2)));
+    this.#suspendAt = this.#mayEndBy(lingerUntil) ? lingerUntil : now;
+    // A timer that fires too early is set again, which is cheaper than replacing it for each of many children.
+    if (this.#timer === undefined || this.#timer.at > this.#suspendAt) this.#setTimer();
+  }
+
+  #mayEndBy(time: number): boolean {
+    for (const { until, signals, taskId } of this.#waits) {
+      if (signals !== undefined || taskId !== undefined || (until !== undefined && until <= time)) return true;
+    }
+    return false;
+  }
+
+  #clearTimer(): void {
+    this.#timer?.controller.abort();
+    this.#timer = undefined;
+  }
+
+  #setTimer(): void {
+    this.#clearTimer();
+    const timer = { at: this.#suspendAt, controller: new AbortController() };
+    this.#timer = timer;
+    void this.#options.journal.wait({ until: timer.at }, timer.controller.signal).then(() => {
+      if (this.#timer !== timer) return;
+      this.#timer = undefined;
+      if (this.#suspendAt > timer.at) return this.#setTimer();
+      const conditions = toWakeConditions(this.#waits);
+      if (conditions === undefined) return;
+      this.#isClosed = true;
+      this.#options.onSuspend(conditions);
+    });
+  }
+}
+
+/** Returns undefined if there are too many tasks to list. The attempt then stays until enough of them have finished. */
+function toWakeConditions(waits: Iterable<Wait>): WakeConditions | undefined {
+  let until = Number.POSITIVE_INFINITY;
+  const signals = new Set<string>();
+  const anyOf = new Set<TaskId>();
+  const groups = new Map<object, TaskId[]>();
+  for (const wait of waits) {
+    until = Math.min(until, wait.until ?? until);
+    for (const signal of wait.signals ?? []) signals.add(signal);
+    if (wait.taskId === undefined) continue;
+    if (wait.group === undefined) anyOf.add(wait.taskId);
+    else if (groups.get(wait.group)?.push(wait.taskId) === undefined) groups.set(wait.group, [wait.taskId]);
+  }
+  const [first, ...others] = groups.values();
+  // A record lists one group. Any other cannot be complete before its last task has finished.
+  for (const group of others) anyOf.add(group.at(-1) as TaskId);
+  if (anyOf.size > AWAITED_TASKS_MAX) return undefined;
+  return {
+    ...(Number.isFinite(until) && { until }),
+    ...(signals.size > 0 && { signals: [...signals] }),
+    ...(anyOf.size > 0 && { anyOf: [...anyOf] }),
+    // Tasks tend to finish in order, so the last ones cause the fewest replays.
+    ...(first !== undefined && { allOf: first.slice(-AWAITED_TASKS_MAX) }),
+  };
+}

@@ -1,0 +1,122 @@
+import type { Duration } from '../options/submit-options.ts';
+import type { TaskHandle } from '../results/task-handle.ts';
+import type { AsJson } from './as-json.ts';
+import type { ChildOptions, HandlerContext, NamedHandler } from './handler.ts';
+
+/** The argument of a step's function. */
+export interface StepContext {
+  /**
+   * The same for every execution of this step, and different for every other step and task. A crash can repeat a step
+   * whose result was not recorded yet, so pass this key to the service that the step calls.
+   */
+  readonly idempotencyKey: string;
+  /** The attempt number of this step, starting at 1. */
+  readonly attempt: number;
+  /** Aborted when the step should stop. Unlike `context.signal`, it is not aborted in a clean-up step. */
+  readonly signal: AbortSignal;
+}
+
+/** Options of `context.step()`. */
+export interface StepOptions {
+  /** The number of retries after a failure, up to 1000. Default: the task's. */
+  readonly retries?: number | undefined;
+  /** The delay before the first retry; it doubles with each retry. Default: the task's. */
+  readonly backoff?: Duration | undefined;
+  /** The maximum delay between retries. Default: the task's, or `backoff` if that is longer. */
+  readonly backoffMax?: Duration | undefined;
+  /** With `false`, a cancellation neither aborts nor skips this step, and takes effect after it. Default: true. */
+  readonly cancellable?: boolean | undefined;
+}
+
+/** Options of `context.waitForSignal()`. */
+export interface SignalWaitOptions<Name extends string = string> {
+  /** The signals that end the wait. Default: the name of the wait. */
+  readonly signals?: readonly Name[] | undefined;
+  /** How long to wait, up to one year. Default: no limit. */
+  readonly timeout?: Duration | undefined;
+}
+
+/** A signal that a durable handler has received. */
+export interface ReceivedSignal<Payload = unknown, Name extends string = string> {
+  readonly name: Name;
+  /** The JSON value that the sender passed. It is not validated. */
+  readonly payload: Payload;
+}
+
+/** Waits for a signal. Only a wait with a timeout can resolve to `undefined`. */
+export interface WaitForSignal {
+  <Payload = unknown, const Name extends string = string>(
+    name: string,
+    options?: SignalWaitOptions<Name> & { readonly timeout?: undefined },
+  ): Promise<ReceivedSignal<Payload, Name>>;
+  <Payload = unknown, const Name extends string = string>(
+    name: string,
+    options: SignalWaitOptions<Name>,
+  ): Promise<ReceivedSignal<Payload, Name> | undefined>;
+}
+
+/** Options for submitting a child task from a durable handler. */
+export interface DurableChildOptions extends ChildOptions {
+  /** Identifies the child on every replay. Unique within the parent, such as `` `resize-${index}` ``. */
+  readonly childKey: string;
+  /** Lets the child keep running when its parent is cancelled. Default: false. */
+  readonly detach?: boolean | undefined;
+}
+
+/** Submits a child task of a durable handler, by handler reference or name. */
+export interface SubmitDurableChild {
+  <Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    payload: Input,
+    options: DurableChildOptions,
+  ): Promise<TaskHandle<Result>>;
+  (handler: string, payload: unknown, options: DurableChildOptions): Promise<TaskHandle>;
+}
+
+/** The result of `context.all()`: the result of each child task, and the value of each other promise. */
+export type AllResults<Items extends readonly unknown[]> = {
+  -readonly [Index in keyof Items]: ItemResult<Awaited<Items[Index]>>;
+};
+
+type ItemResult<Item> = Item extends TaskHandle<infer Result> ? Result : Item;
+
+/**
+ * The second argument of a durable handler. The handler runs from the top whenever its task resumes, so all I/O, clock
+ * reads and randomness belong inside steps. Each step, sleep and signal wait needs a name that is unique in the task.
+ */
+export interface DurableContext extends Omit<HandlerContext, 'submit' | 'save' | 'saved'> {
+  /**
+   * Runs a function and records its result as JSON. A replay returns the recorded result without running the function.
+   * Rejects with a `StepFailedError` after the last retry.
+   *
+   * @example
+   * const charge = await step('charge', ({ idempotencyKey }) => stripe.charge(order, idempotencyKey), { retries: 5 });
+   */
+  readonly step: <Result>(
+    name: string,
+    run: (step: StepContext) => Result,
+    options?: StepOptions,
+  ) => Promise<AsJson<Awaited<Result>>>;
+  /** Waits for a duration of up to one year, without occupying a worker: `await sleep('trial', '14d')`. */
+  readonly sleep: (name: string, duration: Duration) => Promise<void>;
+  /**
+   * Waits for a signal, without occupying a worker. A signal that was sent before the wait is received too.
+   *
+   * @example
+   * const answer = await waitForSignal('decision', { signals: ['approve', 'reject'], timeout: '3d' });
+   * if (answer?.name !== 'approve') return 'declined';
+   */
+  readonly waitForSignal: WaitForSignal;
+  /** Submits a child task. Cancelling the parent cancels the child, unless it is detached. */
+  readonly submit: SubmitDurableChild;
+  /**
+   * Waits until all child tasks and steps in a list have finished, and returns their results. If any failed, rejects
+   * with the error of the first in the list. A suspended task resumes once for all children, not once for each.
+   *
+   * @example
+   * const sizes = await all(files.map((file) => submit(resize, { file }, { childKey: file })));
+   */
+  readonly all: <const Items extends readonly (TaskHandle | PromiseLike<unknown>)[]>(
+    items: Items,
+  ) => Promise<AllResults<Items>>;
+}

@@ -1,0 +1,95 @@
+import { ReeveError } from '../reeve-error.ts';
+import type { AsJson } from './as-json.ts';
+import type { DurableContext } from './durable-context.ts';
+import { DURABLE_MARK } from './durable-mark.ts';
+import type { Handler, HandlerParts, NamedHandler } from './handler.ts';
+import type { Schema } from './schema.ts';
+
+/** The definition of a durable handler, as passed to `durableHandler()`. */
+export interface DurableHandlerParts<Input, Payload, Result> extends Omit<HandlerParts<Input, Payload, Result>, 'run'> {
+  /** Runs from the top when the task starts, and again whenever it resumes. The return value is stored as JSON. */
+  run(payload: Payload, context: DurableContext): Result | Promise<Result>;
+}
+
+/** A handler created by `durableHandler()`. It is accepted wherever a `Handler` is. */
+export interface DurableHandler<Input = unknown, Payload = unknown, Result = unknown>
+  extends Handler<Input, Payload, Result> {
+  /** Tests call this through `runHandler()` from `reeve/testing`, which provides the context. */
+  run(payload: Payload, context: DurableContext): Result | Promise<Result>;
+  readonly [DURABLE_MARK]: object;
+}
+
+/** The type that `durableHandler()` returns for a named handler, which can be submitted by reference. */
+export type DeclaredDurableHandler<Input, Payload, Result> = DurableHandler<Input, Payload, AsJson<Result>> &
+  Pick<NamedHandler<Input, Payload, Result>, 'name'>;
+
+interface Named {
+  readonly name: string;
+}
+
+/**
+ * Declares a durable handler: a function that records its steps, survives crashes and deployments, and can wait for days
+ * without occupying a worker.
+ *
+ * @example
+ * export const refund = durableHandler({
+ *   run: async (order: Order, context) => {
+ *     const answer = await context.waitForSignal('approve', { timeout: '3d' });
+ *     if (answer === undefined) return 'expired';
+ *     return context.step('pay', ({ idempotencyKey }) => pay(order, idempotencyKey));
+ *   },
+ * });
+ */
+export function durableHandler<Input, Payload, Result>(
+  parts: DurableHandlerParts<Input, Payload, Result> & Named & { readonly payload: Schema<Input, Payload> },
+): DeclaredDurableHandler<Input, Payload, Result>;
+export function durableHandler<Payload, Result>(
+  parts: DurableHandlerParts<Payload, Payload, Result> & Named,
+): DeclaredDurableHandler<Payload, Payload, Result>;
+export function durableHandler<Input, Payload, Result>(
+  parts: DurableHandlerParts<Input, Payload, Result>,
+): DurableHandler<Input, Payload, Result>;
+export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unknown>): object {
+  if (typeof parts?.run !== 'function') {
+    const advice = "Example: durableHandler({ name: 'refund', run: async (order, context) => … }).";
+    throw new ReeveError({ code: 'invalid_argument', advice }, 'A durable handler requires a `run` function.');
+  }
+  if (parts.defaults?.once === true || parts.defaults?.repeat === 'once') {
+    const advice = 'Remove "once", and submit the at-most-once work as a child task.';
+    throw new ReeveError({ code: 'invalid_argument', advice }, 'A durable handler cannot run at most once.');
+  }
+  const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
+  const members = { ...parts, run: parts.run.bind(parts) };
+  const durable = { [DURABLE_MARK]: members, ...(isInstance && { [Symbol.for('reeve.handler.instance')]: true }) };
+  // A worker without durable functions must not offer this handler. It would offer an object with the mark of
+  // `handler()`, and each enumerable function of a default export. Some schemas are functions too.
+  for (const [key, value] of Object.entries(members)) {
+    Object.defineProperty(durable, key, { value, enumerable: typeof value !== 'function' });
+  }
+  return durable;
+}
+
+/**
+ * The rejection of `context.step()` after the step's last retry. The first run and every replay get an equal error, so
+ * `cause` is a plain `Error` with the `name`, `message` and `code` of the original, not an instance of its class.
+ */
+export class StepFailedError extends Error {
+  override readonly name = 'StepFailedError';
+  readonly code = 'step_failed';
+  /** The name of the step. */
+  readonly step: string;
+  /** A copy of the error that the step threw. */
+  override readonly cause: Error & { readonly code?: string };
+
+  constructor(step: string, cause: Error & { readonly code?: string }) {
+    super(`Step ${JSON.stringify(step)} failed: ${cause.message}`);
+    this.step = step;
+    this.cause = cause;
+  }
+
+  /** A worker's copy of this package creates the error, and the application's copy tests it. */
+  static override [Symbol.hasInstance](value: unknown): value is StepFailedError {
+    const { name, code } = (value ?? {}) as Partial<StepFailedError>;
+    return name === 'StepFailedError' && code === 'step_failed';
+  }
+}

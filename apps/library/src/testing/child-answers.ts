@@ -1,13 +1,7 @@
+import { type Deferred, deferred } from '@reeve/base';
 import { toTaskError } from '@reeve/execution/runtime';
-import {
-  type ChildOptions,
-  checkTask,
-  newTaskId,
-  ReeveError,
-  type TaskId,
-  type TaskReport,
-  type TaskStatus,
-} from '@reeve/sdk';
+import { type ChildOptions, checkTask, ReeveError, type TaskId, type TaskReport, type TaskStatus } from '@reeve/sdk';
+import { childId } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { buildSpec } from '@reeve/sdk/requests';
 
@@ -40,8 +34,32 @@ export class ChildAnswers {
   /** By child key or position, so that a retry finds the children of the previous attempt. */
   readonly #marked = new Map<string, Child>();
 
-  constructor(handlers: ChildHandlers) {
+  readonly #parent: TaskId;
+  /** The statuses of the children whose mocks are running. */
+  readonly #running = new Set<Deferred<TaskStatus>>();
+  /** Called when the last running mock has finished. */
+  onIdle: (() => void) | undefined;
+
+  constructor(handlers: ChildHandlers, parent: TaskId) {
     this.#handlers = handlers;
+    this.#parent = parent;
+  }
+
+  get isBusy(): boolean {
+    return this.#running.size > 0;
+  }
+
+  /** Resolves when the mocks that are running have finished. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.#running].map(({ promise }) => promise));
+  }
+
+  /** Ends the unfinished children as the cancellation of a durable parent does. */
+  cancelRunning(): void {
+    const cancellation = { reason: `parent task ${this.#parent} was cancelled` };
+    for (const status of this.#running) {
+      status.resolve({ outcome: 'cancelled', cancellation, attempts: 1, finishedAt: Date.now() });
+    }
   }
 
   get submitted(): readonly SubmittedChild[] {
@@ -82,7 +100,8 @@ export class ChildAnswers {
     if (known !== undefined) return known;
     checkTask(task);
     const childKey = mark !== undefined && 'key' in mark ? mark.key : undefined;
-    const child = { taskId: (task.id as TaskId | undefined) ?? newTaskId(), task, childKey, status: this.#run(task) };
+    const taskId = mark === undefined ? (task.id as TaskId) : childId({ taskId: this.#parent, redriven: 0 }, mark);
+    const child = { taskId, task, childKey, status: this.#run(task) };
     this.#children.set(child.taskId, child);
     this.#marked.set(name, child);
     return child;
@@ -92,7 +111,15 @@ export class ChildAnswers {
     const run = Object.hasOwn(this.#handlers, handler) ? this.#handlers[handler] : undefined;
     if (run === undefined) return undefined;
     const runOne = async () => run(payload as never);
-    return runMock(shards === undefined ? runOne : () => Promise.all(Array.from({ length: shards }, runOne)));
+    const status = deferred<TaskStatus>();
+    this.#running.add(status);
+    void runMock(shards === undefined ? runOne : () => Promise.all(Array.from({ length: shards }, runOne))).then(
+      status.resolve,
+    );
+    return status.promise.finally(() => {
+      this.#running.delete(status);
+      if (!this.isBusy) this.onIdle?.();
+    });
   }
 }
 

@@ -1,5 +1,6 @@
 import {
   checkTask,
+  type DurableHandler,
   defineWorker,
   type Handler,
   type HandlerContext,
@@ -10,13 +11,16 @@ import {
   ReeveError,
   type WorkerDefinition,
 } from '@reeve/sdk';
+import { isDurable, quoteValue } from '@reeve/sdk/in-handler';
+import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';
+import { runDurable } from './run-durable.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
 import { TestRun } from './test-run.ts';
 
 /**
  * Runs a handler as a worker would, but in this process and without a server. The payload and the result pass through
  * JSON and the handler's schemas, and timeouts, cancellation and retries apply. Works under fake timers, where
- * timeouts follow the fake clock.
+ * timeouts follow the fake clock. A durable handler runs in virtual time, so its sleeps and waits take no real time.
  *
  * @example
  * expect(await runHandler(resize, { file: 'a.png' }, { timeoutMs: 100 })).toMatchObject({ outcome: 'succeeded' });
@@ -26,6 +30,16 @@ export async function runHandler(
   payload: unknown,
   options: RunHandlerOptions & { readonly worker: WorkerDefinition },
 ): Promise<HandlerRun>;
+export async function runHandler(
+  name: string,
+  payload: unknown,
+  options: RunDurableOptions & { readonly worker: WorkerDefinition },
+): Promise<DurableRun>;
+export async function runHandler<Input, Payload, Result>(
+  handler: DurableHandler<Input, Payload, Result>,
+  payload: Input,
+  options?: RunDurableOptions<Result>,
+): Promise<DurableRun<Result>>;
 export async function runHandler<Input, Payload, Result>(
   handler: Handler<Input, Payload, Result>,
   payload: Input,
@@ -44,8 +58,8 @@ export async function runHandler<Payload, Result>(
 export async function runHandler(
   handler: Subject,
   payload: unknown,
-  options: RunHandlerOptions = {},
-): Promise<HandlerRun> {
+  options: RunHandlerOptions | RunDurableOptions = {},
+): Promise<HandlerRun | DurableRun> {
   // Rejects a payload that could not be submitted.
   checkTask({ handler: UNNAMED, payload });
   const { worker } = options;
@@ -54,17 +68,26 @@ export async function runHandler(
   }
   const own = defineWorker({ handlers: toHandlers(handler, worker?.handlers ?? {}), middleware: options.middleware });
   const middleware = [...(worker?.middleware ?? []), ...(own.middleware ?? [])];
-  return new TestRun({ ...own, middleware, onError: worker?.onError }, options).run(payload);
+  const definition = { ...own, middleware, onError: worker?.onError };
+  if (Object.values(own.handlers).some(isDurable)) return runDurable(definition, payload, options);
+  const misplaced = DURABLE_OPTIONS.find((name) => (options as RunDurableOptions)[name] !== undefined);
+  if (misplaced === undefined) return new TestRun(definition, options).run(payload);
+  const message = `The option ${quoteValue(misplaced)} requires a handler that was declared with durableHandler().`;
+  throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
-type Subject = string | HandlerParts<unknown, unknown, unknown> | HandlerFunction;
+type Subject = string | Handler | HandlerParts<unknown, unknown, unknown> | HandlerFunction;
+
+const DURABLE_OPTIONS = ['signals', 'cancelAfter', 'stopAfter', 'steps', 'crashTest'] as const;
 
 const UNNAMED = 'handler';
 
 /** Returns the handler under test, keyed by its name. */
 function toHandlers(subject: Subject, listed: WorkerDefinition['handlers']): object {
   if (typeof subject !== 'string') {
-    const name = Object.keys(listed).find((key) => listed[key] === subject) ?? subject?.name;
+    // A definition holds a copy of a durable handler, with the same function.
+    const isSubject = (one: Handler) => one === subject || (isDurable(one) && one.run === (subject as Handler)?.run);
+    const name = Object.entries(listed).find(([, one]) => isSubject(one))?.[0] ?? subject?.name;
     return { [name || UNNAMED]: subject };
   }
   if (Object.hasOwn(listed, subject)) return { [subject]: listed[subject] };

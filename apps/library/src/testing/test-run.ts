@@ -21,9 +21,17 @@ import {
 import { toAttemptOptions } from '@reeve/sdk/in-handler';
 import { ChildAnswers } from './child-answers.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
+import type { VirtualTask } from './virtual-task.ts';
 
 const GRACE_MS = 2_000;
 const RESULT_BYTES_MAX = 256 * 1024;
+
+/** The state of a durable task, which outlives a run when a crash test replays it. */
+interface DurableParts {
+  readonly taskId: TaskId;
+  readonly childAnswers: ChildAnswers;
+  readonly task: VirtualTask;
+}
 
 /**
  * Runs all attempts of one task on a worker's executor. It uses no attempt pool, because a pool dispatches with
@@ -33,7 +41,8 @@ export class TestRun {
   readonly #options: RunHandlerOptions;
   readonly #name: string;
   readonly #defaults: HandlerDefaults;
-  readonly #taskId = newTaskId() as TaskId;
+  readonly #taskId: TaskId;
+  readonly #task: VirtualTask | undefined;
   readonly #executor: InProcessExecutor;
   readonly #children: ChildAnswers;
   readonly #hooks = new WorkerHooks(({ hook, reason }) =>
@@ -43,20 +52,24 @@ export class TestRun {
   readonly #deferrals: { delayMs?: number; key?: string }[] = [];
   #thrown: { readonly thrown: unknown } | undefined;
   #saved: { state: unknown };
+  #failures = 0;
   #log = '';
   #onEnd: (end: AttemptResult) => void = () => {};
 
   /** @param definition lists only the handler under test */
-  constructor(definition: WorkerDefinition, options: RunHandlerOptions) {
+  constructor(definition: WorkerDefinition, options: RunHandlerOptions, durable?: DurableParts) {
+    this.#taskId = durable?.taskId ?? (newTaskId() as TaskId);
+    this.#task = durable?.task;
     this.#options = options;
     this.#name = Object.keys(definition.handlers)[0] as string;
     this.#defaults = definition.handlers[this.#name]?.defaults ?? {};
     this.#saved = { state: options.saved };
-    this.#children = new ChildAnswers(options.children ?? {});
-    const handlers = this.#hooks.attach({
+    this.#children = durable?.childAnswers ?? new ChildAnswers(options.children ?? {}, this.#taskId);
+    const attached = this.#hooks.attach({
       ...definition,
       middleware: [this.#observe, ...(definition.middleware ?? [])],
     });
+    const handlers = new Map([...attached].map(([name, one]) => [name, { ...one, replayHooks: durable?.task }]));
     const limits = { graceMs: options.graceMs ?? GRACE_MS, resultBytesMax: RESULT_BYTES_MAX };
     this.#executor = new InProcessExecutor(
       { ...limits, handlers, logger: silent, detectsStalls: false },
@@ -75,6 +88,7 @@ export class TestRun {
       const spec = this.#buildSpec(payload, attempts - 1);
       const end = await this.#attempt(spec);
       await this.#hooks.settled();
+      if (this.#task !== undefined && (await this.#task.resume())) continue;
       if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#summary(attempts) };
       const {
         error,
@@ -88,6 +102,7 @@ export class TestRun {
       }
       if (error.code === 'cancelled') return { outcome: 'cancelled', error, ...this.#summary(attempts) };
       if (retry === 'never' || !spec.retriesLeft) return { outcome: 'failed', error, ...this.#summary(attempts) };
+      this.#failures += 1;
     }
   }
 
@@ -102,8 +117,12 @@ export class TestRun {
   async #attempt(spec: AttemptSpec): Promise<AttemptResult> {
     const { signal } = this.#options;
     this.#thrown = undefined;
-    if (signal?.aborted) return toFailure(abortError('cancelled'));
-    const cancel = () => this.#executor.abort(spec, 'cancelled');
+    const cancel = () => (this.#task === undefined ? this.#executor.abort(spec, 'cancelled') : this.#task.cancel());
+    if (signal?.aborted) {
+      // A durable handler runs once more, to clean up.
+      if (this.#task === undefined) return toFailure(abortError('cancelled'));
+      cancel();
+    }
     const ended = new Promise<AttemptResult>((resolve) => {
       this.#onEnd = resolve;
     });
@@ -129,7 +148,7 @@ export class TestRun {
       // Each attempt gets its own copy, as it would on a worker.
       work: { kind: 'handler', handler: this.#name, payload: JSON.parse(JSON.stringify(payload ?? null)) as unknown },
       repeat: 'repeatable',
-      retriesLeft: Math.max(0, retries - (earlierAttempts - deferrals)),
+      retriesLeft: Math.max(0, retries - this.#failures),
       deferrals,
       redriven: 0,
       checkpoint: this.#saved,
@@ -140,7 +159,8 @@ export class TestRun {
   #buildRequests(): AttemptRequests {
     return {
       child: (_, request) => this.#children.answer(request),
-      journal: async () => ({ kind: 'unreadable', message: 'runHandler has no journal' }),
+      // A durable handler gets its journal from `VirtualTask` instead.
+      journal: async () => ({ kind: 'taken' }),
       save: async (_, state) => {
         this.#saved = { state };
         return 'saved';

@@ -1,0 +1,131 @@
+import type { Journal, LoadedJournal, ReplayHooks, RunningAttempt } from '@reeve/execution/runtime';
+import type { JournalEntry, TaskId, WakeConditions } from '@reeve/sdk';
+import type { ChildAnswers } from './child-answers.ts';
+import type { RunDurableOptions } from './durable-run-types.ts';
+import { VirtualTime } from './virtual-time.ts';
+
+/** One write to the journal: the `nth` for the entry `name`. */
+export interface JournalWrite {
+  readonly name: string;
+  readonly nth: number;
+}
+
+/** A crash of the worker, right before or right after a write. */
+export interface Crash extends JournalWrite {
+  readonly when: 'before' | 'after';
+}
+
+export interface VirtualTaskOptions extends Omit<RunDurableOptions, 'crashTest'> {
+  readonly taskId: TaskId;
+  readonly startedAt: number;
+  readonly retry: LoadedJournal['retry'];
+  readonly childAnswers: ChildAnswers;
+  readonly crash?: Crash | undefined;
+}
+
+/** The journal of a durable handler under test, in memory and in virtual time. */
+export class VirtualTask implements ReplayHooks {
+  readonly writes: JournalWrite[] = [];
+  /** For each attempt, the steps, waits and children that the handler reached. */
+  readonly calls: string[][] = [];
+  /** Set when the task is suspended and nothing will resume it. */
+  waitingFor: WakeConditions | undefined;
+  readonly #options: VirtualTaskOptions;
+  readonly #entries: Map<string, JournalEntry>;
+  readonly #writeCounts = new Map<string, number>();
+  readonly #time: VirtualTime;
+  readonly #cancellation = new AbortController();
+  #interruption: WakeConditions | 'crash' | undefined;
+
+  constructor(options: VirtualTaskOptions) {
+    const { steps = [], childAnswers } = options;
+    this.#options = options;
+    this.#entries = new Map(steps.map((entry) => [entry.name, copy(entry)]));
+    this.#time = new VirtualTime({ ...options, isHeld: () => childAnswers.isBusy, onCancel: () => this.cancel() });
+    childAnswers.onIdle = () => this.#time.tick();
+  }
+
+  get now(): number {
+    return this.#time.now;
+  }
+
+  get steps(): readonly JournalEntry[] {
+    return copy([...this.#entries.values()]);
+  }
+
+  get isCancelled(): boolean {
+    return this.#cancellation.signal.aborted;
+  }
+
+  readonly onCall = (name: string): void => void this.calls.at(-1)?.push(name);
+
+  cancel(): void {
+    this.#cancellation.abort();
+    this.#options.childAnswers.cancelRunning();
+  }
+
+  openJournal(attempt: RunningAttempt): Journal {
+    this.calls.push([]);
+    const whileOwned = async <T>(call: () => T): Promise<T> => {
+      const value = attempt.ended ? undefined : call();
+      return attempt.ended ? new Promise<never>(() => {}) : (value as T);
+    };
+    return {
+      cancellation: this.#cancellation.signal,
+      now: () => this.now,
+      load: async () => ({ entries: this.steps, run: 0, retry: this.#options.retry }),
+      record: (entry) => whileOwned(() => this.#write(attempt, entry)),
+      receive: (entry) => whileOwned(() => this.#receive(attempt, entry)),
+      wait: (conditions, signal) => whileOwned(() => this.#time.wait(conditions, signal)).then(() => {}),
+      suspend: (conditions) => this.#interrupt(attempt, conditions),
+    };
+  }
+
+  /** Call it after each attempt. If it crashed or was suspended, advances to the next attempt and returns true. */
+  async resume(): Promise<boolean> {
+    const interruption = this.#interruption;
+    this.#interruption = undefined;
+    this.#time.clearWaits();
+    if (typeof interruption !== 'object') return interruption === 'crash';
+    if (interruption.anyOf !== undefined || interruption.allOf !== undefined) await this.#options.childAnswers.idle();
+    else if (!this.#time.skipTo(interruption)) this.waitingFor = interruption;
+    return this.waitingFor === undefined;
+  }
+
+  #receive(attempt: RunningAttempt, entry: JournalEntry): JournalEntry | undefined {
+    const { signals = [], wakeAt = Number.POSITIVE_INFINITY } = entry;
+    const sent = this.#time.findSignal(signals, wakeAt);
+    if (sent === undefined && this.now < wakeAt) return undefined;
+    // A signal is consumed in the same write that records it.
+    if (sent !== undefined && !this.#crashesAt(entry.name, 'before')) this.#time.consume(sent);
+    const signal = sent && { signal: { name: sent.name, payload: sent.payload } };
+    const decided = copy({ ...entry, state: 'succeeded', ...signal, finishedAt: this.now } as const);
+    this.#write(attempt, decided);
+    return decided;
+  }
+
+  #write(attempt: RunningAttempt, entry: JournalEntry): void {
+    const { name } = entry;
+    const [before, after] = [this.#crashesAt(name, 'before'), this.#crashesAt(name, 'after')];
+    const nth = (this.#writeCounts.get(name) ?? 0) + 1;
+    this.#writeCounts.set(name, nth);
+    this.writes.push({ name, nth });
+    if (!before) this.#entries.set(name, copy(entry));
+    if (before || after) this.#interrupt(attempt, 'crash');
+  }
+
+  #crashesAt(name: string, when: Crash['when']): boolean {
+    const { crash } = this.#options;
+    return crash?.name === name && crash.when === when && crash.nth === (this.#writeCounts.get(name) ?? 0) + 1;
+  }
+
+  #interrupt(attempt: RunningAttempt, interruption: WakeConditions | 'crash'): void {
+    // An attempt that has timed out fails with that error instead.
+    if (!attempt.ended && !attempt.signal.aborted) this.#interruption = interruption;
+    attempt.end({ kind: 'succeeded', result: undefined });
+  }
+}
+
+function copy<T>(value: T): T {
+  return JSON.parse(JSON.stringify(value)) as T;
+}

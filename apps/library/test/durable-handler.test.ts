@@ -1,0 +1,384 @@
+import { describe, expect, jest, test } from '@jest/globals';
+import {
+  DoNotRetry,
+  type DurableContext,
+  defineWorker,
+  durableHandler,
+  handler,
+  handlersOf,
+  type Middleware,
+  RetryAfter,
+  type Schema,
+  StepFailedError,
+} from '@reeve/sdk';
+import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+
+const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
+
+type Flow<Result = unknown> = (context: DurableContext) => Promise<Result>;
+
+function run<Result>(flow: Flow<Result>, options?: RunDurableOptions<Result>): Promise<DurableRun<Result>> {
+  return runHandler(durableHandler({ run: (_: null, context) => flow(context) }), null, options);
+}
+
+const states = ({ steps }: Pick<DurableRun, 'steps'>) => steps.map(({ name, state }) => `${name} ${state}`);
+const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
+const fail = (error: Error) => () => Promise.reject(error);
+
+describe('step()', () => {
+  test('runs once across replays, and returns its result as JSON on the first run too', async () => {
+    const quote = jest.fn(() => ({ at: new Date(0), missing: undefined }));
+    const seen: string[] = [];
+    const ended = await run(async ({ step, sleep }) => {
+      seen.push((await step('quote', quote)).at);
+      await sleep('first', '1d');
+      await sleep('second', '2d');
+    });
+    expect(quote).toHaveBeenCalledTimes(1);
+    expect(seen).toEqual(Array(3).fill('1970-01-01T00:00:00.000Z'));
+    expect(ended).toMatchObject({ outcome: 'succeeded', elapsedMs: 3 * DAY });
+  });
+
+  test('retries with one idempotency key, and waits for its backoff while suspended', async () => {
+    const keys: string[] = [];
+    const ended = await run(async ({ step }) => {
+      const options = { retries: 2, backoff: '1h' };
+      await step('other', ({ idempotencyKey }) => keys.push(idempotencyKey));
+      return step(
+        'pay',
+        ({ idempotencyKey, attempt }) => (keys.push(idempotencyKey) < 4 ? Promise.reject(attempt) : attempt),
+        options,
+      );
+    });
+    expect(ended).toMatchObject({ result: 3, attempts: 3, steps: [{}, { failures: 2 }] });
+    expect(new Set(keys).size).toBe(2);
+    expect(ended.elapsedMs).toBeGreaterThanOrEqual(HOUR);
+    expect(ended.elapsedMs).toBeLessThanOrEqual(2 * HOUR);
+  });
+
+  test("takes the task's retries by default, and an uncaught failure uses no further attempt", async () => {
+    const pay = jest.fn(fail(Object.assign(new Error('declined'), { code: 'card_declined' })));
+    const ended = await run(({ step }) => step('pay', pay), { retries: 2 });
+    expect(pay).toHaveBeenCalledTimes(3);
+    expect(ended.error).toMatchObject({ code: 'step_failed', errorCode: 'card_declined' });
+    expect(ended.error?.message).toBe('Step "pay" failed: declined');
+    expect(ended.error?.stack).toContain('durable-handler.test.ts');
+  });
+
+  test('does not retry after DoNotRetry', async () => {
+    const ended = await run(({ step }) => step('pay', fail(new DoNotRetry('no card')), { retries: 5 }));
+    expect(ended.steps).toMatchObject([{ state: 'failed', failures: 1 }]);
+  });
+
+  test('throws an equal error on the first run and on a replay', async () => {
+    const caught: unknown[] = [];
+    await run(async ({ step, sleep }) => {
+      await step('pay', fail(Object.assign(new TypeError('declined'), { code: 402 }))).catch((error: unknown) => {
+        if (error instanceof StepFailedError) caught.push([error.step, error.cause.name, error.cause.code]);
+      });
+      await sleep('later', '1d');
+    });
+    expect(caught).toEqual(Array(2).fill(['pay', 'TypeError', '402']));
+  });
+
+  test('defers the task after RetryAfter, without a failure of the step', async () => {
+    const call = jest.fn<() => Promise<string>>().mockRejectedValueOnce(new RetryAfter('30s')).mockResolvedValue('ok');
+    const ended = await run(({ step }) => step('call', call).catch(() => 'caught'));
+    expect(ended).toMatchObject({ result: 'ok', deferrals: [{ delayMs: 30_000 }] });
+  });
+
+  test('records a parallel step before a suspension or a failure ends the attempt', async () => {
+    const slow = jest.fn(() => nextTurn().then(nextTurn));
+    await run(({ step, sleep }) => Promise.all([sleep('long', '1d'), step('slow', slow)]));
+    expect(slow).toHaveBeenCalledTimes(1);
+    const failed = await run(({ step }) => Promise.all([step('bad', fail(new Error('no'))), step('slow', slow)]));
+    expect(states(failed)).toEqual(['bad failed', 'slow succeeded']);
+  });
+
+  test('records no failure and runs no catch block when the attempt times out', async () => {
+    const onCatch = jest.fn();
+    const hang = ({ signal }: { signal: AbortSignal }) =>
+      new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+    const ended = await run(({ step }) => step('hang', hang).catch(onCatch), { timeoutMs: 50 });
+    expect(ended).toMatchObject({ error: { code: 'timed_out' }, steps: [] });
+    expect(onCatch).not.toHaveBeenCalled();
+  });
+});
+
+describe('sleep() and waitForSignal()', () => {
+  const decide: Flow = ({ waitForSignal }) => waitForSignal('decision', { signals: ['yes', 'no'], timeout: '3d' });
+
+  test.each<[string, RunDurableOptions['signals'], unknown, number]>([
+    ['sent before the wait', [{ name: 'no', payload: 1 }], { name: 'no', payload: 1 }, 0],
+    ['sent before the suspension', [{ name: 'yes', after: '1s' }], { name: 'yes' }, 1_000],
+    [
+      'sent first',
+      [
+        { name: 'no', after: '2d' },
+        { name: 'yes', after: '1d' },
+      ],
+      { name: 'yes' },
+      DAY,
+    ],
+    ['with another name', [{ name: 'maybe' }], undefined, 3 * DAY],
+    ['sent at the timeout', [{ name: 'yes', after: '3d' }], undefined, 3 * DAY],
+  ])('a signal %s', async (_, signals, result, elapsedMs) => {
+    const ended = await run(decide, { signals });
+    expect([ended.outcome, ended.result, ended.elapsedMs]).toEqual(['succeeded', result, elapsedMs]);
+  });
+
+  test('each wait consumes one signal, and a task without a further one stays suspended', async () => {
+    const votes: Flow = async ({ waitForSignal }) => {
+      for (const index of [0, 1, 2]) await waitForSignal(`vote-${index}`, { signals: ['vote'] });
+    };
+    const ended = await run(votes, { signals: [1, 2].map((payload) => ({ name: 'vote', payload })) });
+    expect(ended).toMatchObject({ outcome: 'suspended', waitingFor: { signals: ['vote'] } });
+    expect(ended.steps.map(({ signal }) => signal?.payload)).toEqual([1, 2, undefined]);
+  });
+
+  test('a short sleep does not suspend, unless the attempt would time out first', async () => {
+    const nap: Flow = ({ sleep }) => sleep('nap', '1500ms');
+    expect(await run(nap)).toMatchObject({ attempts: 1, elapsedMs: 1_500 });
+    expect(await run(nap, { timeoutMs: 2_500 })).toMatchObject({ attempts: 2, elapsedMs: 1_500 });
+  });
+
+  test('a suspension runs no finally block, and a wait that is pending at the end is discarded', async () => {
+    const onFinally = jest.fn();
+    const ended = await run(async ({ sleep, waitForSignal }) => {
+      void waitForSignal('never');
+      await sleep('night', '8h').finally(onFinally);
+    });
+    expect(ended).toMatchObject({ outcome: 'succeeded', attempts: 2 });
+    expect(onFinally).toHaveBeenCalledTimes(1);
+  });
+
+  test('virtual time advances under fake timers', async () => {
+    jest.useFakeTimers();
+    try {
+      expect(await run(decide)).toMatchObject({ elapsedMs: 3 * DAY });
+    } finally {
+      jest.useRealTimers();
+    }
+  });
+});
+
+describe('children', () => {
+  const double = handler({ name: 'double', run: (value: number) => value * 2 });
+  const children = { double: async (value: number) => nextTurn().then(() => value * 2) };
+
+  test('all() returns the typed results of children and steps, and a replay submits no child again', async () => {
+    const ended = await run(
+      async ({ all, submit, step, sleep }) => {
+        const first = await submit(double, 1, { childKey: 'first' });
+        const results = await all([first, submit(double, 2, { childKey: 'second' }), step('name', () => 'ada')]);
+        await sleep('later', '1d');
+        return results satisfies [number, number, string];
+      },
+      { children },
+    );
+    expect(ended.result).toEqual([2, 4, 'ada']);
+    expect(ended.children.map(({ options }) => options)).toEqual([{ childKey: 'first' }, { childKey: 'second' }]);
+  });
+
+  test('all() rejects with the first failure in the list, not the earliest', async () => {
+    const slow = () => nextTurn().then(fail(new Error('slow')));
+    const ended = await run(({ all, step }) => all([step('a', slow), step('b', fail(new Error('fast')))]));
+    expect(ended.error?.message).toContain('slow');
+  });
+
+  test('cancel() of a child that has finished is no error, because a replay repeats it', async () => {
+    const flow: Flow = async ({ submit }) => (await submit(double, 1, { childKey: 'one' })).cancel();
+    expect(await run(flow, { children })).toMatchObject({ outcome: 'succeeded' });
+  });
+});
+
+describe('a cancellation', () => {
+  const noop = () => {};
+
+  test('rejects the pending wait, skips the remaining steps, and retries a clean-up step', async () => {
+    const seen: unknown[] = [];
+    const ended = await run(
+      async ({ step, sleep, signal }) => {
+        signal.throwIfAborted();
+        await step('reserve', noop);
+        await sleep('passed', '1h');
+        try {
+          await sleep('long', '1d');
+          await step('pay', noop);
+        } catch (error) {
+          seen.push([(error as { code: string }).code, signal.aborted]);
+          const release = ({ attempt, signal }: { attempt: number; signal: AbortSignal }) =>
+            attempt === 1 || signal.aborted ? Promise.reject(attempt) : 'released';
+          await step('release', release, { retries: 1, backoff: '4d' });
+        }
+      },
+      { cancelAfter: '2h' },
+    );
+    expect(ended.outcome).toBe('cancelled');
+    expect(states(ended)).toEqual(['reserve succeeded', 'passed succeeded', 'long failed', 'release succeeded']);
+    expect(seen).toEqual(Array(2).fill(['aborted', true]));
+  });
+
+  test('reaches a branch that replays more slowly before that branch starts a step', async () => {
+    const pay = jest.fn();
+    const flow: Flow = async ({ step, waitForSignal }) => {
+      const slow = async () => {
+        for (let index = 0; index < 20; index += 1) await step(`recorded-${index}`, noop);
+        await step('pay', pay);
+      };
+      await Promise.allSettled([waitForSignal('approve'), slow()]);
+    };
+    const steps = (await run(flow)).steps.filter(({ name }) => name !== 'pay');
+    pay.mockClear();
+    expect(await run(flow, { steps, signal: AbortSignal.abort() })).toMatchObject({ outcome: 'cancelled' });
+    expect(pay).not.toHaveBeenCalled();
+  });
+
+  test.each([
+    [true, ['work failed', 'release succeeded']],
+    [false, ['work succeeded', 'next failed', 'release succeeded']],
+  ])('during a step with cancellable: %s still runs the finally block', async (cancellable, expected) => {
+    const controller = new AbortController();
+    const flow: Flow = async ({ step }) => {
+      try {
+        await step('work', () => controller.abort(), { cancellable });
+        await step('next', noop);
+      } finally {
+        await step('release', noop);
+      }
+    };
+    expect(states(await run(flow, { signal: controller.signal }))).toEqual(expected);
+  });
+
+  test('that ends a child rejects the wait for it with aborted, so the clean-up runs', async () => {
+    const controller = new AbortController();
+    const children = { hang: () => new Promise(() => void nextTurn().then(() => controller.abort())) };
+    const flow: Flow = async ({ submit, step }) => {
+      const child = await submit('hang', null, { childKey: 'hang' });
+      await child.result().catch((error: { code: string }) => step('undo', () => error.code));
+    };
+    const ended = await run(flow, { children, signal: controller.signal });
+    expect(ended.steps).toMatchObject([{ name: 'undo', value: 'aborted' }]);
+  });
+
+  test('rejects every later wait, so a loop that catches errors ends', async () => {
+    const flow: Flow = async ({ sleep }) => {
+      await sleep('first', '1d').catch(noop);
+      await sleep('second', '1d');
+    };
+    expect(await run(flow, { cancelAfter: '1h' })).toMatchObject({ outcome: 'cancelled', elapsedMs: HOUR });
+  });
+});
+
+describe('after a code change', () => {
+  const before: Flow = async ({ step, sleep }) => {
+    for (const name of ['a', 'b', 'removed']) await step(name, () => `old ${name}`);
+    await sleep('wait', '3d');
+  };
+
+  test('known steps keep their results in any order, new ones execute, and a sleep keeps its end', async () => {
+    const { steps } = await run(before, { stopAfter: '1d' });
+    const after: Flow = async ({ step, sleep }) => {
+      const results = [];
+      for (const name of ['added', 'b', 'a']) results.push(await step(name, () => `new ${name}`));
+      await sleep('wait', '30d');
+      return results;
+    };
+    expect(await run(after, { steps })).toMatchObject({ result: ['new added', 'old b', 'old a'], elapsedMs: 3 * DAY });
+  });
+
+  test('a name of another kind fails the task', async () => {
+    const { steps } = await run(before, { stopAfter: 0 });
+    expect((await run(({ sleep }) => sleep('a', 1), { steps })).error).toMatchObject({ code: 'step_changed' });
+  });
+});
+
+describe('misuse fails the task at once and names the step', () => {
+  const circular: Record<string, unknown> = {};
+  circular.self = circular;
+  const many =
+    (count: number, value: unknown): Flow =>
+    async ({ step }) => {
+      for (let index = 1; index < count; index += 1) await step(`step-${index}`, () => value);
+      await step('x', () => value);
+    };
+  const returning =
+    (value: unknown): Flow =>
+    ({ step }) =>
+      step('x', () => value);
+
+  test.each<[string, string, Flow]>([
+    ['a duplicate name', 'step_duplicate', ({ step, sleep }) => step('x', () => 1).then(() => sleep('x', 1))],
+    [
+      'a duplicate childKey',
+      'step_duplicate',
+      ({ all, submit }) => all([1, 2].map((n) => submit('c', n, { childKey: 'x' }))),
+    ],
+    ['a nested step', 'step_nested', ({ step }) => step('outer', () => nextTurn().then(() => step('x', () => 1)))],
+    ['a wait in a step', 'step_nested', ({ step, sleep }) => step('x', () => sleep('inner', 1))],
+    ['a submit in a step', 'step_nested', ({ step, submit }) => step('x', () => submit('c', 1, { childKey: 'c' }))],
+    ['a bigint', 'step_result_invalid', returning({ amount: 1n })],
+    ['a Map', 'step_result_invalid', returning([new Map()])],
+    ['a function', 'step_result_invalid', returning(() => {})],
+    ['NaN', 'step_result_invalid', returning(Number.NaN)],
+    ['a promise in a list', 'step_result_invalid', returning([Promise.resolve()])],
+    ['a cycle', 'step_result_invalid', returning(circular)],
+    ['a large result', 'step_limit', returning('é'.repeat(131_072))],
+    ['too many steps', 'step_limit', many(1_001, 0)],
+    ['too much data', 'step_limit', many(17, 'a'.repeat(250_000))],
+    ['a sleep of two years', 'step_limit', ({ sleep }) => sleep('x', '730d')],
+    ['an invalid duration', 'step_invalid', ({ sleep }) => sleep('x', '3 days')],
+    ['an unknown option', 'step_invalid', ({ step }) => step('x', () => 1, { retry: 3 } as object)],
+    ['a promise instead of a function', 'step_invalid', ({ step }) => step('x', Promise.resolve() as never)],
+    ['an invalid signal name', 'step_invalid', ({ waitForSignal }) => waitForSignal('x', { signals: ['a b'] })],
+    ['a child without a key', 'step_invalid', ({ submit }) => submit('x', 1, undefined as never)],
+  ])('%s', async (_, code, flow) => {
+    const ended = await run((context) => flow(context).catch(() => 'caught'), { retries: 3 });
+    expect(ended).toMatchObject({ outcome: 'failed', attempts: 1, error: { code } });
+    expect(ended.error?.message).toContain('"x"');
+  });
+});
+
+describe('durableHandler()', () => {
+  const validate = (value: unknown) => (typeof value === 'number' ? { value } : { issues: [{ message: 'no number' }] });
+  // Like an ArkType schema, which is a function.
+  const number: Schema<number> = Object.assign(() => {}, {
+    '~standard': { version: 1 as const, vendor: 'test', validate },
+  });
+  const wait = durableHandler({
+    name: 'wait',
+    payload: number,
+    result: number,
+    run: async (value, context) => {
+      await context.sleep('night', '8h');
+      return value + (context as { bonus: number } & DurableContext).bonus;
+    },
+  });
+
+  test('works with schemas and middleware, which finishes at each suspension', async () => {
+    const events: unknown[] = [];
+    const middleware: Middleware = async (context, next) => {
+      Object.assign(context, { bonus: 1 });
+      events.push(await next());
+    };
+    const worker = defineWorker({ handlers: [wait], middleware: [middleware] });
+    expect(await runHandler('wait', 1, { worker })).toMatchObject({ result: 2 });
+    expect(events).toEqual([undefined, 2]);
+    expect((await runHandler(wait, 'one' as never)).error).toMatchObject({ code: 'payload_invalid' });
+  });
+
+  test('is found in a module, but shows an older worker neither its mark nor a function', () => {
+    expect([...handlersOf({ default: wait }).keys()]).toEqual(['wait']);
+    expect(Symbol.for('reeve.handler') in wait).toBe(false);
+    expect(Object.values(wait).filter((member) => typeof member === 'function')).toEqual([]);
+  });
+
+  test('refuses at-most-once defaults', () => {
+    expect(() => durableHandler({ defaults: { once: true }, run: () => {} })).toThrow('at most once');
+  });
+
+  test('runHandler() refuses its options for a plain handler', async () => {
+    await expect(runHandler(() => 1, null, { crashTest: true } as object)).rejects.toThrow('durableHandler()');
+  });
+});

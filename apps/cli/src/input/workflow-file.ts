@@ -66,7 +66,9 @@ export function toWorkflowTask({ name, workflow }: NamedWorkflow, input: unknown
 export function classifyInTask([field, next, ...rest]: readonly PathSegment[]): ScalarKind {
   if (field === undefined) return 'setting';
   if (field.key !== 'payload')
-    return ['argv', 'env', 'tags', 'on', 'keys', 'cwd', 'shell'].includes(field.key) ? 'text' : 'setting';
+    return ['argv', 'env', 'tags', 'on', 'keys', 'cwd', 'shell', 'fairnessKey'].includes(field.key)
+      ? 'text'
+      : 'setting';
   return next?.key === 'workflow' && isWorkflowHandler(field.sibling('handler')) ? classifyInWorkflow(rest) : 'data';
 }
 

@@ -160,6 +160,7 @@ describe('submit()', () => {
     [{ handler: 'a', keys: ['a:1', 'a:2', 'a:3', 'a:4', 'a:5'] }, 'at most 4 keys'],
     [{ handler: 'a', memoryMb: 0 }, '`memoryMb` must be an integer'],
     [{ handler: 'a', tags: { 'no spaces': 'x' } }, 'Invalid tag "no spaces" with the value "x"'],
+    [{ handler: 'a', fairnessKey: '' }, 'Invalid fairness key ""'],
     [{ handler: 'a', tags: { customer: '' } }, 'Invalid tag "customer" with the value ""'],
     [{ handler: 'a', tags: { customer: 'x'.repeat(257) } }, 'Invalid tag'],
     [

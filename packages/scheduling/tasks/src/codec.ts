@@ -81,6 +81,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     startWithinMs: spec.startWithinMs,
     deadlineMs: spec.deadlineMs,
     shard: spec.shard,
+    fairnessKey: spec.fairnessKey,
     tags,
     schedule,
     parent,

@@ -1,3 +1,4 @@
+import { describeShare, type HeldShare } from './fairness.ts';
 import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
 import type { RetryRecord, TaskId, TaskSpec, WorkerRecord } from './task.ts';
@@ -34,6 +35,8 @@ export interface WaitingTask {
   readonly fullKey?: FullKey | undefined;
   /** A key or queue whose whole limit is used by ancestors of the tasks that wait for it. */
   readonly heldByAncestors?: string | undefined;
+  /** The slots that its fairness key holds. */
+  readonly share?: HeldShare | undefined;
 }
 
 /** Why a task is waiting: a stable code and a readable message. */
@@ -51,6 +54,7 @@ export interface WaitingReason {
     | 'memory_not_offered'
     | 'workers_draining'
     | 'slots_busy'
+    | 'fair_share'
     | 'slots_held_by_parents'
     | 'limit_held_by_parents'
     | 'queue_limited'
@@ -138,7 +142,7 @@ function labelText(labels: readonly (readonly [name: string, value: string])[]):
 }
 
 function describeCapacity(
-  { spec, limit, fullKey, heldByAncestors }: WaitingTask,
+  { spec, limit, fullKey, share, heldByAncestors }: WaitingTask,
   workers: readonly BusyWorker[],
 ): WaitingReason {
   if (heldByAncestors !== undefined) {
@@ -164,6 +168,8 @@ function describeCapacity(
   const which = slots === 1 ? 'the only slot is' : `all ${slots} slots are`;
   const isHeld = accepting.every(({ record, parents = 0 }) => parents >= record.slots);
   if (isHeld) return { code: 'slots_held_by_parents', message: `${which} ${HELD_BY_PARENTS}` };
+  const held = describeShare(spec, share);
+  if (held !== undefined) return { code: 'fair_share', message: `${which} busy and shared by weight: ${held}` };
   return { code: 'slots_busy', message: `${which} busy` };
 }
 

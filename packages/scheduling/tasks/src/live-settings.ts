@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { WEIGHT_MAX, WEIGHT_MIN } from './fairness.ts';
 import type { FamilyLimit } from './limit-key.ts';
 import { queueName } from './schemas.ts';
 
@@ -89,6 +90,9 @@ export const workerSettings: SettingsReader<Record<string, WorkerLiveSettings>> 
 /** Validates the `limits` configuration, keyed by concurrency key family. */
 export const familySettings: SettingsReader<Record<string, FamilyLimit>> = families;
 
+/** Validates the `weights` configuration. `parseWeights` checks each value, so that one mistake does not void the others. */
+export const weightSettings: SettingsReader<Record<string, unknown>> = z.record(z.string(), z.unknown());
+
 /** A JSON Schema. */
 export type SettingsSchema = Readonly<Record<string, JsonValue>>;
 type JsonValue = string | number | boolean | null | JsonValue[] | { [key: string]: JsonValue };
@@ -99,6 +103,13 @@ export const platformSchemas: Readonly<Record<string, SettingsSchema>> = {
   // `properties` does not constrain values that are not objects.
   limits: { additionalProperties: { properties: toJsonSchema(family).properties ?? {} } },
   workers: toJsonSchema(workers),
+  // Objects belong to applications.
+  weights: {
+    additionalProperties: {
+      if: { type: 'object' },
+      else: { type: 'number', minimum: WEIGHT_MIN, maximum: WEIGHT_MAX },
+    },
+  },
 };
 
 /**

@@ -88,6 +88,7 @@ const spec = z.object({
   shard: z.object({ index: count, count }).exactOptional(),
   // Not validated strictly: nothing depends on them, and a later release may allow more.
   tags: strings.exactOptional(),
+  fairnessKey: z.string().exactOptional(),
   schedule: tick.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
   attached: z.boolean().exactOptional(),

@@ -113,6 +113,8 @@ export interface TaskSpec {
   readonly deadlineMs?: number;
   /** Its part of a sharded task. */
   readonly shard?: Shard;
+  /** The tenant that it belongs to. Tenants with waiting tasks share the slots by weight. */
+  readonly fairnessKey?: string;
   /** Up to 16 searchable tags. */
   readonly tags?: Tags;
   /** The schedule and tick that submitted it. */

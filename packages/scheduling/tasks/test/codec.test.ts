@@ -37,6 +37,7 @@ const handler: TaskSpec = specOf({
   unique: { key: '42', hash: '0123456789abcdef0123456789abcdef01234567', scope: 'all', forMs: 300_000 },
   on: { disk: 'ssd', zone: 'a' },
   memoryMb: 2_048,
+  fairnessKey: 'acme',
   tags: { customer: '42', region: 'eu' },
   trace: { traceparent: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01', as: 'child' },
   retryOf: '0198f2a1-7c3e-7d10-8a51-3f0c9d2e4b17' as TaskId,

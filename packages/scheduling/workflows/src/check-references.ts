@@ -90,7 +90,7 @@ function checkTaskFields({ task }: Step, subject: string): void {
     if (!isDynamic(value) && listPaths(value).length === 0) continue;
     if (field === 'shell') throw shellInjection(subject);
     throw invalidWorkflow(
-      `${subject} has a reference in "${field}". A reference can be in the payload, or be cwd, the unique key or one entry of argv, env, keys or tags.`,
+      `${subject} has a reference in "${field}". A reference can be in the payload, or be cwd, fairnessKey, the unique key or one entry of argv, env, keys or tags.`,
     );
   }
 }

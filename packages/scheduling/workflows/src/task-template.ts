@@ -40,7 +40,7 @@ export function mapDynamicFields(
   };
   const mapped = { ...task };
   for (const field of ['argv', 'env', 'keys', 'tags']) if (field in task) mapped[field] = members(task[field], field);
-  for (const field of ['cwd', 'unique']) if (field in task) mapped[field] = one(task[field], field);
+  for (const field of ['cwd', 'unique', 'fairnessKey']) if (field in task) mapped[field] = one(task[field], field);
   for (const field of KEY_OPTIONS) {
     const option = task[field];
     if (isRecord(option) && 'key' in option) mapped[field] = { ...option, key: one(option.key, `${field}.key`) };

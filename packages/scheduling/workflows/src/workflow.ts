@@ -29,8 +29,8 @@ export interface Condition {
 /** One step of a workflow: a single task, or a fan-out with one task per item. */
 export interface Step {
   /**
-   * The task, with the options of `submit`. The payload may contain references. So may `argv`, `env`, `cwd`, `keys`, `tags`
-   * and the `unique` or `debounce` key, where `{ $concat: ['customer:', { $from: 'item.id' }] }` joins several values into one string.
+   * The task, with the options of `submit`. The payload may contain references. So may `argv`, `env`, `cwd`, `keys`, `tags`,
+   * `fairnessKey` and the `unique` or `debounce` key, where `{ $concat: ['customer:', { $from: 'item.id' }] }` joins several values into one string.
    */
   readonly task: Readonly<Record<string, unknown>>;
   /** Steps that must finish first. A step also waits for every step that it references. */

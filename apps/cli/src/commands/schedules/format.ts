@@ -53,6 +53,7 @@ export function formatSchedule(schedule: ScheduleReport, style: Style): string {
     ['state', schedule.reason?.message],
     [task.work.kind, describeWork(task)],
     ['queue', task.queue],
+    ['fairness key', task.fairnessKey],
     ['tags', tagsText(task.tags)],
     ['requires', formatRequirements(task)],
     ['overlap', schedule.overlap],

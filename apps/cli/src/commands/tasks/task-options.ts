@@ -16,6 +16,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly id?: string;
   readonly queue?: string;
   readonly priority?: number;
+  readonly fairnessKey?: string;
   readonly delay?: number;
   readonly runAt?: string;
   readonly timeout?: number;
@@ -57,6 +58,10 @@ const TASK_FLAGS = {
       wholeNumber({ min: -PRIORITY_MAX, max: PRIORITY_MAX }),
     ),
     value: (raw) => raw.priority,
+  },
+  fairnessKey: {
+    flags: flag('--fairness-key <tenant>', 'Tenant for fair scheduling; tenants share the slots by weight'),
+    value: (raw) => raw.fairnessKey,
   },
   delayMs: {
     flags: flag('--delay <duration>', 'Delay before the task can start, such as 30s', duration),

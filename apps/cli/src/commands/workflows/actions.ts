@@ -21,6 +21,7 @@ export interface RawSubmitWorkflow {
   readonly queue?: string;
   readonly timeout?: number;
   readonly tag?: Pairs;
+  readonly fairnessKey?: string;
   readonly id?: string;
   readonly wait?: true;
   readonly waitTimeout?: number;
@@ -35,8 +36,8 @@ export async function submitWorkflow(context: Context, file: string, raw: RawSub
   const { signal, output } = context;
   const { name, workflow } = await readWorkflow(file, { name: raw.name, warn: output.warn });
   const input = raw.input === undefined ? undefined : await readPayload(raw.input, process.stdin, '--input');
-  const { queue, timeout: timeoutMs, tag: tags, id } = raw;
-  const options = { ...defined({ queue, timeoutMs, tags, id }), signal };
+  const { queue, timeout: timeoutMs, tag: tags, fairnessKey, id } = raw;
+  const options = { ...defined({ queue, timeoutMs, tags, fairnessKey, id }), signal };
   const isWaiting = raw.wait === true || raw.waitTimeout !== undefined;
   return withReeve(
     context,

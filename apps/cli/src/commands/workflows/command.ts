@@ -27,6 +27,7 @@ function addSubmit(workflows: Command, act: Act): void {
     .addOption(nameOption('task_queue', '-q, --queue <name>', 'Queue of the workflow task itself (default: "default")'))
     .option('--timeout <duration>', 'Timeout for the whole workflow (default: no limit)', duration)
     .option('--tag <name=value>', 'Tag for the workflow and its tasks, such as customer=42 (repeatable)', addTag)
+    .option('--fairness-key <tenant>', 'Tenant of the workflow and its tasks, for fair scheduling')
     .option('--id <id>', 'Task id (UUID version 7), which makes the submission idempotent')
     .option('-w, --wait', 'Wait for the workflow and print its result; exit with 1 unless it succeeds')
     .option('--wait-timeout <duration>', 'Maximum wait; exit with 124 when it expires', duration);

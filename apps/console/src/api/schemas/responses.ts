@@ -403,6 +403,7 @@ const taskSpec = z
     timeoutMs: z.number().describe('Timeout per attempt. 0 means none.'),
     retry: z.looseObject({ attemptsMax: z.int() }),
     keys: z.array(z.string()).optional().describe('Concurrency keys.'),
+    fairnessKey: z.string().optional().describe('Tenant for fair scheduling.'),
     tags: labels.optional(),
     parent: taskId.optional(),
   })

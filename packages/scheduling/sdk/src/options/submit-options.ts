@@ -22,6 +22,8 @@ export interface TaskOptions {
   readonly queue?: string;
   /** From -1000 to 1000; a higher priority starts first. Default: 0. */
   readonly priority?: number;
+  /** A tenant, such as `acme`, of up to 128 characters. Tenants share the slots by weight. Child tasks inherit it. */
+  readonly fairnessKey?: string;
   /** `delay` in milliseconds. */
   readonly delayMs?: number;
   /** The earliest start: a `Date`, milliseconds since the epoch, or ISO 8601 with an offset. A past time starts at once. */

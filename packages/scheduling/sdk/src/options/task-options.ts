@@ -44,6 +44,12 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     scope: 'any',
     onRerun: ({ spec }) => spec.priority || undefined,
   },
+  fairnessKey: {
+    description: 'Tenant for fair scheduling: tenants with waiting tasks share the slots by weight.',
+    schema: (z) => z.string('must be a string; put the value in quotes'),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.fairnessKey,
+  },
   delayMs: { description: 'Delay before the task can start.', schema: milliseconds, scope: 'submit', onRerun: omit },
   runAt: {
     description: 'Earliest start: ISO 8601 with an offset, or milliseconds since the epoch.',

@@ -8,6 +8,8 @@ import { parentsByWorker, readPossibleChildren } from './parents.ts';
 import { type ScanOptions, scanAssignments } from './task-scan.ts';
 import { busyWorkers, NO_PRIMARY } from './waiting-reasons.ts';
 
+const SLOT_REASONS: ReadonlySet<string | undefined> = new Set(['slots_busy', 'fair_share']);
+
 /** Explains why each task is waiting, including causes in other tasks, such as held keys or full slots. */
 export async function explainTasks(
   client: Coordination,
@@ -33,7 +35,7 @@ export async function explainTasks(
       return explainWaiting(waiting, busyWorkers(workers, parents), Date.now());
     });
   const reasons = explain();
-  const children = tasks.filter(({ spec }, at) => spec.parent !== undefined && reasons[at]?.code === 'slots_busy');
+  const children = tasks.filter(({ spec }, at) => spec.parent !== undefined && SLOT_REASONS.has(reasons[at]?.code));
   if (children.length === 0) return reasons;
   const running = await scanAssignments(client, scan);
   if (!children.some(({ spec: { parent } }) => parent !== undefined && running.has(parent))) return reasons;

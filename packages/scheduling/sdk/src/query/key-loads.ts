@@ -10,7 +10,8 @@ import {
   toRequirements,
   type WaitingTask,
 } from '@reeve/tasks';
-import { readKeyLimits } from './limits.ts';
+import { readKeyLimits, readWeights } from './limits.ts';
+import { SlotShares } from './slot-shares.ts';
 import { scanAssignments } from './task-scan.ts';
 
 const RUNNING_READ_MAX = 10_000;
@@ -29,13 +30,14 @@ export class KeyLoads {
   readonly #holders = new Map<string, TaskId[]>();
   /** By key or queue: the running ancestors of the tasks that wait for it. */
   readonly #ancestors = new Map<string, Set<TaskId>>();
+  #shares: SlotShares | undefined;
 
   private constructor(limits: KeyLimits, queueLimits: ReadonlyMap<string, number>) {
     this.#limits = limits;
     this.#queueLimits = queueLimits;
   }
 
-  /** Reads nothing if no limit applies to the given tasks. */
+  /** Reads nothing if the given tasks have no limit and no fairness key. */
   static async read(
     client: Coordination,
     layout: Layout,
@@ -43,7 +45,8 @@ export class KeyLoads {
   ): Promise<KeyLoads> {
     const isLimited = ({ keys, parent, queue }: TaskSpec) =>
       keys !== undefined || (parent !== undefined && queueLimits.has(queue));
-    if (!specs.some(isLimited)) return new KeyLoads(new Map(), queueLimits);
+    const hasTenants = specs.some(({ fairnessKey }) => fairnessKey !== undefined);
+    if (!hasTenants && !specs.some(isLimited)) return new KeyLoads(new Map(), queueLimits);
     const [limits, assigned] = await Promise.all([
       readKeyLimits(client, layout, request),
       scanAssignments(client, { layout, request }),
@@ -56,11 +59,12 @@ export class KeyLoads {
     }
     for (const [taskId, spec] of running) loads.#addHolder(taskId, spec);
     for (const spec of specs) loads.#addAncestors(spec, running);
+    if (hasTenants) loads.#shares = new SlotShares(running.values(), await readWeights(client, layout, request));
     return loads;
   }
 
   /** Finds the limits that block a waiting task. */
-  findLimits(spec: TaskSpec): Pick<WaitingTask, 'fullKey' | 'heldByAncestors'> {
+  findLimits(spec: TaskSpec): Pick<WaitingTask, 'fullKey' | 'share' | 'heldByAncestors'> {
     const full = listLimitNames(spec).flatMap((name): FullKey[] => {
       const limit = name === spec.queue ? this.#queueLimits.get(name) : findKeyLimit(name, this.#limits);
       const holders = this.#holders.get(name) ?? [];
@@ -70,6 +74,7 @@ export class KeyLoads {
       holders.length > 0 && holders.every((holder) => this.#ancestors.get(key)?.has(holder));
     return {
       fullKey: full.find(({ key }) => key !== spec.queue),
+      share: this.#shares?.find(spec),
       heldByAncestors: spec.parent === undefined ? undefined : full.find(isHeldByAncestors)?.key,
     };
   }

@@ -8,12 +8,16 @@ import {
   type Layout,
   lateSettings,
   parseHandlerPauses,
+  parseWeights,
   pauseSettings,
   type QueuePause,
   queueSettings,
   type SettingsReader,
   type TaskSpec,
   type WaitingTask,
+  WEIGHTS,
+  type Weights,
+  weightSettings,
 } from '@reeve/tasks';
 
 export async function readQueueLimits(
@@ -84,6 +88,11 @@ export function findPausesAndLimits(
 /** Reads the per-key concurrency limits. */
 export async function readKeyLimits(client: Coordination, layout: Layout, request: RequestOptions): Promise<KeyLimits> {
   return new Map(Object.entries(await read(client, { layout, tree: 'limits', reader: familySettings, request })));
+}
+
+/** Reads the weights of fairness keys. */
+export async function readWeights(client: Coordination, layout: Layout, request: RequestOptions): Promise<Weights> {
+  return parseWeights(await read(client, { layout, tree: WEIGHTS, reader: weightSettings, request })).weights;
 }
 
 interface SettingsQuery<T> {

@@ -4,13 +4,12 @@ import {
   hasSerialKey,
   type Layout,
   type NewTask,
-  type Tags,
   type TaskId,
   type TaskSpec,
   type TraceContext,
   tagsWithin,
 } from '@reeve/tasks';
-import { ParentTags } from '../children/parent-tags.ts';
+import { type InheritedOptions, ParentOptions } from '../children/parent-options.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -60,7 +59,7 @@ export class Submitter {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #admission: Admission;
-  readonly #parentTags: ParentTags;
+  readonly #parentOptions: ParentOptions;
   readonly #writer: TaskWriter;
   readonly #debounceOrder = new DebounceOrder();
   readonly #parent: () => TaskId | undefined;
@@ -70,7 +69,7 @@ export class Submitter {
     this.#connection = connection;
     this.#layout = layout;
     this.#admission = new Admission(connection, layout);
-    this.#parentTags = new ParentTags(connection, layout);
+    this.#parentOptions = new ParentOptions(connection, layout);
     this.#writer = new TaskWriter(connection, layout);
     this.#parent = parent;
   }
@@ -145,8 +144,8 @@ export class Submitter {
     options: OrderedCallOptions,
     parent: TaskId | undefined,
   ): Promise<readonly Placed[]> {
-    const tags = parent === undefined ? {} : await this.#parentTags.of(parent, options);
-    const tasks = parent === undefined ? requested : requested.map((task) => asChild({ parent, tags }, task));
+    const inherited = parent === undefined ? {} : await this.#parentOptions.of(parent, options);
+    const tasks = parent === undefined ? requested : requested.map((task) => asChild(task, parent, inherited));
     await this.#admission.check(options);
     try {
       if (tasks.length === 1 || !tasks.some(({ spec }) => hasSerialKey(spec))) return await this.#place(tasks, options);
@@ -253,10 +252,11 @@ function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
   return { ...task, spec: { trace: task.spans === 'child' ? { as: 'child', ...trace } : trace, ...task.spec } };
 }
 
-function asChild({ parent, tags }: { readonly parent: TaskId; readonly tags: Tags }, task: OwnTask): OwnTask {
+function asChild(task: OwnTask, parent: TaskId, { tags = {}, fairnessKey }: InheritedOptions): OwnTask {
   // On Node.js 20, a literal that starts with a spread and then adds a field is ten times slower to build and to read.
   const spec: WritableSpec = { parent, ...task.spec };
   if (Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
+  if (fairnessKey !== undefined) spec.fairnessKey ??= fairnessKey;
   return { ...task, spec };
 }
 
@@ -314,7 +314,7 @@ export function resolveBatchMax(options: SubmitManyOptions): number {
 
 /**
  * Whether two specs describe the same task, ignoring when and by whom they were submitted and later moves. Ignores the
- * tags of children, because workers of earlier releases do not pass on the parent's tags.
+ * tags and fairness keys of children, because workers of earlier releases do not pass on those of the parent.
  */
 export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const given = {
@@ -327,7 +327,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     // Earlier releases do not store it.
     explicit: undefined,
   };
-  const inherited = (a.parent ?? b.parent) === undefined ? {} : { tags: undefined };
+  const inherited = (a.parent ?? b.parent) === undefined ? {} : { tags: undefined, fairnessKey: undefined };
   const moved = (a.moved ?? b.moved) === undefined ? {} : { queue: undefined, moved: undefined };
   // Earlier releases do not store a backoff without retries either.
   const unretried = a.retry.attemptsMax === 1 && b.retry.attemptsMax === 1 ? { retry: undefined } : {};

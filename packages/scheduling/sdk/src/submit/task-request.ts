@@ -1,4 +1,6 @@
 import {
+  FAIRNESS_KEY_RULE,
+  isFairnessKey,
   isLabel,
   isLimitKey,
   isQueueName,
@@ -101,12 +103,19 @@ function markExplicit(spec: TaskSpec, { retries, backoffMs, backoffMaxMs, timeou
 
 /** Parses the rare options. Most tasks have none, and an object spread would dominate the cost of a submit. */
 function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | undefined {
-  const { keys, unique, on, memoryMb, tags, notify, retryOf } = task;
+  const { keys, unique, on, memoryMb, tags, notify, retryOf, fairnessKey } = task;
   // A null value passes this test and is rejected by its parser.
   const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
-  if (isPlain && tags === undefined && notify === undefined && retryOf === undefined) return undefined;
+  const fair = fairnessKey === undefined ? undefined : { fairnessKey: parseFairnessKey(fairnessKey) };
+  if (isPlain && tags === undefined && notify === undefined && retryOf === undefined) return fair;
   const found = { ...parseTags(tags), ...parseNotify(notify), ...parseRetryOf(task) };
-  return Object.assign(parseKeys(keys ?? []), parseUnique(unique, work), parseDemands(task), found);
+  return Object.assign(parseKeys(keys ?? []), parseUnique(unique, work), parseDemands(task), found, fair);
+}
+
+function parseFairnessKey(key: unknown): string {
+  if (isFairnessKey(key)) return key;
+  const advice = typeof key === 'number' ? `Use a string, such as '${key}'.` : `Use ${FAIRNESS_KEY_RULE}.`;
+  throw invalid(`Invalid fairness key ${quoteValue(key)}.`, advice);
 }
 
 function parseRetryOf({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {

@@ -6,20 +6,26 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 /** The cache size. A parent that submits one task often submits more. */
 const PARENTS_MAX = 100;
 
-/** Caches the tags of parent tasks, which their children inherit. */
-export class ParentTags {
+/** The options that a child task takes from its parent. */
+export interface InheritedOptions {
+  readonly tags?: Tags | undefined;
+  readonly fairnessKey?: string | undefined;
+}
+
+/** Caches the options of parent tasks that their children inherit. */
+export class ParentOptions {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
-  readonly #cache = new Map<TaskId, Tags>();
-  readonly #reads = new Map<TaskId, Promise<Tags>>();
+  readonly #cache = new Map<TaskId, InheritedOptions>();
+  readonly #reads = new Map<TaskId, Promise<InheritedOptions>>();
 
   constructor(connection: ReconnectingClient, layout: Layout) {
     this.#connection = connection;
     this.#layout = layout;
   }
 
-  /** Returns no tags if the parent is missing or unreadable. Calls without limits of their own share one read. */
-  async of(parent: TaskId, options: CallOptions): Promise<Tags> {
+  /** Returns no options if the parent is missing or unreadable. Calls without limits of their own share one read. */
+  async of(parent: TaskId, options: CallOptions): Promise<InheritedOptions> {
     const known = this.#cache.get(parent);
     // While the shared read settles, a later submit must not pass those that wait for it.
     if (known !== undefined && !this.#reads.has(parent)) return known;
@@ -29,19 +35,19 @@ export class ParentTags {
     return await shared;
   }
 
-  async #read(parent: TaskId, options: CallOptions): Promise<Tags> {
+  async #read(parent: TaskId, options: CallOptions): Promise<InheritedOptions> {
     const [spec] = await this.#connection.run(
       (client, request) => new TaskStore(client, this.#layout).readSpecs([parent], request),
       options,
     );
     // Do not cache a miss, because this server may be lagging.
     if (spec?.kind !== 'found') return {};
-    const { tags = {} } = spec.value;
+    const inherited = { tags: spec.value.tags, fairnessKey: spec.value.fairnessKey };
     for (const oldest of this.#cache.keys()) {
       if (this.#cache.size < PARENTS_MAX) break;
       this.#cache.delete(oldest);
     }
-    this.#cache.set(parent, tags);
-    return tags;
+    this.#cache.set(parent, inherited);
+    return inherited;
   }
 }

@@ -117,6 +117,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   task_unreadable: FIX_RECORD,
   watch_limit_exceeded: 'The client with the most watches was disconnected. Check it for a watch leak.',
   watches_not_restored: "If it repeats, check the server's log.",
+  weights_ignored: 'Correct or remove the config keys in `ignored`. Until then, those tenants have the weight 1.',
   worker_hook_failed: 'Fix the hook that `hook` names. If `onStop` needs more time, raise `--grace`.',
   worker_session_lost: CHECK_WORKER,
   worker_session_not_ended: CHECK_COORDINATOR,

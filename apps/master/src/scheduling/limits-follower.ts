@@ -9,10 +9,15 @@ import {
   HANDLER_PAUSES,
   type KeyLimits,
   parseHandlerPauses,
+  parseWeights,
   pauseSettings,
   type QueuePause,
   queueSettings,
   type SettingsReader,
+  WEIGHT_RULE,
+  WEIGHTS,
+  type Weights,
+  weightSettings,
 } from '@reeve/tasks';
 
 export interface LimitsFollowerOptions {
@@ -31,16 +36,17 @@ export interface Limits {
   readonly keys: KeyLimits;
   /** Their tasks are not assigned. */
   readonly pausedHandlers: ReadonlySet<string>;
+  readonly weights: Weights;
 }
 
 /**
- * Watches the limits in the configuration: `queues/<queue>/limit`, `pauses/<queue>`, `handler-pauses/<handler>` and
- * `limits/<family>/atOnce`.
+ * Watches the limits in the configuration: `queues/<queue>/limit`, `pauses/<queue>`, `handler-pauses/<handler>`,
+ * `limits/<family>/atOnce` and `weights/<fairness key>`.
  */
 export class LimitsFollower {
   readonly #options: LimitsFollowerOptions;
   readonly #follower: ConfigFollower;
-  #limits: Limits = { queues: new Map(), keys: new Map(), pausedHandlers: new Set() };
+  #limits: Limits = { queues: new Map(), keys: new Map(), pausedHandlers: new Set(), weights: new Map() };
   #queues: QueueLimits = new Map();
   #paused: readonly string[] = [];
 
@@ -49,7 +55,7 @@ export class LimitsFollower {
     this.#options = options;
     this.#follower = new ConfigFollower(client, {
       path: configPath(root),
-      follow: ['queues', 'pauses', HANDLER_PAUSES, 'limits'],
+      follow: ['queues', 'pauses', HANDLER_PAUSES, WEIGHTS, 'limits'],
       id: name,
     });
   }
@@ -65,6 +71,7 @@ export class LimitsFollower {
     this.#follow('pauses', pauseSettings, (pauses) => this.#applyPauses(pauses));
     this.#follow(HANDLER_PAUSES, pauseSettings, (pauses) => this.#applyHandlerPauses(pauses));
     this.#follow('limits', familySettings, (keys) => this.#applyKeys(keys));
+    this.#follow(WEIGHTS, weightSettings, (weights) => this.#applyWeights(weights));
     this.#follower.events.subscribe((event) => {
       // A new follower is created for the next session.
       if (event.kind === 'lost' && codeOf(event.cause) !== 'session_over') this.#warn(messageOf(event.cause));
@@ -120,6 +127,15 @@ export class LimitsFollower {
   #applyKeys(limits: Readonly<Record<string, FamilyLimit>>): void {
     this.#options.logger.info({ event: 'key_limits', limits }, 'per-key concurrency limits applied');
     this.#apply({ ...this.#limits, keys: new Map(Object.entries(limits)) });
+  }
+
+  #applyWeights(settings: Readonly<Record<string, unknown>>): void {
+    const { weights, ignored } = parseWeights(settings);
+    const { logger } = this.#options;
+    logger.info({ event: 'weights_applied', weights: Object.fromEntries(weights) }, 'fairness weights applied');
+    if (ignored.length > 0)
+      logger.warn({ event: 'weights_ignored', ignored }, `ignoring invalid weights; a weight is ${WEIGHT_RULE}`);
+    this.#apply({ ...this.#limits, weights });
   }
 
   #apply(limits: Limits): void {

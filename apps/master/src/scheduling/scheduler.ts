@@ -323,10 +323,11 @@ export class Scheduler {
 }
 
 /** Applies the configured limits and pauses to the scheduler state. */
-export function applyLimits(state: SchedulerState, { queues, keys, pausedHandlers }: Limits): void {
+export function applyLimits(state: SchedulerState, { queues, keys, pausedHandlers, weights }: Limits): void {
   state.limitQueues(queues);
   state.limitKeys(keys);
   state.pauseHandlers(pausedHandlers);
+  state.shares.setWeights(weights);
 }
 
 function takesBatches(found: RecordResult<WorkerRecord> | undefined): boolean {

@@ -17,6 +17,7 @@ import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
 import { isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
+import type { FairShares } from './fairness/fair-shares.ts';
 import { countStartable, type Gate } from './gates/gate.ts';
 import { ConcurrencyCounts, type QueueLimits } from './placement/concurrency-counts.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
@@ -136,6 +137,10 @@ export class SchedulerState implements ClusterStateListener {
     return this.#backlog.dueAt;
   }
 
+  get shares(): FairShares {
+    return this.#backlog.shares;
+  }
+
   get workerLoads(): Iterable<WorkerLoad> {
     return this.#workerLoads.all();
   }
@@ -144,11 +149,13 @@ export class SchedulerState implements ClusterStateListener {
   plan(limits: PlanLimits, now: number): Plan {
     this.#now = now;
     this.#backlog.wake(now);
+    this.shares.prepare(this.#workerLoads);
     for (;;) {
       this.#unpark();
       const input = {
         readyQueues: this.#backlog.readyQueues(),
         workers: this.#workerLoads.all(),
+        shares: this.shares,
         rooms: this.#concurrency.rooms(),
         roomOfKey: (key: string) => this.#concurrency.roomOfKey(key),
         isNext: (task: PendingTask, key: string) => this.#backlog.serialOrder.isNext(task, key),
@@ -189,7 +196,8 @@ export class SchedulerState implements ClusterStateListener {
     const view = this.#cluster.task(task.taskId);
     // Otherwise the task has finished meanwhile, and the read is stale.
     if (view?.pending !== task) return;
-    if (spec?.kind === 'found') this.#backlog.learnSpec(task, spec);
+    if (spec?.kind === 'found') this.#enrol(task, spec);
+    this.shares.update(view);
     // It may have lost its worker meanwhile.
     if (view.phase === 'waiting') this.#backlog.serialOrder.add(task);
     this.#concurrency.learned(view);
@@ -251,8 +259,14 @@ export class SchedulerState implements ClusterStateListener {
 
   #learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.isUnreadArrival) this.submitted.add(spec.value.queue);
-    this.#backlog.learnSpec(task, spec);
+    this.#enrol(task, spec);
     if (task.keys.length > 0) this.#concurrency.keysSeen(this.#cluster.tasks());
+  }
+
+  #enrol(task: PendingTask, spec: StoredSpec): void {
+    this.#backlog.learnSpec(task, spec);
+    const { parent } = spec.value;
+    if (parent !== undefined) this.shares.markParent(this.#cluster.task(parent)?.pending);
   }
 
   /** Takes the live workers whose record must be read. */
@@ -411,7 +425,9 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #updateConcurrency(view: TaskView | undefined): void {
-    if (view !== undefined) this.#concurrency.update(view);
+    if (view === undefined) return;
+    this.#concurrency.update(view);
+    this.shares.update(view);
   }
 
   /** Parks the blocked tasks. Returns whether that may let others start. */

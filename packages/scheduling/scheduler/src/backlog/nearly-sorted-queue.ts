@@ -30,7 +30,9 @@ export class NearlySortedQueue<T> {
 
   push(item: T): void {
     const last = this.#run.at(-1);
-    if (last === undefined || !this.#before(item, last)) this.#run.push(item);
+    // A push would reserve room for 17 items, and many queues only ever hold one.
+    if (last === undefined) this.#run = [item];
+    else if (!this.#before(item, last)) this.#run.push(item);
     else this.#strays.push(item);
   }
 

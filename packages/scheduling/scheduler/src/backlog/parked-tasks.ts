@@ -1,39 +1,56 @@
-import { Heap } from '@reeve/base';
-import { goesFirst, type PendingTask } from './pending-task.ts';
+import { Contenders } from '../fairness/contenders.ts';
+import { FairQueue } from '../fairness/fair-queue.ts';
+import type { PendingTask } from './pending-task.ts';
 
-/** Ready tasks that are blocked by a concurrency key, in start order. */
+/** Ready tasks that are blocked by a concurrency key, in start order. Tenants that share a key share it fairly. */
 export class ParkedTasks {
-  readonly #byKey = new Map<string, Heap<PendingTask>>();
+  /** For each key, one `FairQueue` per queue that has such tasks. */
+  readonly #byKey = new Map<string, readonly FairQueue[]>();
 
-  /** The keys that may have parked tasks. */
+  /** The keys that have parked tasks. */
   get keys(): Iterable<string> {
     return this.#byKey.keys();
   }
 
   /** Parks a task until `key` has capacity. */
   add(task: PendingTask, key: string): void {
-    const tasks = this.#byKey.get(key) ?? new Heap<PendingTask>(goesFirst);
-    if (tasks.peek() === undefined) this.#byKey.set(key, tasks);
-    tasks.push(task);
+    (this.#find(task, key) ?? this.#open(key)).add(task);
   }
 
-  /**
-   * Takes tasks in order until `countMax` of them can start, so that those that cannot do not block the others. Drops
-   * stale entries.
-   */
+  /** Removes a task that is parked under `key`, and sets its stage to `away`. */
+  remove(task: PendingTask, key: string): void {
+    const tasks = this.#find(task, key);
+    task.stage = 'away';
+    tasks?.remove(task);
+    if (tasks === undefined || tasks.queue !== undefined) return;
+    const others = this.#byKey.get(key)?.filter((other) => other !== tasks) ?? [];
+    if (others.length > 0) this.#byKey.set(key, others);
+    else this.#byKey.delete(key);
+  }
+
+  /** Takes tasks in order until `countMax` of them can start, so that those that cannot do not block the others. */
   take(key: string, countMax: number, canStart: (task: PendingTask) => boolean): readonly PendingTask[] {
-    const tasks = this.#byKey.get(key);
+    const sources = this.#byKey.get(key);
+    if (sources === undefined || countMax <= 0) return [];
+    const contenders = new Contenders(sources);
     const taken: PendingTask[] = [];
-    let starting = 0;
-    while (tasks !== undefined && starting < countMax) {
-      const task = tasks.pop();
+    for (let starting = 0; starting < countMax; contenders.settle()) {
+      const task = contenders.first?.peek();
       if (task === undefined) break;
-      if (task.stage !== 'parked' || task.parkedUnder !== key) continue;
-      task.stage = 'away';
+      this.remove(task, key);
       taken.push(task);
       if (canStart(task)) starting += 1;
     }
-    if (tasks?.peek() === undefined) this.#byKey.delete(key);
     return taken;
+  }
+
+  #find({ tenant }: PendingTask, key: string): FairQueue | undefined {
+    return this.#byKey.get(key)?.find(({ queue }) => queue === tenant?.queue);
+  }
+
+  #open(key: string): FairQueue {
+    const tasks = new FairQueue(({ stage, parkedUnder }) => stage === 'parked' && parkedUnder === key);
+    this.#byKey.set(key, (this.#byKey.get(key) ?? []).concat(tasks));
+    return tasks;
   }
 }

@@ -6,6 +6,7 @@ import {
   type TaskSpec,
   taskIdTime,
 } from '@reeve/tasks';
+import type { Tenant } from '../fairness/tenant.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** A waiting task's stage on its way to a worker. */
@@ -64,6 +65,8 @@ class Details {
   reservedFor: WorkerLoad | undefined = undefined;
   isOutdated = false;
   wasRead = false;
+  holdsSlot = false;
+  isParent = false;
 }
 
 const NO_DETAILS: Readonly<Details> = new Details();
@@ -79,6 +82,8 @@ export class PendingTask {
   stage: Stage = 'away';
   /** Its worker requirements, shared by all tasks of a ready queue. Undefined until its spec is read. */
   requirements: TaskRequirements | undefined = undefined;
+  /** The tasks that it shares its queue and fairness key with. Undefined until its spec is read. */
+  tenant: Tenant | undefined = undefined;
   /** Its sequence number among the tasks submitted in this term; 0 for an inherited task. */
   arrivedAs = 0;
   priority = 0;
@@ -172,6 +177,24 @@ export class PendingTask {
 
   set reservedFor(load: WorkerLoad | undefined) {
     PendingTask.#edit(this).reservedFor = load;
+  }
+
+  /** Whether it counts towards the share of its tenant. Maintained by `FairShares`. */
+  get holdsSlot(): boolean {
+    return this.#details.holdsSlot;
+  }
+
+  set holdsSlot(holdsSlot: boolean) {
+    PendingTask.#edit(this).holdsSlot = holdsSlot;
+  }
+
+  /** Whether the spec of a child task was read. */
+  get isParent(): boolean {
+    return this.#details.isParent;
+  }
+
+  set isParent(isParent: boolean) {
+    PendingTask.#edit(this).isParent = isParent;
   }
 
   /** Releases the worker reservation, after the assignment was written or abandoned. */

@@ -1,7 +1,8 @@
 import type { TaskRequirements } from '@reeve/tasks';
+import { FairQueue } from '../fairness/fair-queue.ts';
+import type { Account } from '../fairness/pool.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
-import { NearlySortedQueue } from './nearly-sorted-queue.ts';
-import { goesFirst, type PendingTask } from './pending-task.ts';
+import type { PendingTask } from './pending-task.ts';
 
 /** The ready tasks with identical worker requirements, in start order. */
 export class ReadyQueue {
@@ -18,7 +19,7 @@ export class ReadyQueue {
   delayed = 0;
   /** Number of tasks blocked by a concurrency key. */
   parked = 0;
-  readonly #tasks = new NearlySortedQueue<PendingTask>(goesFirst);
+  readonly #tasks = new FairQueue(({ stage }) => stage === 'ready');
 
   constructor(requirements: TaskRequirements) {
     this.requirements = requirements;
@@ -32,44 +33,44 @@ export class ReadyQueue {
   /** When the longest-waiting task became ready. Scans all tasks. */
   get readySince(): number {
     let since = Number.POSITIVE_INFINITY;
-    for (const { stage, time, notBefore } of this.#tasks.items()) {
-      if (stage === 'ready') since = Math.min(since, Math.max(time, notBefore));
-    }
+    for (const { time, notBefore } of this.tasks()) since = Math.min(since, Math.max(time, notBefore));
     return since;
   }
 
+  /** The account of all its ready tasks, if they have the same fairness key. */
+  get soleAccount(): Account | undefined {
+    return this.#tasks.soleAccount;
+  }
+
   /** Yields the ready tasks in arbitrary order. */
-  *tasks(): Iterable<PendingTask> {
-    for (const task of this.#tasks.items()) if (task.stage === 'ready') yield task;
+  tasks(): Iterable<PendingTask> {
+    return this.#tasks.tasks();
   }
 
   add(task: PendingTask): void {
     task.stage = 'ready';
     this.ready += 1;
-    this.#tasks.push(task);
+    this.#tasks.add(task);
   }
 
-  /** Returns the next task to start. Drops entries that are no longer ready. */
+  /** Returns the next task to start. */
   peek(): PendingTask | undefined {
-    for (;;) {
-      const first = this.#tasks.peek();
-      if (first === undefined || first.stage === 'ready') return first;
-      this.#tasks.pop();
-    }
+    return this.#tasks.peek();
   }
 
-  /** Removes and returns the next task to start. */
+  /** Removes and returns the next task to start. It is `reserved`, unless the caller parks it. */
   take(): PendingTask | undefined {
     const first = this.peek();
     if (first === undefined) return undefined;
-    this.#tasks.pop();
-    this.ready -= 1;
+    this.drop(first);
+    first.stage = 'reserved';
     return first;
   }
 
-  /** Marks a task as no longer ready. Its entry is removed lazily. */
+  /** Removes a task that is no longer ready. */
   drop(task: PendingTask): void {
     task.stage = 'away';
     this.ready -= 1;
+    this.#tasks.remove(task);
   }
 }

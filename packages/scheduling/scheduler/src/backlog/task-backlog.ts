@@ -1,4 +1,5 @@
 import { isSerialKey, type TaskRequirements, toRequirements } from '@reeve/tasks';
+import { FairShares } from '../fairness/fair-shares.ts';
 import { ParkedTasks } from './parked-tasks.ts';
 import type { PendingTask, Stage, StoredSpec } from './pending-task.ts';
 import { ReadyQueue } from './ready-queue.ts';
@@ -26,6 +27,7 @@ export class TaskBacklog {
   /** Ready tasks blocked by a concurrency key. */
   readonly #parked = new ParkedTasks();
   readonly serialOrder = new SerialOrder();
+  readonly shares = new FairShares();
   readonly #onQueue: (readyQueue: ReadyQueue) => void;
   #pausedHandlers: ReadonlySet<string> = new Set();
 
@@ -82,6 +84,7 @@ export class TaskBacklog {
     if (task.stage === 'ready') readyQueue?.drop(task);
     if (task.stage === 'delayed' && readyQueue !== undefined) readyQueue.delayed -= 1;
     if (task.stage === 'parked' && readyQueue !== undefined) readyQueue.parked -= 1;
+    if (task.stage === 'parked' && task.parkedUnder !== undefined) this.#parked.remove(task, task.parkedUnder);
     task.stage = 'away';
     this.serialOrder.remove(task);
   }
@@ -132,6 +135,7 @@ export class TaskBacklog {
     const readyQueue = this.#ensureQueue(toRequirements(spec.value));
     readyQueue.members += 1;
     task.learnSpec(spec, readyQueue.requirements);
+    this.shares.enrol(task, spec.value);
   }
 
   /** Moves the delayed tasks that are due to their ready queues. */
@@ -150,6 +154,7 @@ export class TaskBacklog {
     this.leave(task);
     const readyQueue = this.#findQueue(task);
     if (readyQueue === undefined) return;
+    this.shares.forget(task);
     task.requirements = undefined;
     readyQueue.members -= 1;
     if (readyQueue.members > 0) return;

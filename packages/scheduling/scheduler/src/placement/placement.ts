@@ -1,7 +1,9 @@
 import { Heap } from '@reeve/base';
-import { type Assignment, isSerialKey, type TaskId } from '@reeve/tasks';
-import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
+import { type Assignment, isSerialKey, type TaskId, type TaskRequirements } from '@reeve/tasks';
+import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import { Contenders } from '../fairness/contenders.ts';
+import type { FairShares } from '../fairness/fair-shares.ts';
 import type { PrefetchLimits, WorkerLoad } from './worker-load.ts';
 
 /** The limits of one plan. */
@@ -25,6 +27,7 @@ export interface Decision {
 export interface PlacementInput {
   readonly readyQueues: Iterable<ReadyQueue>;
   readonly workers: Iterable<WorkerLoad>;
+  readonly shares: FairShares;
   /** The remaining capacity of each limited queue. Other queues are limited only by worker slots. */
   readonly rooms: ReadonlyMap<string, number>;
   /** Returns the remaining capacity of a key. */
@@ -60,24 +63,29 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
   const rooms = new Map(input.rooms);
   const keys = new KeyRooms(input);
   const parked: Parked[] = [];
-  const open = openQueues(readyQueues);
+  const open = openQueues(
+    readyQueues.filter(({ requirements }) => rooms.get(requirements.queue) !== 0),
+    input.shares,
+  );
   const decisions: Decision[] = [];
   while (decisions.length < limits.decisionsMax) {
-    const first = open.peek();
-    if (first === undefined) break;
+    const { first } = open;
+    const head = first?.peek();
+    if (first === undefined || head === undefined) break;
     const { queue, prefetch } = first.readyQueue.requirements;
     const left = rooms.get(queue);
     const load = left === 0 ? undefined : first.leastLoaded.next();
-    const key = load === undefined ? undefined : keys.findBlocking(first.head);
-    if (load === undefined) open.pop();
+    const key = load === undefined ? undefined : keys.findBlocking(head);
+    if (load === undefined) open.skipFirst();
     else if (key !== undefined) {
       parked.push({ task: first.readyQueue.take() as PendingTask, key });
-      reorder(open, first);
+      open.settle();
     } else {
-      keys.take(first.head);
+      keys.take(head);
       decisions.push(reserve(first.readyQueue, load));
+      input.shares.serve(head);
       if (left !== undefined && prefetch !== 'no_slot') rooms.set(queue, left - 1);
-      reorder(open, first);
+      open.settle();
     }
   }
   return { decisions, parked, room: decisions.length < Math.min(room, limits.decisionsMax) ? 'left' : 'none' };
@@ -116,21 +124,40 @@ function totalRoom(workers: Iterable<WorkerLoad>, limits: PlanLimits, now: numbe
   return room;
 }
 
-type OpenQueue = { readonly readyQueue: ReadyQueue; readonly leastLoaded: LeastLoaded; head: PendingTask };
+/** A ready queue that takes part in a plan. */
+class OpenQueue {
+  readonly readyQueue: ReadyQueue;
+  readonly leastLoaded: LeastLoaded;
 
-function openQueues(readyQueues: Iterable<ReadyQueue>): Heap<OpenQueue> {
-  const open = new Heap<OpenQueue>((a, b) => goesFirst(a.head, b.head));
-  for (const readyQueue of readyQueues) {
-    if (readyQueue.ready === 0 || readyQueue.workers.length === 0 || readyQueue.isPaused) continue;
-    const head = readyQueue.peek();
-    if (head !== undefined) open.push({ readyQueue, leastLoaded: new LeastLoaded(readyQueue), head });
+  constructor(readyQueue: ReadyQueue, prefetch: TaskRequirements['prefetch']) {
+    this.readyQueue = readyQueue;
+    this.leastLoaded = new LeastLoaded(readyQueue, prefetch);
   }
-  return open;
+
+  peek(): PendingTask | undefined {
+    return this.readyQueue.peek();
+  }
+}
+
+/**
+ * While tenants compete, their tasks are not prefetched. Queued tasks would count towards a share without holding a
+ * slot, and the tenant with the longer tasks would get most of the slots.
+ */
+function openQueues(readyQueues: readonly ReadyQueue[], shares: FairShares): Contenders<OpenQueue> {
+  const open = readyQueues.filter(({ ready, workers, isPaused }) => ready > 0 && workers.length > 0 && !isPaused);
+  const contested = shares.findContested(open);
+  return new Contenders(
+    open.map((readyQueue) => {
+      const { prefetch } = readyQueue.requirements;
+      const pool = contested.size === 0 ? undefined : readyQueue.peek()?.tenant?.account.pool;
+      const isContested = prefetch === 'allowed' && pool !== undefined && contested.has(pool);
+      return new OpenQueue(readyQueue, isContested ? 'never' : prefetch);
+    }),
+  );
 }
 
 function reserve(readyQueue: ReadyQueue, load: WorkerLoad): Decision {
   const task = readyQueue.take() as PendingTask;
-  task.stage = 'reserved';
   task.reservedFor = load;
   load.reserve();
   const { taskId, unstarted } = task;
@@ -152,25 +179,16 @@ function assignmentFor({ assignment }: PendingTask, { record }: WorkerLoad): Ass
   return isAnnounced ? { ...assignment, started: 'not_yet' } : assignment;
 }
 
-/** Restores the heap order after the top queue's head was taken. */
-function reorder(open: Heap<OpenQueue>, first: OpenQueue): void {
-  const head = first.readyQueue.peek();
-  if (head === undefined) {
-    open.pop();
-    return;
-  }
-  first.head = head;
-  open.settleFirst();
-}
-
 type Rank = { readonly load: WorkerLoad; tasksPerSlot: number; lastGiven: number };
 
 /** The workers of a ready queue, least loaded first. A rank is refreshed lazily when it reaches the top. */
 class LeastLoaded {
   readonly #readyQueue: ReadyQueue;
+  readonly #prefetch: TaskRequirements['prefetch'];
   #ranks: Heap<Rank> | undefined;
 
-  constructor(readyQueue: ReadyQueue) {
+  constructor(readyQueue: ReadyQueue, prefetch: TaskRequirements['prefetch']) {
+    this.#prefetch = prefetch;
     this.#readyQueue = readyQueue;
   }
 
@@ -180,7 +198,7 @@ class LeastLoaded {
     for (;;) {
       const first = this.#ranks.peek();
       if (first === undefined) return undefined;
-      if (first.load.room(this.#readyQueue.requirements.prefetch) === 0) this.#ranks.pop();
+      if (first.load.room(this.#prefetch) === 0) this.#ranks.pop();
       else if (isCurrent(first)) return first.load;
       else {
         first.tasksPerSlot = first.load.tasksPerSlot;

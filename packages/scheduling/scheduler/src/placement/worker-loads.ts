@@ -11,6 +11,8 @@ export class WorkerLoads {
   readonly #loads = new Map<string, WorkerLoad>();
   readonly #readyQueues: () => Iterable<ReadyQueue>;
   readonly #order: AssignmentCounter = { given: 0 };
+  /** Increases whenever a worker joins, leaves or changes its record. */
+  version = 0;
   /** Evaluated whenever a worker's record is applied. */
   isHeldBack: HeldBack = () => false;
 
@@ -33,6 +35,7 @@ export class WorkerLoads {
 
   /** Applies a worker's record. */
   learn(worker: WorkerView, reported: WorkerRecord): void {
+    this.version += 1;
     worker.place = toWorkerOrigin(reported);
     const record = this.isHeldBack(worker, reported) ? { ...reported, phase: 'draining' as const } : reported;
     const known = this.#loads.get(worker.workerId);
@@ -48,6 +51,7 @@ export class WorkerLoads {
   remove(workerId: string): void {
     const gone = this.#loads.get(workerId);
     if (gone === undefined) return;
+    this.version += 1;
     this.#loads.delete(workerId);
     for (const readyQueue of this.#readyQueues()) {
       if (offers(gone.record, readyQueue.requirements)) this.admit(readyQueue);

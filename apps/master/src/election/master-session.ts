@@ -31,8 +31,10 @@ import { BoundsController } from '../controllers/bounds-controller.ts';
 import type { EventType } from '../controllers/controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
+import { HoldController } from '../controllers/hold-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
 import { NoticeController } from '../controllers/notice-controller.ts';
+import { RateController } from '../controllers/rate-controller.ts';
 import { ScheduleController } from '../controllers/schedules/schedule-controller.ts';
 import type { MasterSettings } from '../master-options.ts';
 import { Assigner } from '../scheduling/assigner.ts';
@@ -326,6 +328,8 @@ export class MasterSession {
     const bounds =
       namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })];
     const masters = new MastersFollower(this.#client, this.#layout);
+    const holds = new HoldController({ ...parts, gate: state.rates });
+    const rates = new RateController({ ...parts, gate: state.rates, holds });
     const assigner = new Assigner({
       cluster: this.#cluster,
       state,
@@ -333,6 +337,7 @@ export class MasterSession {
       batches: new BatchStore(parts),
       specs: this.#specs,
       masters,
+      rates,
       clock,
       logger,
     });
@@ -341,7 +346,7 @@ export class MasterSession {
       store,
       assigner,
       specs: this.#specs,
-      controllers: [schedules, drains, fleets, masters, notices, ...bounds],
+      controllers: [rates, holds, schedules, drains, fleets, masters, notices, ...bounds],
       keys,
       settings: { ...this.#settings, clock },
       onFailure,

@@ -2,6 +2,7 @@ import { type Clock, chunk, type Logger } from '@reeve/base';
 import type { ClusterState, Decision, GivenBatch, SchedulerState, WorkerView } from '@reeve/scheduler';
 import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
 import type { Refusal, TaskId } from '@reeve/tasks';
+import type { RateController } from '../controllers/rate-controller.ts';
 import type { MastersFollower } from '../election/masters-follower.ts';
 
 /** The delay before replanning a rejected assignment. The event that explains the rejection may still be in flight. */
@@ -17,6 +18,7 @@ export interface AssignerOptions {
   readonly batches: BatchStore;
   readonly specs: SpecCache;
   readonly masters: MastersFollower;
+  readonly rates: RateController;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -78,8 +80,8 @@ export class Assigner {
 
   async #assignEach(decisions: readonly Decision[]): Promise<void> {
     if (decisions.length === 0) return;
-    const { store, specs } = this.#options;
-    const refusals = await store.assign(decisions, { specs });
+    const { store, specs, rates } = this.#options;
+    const refusals = await rates.assign(decisions, (extraParts) => store.assign(decisions, { specs, extraParts }));
     for (const [at, refusal] of refusals.entries()) {
       if (refusal !== undefined) this.#refused(decisions[at] as Decision, refusal);
     }

@@ -3,22 +3,30 @@ import type { Coordination } from '@reeve/client';
 import { ConfigFollower } from '@reeve/configuration';
 import type { QueueLimits } from '@reeve/scheduler';
 import {
+  anySettings,
   configPath,
   type FamilyLimit,
   familySettings,
+  formatRate,
   HANDLER_PAUSES,
   type KeyLimits,
+  NO_RATE_LIMITS,
   parseHandlerPauses,
+  parseRateLimits,
   parseWeights,
   pauseSettings,
   type QueuePause,
   queueSettings,
+  RATES,
+  type RateLimits,
   type SettingsReader,
   WEIGHT_RULE,
   WEIGHTS,
   type Weights,
   weightSettings,
 } from '@reeve/tasks';
+
+const RATES_LOGGED_MAX = 100;
 
 export interface LimitsFollowerOptions {
   readonly client: Coordination;
@@ -37,16 +45,23 @@ export interface Limits {
   /** Their tasks are not assigned. */
   readonly pausedHandlers: ReadonlySet<string>;
   readonly weights: Weights;
+  readonly rates: RateLimits;
 }
 
 /**
  * Watches the limits in the configuration: `queues/<queue>/limit`, `pauses/<queue>`, `handler-pauses/<handler>`,
- * `limits/<family>/atOnce` and `weights/<fairness key>`.
+ * `limits/<family>/atOnce`, `weights/<fairness key>` and `rates`.
  */
 export class LimitsFollower {
   readonly #options: LimitsFollowerOptions;
   readonly #follower: ConfigFollower;
-  #limits: Limits = { queues: new Map(), keys: new Map(), pausedHandlers: new Set(), weights: new Map() };
+  #limits: Limits = {
+    queues: new Map(),
+    keys: new Map(),
+    pausedHandlers: new Set(),
+    weights: new Map(),
+    rates: NO_RATE_LIMITS,
+  };
   #queues: QueueLimits = new Map();
   #paused: readonly string[] = [];
 
@@ -55,7 +70,7 @@ export class LimitsFollower {
     this.#options = options;
     this.#follower = new ConfigFollower(client, {
       path: configPath(root),
-      follow: ['queues', 'pauses', HANDLER_PAUSES, WEIGHTS, 'limits'],
+      follow: ['queues', 'pauses', HANDLER_PAUSES, WEIGHTS, 'limits', RATES],
       id: name,
     });
   }
@@ -72,6 +87,7 @@ export class LimitsFollower {
     this.#follow(HANDLER_PAUSES, pauseSettings, (pauses) => this.#applyHandlerPauses(pauses));
     this.#follow('limits', familySettings, (keys) => this.#applyKeys(keys));
     this.#follow(WEIGHTS, weightSettings, (weights) => this.#applyWeights(weights));
+    this.#follow(RATES, anySettings, (rates) => this.#applyRates(parseRateLimits(rates)));
     this.#follower.events.subscribe((event) => {
       // A new follower is created for the next session.
       if (event.kind === 'lost' && codeOf(event.cause) !== 'session_over') this.#warn(messageOf(event.cause));
@@ -136,6 +152,15 @@ export class LimitsFollower {
     if (ignored.length > 0)
       logger.warn({ event: 'weights_ignored', ignored }, `ignoring invalid weights; a weight is ${WEIGHT_RULE}`);
     this.#apply({ ...this.#limits, weights });
+  }
+
+  #applyRates(rates: RateLimits): void {
+    const all = Object.entries(rates).flatMap(([kind, byName]) =>
+      [...byName].map(([name, rate]) => `${kind} ${name}: ${formatRate(rate)}, burst ${rate.burst}`),
+    );
+    const facts = { count: all.length, rates: all.slice(0, RATES_LOGGED_MAX) };
+    this.#options.logger.info({ event: 'rate_limits', ...facts }, 'rate limits applied');
+    this.#apply({ ...this.#limits, rates });
   }
 
   #apply(limits: Limits): void {

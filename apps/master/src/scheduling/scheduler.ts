@@ -323,11 +323,12 @@ export class Scheduler {
 }
 
 /** Applies the configured limits and pauses to the scheduler state. */
-export function applyLimits(state: SchedulerState, { queues, keys, pausedHandlers, weights }: Limits): void {
+export function applyLimits(state: SchedulerState, { queues, keys, pausedHandlers, weights, rates }: Limits): void {
   state.limitQueues(queues);
   state.limitKeys(keys);
   state.pauseHandlers(pausedHandlers);
   state.shares.setWeights(weights);
+  state.rates.setLimits(rates);
 }
 
 function takesBatches(found: RecordResult<WorkerRecord> | undefined): boolean {

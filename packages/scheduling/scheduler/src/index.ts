@@ -1,10 +1,12 @@
 /** The scheduling decisions of the primary: cluster state, backlog, placement and retention. */
 export { PendingTask, type Stage } from './backlog/pending-task.ts';
 export type { ReadyQueue } from './backlog/ready-queue.ts';
+export { TimerHeap } from './backlog/timer-heap.ts';
 export { ClusterState, type ClusterStateListener, type Folder } from './cluster/cluster-state.ts';
 export type { GivenBatch } from './cluster/open-batches.ts';
 export { isCancelled, type Phase, TaskView } from './cluster/task-view.ts';
 export type { WorkerView } from './cluster/worker-view.ts';
+export type { RateGate } from './gates/rate-gate.ts';
 export type { QueueLimits } from './placement/concurrency-counts.ts';
 export type { Decision, Plan, PlanLimits } from './placement/placement.ts';
 export type { PrefetchLimits, WorkerLoad } from './placement/worker-load.ts';

@@ -19,6 +19,7 @@ import { isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
 import type { FairShares } from './fairness/fair-shares.ts';
 import { countStartable, type Gate } from './gates/gate.ts';
+import { RateGate } from './gates/rate-gate.ts';
 import { ConcurrencyCounts, type QueueLimits } from './placement/concurrency-counts.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
@@ -56,7 +57,9 @@ export class SchedulerState implements ClusterStateListener {
   readonly #workerLoads: WorkerLoads;
   readonly #concurrency = new ConcurrencyCounts();
   /** The limits that hold ready tasks back, for statistics and autoscaling. */
-  readonly #gates: readonly Gate[] = [this.#concurrency];
+  readonly #gates: readonly Gate[];
+  /** Rate limits and holds. */
+  readonly rates: RateGate;
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
   /** Views that may need a repair. Checked by `takeRepairs`. */
@@ -87,6 +90,8 @@ export class SchedulerState implements ClusterStateListener {
     this.#now = now;
     this.#backlog = new TaskBacklog((readyQueue) => this.#workerLoads.admit(readyQueue));
     this.#workerLoads = new WorkerLoads(() => this.#backlog.readyQueues());
+    this.rates = new RateGate({ backlog: this.#backlog, concurrency: this.#concurrency, now });
+    this.#gates = [this.#concurrency, this.rates];
     for (const worker of cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
     for (const view of cluster.tasks()) this.#adopt(view);
     cluster.listener = this;
@@ -132,9 +137,10 @@ export class SchedulerState implements ClusterStateListener {
     return countStartable(this.#gates, [...this.#backlog.readyQueues()].filter(isWanted));
   }
 
-  /** When the next delayed task is due, in milliseconds since the epoch. */
+  /** When the next delayed or rate-limited task is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
-    return this.#backlog.dueAt;
+    const [delayed, limited] = [this.#backlog.dueAt, this.rates.dueAt];
+    return limited === undefined ? delayed : Math.min(limited, delayed ?? limited);
   }
 
   get shares(): FairShares {
@@ -151,12 +157,14 @@ export class SchedulerState implements ClusterStateListener {
     this.#backlog.wake(now);
     this.shares.prepare(this.#workerLoads);
     for (;;) {
+      this.rates.wake(now);
       this.#unpark();
       const input = {
         readyQueues: this.#backlog.readyQueues(),
         workers: this.#workerLoads.all(),
         shares: this.shares,
         rooms: this.#concurrency.rooms(),
+        rates: this.rates,
         roomOfKey: (key: string) => this.#concurrency.roomOfKey(key),
         isNext: (task: PendingTask, key: string) => this.#backlog.serialOrder.isNext(task, key),
       };
@@ -165,7 +173,8 @@ export class SchedulerState implements ClusterStateListener {
         for (const { taskId } of decided.decisions) this.#updateConcurrency(this.#cluster.task(taskId));
       this.#room = decided.room;
       // Parking a task may free its other keys for another task.
-      if (!this.#park(decided.parked) || decided.decisions.length > 0) return decided;
+      const isFreeing = this.#park(decided.parked) || decided.throttled > 0;
+      if (!isFreeing || decided.decisions.length > 0) return decided;
     }
   }
 

@@ -6,8 +6,7 @@ import { FakeTree } from './fake-tree.ts';
 const work = (handler: string) => ({ kind: 'handler', handler, payload: null }) as const;
 
 function demandOf(tree: FakeTree, groups: readonly (readonly [number, Partial<TaskSpec>])[]): number {
-  let next = 0;
-  for (const [count, spec] of groups) for (let i = 0; i < count; i += 1) tree.submit(idOf((next += 1)), spec);
+  for (const [count, spec] of groups) for (let i = 0; i < count; i += 1) tree.submit(idOf(tree.specs.size), spec);
   tree.read();
   return tree.state.readyWhere(() => true);
 }

@@ -17,5 +17,6 @@ export { type KeySearch, sweepKeys } from './stale-keys.ts';
 export { TaskChangesStore } from './task-changes-store.ts';
 export * from './task-store.ts';
 export * from './task-store-error.ts';
+export * from './throttle-store.ts';
 export * from './unique-store.ts';
 export * from './worker-store.ts';

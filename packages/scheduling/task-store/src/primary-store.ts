@@ -36,6 +36,12 @@ export interface TakeOverOptions {
   readonly candidatePath: string;
 }
 
+interface AssignOptions extends RequestOptions {
+  readonly specs?: SpecCache;
+  /** Returns operations to commit with an assignment. Their refusal is reported as that of the first operation. */
+  readonly extraParts?: ((decision: Decision) => readonly TransactionPart[]) | undefined;
+}
+
 export interface AssignmentKey {
   readonly taskId: TaskId;
   readonly workerId: string;
@@ -100,7 +106,7 @@ export class PrimaryStore {
    * or the task is already assigned. A refusal of the second means that the task's never-assigned marker is gone, so a
    * task with the same deduplication key may have replaced it.
    */
-  assign(decisions: readonly Decision[], options?: RequestOptions & { readonly specs?: SpecCache }): Promise<Refusals> {
+  async assign(decisions: readonly Decision[], options?: AssignOptions): Promise<Refusals> {
     const toParts = ({ taskId, workerId, assignment, unstarted }: Decision): TransactionPart[] => [
       {
         op: 'create',
@@ -109,7 +115,15 @@ export class PrimaryStore {
       },
       ...(unstarted === undefined ? [] : [{ op: 'delete' as const, path: this.#layout.unstarted(unstarted, taskId) }]),
     ];
-    return this.write({ items: decisions, toParts }, options);
+    const extraParts = options?.extraParts;
+    if (extraParts === undefined) return this.write({ items: decisions, toParts }, options);
+    const withExtra = (decision: Decision) => [...toParts(decision), ...extraParts(decision)];
+    const refusals = await this.write({ items: decisions, toParts: withExtra }, options);
+    return refusals.map((refusal, at) =>
+      refusal !== undefined && refusal.part >= toParts(decisions[at] as Decision).length
+        ? { ...refusal, part: 0 }
+        : refusal,
+    );
   }
 
   /** Completes attempts on behalf of lost workers. Use `provesGone` to interpret a refusal. */

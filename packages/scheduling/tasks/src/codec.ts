@@ -74,6 +74,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     explicit,
     repeat: repeat === SPEC_DEFAULTS.repeat ? undefined : repeat,
     keys,
+    cost: spec.cost,
     unique,
     on,
     memoryMb,

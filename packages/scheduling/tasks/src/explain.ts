@@ -3,6 +3,7 @@ import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
 import type { RetryRecord, TaskId, TaskSpec, WorkerRecord } from './task.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
+import { describeThrottle, type Throttle } from './throttle-reason.ts';
 import { hasLabels, readLabel } from './worker-demands.ts';
 
 /** A worker and its number of assigned tasks. */
@@ -37,6 +38,8 @@ export interface WaitingTask {
   readonly heldByAncestors?: string | undefined;
   /** The slots that its fairness key holds. */
   readonly share?: HeldShare | undefined;
+  /** Present if a rate limit or hold applies to it. */
+  readonly throttle?: Throttle | undefined;
 }
 
 /** Why a task is waiting: a stable code and a readable message. */
@@ -59,6 +62,10 @@ export interface WaitingReason {
     | 'limit_held_by_parents'
     | 'queue_limited'
     | 'key_limited'
+    | 'queue_rate_limited'
+    | 'handler_rate_limited'
+    | 'key_rate_limited'
+    | 'key_held'
     | 'next_in_line';
   readonly message: string;
 }
@@ -72,7 +79,18 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
-  return describeMissingWorker(toRequirements(task.spec), workers) ?? describeCapacity(task, workers);
+  return describeMissingWorker(toRequirements(task.spec), workers) ?? describeRateOrCapacity(task, workers, now);
+}
+
+/** A fast rate limit leaves no record, so it counts as the cause only if nothing else explains a free slot. */
+function describeRateOrCapacity(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
+  const { throttle, limit = 0 } = task;
+  const capacity = describeCapacity(task, workers);
+  if (throttle === undefined) return capacity;
+  const running = workers.reduce((sum, { assigned }) => sum + assigned, 0);
+  const isUnexplained = capacity.code === 'next_in_line' || (capacity.code === 'queue_limited' && running < limit);
+  const isKnown = throttle.nextAt !== undefined && throttle.nextAt > now;
+  return isKnown || isUnexplained ? describeThrottle(throttle, now) : capacity;
 }
 
 function notDue(notBefore: number, retry: RetryRecord | undefined): WaitingReason {

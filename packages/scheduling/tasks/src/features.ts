@@ -2,10 +2,10 @@ import type { TaskSpec } from './task.ts';
 import { parseFanOutKind } from './workflow-handler.ts';
 
 /** A capability that masters or workers of earlier releases lack. Each process lists its own in its record. */
-export type Feature = 'deadlines' | 'deferrals' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources' | 'shards';
+export type Feature = 'deadlines' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources' | 'shards';
 
 /** The features that a master of this release supports. */
-export const MASTER_FEATURES: readonly Feature[] = ['shards'];
+export const MASTER_FEATURES: readonly Feature[] = ['rates', 'shards'];
 
 /** The features that a worker of this release supports. */
 export const WORKER_FEATURES: readonly Feature[] = ['shards'];

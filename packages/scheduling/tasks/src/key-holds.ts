@@ -37,7 +37,7 @@ export function parseHoldName(name: string): KeyHold | undefined {
   return key === undefined ? undefined : { key: unescapeName(key), until: Number(until) };
 }
 
-/** Returns the keys of a task that a requested hold names, either exactly or by their family. */
-export function findHeldKeys(requested: string, keys: readonly string[] = []): readonly string[] {
+/** Returns the keys of a task that a hold or cost names, either exactly or by their family. */
+export function findNamedKeys(requested: string, keys: readonly string[] = []): readonly string[] {
   return keys.filter((key) => key === requested || key.slice(0, key.indexOf(':')) === requested);
 }

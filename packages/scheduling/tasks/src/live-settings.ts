@@ -93,6 +93,9 @@ export const familySettings: SettingsReader<Record<string, FamilyLimit>> = famil
 /** Validates the `weights` configuration. `parseWeights` checks each value, so that one mistake does not void the others. */
 export const weightSettings: SettingsReader<Record<string, unknown>> = z.record(z.string(), z.unknown());
 
+/** Accepts any configuration, for subtrees whose entries are validated one by one. */
+export const anySettings: SettingsReader<object> = z.unknown().transform((settings): object => Object(settings));
+
 /** A JSON Schema. */
 export type SettingsSchema = Readonly<Record<string, JsonValue>>;
 type JsonValue = string | number | boolean | null | JsonValue[] | { [key: string]: JsonValue };

@@ -1,7 +1,7 @@
 import { backoffMs, type Random, unreachable } from '@reeve/base';
 import { describeCanceller, historyWith } from './attempt-history.ts';
 import { WAIT_MS_MAX } from './journal.ts';
-import { findHeldKeys, type KeyHold } from './key-holds.ts';
+import { findNamedKeys, type KeyHold } from './key-holds.ts';
 import type {
   Assignment,
   Cancellation,
@@ -200,7 +200,7 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   if (holdKey === undefined) return completion;
   // The hold also applies if this task fails for good: the service that it called is still overloaded.
   const until = Math.ceil(Math.min(notBefore, now + DEFERRAL_MS_MAX));
-  return { ...completion, holds: findHeldKeys(holdKey, keys).map((key) => ({ key, until })) };
+  return { ...completion, holds: findNamedKeys(holdKey, keys).map((key) => ({ key, until })) };
 }
 
 /** Turns a deferral into a final failure if the task may not be deferred. Returns any other result unchanged. */

@@ -65,6 +65,7 @@ const spec = z.object({
     .array(z.string().refine(isLimitKey, LIMIT_KEY_RULE))
     .max(KEYS_MAX + 1)
     .exactOptional(),
+  cost: z.record(z.string(), count).exactOptional(),
   unique: z
     .object({
       key: z.string().refine(isUniqueKey, UNIQUE_KEY_RULE),

@@ -101,6 +101,8 @@ export interface TaskSpec {
   readonly repeat: 'repeatable' | 'once';
   /** Up to 4 concurrency keys, each `family:value`. */
   readonly keys?: readonly string[];
+  /** What each start takes from the rate limit of a key, by key or family. Default: 1. */
+  readonly cost?: Readonly<Record<string, number>>;
   /** Up to 8 labels that its worker must have. */
   readonly on?: Readonly<Record<string, string>>;
   /** The memory per task that its worker must offer, in MiB. */

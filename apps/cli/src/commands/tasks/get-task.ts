@@ -37,6 +37,13 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
     [spec.work.kind, describeWork(spec)],
     ['queue', spec.priority === 0 ? spec.queue : `${spec.queue}, priority ${spec.priority}`],
     ['keys', spec.keys?.join(', ')],
+    [
+      'cost',
+      spec.cost &&
+        Object.entries(spec.cost)
+          .map(([key, amount]) => `${key}=${amount}`)
+          .join(', '),
+    ],
     ['unique', formatUnique(spec.unique)],
     ['tags', tagsText(spec.tags)],
     ['requires', formatRequirements(spec)],

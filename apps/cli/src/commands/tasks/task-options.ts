@@ -4,6 +4,7 @@ import { FAN_OUT_ITEMS_MAX, MEMORY_MB_MAX, PRIORITY_MAX, RETRIES_MAX } from '@re
 import { type Command, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
+import { addCost } from '../../input/cost.ts';
 import { duration } from '../../input/duration.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { wholeNumber } from '../../input/numbers.ts';
@@ -25,6 +26,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly backoffMax?: number;
   readonly once?: true;
   readonly key?: readonly string[];
+  readonly cost?: Readonly<Record<string, number>>;
   readonly on?: Pairs;
   readonly memory?: number;
   readonly shards?: number;
@@ -142,6 +144,10 @@ const TASK_FLAGS = {
       (key, before: readonly string[] = []) => [...before, key],
     ),
     value: (raw) => raw.key,
+  },
+  cost: {
+    flags: flag('--cost <key=number>', "Amount taken from the key's rate limit (default: 1; repeatable)", addCost),
+    value: (raw) => raw.cost,
   },
   unique: { flags: uniqueFlags, value: toUniqueOptions },
   debounce: { flags: debounceFlags, value: toDebounceOptions },

@@ -17,7 +17,7 @@ export type Stage =
   /** It is not due yet. */
   | 'delayed'
   | 'ready'
-  /** One of its concurrency keys is at its limit. */
+  /** One of its keys is at its concurrency limit or rate limit, or is held. */
   | 'parked'
   /** Another write of the primary about the task is in flight. */
   | 'locked'
@@ -58,6 +58,7 @@ export interface StoredSpec {
 /** The fields that most waiting tasks do not need. */
 class Details {
   keys = NO_KEYS;
+  cost: TaskSpec['cost'] = undefined;
   unstarted: string | undefined = undefined;
   parkedUnder: string | undefined = undefined;
   submission = UNORDERED;
@@ -110,6 +111,7 @@ export class PendingTask {
     if (spec.keys === undefined) return;
     const details = PendingTask.#edit(this);
     details.keys = spec.keys;
+    details.cost = spec.cost;
     details.submission = { zxid: czxid, position: spec.position ?? 0 };
   }
 
@@ -136,6 +138,11 @@ export class PendingTask {
   /** Its concurrency keys. */
   get keys(): readonly string[] {
     return this.#details.keys;
+  }
+
+  /** What it takes from the rate limits of its keys. */
+  get cost(): TaskSpec['cost'] {
+    return this.#details.cost;
   }
 
   /** Known only for tasks with keys. */

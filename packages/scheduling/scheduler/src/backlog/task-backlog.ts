@@ -4,6 +4,7 @@ import { ParkedTasks } from './parked-tasks.ts';
 import type { PendingTask, Stage, StoredSpec } from './pending-task.ts';
 import { ReadyQueue } from './ready-queue.ts';
 import { SerialOrder } from './serial-order.ts';
+import { ThrottledTasks } from './throttled-tasks.ts';
 import { TimerHeap } from './timer-heap.ts';
 import { type ReadPace, UnreadTasks } from './unread-tasks.ts';
 
@@ -26,6 +27,7 @@ export class TaskBacklog {
   readonly #delayed = new TimerHeap<PendingTask>(isDelayedUntil);
   /** Ready tasks blocked by a concurrency key. */
   readonly #parked = new ParkedTasks();
+  readonly throttled = new ThrottledTasks();
   readonly serialOrder = new SerialOrder();
   readonly shares = new FairShares();
   readonly #onQueue: (readyQueue: ReadyQueue) => void;
@@ -85,6 +87,7 @@ export class TaskBacklog {
     if (task.stage === 'delayed' && readyQueue !== undefined) readyQueue.delayed -= 1;
     if (task.stage === 'parked' && readyQueue !== undefined) readyQueue.parked -= 1;
     if (task.stage === 'parked' && task.parkedUnder !== undefined) this.#parked.remove(task, task.parkedUnder);
+    if (task.stage === 'parked') this.throttled.remove(task);
     task.stage = 'away';
     this.serialOrder.remove(task);
   }
@@ -103,22 +106,34 @@ export class TaskBacklog {
     if (readyQueue !== undefined) readyQueue.parked += 1;
   }
 
+  /** Parks a task taken from its ready queue until the rate limit or hold of `key` lets it pass. */
+  throttle(task: PendingTask, key: string): void {
+    task.stage = 'parked';
+    this.throttled.add(task, key);
+    const readyQueue = this.#findQueue(task);
+    if (readyQueue !== undefined) readyQueue.parked += 1;
+  }
+
+  /** Whether a worker will eventually take the task. */
+  canStart(task: PendingTask, isHeld: UnparkOptions['isHeld']): boolean {
+    const readyQueue = this.#findQueue(task);
+    return readyQueue?.isServed === true && !isHeld(readyQueue.requirements.queue);
+  }
+
   /** Returns the first tasks parked under `key` to their ready queues. */
   unpark(key: string, { countMax, isHeld, now }: UnparkOptions): void {
     if (isSerialKey(key)) return this.serialOrder.recheck(key);
-    const canStart = (task: PendingTask) => {
-      const readyQueue = this.#findQueue(task);
-      return readyQueue?.isServed === true && !isHeld(readyQueue.requirements.queue);
-    };
-    for (const task of this.#parked.take(key, countMax, canStart)) this.#resume(task, now);
+    const canStart = (task: PendingTask) => this.canStart(task, isHeld);
+    for (const task of this.#parked.take(key, countMax, canStart)) this.resume(task, now);
   }
 
   /** Returns the serial tasks that are next for their key to their ready queues. */
   unparkSerial(hasRoom: (key: string) => boolean, now: number): void {
-    for (const task of this.serialOrder.takeNext(hasRoom)) this.#resume(task, now);
+    for (const task of this.serialOrder.takeNext(hasRoom)) this.resume(task, now);
   }
 
-  #resume(task: PendingTask, now: number): void {
+  /** Returns a parked task to its ready queue. */
+  resume(task: PendingTask, now: number): void {
     const readyQueue = this.#findQueue(task);
     if (readyQueue !== undefined) readyQueue.parked -= 1;
     task.stage = 'away';

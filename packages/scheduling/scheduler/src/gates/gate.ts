@@ -22,6 +22,8 @@ export interface Gate {
   ofQueue(requirements: TaskRequirements): readonly Allowance[];
   /** Returns the limits on one task with keys. */
   ofTask?(task: PendingTask): readonly Allowance[];
+  /** Reports the parked tasks that wait for this gate. Those that no gate reports count as `key_limited`. */
+  forEachParked?(visit: (task: PendingTask, code: Allowance['code']) => void): void;
 }
 
 /** The number of tasks with keys that are inspected per ready queue. */

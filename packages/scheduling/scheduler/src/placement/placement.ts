@@ -4,6 +4,8 @@ import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { Contenders } from '../fairness/contenders.ts';
 import type { FairShares } from '../fairness/fair-shares.ts';
+import type { RateGate } from '../gates/rate-gate.ts';
+import type { Charge } from '../gates/token-buckets.ts';
 import type { PrefetchLimits, WorkerLoad } from './worker-load.ts';
 
 /** The limits of one plan. */
@@ -21,6 +23,8 @@ export interface Decision {
   readonly unstarted?: string;
   /** Set if it may be assigned in a batch, which records only its id. */
   readonly batch?: 'possible';
+  /** What it takes from rate limits, if anything. */
+  readonly charges?: readonly Charge[];
 }
 
 /** The inputs of a plan: the ready queues, the live workers and the concurrency limits. */
@@ -30,6 +34,7 @@ export interface PlacementInput {
   readonly shares: FairShares;
   /** The remaining capacity of each limited queue. Other queues are limited only by worker slots. */
   readonly rooms: ReadonlyMap<string, number>;
+  readonly rates: RateGate;
   /** Returns the remaining capacity of a key. */
   readonly roomOfKey: (key: string) => number;
   /** Whether the task is next for one of its serial keys. */
@@ -47,6 +52,8 @@ export interface Plan {
   readonly decisions: readonly Decision[];
   /** Removed from their queues, so that the tasks behind them can proceed. */
   readonly parked: readonly Parked[];
+  /** The number of tasks that were set aside for the rate limit or hold of a key. */
+  readonly throttled: number;
   readonly room: 'none' | 'left';
 }
 
@@ -59,36 +66,59 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
   const room = totalRoom(input.workers, limits, now);
   const readyQueues = [...input.readyQueues];
   const needSlots = readyQueues.every(({ ready, requirements }) => ready === 0 || requirements.prefetch !== 'no_slot');
-  if (room === 0 && needSlots) return { decisions: [], parked: [], room: 'none' };
+  if (room === 0 && needSlots) return { decisions: [], parked: [], throttled: 0, room: 'none' };
   const rooms = new Map(input.rooms);
   const keys = new KeyRooms(input);
   const parked: Parked[] = [];
   const open = openQueues(
     readyQueues.filter(({ requirements }) => rooms.get(requirements.queue) !== 0),
-    input.shares,
+    input,
   );
+  const { rates } = input;
+  let throttled = 0;
   const decisions: Decision[] = [];
   while (decisions.length < limits.decisionsMax) {
     const { first } = open;
     const head = first?.peek();
     if (first === undefined || head === undefined) break;
-    const { queue, prefetch } = first.readyQueue.requirements;
-    const left = rooms.get(queue);
-    const load = left === 0 ? undefined : first.leastLoaded.next();
-    const key = load === undefined ? undefined : keys.findBlocking(head);
-    if (load === undefined) open.skipFirst();
-    else if (key !== undefined) {
-      parked.push({ task: first.readyQueue.take() as PendingTask, key });
-      open.settle();
+    const { readyQueue } = first;
+    const { requirements } = readyQueue;
+    const left = rooms.get(requirements.queue);
+    const isClosed = left === 0 || rates.isClosed(requirements, head);
+    const load = isClosed ? undefined : first.leastLoaded.next();
+    if (load === undefined) {
+      if (!isClosed && (rates.isLimited(requirements) || rates.hasLimitedKey(head))) stopPrefetching(readyQueue);
+      open.skipFirst();
+      continue;
+    }
+    const key = keys.findBlocking(head);
+    const slowKey = key === undefined ? rates.findBlocking(head) : undefined;
+    if (key !== undefined) parked.push({ task: readyQueue.take() as PendingTask, key });
+    else if (slowKey !== undefined) {
+      rates.throttle(readyQueue.take() as PendingTask, slowKey);
+      throttled += 1;
     } else {
       keys.take(head);
-      decisions.push(reserve(first.readyQueue, load));
+      decisions.push(withCharges(reserve(readyQueue, load), rates.charge(requirements, head)));
       input.shares.serve(head);
-      if (left !== undefined && prefetch !== 'no_slot') rooms.set(queue, left - 1);
-      open.settle();
+      if (left !== undefined && requirements.prefetch !== 'no_slot') rooms.set(requirements.queue, left - 1);
     }
+    open.settle();
   }
-  return { decisions, parked, room: decisions.length < Math.min(room, limits.decisionsMax) ? 'left' : 'none' };
+  const hasRoomLeft = decisions.length < Math.min(room, limits.decisionsMax);
+  return { decisions, parked, throttled, room: hasRoomLeft ? 'left' : 'none' };
+}
+
+/** A rate-limited task needs a free slot, which it would never get while later tasks are queued at its workers. */
+function stopPrefetching({ workers }: ReadyQueue): void {
+  for (const load of workers) load.prefetch = 0;
+}
+
+/** A charged task gets an assignment of its own, because the usage of its buckets is written with it. */
+function withCharges(decision: Decision, charges: readonly Charge[]): Decision {
+  if (charges.length === 0) return decision;
+  const { batch: _, ...single } = decision;
+  return { ...single, charges };
 }
 
 /** Tracks the remaining capacity of each key during one plan. */
@@ -141,9 +171,10 @@ class OpenQueue {
 
 /**
  * While tenants compete, their tasks are not prefetched. Queued tasks would count towards a share without holding a
- * slot, and the tenant with the longer tasks would get most of the slots.
+ * slot, and the tenant with the longer tasks would get most of the slots. Nor are rate-limited tasks, which could
+ * then start in a bunch.
  */
-function openQueues(readyQueues: readonly ReadyQueue[], shares: FairShares): Contenders<OpenQueue> {
+function openQueues(readyQueues: readonly ReadyQueue[], { shares, rates }: PlacementInput): Contenders<OpenQueue> {
   const open = readyQueues.filter(({ ready, workers, isPaused }) => ready > 0 && workers.length > 0 && !isPaused);
   const contested = shares.findContested(open);
   return new Contenders(
@@ -151,7 +182,8 @@ function openQueues(readyQueues: readonly ReadyQueue[], shares: FairShares): Con
       const { prefetch } = readyQueue.requirements;
       const pool = contested.size === 0 ? undefined : readyQueue.peek()?.tenant?.account.pool;
       const isContested = prefetch === 'allowed' && pool !== undefined && contested.has(pool);
-      return new OpenQueue(readyQueue, isContested ? 'never' : prefetch);
+      const isLimited = prefetch === 'allowed' && rates.isLimited(readyQueue.requirements);
+      return new OpenQueue(readyQueue, isContested || isLimited ? 'never' : prefetch);
     }),
   );
 }

@@ -64,7 +64,6 @@ export function surveyQueues({
     survey.ready += ready;
     survey.delayed += delayed;
     survey.held += parked;
-    if (parked > 0) block(survey, 'key_limited', parked);
     if (ready === 0) continue;
     if (isHeld || readyQueue.isPaused) {
       block(survey, isHeld ? 'queue_paused' : 'handler_paused', ready);
@@ -74,6 +73,18 @@ export function surveyQueues({
     survey.readySince = Math.min(survey.readySince ?? readySince, readySince);
     const reason = findBlockingReason(readyQueue, loads, gates);
     if (reason !== 'next_in_line') block(survey, reason, ready);
+  }
+  const explained = new Map<QueueSurvey, number>();
+  for (const gate of gates) {
+    gate.forEachParked?.(({ requirements }, code) => {
+      const survey = ensureSurvey(requirements?.queue ?? '');
+      block(survey, code, 1);
+      explained.set(survey, (explained.get(survey) ?? 0) + 1);
+    });
+  }
+  for (const survey of found.values()) {
+    const rest = survey.held - (explained.get(survey) ?? 0);
+    if (rest > 0) block(survey, 'key_limited', rest);
   }
   return [...found.values()];
 }

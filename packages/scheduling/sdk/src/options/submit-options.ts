@@ -43,6 +43,11 @@ export interface TaskOptions {
    * how many tasks with the same key run concurrently. Tasks with the same `serial:` key run one at a time, in order.
    */
   readonly keys?: readonly string[];
+  /**
+   * What each start of the task takes from the rate limit of a key, by key or family: `{ 'llm:acme': 1800 }`. Each name must
+   * match one of `keys`. Default: 1.
+   */
+  readonly cost?: Readonly<Record<string, number>>;
   /** A deduplication key, such as `invoice-42`: at most one unfinished task has it. */
   readonly unique?: UniqueOptions | string;
   /** Debounces by key: the last payload always runs, and two runs of a key never overlap. */

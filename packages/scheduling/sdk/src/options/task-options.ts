@@ -96,6 +96,12 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
       return keys?.length === 0 ? undefined : keys;
     },
   },
+  cost: {
+    description: 'What each start takes from the rate limit of a key, by key or family; 1 by default.',
+    schema: (z) => z.record(z.string(), z.int()),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.cost,
+  },
   unique: {
     description: 'Deduplication key: at most one unfinished task has it.',
     schema: (z) =>

@@ -26,6 +26,7 @@ import {
   validateSpec,
   type Work,
 } from '@reeve/tasks';
+import { parseCost } from '../options/cost.ts';
 import { withDebounce } from '../options/debounce.ts';
 import { isFanOut, toFanOutRequest } from '../options/fan-out.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
@@ -107,9 +108,17 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   // A null value passes this test and is rejected by its parser.
   const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
   const fair = fairnessKey === undefined ? undefined : { fairnessKey: parseFairnessKey(fairnessKey) };
-  if (isPlain && tags === undefined && notify === undefined && retryOf === undefined) return fair;
+  if (isPlain && task.cost === undefined && tags === undefined && notify === undefined && retryOf === undefined)
+    return fair;
   const found = { ...parseTags(tags), ...parseNotify(notify), ...parseRetryOf(task) };
-  return Object.assign(parseKeys(keys ?? []), parseUnique(unique, work), parseDemands(task), found, fair);
+  return Object.assign(
+    parseKeys(keys ?? []),
+    parseCost(task),
+    parseUnique(unique, work),
+    parseDemands(task),
+    found,
+    fair,
+  );
 }
 
 function parseFairnessKey(key: unknown): string {

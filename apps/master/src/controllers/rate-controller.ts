@@ -1,0 +1,140 @@
+import { type Clock, chunk } from '@reeve/base';
+import type { Coordination, TransactionPart } from '@reeve/client';
+import type { Decision, RateGate } from '@reeve/scheduler';
+import { type PrimaryStore, ThrottleReader } from '@reeve/task-store';
+import { encodeThrottle, type Layout, type Refusal, throttlePath } from '@reeve/tasks';
+import type { Controller } from './controller.ts';
+import type { HoldController } from './hold-controller.ts';
+
+/** Records that are deleted before waiting assignments get a turn. */
+const DELETES_PER_TURN = 500;
+
+type Refusals = readonly (Refusal | undefined)[];
+
+/** Writes assignments, each in one transaction with the operations that `extraParts` returns for it. */
+type WriteAssignments = (extraParts?: (decision: Decision) => readonly TransactionPart[]) => Promise<Refusals>;
+
+export interface RateControllerOptions {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly store: PrimaryStore;
+  readonly clock: Clock;
+  readonly gate: RateGate;
+  readonly holds: HoldController;
+}
+
+/**
+ * Keeps rate limits exact across terms. It stores the usage of slow token buckets together with the assignments that cause
+ * it, restores usage and holds at the start of a term, and deletes the records of buckets that are full again.
+ */
+export class RateController implements Controller {
+  /** The scheduler's periodic pass is often enough. */
+  readonly dueAt = undefined;
+  readonly #options: RateControllerOptions;
+  /** The ids of the buckets whose znodes exist. */
+  readonly #stored = new Set<string>();
+  #lastWrite: Promise<unknown> = Promise.resolve();
+  #hasStarted = false;
+
+  constructor(options: RateControllerOptions) {
+    this.#options = options;
+    options.gate.isRestoring = true;
+  }
+
+  changed(): void {}
+
+  work(): (() => Promise<void>) | undefined {
+    if (!this.#hasStarted) {
+      this.#hasStarted = true;
+      return () => this.#restore();
+    }
+    const { gate, clock } = this.#options;
+    const full = gate.buckets.forgetFull(clock.now()).filter((id) => this.#stored.has(id));
+    return full.length === 0 ? undefined : () => this.#delete(full);
+  }
+
+  /** Writes assignments with the usage that they cause, and then confirms or refunds their charges. */
+  async assign(decisions: readonly Decision[], write: WriteAssignments): Promise<Refusals> {
+    if (decisions.every(({ charges }) => charges === undefined)) return write();
+    const { gate, clock } = this.#options;
+    const isStored = this.#buildRecords(decisions).size > 0;
+    const refusals = await (isStored ? this.#inTurn(() => this.#writeWithRecords(decisions, write)) : write());
+    const now = clock.now();
+    for (const [at, { charges = [] }] of decisions.entries()) {
+      for (const charge of charges) {
+        if (refusals[at] === undefined) gate.buckets.settle(charge, now);
+        else gate.refund(charge);
+      }
+    }
+    return refusals;
+  }
+
+  async #writeWithRecords(decisions: readonly Decision[], write: WriteAssignments): Promise<Refusals> {
+    const records = this.#buildRecords(decisions);
+    // Created beforehand, because any of the assignments may be refused.
+    const missing = [...records].filter(([id]) => !this.#stored.has(id));
+    await this.#options.store.write({ items: missing, toParts: ([, record]) => [{ op: 'create', ...record }] });
+    for (const [id] of missing) this.#stored.add(id);
+    const refusals = await write(({ charges = [] }) =>
+      charges.flatMap(({ bucketId }) => {
+        const record = records.get(bucketId);
+        return record === undefined ? [] : [{ op: 'setData' as const, ...record }];
+      }),
+    );
+    // An operator may have deleted a record. It is created again for the next assignment.
+    const lost = decisions.filter((_, at) => refusals[at]?.code === 'no_node').flatMap(({ charges = [] }) => charges);
+    const found = await this.#reader().readUsage(lost.map(({ bucketId }) => bucketId));
+    for (const [at, { bucketId }] of lost.entries()) if (found[at] === undefined) this.#stored.delete(bucketId);
+    return refusals;
+  }
+
+  #buildRecords(decisions: readonly Decision[]): ReadonlyMap<string, { path: string; data: Buffer }> {
+    const { gate, clock, layout } = this.#options;
+    const now = clock.now();
+    const records = new Map<string, { path: string; data: Buffer }>();
+    for (const id of new Set(decisions.flatMap(({ charges = [] }) => charges.map(({ bucketId }) => bucketId)))) {
+      const usage = gate.buckets.toStore(id, now);
+      if (usage !== undefined) records.set(id, { path: throttlePath(layout, id), data: encodeThrottle(usage) });
+    }
+    return records;
+  }
+
+  async #restore(): Promise<void> {
+    const { gate, holds, clock } = this.#options;
+    const reader = this.#reader();
+    const [found, ids] = await Promise.all([reader.readHolds(), reader.listBuckets()]);
+    for (const hold of found) holds.add(hold);
+    const usages = await reader.readUsage(ids);
+    const now = clock.now();
+    for (const [at, id] of ids.entries()) {
+      const usage = usages[at];
+      this.#stored.add(id);
+      if (usage !== undefined) gate.restore(id, usage, now);
+    }
+    gate.isRestoring = false;
+    const damaged = ids.filter((id) => !gate.buckets.has(id));
+    await this.#delete(damaged);
+  }
+
+  async #delete(ids: readonly string[]): Promise<void> {
+    const { gate, store, layout } = this.#options;
+    for (const some of chunk(ids, DELETES_PER_TURN)) {
+      await this.#inTurn(() => {
+        // A bucket may have been used again meanwhile.
+        const items = some.filter((id) => !gate.buckets.has(id) && this.#stored.delete(id));
+        return store.write({ items, toParts: (id) => [{ op: 'delete', path: throttlePath(layout, id) }] });
+      });
+    }
+  }
+
+  /** Runs the writes of records one at a time, so that an earlier usage never overwrites a later one. */
+  #inTurn<T>(write: () => Promise<T>): Promise<T> {
+    const result = this.#lastWrite.then(write);
+    this.#lastWrite = result;
+    return result;
+  }
+
+  #reader(): ThrottleReader {
+    return new ThrottleReader(this.#options.client, this.#options.layout);
+  }
+}

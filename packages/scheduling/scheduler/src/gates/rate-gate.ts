@@ -1,0 +1,222 @@
+import {
+  costOfKey,
+  findKeyBucket,
+  findSharedBuckets,
+  NO_RATE_LIMITS,
+  parseBucketId,
+  type Rate,
+  type RateBucket,
+  type RateLimits,
+  type RateTarget,
+  type RateUsage,
+  type TaskRequirements,
+  TOKEN_EPSILON,
+  waitForTokens,
+} from '@reeve/tasks';
+import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
+import type { TaskBacklog } from '../backlog/task-backlog.ts';
+import type { ConcurrencyCounts } from '../placement/concurrency-counts.ts';
+import type { Allowance, Gate } from './gate.ts';
+import { type Charge, TokenBuckets } from './token-buckets.ts';
+
+/** A released task may not start after all. Its key is checked again after this time, so that the tokens get used. */
+const RECHECK_MS = 1_000;
+
+const NEVER = Number.POSITIVE_INFINITY;
+const NONE: readonly never[] = [];
+
+export interface RateGateOptions {
+  readonly backlog: TaskBacklog;
+  /** The start of the term. */
+  readonly now: number;
+  readonly concurrency: Pick<ConcurrencyCounts, 'isPaused' | 'free'>;
+}
+
+/**
+ * Enforces rate limits and the holds of keys. The limit of a queue or handler closes whole ready queues. A task that is
+ * blocked by a key is set aside, so that it delays no other key.
+ */
+export class RateGate implements Gate {
+  readonly buckets: TokenBuckets;
+  readonly #options: RateGateOptions;
+  /** The end of each key's hold. */
+  readonly #holds = new Map<string, number>();
+  #limits = NO_RATE_LIMITS;
+  #hasSharedLimits = false;
+  /** When the first ready queue that the last plan found closed opens again. */
+  #opensAt = NEVER;
+  #now: number;
+  /** While the holds and usage of earlier terms are being read, the tasks that they may apply to wait. */
+  isRestoring = false;
+
+  constructor(options: RateGateOptions) {
+    this.#options = options;
+    this.#now = options.now;
+    this.buckets = new TokenBuckets(options.now);
+  }
+
+  /** When a blocked task may be able to start. */
+  get dueAt(): number | undefined {
+    const dueAt = Math.min(this.#opensAt, this.#options.backlog.throttled.dueAt ?? NEVER);
+    return dueAt === NEVER ? undefined : dueAt;
+  }
+
+  setLimits(limits: RateLimits): void {
+    if (limits === this.#limits) return;
+    this.#limits = limits;
+    this.#hasSharedLimits = limits.queue.size + limits.handler.size > 0;
+    this.buckets.changeRates((target) => this.#findRate(target), this.#now);
+    this.#options.backlog.throttled.checkAll();
+  }
+
+  /** Sets the end of a key's hold, or removes the hold. */
+  setHold(key: string, until: number | undefined): void {
+    if (until === undefined) this.#holds.delete(key);
+    else this.#holds.set(key, until);
+    this.#options.backlog.throttled.checkBy(key, until ?? 0);
+  }
+
+  /** Applies the usage that an earlier term stored. */
+  restore(bucketId: string, usage: RateUsage, now: number): void {
+    const target = parseBucketId(bucketId);
+    if (target !== undefined)
+      this.buckets.restore({ ...target, rate: this.#findRate(target) ?? usage.rate }, usage, now);
+  }
+
+  /** Starts a plan at `now`, and returns the tasks whose keys have tokens again to their ready queues. */
+  wake(now: number): void {
+    this.#now = now;
+    this.#opensAt = NEVER;
+    const { throttled } = this.#options.backlog;
+    for (let key = throttled.takeDue(now); key !== undefined; key = throttled.takeDue(now)) this.#release(key);
+  }
+
+  /** Whether the queue or handler has a rate limit. Such tasks must start when they are assigned. */
+  isLimited(requirements: TaskRequirements): boolean {
+    return this.#sharedBuckets(requirements).length > 0;
+  }
+
+  /** Whether one of the task's keys has a rate limit. */
+  hasLimitedKey({ keys }: PendingTask): boolean {
+    return this.#limits.key.size > 0 && keys.some((key) => findKeyBucket(this.#limits, key) !== undefined);
+  }
+
+  /** Whether a ready queue, whose first task is `head`, must wait. */
+  isClosed(requirements: TaskRequirements, head: PendingTask): boolean {
+    const buckets = this.#sharedBuckets(requirements);
+    if (this.isRestoring) return buckets.length > 0 || head.keys.length > 0;
+    let waitMs = 0;
+    for (const bucket of buckets) waitMs = Math.max(waitMs, this.#waitMs(bucket, 1));
+    if (waitMs > 0) this.#opensAt = Math.min(this.#opensAt, this.#now + waitMs);
+    return waitMs > 0;
+  }
+
+  /** Returns the key whose rate limit or hold blocks the task for longest. */
+  findBlocking(task: PendingTask): string | undefined {
+    if (this.#limits.key.size + this.#holds.size === 0) return undefined;
+    let blocking: string | undefined;
+    let longest = 0;
+    for (const key of task.keys) {
+      const waitMs = Math.max(this.#keyWaitMs(task, key), this.#mustYield(task, key) ? 1 : 0);
+      if (waitMs > longest) [blocking, longest] = [key, waitMs];
+    }
+    return blocking;
+  }
+
+  /** Sets aside a task that was taken from its ready queue because `findBlocking` returned `key`. */
+  throttle(task: PendingTask, key: string): void {
+    const { backlog, concurrency } = this.#options;
+    backlog.throttle(task, key);
+    const waitMs = this.#keyWaitMs(task, key);
+    if (waitMs > 0) backlog.throttled.checkBy(key, this.#now + waitMs);
+    // The task may have been unparked for the concurrency limit of another key, whose room is still unused.
+    for (const other of task.keys) if (other !== key) concurrency.free(other);
+  }
+
+  /** Takes a task's cost from all its buckets. */
+  charge(requirements: TaskRequirements, { keys, cost }: PendingTask): readonly Charge[] {
+    if (!this.#hasSharedLimits && this.#limits.key.size === 0) return NONE;
+    const charges = this.#sharedBuckets(requirements).map((bucket) => this.buckets.charge(bucket, 1, this.#now));
+    for (const key of keys) {
+      const bucket = findKeyBucket(this.#limits, key);
+      const amount = costOfKey(cost, key);
+      if (bucket !== undefined && amount > 0) charges.push(this.buckets.charge(bucket, amount, this.#now));
+    }
+    return charges;
+  }
+
+  /** Returns the tokens of an assignment that was refused. */
+  refund(charge: Charge): void {
+    const bucket = this.buckets.refund(charge);
+    if (bucket?.kind === 'key') this.#options.backlog.throttled.checkBy(bucket.name, 0);
+  }
+
+  ofQueue(requirements: TaskRequirements): readonly Allowance[] {
+    return this.#sharedBuckets(requirements).map((bucket) => this.#toAllowance(bucket, 1));
+  }
+
+  ofTask({ keys, cost }: PendingTask): readonly Allowance[] {
+    return keys.flatMap((key): readonly Allowance[] => {
+      if (this.#heldMs(key) > 0) return [{ code: 'key_held', name: key, room: 0 }];
+      const bucket = findKeyBucket(this.#limits, key);
+      return bucket === undefined ? NONE : [this.#toAllowance(bucket, costOfKey(cost, key))];
+    });
+  }
+
+  forEachParked(visit: (task: PendingTask, code: Allowance['code']) => void): void {
+    const { throttled } = this.#options.backlog;
+    throttled.forEach((task, key) => void visit(task, this.#heldMs(key) > 0 ? 'key_held' : 'key_rate_limited'));
+  }
+
+  /** Releases as many of a key's tasks as its bucket can pay for, and sets the timer for the next one. */
+  #release(key: string): void {
+    const { backlog, concurrency } = this.#options;
+    const { throttled } = backlog;
+    const heldMs = this.#heldMs(key);
+    const bucket = findKeyBucket(this.#limits, key);
+    const used = bucket === undefined ? 0 : this.buckets.used(bucket, this.#now);
+    let released = 0;
+    for (let task = throttled.first(key); task !== undefined; task = throttled.first(key)) {
+      const cost = costOfKey(task.cost, key);
+      const waitMs = Math.max(heldMs, bucket ? waitForTokens(bucket.rate, { used: used + released, cost }) : 0);
+      if (waitMs > 0) return throttled.checkBy(key, this.#now + Math.min(waitMs, released > 0 ? RECHECK_MS : NEVER));
+      if (backlog.canStart(task, (queue) => concurrency.isPaused(queue))) released += cost;
+      backlog.resume(task, this.#now);
+      concurrency.free(key);
+    }
+  }
+
+  /** Whether an earlier task is saving up for a higher cost, which cheaper tasks would postpone for ever. */
+  #mustYield(task: PendingTask, key: string): boolean {
+    const first = this.#options.backlog.throttled.first(key);
+    const cost = costOfKey(task.cost, key);
+    return first !== undefined && cost > 0 && costOfKey(first.cost, key) > cost && goesFirst(first, task);
+  }
+
+  #keyWaitMs({ cost }: PendingTask, key: string): number {
+    const bucket = findKeyBucket(this.#limits, key);
+    return Math.max(this.#heldMs(key), bucket === undefined ? 0 : this.#waitMs(bucket, costOfKey(cost, key)));
+  }
+
+  #heldMs(key: string): number {
+    return Math.max(0, (this.#holds.get(key) ?? 0) - this.#now);
+  }
+
+  #waitMs(bucket: RateBucket, cost: number): number {
+    return waitForTokens(bucket.rate, { used: this.buckets.used(bucket, this.#now), cost });
+  }
+
+  #toAllowance(bucket: RateBucket, cost: number): Allowance {
+    const { kind, name, rate } = bucket;
+    const room = Math.max(0, rate.burst - this.buckets.used(bucket, this.#now) + TOKEN_EPSILON);
+    return { code: `${kind}_rate_limited`, name, room, cost: Math.min(cost, rate.burst) };
+  }
+
+  #sharedBuckets(requirements: TaskRequirements): readonly RateBucket[] {
+    return this.#hasSharedLimits ? findSharedBuckets(this.#limits, requirements) : NONE;
+  }
+
+  #findRate({ kind, name }: RateTarget): Rate | undefined {
+    return kind === 'key' ? findKeyBucket(this.#limits, name)?.rate : this.#limits[kind].get(name);
+  }
+}

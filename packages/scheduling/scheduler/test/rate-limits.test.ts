@@ -1,0 +1,191 @@
+import { describe, expect, test } from '@jest/globals';
+import { NO_RATE_LIMITS, parseRate, type Rate, type RateTarget, type TaskSpec } from '@reeve/tasks';
+import { idOf, workerOf } from '../../tasks/test/fixtures.ts';
+import { FakeTree, limits } from './fake-tree.ts';
+
+/** Long after the takeover, when no bucket has inherited usage. */
+const START = 100_000;
+
+const rateOf = (text: string, burst?: number): Rate => ({ ...(parseRate(text) as Rate), ...(burst && { burst }) });
+
+/** A primary with one worker, whose assignments are written at once. */
+class Stage extends FakeTree {
+  /** The start time of each task after `START`, by its number. */
+  readonly starts = new Map<number, number>();
+  #now = START;
+
+  constructor(rates: readonly (readonly [RateTarget['kind'], string, Rate])[], slots = 100) {
+    super();
+    this.worker('w', { slots, queues: ['default', 'mail'], handlers: [...workerOf().handlers, 'resize'] });
+    this.limit(rates);
+  }
+
+  limit(rates: readonly (readonly [RateTarget['kind'], string, Rate])[]): void {
+    const of = (wanted: string) =>
+      new Map(rates.flatMap(([kind, name, rate]) => (kind === wanted ? [[name, rate]] : [])));
+    this.state.rates.setLimits({ queue: of('queue'), handler: of('handler'), key: of('key') });
+  }
+
+  add(count: number, spec: Partial<TaskSpec> = {}): this {
+    for (let i = 0; i < count; i += 1) this.submit(idOf(this.specs.size), spec);
+    this.read();
+    return this;
+  }
+
+  /** Plans only when the state asks for it, as a master does, and returns the start times by task number. */
+  run(untilMs: number): readonly (number | undefined)[] {
+    for (;;) {
+      const { decisions } = this.state.plan(limits, this.#now);
+      for (const { taskId, charges = [] } of decisions) {
+        this.assign(taskId, 'w');
+        for (const charge of charges) this.state.rates.buckets.settle(charge, this.#now);
+        this.finish(taskId, 'w');
+        this.starts.set([...this.specs.keys()].indexOf(taskId), this.#now - START);
+      }
+      if (decisions.length > 0) continue;
+      const dueAt = this.state.dueAt ?? Number.POSITIVE_INFINITY;
+      this.#now = Math.min(dueAt, START + untilMs);
+      if (dueAt > START + untilMs) return Array.from(this.specs, (_, at) => this.starts.get(at));
+    }
+  }
+}
+
+describe('the rate limit of a queue or handler', () => {
+  test('starts the burst at once and the rest evenly, without delaying other queues', () => {
+    const stage = new Stage([['queue', 'mail', rateOf('10/s', 2)]]).add(4, { queue: 'mail' }).add(1);
+    expect(stage.run(1_000)).toEqual([0, 0, 100, 200, 0]);
+    expect(stage.state.dueAt).toBeUndefined();
+  });
+
+  test('takes nothing from one bucket while another is empty', () => {
+    const work = { kind: 'handler', handler: 'resize', payload: null } as const;
+    const stage = new Stage([
+      ['queue', 'mail', rateOf('1/h')],
+      ['handler', 'resize', rateOf('2/m', 2)],
+    ]);
+    stage.add(3, { queue: 'mail', work }).add(2, { work });
+    expect(stage.run(60_000)).toEqual([0, undefined, undefined, 0, 30_000]);
+  });
+
+  test('is refunded for a refused write, and does not refill while a write is stalled', () => {
+    const { state } = new Stage([['queue', 'default', rateOf('10/s', 1)]]).add(2);
+    const [refused] = state.plan(limits, START).decisions.flatMap(({ charges = [] }) => charges);
+    if (refused !== undefined) state.rates.refund(refused);
+    state.release(idOf(0), { code: 'no_node', part: 0 }, START);
+    const [stalled] = state.plan(limits, START).decisions.flatMap(({ charges = [] }) => charges);
+    expect(state.plan(limits, START + 5_000).decisions).toEqual([]);
+    if (stalled !== undefined) state.rates.buckets.settle(stalled, START + 5_000);
+    expect([5_049, 5_050].map((ms) => state.plan(limits, START + ms).decisions.length)).toEqual([0, 1]);
+  });
+
+  test('gets the next free slot of a worker that prefetches later tasks', () => {
+    const stage = new Stage([['queue', 'mail', rateOf('10/s')]], 1).add(2_000);
+    for (let ms = 0; ms < 1_000; ms += 1) {
+      for (const { taskId } of stage.state.plan({ ...limits, decisionsMax: 1 }, START + ms).decisions) {
+        stage.assign(taskId, 'w');
+        if (ms < 999) stage.finish(taskId, 'w');
+      }
+    }
+    expect(stage.state.plan({ ...limits, decisionsMax: 1 }, START + 999).decisions).toHaveLength(1);
+    stage.add(1, { queue: 'mail', priority: 1 });
+    expect(stage.state.plan(limits, START + 999).decisions).toEqual([]);
+  });
+});
+
+describe('the rate limit of a key', () => {
+  const api = ['key', 'api', rateOf('1/m')] as const;
+
+  test('applies to each value separately, and an override replaces that of the family', () => {
+    const stage = new Stage([api, ['key', 'api:vip', rateOf('1/s')]]);
+    for (const value of ['a', 'b', 'vip']) stage.add(2, { keys: [`api:${value}`] });
+    expect(stage.run(100_000)).toEqual([0, 60_000, 0, 60_000, 0, 1_000]);
+  });
+
+  test('starts a cost above the burst on a full bucket, ahead of cheaper later tasks, and leaves debt', () => {
+    const keys = ['llm:a'];
+    const stage = new Stage([['key', 'llm', rateOf('10/s', 10)]]);
+    stage.add(1, { keys, cost: { 'llm:a': 4 } }).add(1, { keys, cost: { llm: 30 } });
+    expect(
+      stage
+        .add(1, { keys })
+        .add(1, { keys, cost: { llm: 0 } })
+        .run(10_000),
+    ).toEqual([0, 400, 2_500, 0]);
+  });
+
+  test('lets a cheap task start as soon as the expensive one before it is cancelled', () => {
+    const keys = ['llm:a'];
+    const stage = new Stage([['key', 'llm', rateOf('10/d', 10)]]).add(2, { keys, cost: { llm: 9 } }).add(1, { keys });
+    stage.run(5);
+    stage.created(stage.layout.cancel(idOf(1)));
+    expect(stage.run(10)).toEqual([0, undefined, 5]);
+  });
+
+  test('keeps the order of a serial key, and works beside a concurrency limit', () => {
+    const stage = new Stage([api]);
+    stage.state.limitKeys(new Map([['api', { atOnce: 1 }]]));
+    stage
+      .add(2, { keys: ['api:a', 'serial:x'] })
+      .add(1, { keys: ['serial:x'] })
+      .add(3, { keys: ['api:b'] });
+    expect(stage.run(200_000)).toEqual([0, 60_000, 60_000, 0, 60_000, 120_000]);
+  });
+
+  test('applies a raised or removed limit to waiting tasks', () => {
+    const stage = new Stage([['key', 'api', rateOf('1/d')]]).add(4, { keys: ['api:a'] });
+    stage.run(500);
+    stage.limit([['key', 'api', rateOf('1/s')]]);
+    stage.run(1_500);
+    stage.state.rates.setLimits(NO_RATE_LIMITS);
+    expect(stage.run(2_000)).toEqual([0, 1_000, 1_500, 1_500]);
+  });
+
+  test('forgets a bucket once it is full again', () => {
+    const stage = new Stage([api]).add(1, { keys: ['api:a'] });
+    stage.run(0);
+    const { buckets } = stage.state.rates;
+    expect([59_999, 60_000].map((ms) => buckets.forgetFull(START + ms))).toEqual([[], ['key:api:a']]);
+  });
+});
+
+test('a hold blocks only its key, until it ends or is removed', () => {
+  const stage = new Stage([]);
+  for (const value of ['a', 'b', 'c']) stage.add(1, { keys: [`api:${value}`] });
+  stage.state.rates.setHold('api:a', START + 700);
+  stage.state.rates.setHold('api:b', START + 9_000);
+  stage.run(1_000);
+  stage.state.rates.setHold('api:b', undefined);
+  expect(stage.run(2_000)).toEqual([700, 1_000, 0]);
+});
+
+test('a new primary delays an unused bucket by one second, and a stored one by its usage', () => {
+  const stage = new Stage([]);
+  const rate = rateOf('1/h');
+  stage.takeOver(START);
+  stage.worker('w');
+  stage.limit([['key', 'api', rate]]);
+  stage.state.rates.restore('key:api:used', { used: 1, at: START - 600_000, rate }, START);
+  stage.add(1, { keys: ['api:used'] }).add(1, { keys: ['api:unused'] });
+  expect(stage.run(3_600_000)).toEqual([3_000_000, 1_000]);
+});
+
+test('blocked tasks are counted by gate, and are not demand for a fleet', () => {
+  const stage = new Stage([
+    ['queue', 'mail', rateOf('1/m')],
+    ['key', 'api', rateOf('1/m')],
+  ]);
+  stage.state.rates.setHold('user:a', START + 9_000);
+  stage
+    .add(5, { queue: 'mail' })
+    .add(4, { keys: ['api:a'] })
+    .add(2, { keys: ['user:a'] });
+  stage.state.rates.wake(START);
+  expect(stage.state.readyWhere(() => true)).toBe(2);
+  stage.run(10);
+  expect(stage.state.readyWhere(() => true)).toBe(0);
+  expect(Object.fromEntries(stage.state.survey().flatMap(({ blocked }) => [...blocked]))).toEqual({
+    queue_rate_limited: 4,
+    key_rate_limited: 3,
+    key_held: 2,
+  });
+});

@@ -1,0 +1,74 @@
+import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
+import {
+  bucketOfName,
+  buckets,
+  decodeThrottle,
+  type KeyHold,
+  type Layout,
+  parseHoldName,
+  type RateUsage,
+  throttlePath,
+  unescapeName,
+} from '@reeve/tasks';
+import { readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+
+/** This many lists of up to 1 MB fit into one reply. */
+const LISTS_PER_REQUEST = 8;
+
+/** A hold and its znode. */
+export interface StoredHold extends KeyHold {
+  readonly path: string;
+}
+
+/** Reads the holds of keys and the stored usage of rate limits. */
+export class ThrottleReader {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+  readonly #options: RequestOptions | undefined;
+
+  constructor(client: Coordination, layout: Layout, options?: RequestOptions) {
+    this.#client = client;
+    this.#layout = layout;
+    this.#options = options;
+  }
+
+  /** Reads the holds of these keys, or of all keys. Some may have ended. */
+  async readHolds(keys?: ReadonlySet<string>): Promise<readonly StoredHold[]> {
+    const names = keys === undefined ? buckets : [...new Set([...keys].map(bucketOfName))];
+    return (await this.#list(this.#layout.holds, names)).flatMap(({ folder, name }) => {
+      const hold = parseHoldName(name);
+      return hold === undefined || keys?.has(hold.key) === false ? [] : [{ ...hold, path: `${folder}/${name}` }];
+    });
+  }
+
+  /** Lists the ids of the token buckets that have a record. */
+  async listBuckets(): Promise<readonly string[]> {
+    return (await this.#list(this.#layout.throttles, buckets)).map(({ name }) => unescapeName(name));
+  }
+
+  /** Reads the usage of token buckets; undefined if a record is missing or damaged. */
+  async readUsage(bucketIds: readonly string[]): Promise<readonly (RateUsage | undefined)[]> {
+    const results = await this.#readData(bucketIds.map((id) => throttlePath(this.#layout, id)));
+    return results.map((result) => ('data' in result ? decodeThrottle(result.data, result.stat.mtime) : undefined));
+  }
+
+  /** Most folders are empty, and one request can check the stats of all. */
+  async #list(parent: string, names: readonly string[]): Promise<readonly { folder: string; name: string }[]> {
+    const folders = names.map((name) => `${parent}/${name}`);
+    const stats = await this.#readData(folders);
+    const filled = folders.filter((_, at) => {
+      const result = stats[at];
+      return result !== undefined && 'stat' in result && result.stat.numChildren > 0;
+    });
+    const parts = filled.map((path): ReadPart => ({ op: 'getChildren', path }));
+    const lists = await readParts(this.#client, { parts, perRequest: LISTS_PER_REQUEST }, this.#options);
+    return lists.flatMap((list, at) =>
+      'children' in list ? list.children.map((name) => ({ folder: filled[at] as string, name })) : [],
+    );
+  }
+
+  #readData(paths: readonly string[]): ReturnType<typeof readParts> {
+    const parts = paths.map((path): ReadPart => ({ op: 'getData', path }));
+    return readParts(this.#client, { parts, perRequest: SMALL_READS_PER_REQUEST }, this.#options);
+  }
+}

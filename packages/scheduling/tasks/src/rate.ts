@@ -1,0 +1,91 @@
+import { DURATION_UNITS, parseDurationMs } from '@reeve/base';
+
+/** A rate limit: a token bucket that holds `burst` tokens and gains `limit` of them per period. */
+export interface Rate {
+  /** The number of task starts, or units of cost, per period. */
+  readonly limit: number;
+  /** The period in milliseconds, at most one day. */
+  readonly periodMs: number;
+  /** How many may start at once after an idle time. */
+  readonly burst: number;
+}
+
+/** The highest limit, burst and cost. */
+export const RATE_AMOUNT_MAX = 1_000_000_000;
+
+/** The longest period. */
+export const RATE_PERIOD_MS_MAX = DURATION_UNITS.d;
+
+const RATE = /^(\d+(?:\.\d+)?)\s*(?:\/|\sper\s)\s*(\S.*)$/i;
+const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
+  [/^(s|secs?|seconds?)$/i, 's'],
+  // Not "M", which may mean a month.
+  [/^(mins?|minutes?)$/i, 'm'],
+  [/^(h|hrs?|hours?)$/i, 'h'],
+  [/^(d|days?)$/i, 'd'],
+];
+
+/** Parses a rate such as `10/s`, `100/min` or `5/30s`. Returns the problem, phrased as advice, if it is invalid. */
+export function parseRate(text: string): Rate | string {
+  const [, count, period] = RATE.exec(text.trim()) ?? [];
+  const parsedMs = period === undefined ? undefined : parsePeriodMs(period);
+  if (parsedMs === undefined || parsedMs === 0) return 'Use a number per period, such as 10/s, 100/m, 5/30s or 1000/d.';
+  if (Number(count) === 0) return 'The number must be greater than 0. To stop tasks, pause their queue or handler.';
+  const limit = Math.max(1, Number(count));
+  const periodMs = Math.round((parsedMs * limit) / Number(count));
+  if (limit > RATE_AMOUNT_MAX) return `The number must be at most ${RATE_AMOUNT_MAX}.`;
+  if (periodMs > RATE_PERIOD_MS_MAX) return 'The period must be at most one day, as in 1000/d.';
+  return { limit, periodMs, burst: defaultBurst({ limit, periodMs }) };
+}
+
+function parsePeriodMs(text: string): number | undefined {
+  const [, count = '', word] = /^([\d.]*)\s*([a-z]+)$/i.exec(text) ?? [];
+  if (word === undefined) return parseDurationMs(text);
+  return parseDurationMs(`${count || 1}${UNIT_WORDS.find(([words]) => words.test(word))?.[1] ?? word}`);
+}
+
+/** One second's worth, or one period's if that is shorter; at least 1. */
+export function defaultBurst({ limit, periodMs }: Omit<Rate, 'burst'>): number {
+  return Math.max(1, Math.floor((limit * Math.min(1_000, periodMs)) / periodMs));
+}
+
+/** Formats a rate as `parseRate` reads it, without its burst. */
+export function formatRate({ limit, periodMs }: Omit<Rate, 'burst'>): string {
+  const [unit, ms] = Object.entries(DURATION_UNITS).findLast(([, ms]) => periodMs % ms === 0) ?? ['ms', 1];
+  return `${limit}/${periodMs === ms ? '' : periodMs / ms}${unit}`;
+}
+
+/** The tokens that were missing from a bucket at one time, and the rate that applied then. */
+export interface RateUsage {
+  /** More than the burst if a large cost has left debt. */
+  readonly used: number;
+  readonly at: number;
+  readonly rate: Rate;
+}
+
+/** Absorbs rounding errors in fractions of tokens. */
+export const TOKEN_EPSILON = 1e-7;
+
+/** Returns the tokens that are missing at `now`. After a change of the rate, debt beyond the new burst is forgiven. */
+export function usedAt({ used, at, rate: before }: RateUsage, rate: Rate, now: number): number {
+  const isSame = before.limit === rate.limit && before.periodMs === rate.periodMs && before.burst === rate.burst;
+  const left = (isSame ? used : Math.min(used, rate.burst)) - (Math.max(0, now - at) * rate.limit) / rate.periodMs;
+  return Math.max(0, left);
+}
+
+/** Returns the milliseconds until a bucket can pay `cost`. A cost above the burst needs a full bucket. */
+export function waitForTokens(rate: Rate, { used, cost }: { readonly used: number; readonly cost: number }): number {
+  const missing = used + Math.min(cost, rate.burst) - rate.burst - TOKEN_EPSILON;
+  return missing <= 0 || cost === 0 ? 0 : Math.ceil((missing * rate.periodMs) / rate.limit);
+}
+
+/**
+ * Usage that refills within this time is not stored, and a new primary assumes it for every bucket. Fast limits thus cost
+ * no writes, and a takeover delays no task by more than this.
+ */
+export const UNSTORED_MS_MAX = 1_000;
+
+/** Returns the highest usage that needs no record. */
+export function unstoredMax({ limit, periodMs, burst }: Rate): number {
+  return Math.min(burst, (limit * UNSTORED_MS_MAX) / periodMs);
+}

@@ -1,0 +1,25 @@
+import type { WaitingReason } from './explain.ts';
+import { UNSTORED_MS_MAX } from './rate.ts';
+import type { RateTarget } from './rate-limits.ts';
+
+/** The rate limit or hold that delays a task the longest. */
+export interface Throttle extends RateTarget {
+  /** Whether a handler paused the key with `RetryAfter`. */
+  readonly isHold?: boolean;
+  /** When it lets the next task start. Undefined if no record shows a delay, so that any delay is under a second. */
+  readonly nextAt?: number | undefined;
+}
+
+export function describeThrottle({ kind, name, isHold, nextAt }: Throttle, now: number): WaitingReason {
+  const next = `next start in ${formatWait((nextAt ?? now) - now)}`;
+  if (isHold) return { code: 'key_held', message: `key ${name} is held after a RetryAfter: ${next}` };
+  return { code: `${kind}_rate_limited`, message: `rate limit of ${kind} ${name}: ${next}` };
+}
+
+function formatWait(ms: number): string {
+  if (ms < UNSTORED_MS_MAX) return 'under 1 s';
+  const seconds = Math.round(ms / 1_000);
+  if (seconds < 120) return `${seconds} s`;
+  const minutes = Math.round(seconds / 60);
+  return minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+}

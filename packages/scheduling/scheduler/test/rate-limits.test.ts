@@ -16,7 +16,7 @@ class Stage extends FakeTree {
 
   constructor(rates: readonly (readonly [RateTarget['kind'], string, Rate])[], slots = 100) {
     super();
-    this.worker('w', { slots, queues: ['default', 'mail'], handlers: [...workerOf().handlers, 'resize'] });
+    this.worker('w', { slots, queues: ['default', 'mail'], handlers: [...workerOf({}).handlers, 'resize'] });
     this.limit(rates);
   }
 
@@ -119,6 +119,21 @@ describe('the rate limit of a key', () => {
     stage.run(5);
     stage.created(stage.layout.cancel(idOf(1)));
     expect(stage.run(10)).toEqual([0, undefined, 5]);
+  });
+
+  test('is shared fairly between tenants, whatever their costs', () => {
+    const keys = ['llm:shared'];
+    const stage = new Stage([['key', 'llm', rateOf('10/s', 10)]]).add(5, { keys, cost: { llm: 10 }, fairnessKey: 'a' });
+    stage.run(10);
+    expect(stage.add(2, { keys, fairnessKey: 'b' }).run(1_500)).toEqual([
+      0,
+      1_100,
+      undefined,
+      undefined,
+      undefined,
+      100,
+      1_200,
+    ]);
   });
 
   test('keeps the order of a serial key, and works beside a concurrency limit', () => {

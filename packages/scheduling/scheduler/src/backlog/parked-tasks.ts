@@ -2,7 +2,7 @@ import { Contenders } from '../fairness/contenders.ts';
 import { FairQueue } from '../fairness/fair-queue.ts';
 import type { PendingTask } from './pending-task.ts';
 
-/** Ready tasks that are blocked by a concurrency key, in start order. Tenants that share a key share it fairly. */
+/** Ready tasks that are blocked by a key, in start order. Tenants that share a key share it fairly. */
 export class ParkedTasks {
   /** For each key, one `FairQueue` per queue that has such tasks. */
   readonly #byKey = new Map<string, readonly FairQueue[]>();
@@ -26,6 +26,18 @@ export class ParkedTasks {
     const others = this.#byKey.get(key)?.filter((other) => other !== tasks) ?? [];
     if (others.length > 0) this.#byKey.set(key, others);
     else this.#byKey.delete(key);
+  }
+
+  /** Returns the task that is next for `key`. */
+  first(key: string): PendingTask | undefined {
+    const sources = this.#byKey.get(key);
+    if (sources === undefined) return undefined;
+    return (sources.length === 1 ? sources[0] : new Contenders(sources).first)?.peek();
+  }
+
+  /** Yields the tasks that are parked under `key`, in arbitrary order. */
+  *tasks(key: string): Iterable<PendingTask> {
+    for (const source of this.#byKey.get(key) ?? []) yield* source.tasks();
   }
 
   /** Takes tasks in order until `countMax` of them can start, so that those that cannot do not block the others. */

@@ -86,8 +86,10 @@ export class TaskBacklog {
     if (task.stage === 'ready') readyQueue?.drop(task);
     if (task.stage === 'delayed' && readyQueue !== undefined) readyQueue.delayed -= 1;
     if (task.stage === 'parked' && readyQueue !== undefined) readyQueue.parked -= 1;
+    const slowKey = task.stage === 'parked' ? this.throttled.remove(task) : undefined;
+    // The task behind it may cost less.
+    if (slowKey !== undefined) this.throttled.checkBy(slowKey, 0);
     if (task.stage === 'parked' && task.parkedUnder !== undefined) this.#parked.remove(task, task.parkedUnder);
-    if (task.stage === 'parked') this.throttled.remove(task);
     task.stage = 'away';
     this.serialOrder.remove(task);
   }

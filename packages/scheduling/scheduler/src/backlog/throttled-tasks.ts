@@ -1,5 +1,5 @@
-import { Heap } from '@reeve/base';
-import { goesFirst, type PendingTask } from './pending-task.ts';
+import { ParkedTasks } from './parked-tasks.ts';
+import type { PendingTask } from './pending-task.ts';
 import { TimerHeap } from './timer-heap.ts';
 
 /** Precedes the key in `parkedUnder`. No key starts with it, so concurrency limits never release these tasks. */
@@ -8,8 +8,6 @@ const MARK = '~';
 interface Line {
   readonly key: string;
   readonly mark: string;
-  /** Entries are removed lazily, when they reach the top. */
-  readonly tasks: Heap<PendingTask>;
   dueAt: number;
 }
 
@@ -18,6 +16,7 @@ interface Line {
  * before it fires, so waiting keys cost no CPU time.
  */
 export class ThrottledTasks {
+  readonly #tasks = new ParkedTasks();
   readonly #lines = new Map<string, Line>();
   readonly #timers = new TimerHeap<Line>((line, dueAt) => line.dueAt === dueAt);
 
@@ -26,17 +25,23 @@ export class ThrottledTasks {
     return this.#timers.dueAt;
   }
 
-  /** Adds a parked task. The caller must make sure that its key has a timer. */
+  /** Adds a parked task. Follow with `checkBy`. */
   add(task: PendingTask, key: string): void {
-    const line = this.#lines.get(key) ?? {
-      key,
-      mark: MARK + key,
-      tasks: new Heap(goesFirst),
-      dueAt: Number.POSITIVE_INFINITY,
-    };
+    const line = this.#lines.get(key) ?? { key, mark: MARK + key, dueAt: Number.POSITIVE_INFINITY };
     this.#lines.set(key, line);
     task.parkedUnder = line.mark;
-    line.tasks.push(task);
+    this.#tasks.add(task, line.mark);
+  }
+
+  /** Removes a parked task, if it is here, and returns its key. */
+  remove(task: PendingTask): string | undefined {
+    const line = task.parkedUnder?.startsWith(MARK) ? this.#lines.get(task.parkedUnder.slice(MARK.length)) : undefined;
+    if (line === undefined) return undefined;
+    this.#tasks.remove(task, line.mark);
+    if (this.#tasks.first(line.mark) !== undefined) return line.key;
+    line.dueAt = Number.POSITIVE_INFINITY;
+    this.#lines.delete(line.key);
+    return line.key;
   }
 
   /** Has a key checked no later than `dueAt`, if tasks wait for it. */
@@ -52,11 +57,6 @@ export class ThrottledTasks {
     for (const key of this.#lines.keys()) this.checkBy(key, 0);
   }
 
-  /** Handles a parked task that stops waiting. The task behind it may cost less. */
-  remove({ parkedUnder }: PendingTask): void {
-    if (parkedUnder?.startsWith(MARK)) this.checkBy(parkedUnder.slice(MARK.length), 0);
-  }
-
   /** Returns a key whose timer has fired. The caller must set a new timer if tasks remain. */
   takeDue(now: number): string | undefined {
     const line = this.#timers.takeDue(now);
@@ -67,24 +67,16 @@ export class ThrottledTasks {
   /** Returns the first task that waits for a key. */
   first(key: string): PendingTask | undefined {
     const line = this.#lines.get(key);
-    if (line === undefined) return undefined;
-    for (let task = line.tasks.peek(); task !== undefined; task = line.tasks.peek()) {
-      if (isWaitingIn(line, task)) return task;
-      line.tasks.pop();
-    }
-    line.dueAt = Number.POSITIVE_INFINITY;
-    this.#lines.delete(key);
-    return undefined;
+    return line && this.#tasks.first(line.mark);
+  }
+
+  /** Whether a ready task last waited for this key, so that it has had its turn. */
+  wasReleased({ parkedUnder }: PendingTask, key: string): boolean {
+    return parkedUnder === MARK + key;
   }
 
   /** Calls `visit` for every waiting task. */
-  forEach(visit: (task: PendingTask, key: string) => void): void {
-    for (const line of this.#lines.values()) {
-      for (const task of line.tasks.items()) if (isWaitingIn(line, task)) visit(task, line.key);
-    }
+  visitAll(visit: (task: PendingTask, key: string) => void): void {
+    for (const { key, mark } of this.#lines.values()) for (const task of this.#tasks.tasks(mark)) visit(task, key);
   }
-}
-
-function isWaitingIn({ mark }: Line, { stage, parkedUnder }: PendingTask): boolean {
-  return stage === 'parked' && parkedUnder === mark;
 }

@@ -13,7 +13,7 @@ import {
   TOKEN_EPSILON,
   waitForTokens,
 } from '@reeve/tasks';
-import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
+import type { PendingTask } from '../backlog/pending-task.ts';
 import type { TaskBacklog } from '../backlog/task-backlog.ts';
 import type { ConcurrencyCounts } from '../placement/concurrency-counts.ts';
 import type { Allowance, Gate } from './gate.ts';
@@ -127,8 +127,7 @@ export class RateGate implements Gate {
   throttle(task: PendingTask, key: string): void {
     const { backlog, concurrency } = this.#options;
     backlog.throttle(task, key);
-    const waitMs = this.#keyWaitMs(task, key);
-    if (waitMs > 0) backlog.throttled.checkBy(key, this.#now + waitMs);
+    backlog.throttled.checkBy(key, this.#now + this.#keyWaitMs(task, key));
     // The task may have been unparked for the concurrency limit of another key, whose room is still unused.
     for (const other of task.keys) if (other !== key) concurrency.free(other);
   }
@@ -140,7 +139,10 @@ export class RateGate implements Gate {
     for (const key of keys) {
       const bucket = findKeyBucket(this.#limits, key);
       const amount = costOfKey(cost, key);
-      if (bucket !== undefined && amount > 0) charges.push(this.buckets.charge(bucket, amount, this.#now));
+      if (bucket === undefined || amount === 0) continue;
+      charges.push(this.buckets.charge(bucket, amount, this.#now));
+      // It may be another tenant's turn now, with a lower cost.
+      this.#options.backlog.throttled.checkBy(key, 0);
     }
     return charges;
   }
@@ -165,7 +167,7 @@ export class RateGate implements Gate {
 
   forEachParked(visit: (task: PendingTask, code: Allowance['code']) => void): void {
     const { throttled } = this.#options.backlog;
-    throttled.forEach((task, key) => void visit(task, this.#heldMs(key) > 0 ? 'key_held' : 'key_rate_limited'));
+    throttled.visitAll((task, key) => visit(task, this.#heldMs(key) > 0 ? 'key_held' : 'key_rate_limited'));
   }
 
   /** Releases as many of a key's tasks as its bucket can pay for, and sets the timer for the next one. */
@@ -181,16 +183,18 @@ export class RateGate implements Gate {
       const waitMs = Math.max(heldMs, bucket ? waitForTokens(bucket.rate, { used: used + released, cost }) : 0);
       if (waitMs > 0) return throttled.checkBy(key, this.#now + Math.min(waitMs, released > 0 ? RECHECK_MS : NEVER));
       if (backlog.canStart(task, (queue) => concurrency.isPaused(queue))) released += cost;
+      throttled.remove(task);
       backlog.resume(task, this.#now);
       concurrency.free(key);
     }
   }
 
-  /** Whether an earlier task is saving up for a higher cost, which cheaper tasks would postpone for ever. */
+  /** Whether a waiting task is saving up for a higher cost, which cheaper tasks would postpone for ever. */
   #mustYield(task: PendingTask, key: string): boolean {
-    const first = this.#options.backlog.throttled.first(key);
+    const { throttled } = this.#options.backlog;
+    const first = throttled.first(key);
     const cost = costOfKey(task.cost, key);
-    return first !== undefined && cost > 0 && costOfKey(first.cost, key) > cost && goesFirst(first, task);
+    return first !== undefined && cost > 0 && costOfKey(first.cost, key) > cost && !throttled.wasReleased(task, key);
   }
 
   #keyWaitMs({ cost }: PendingTask, key: string): number {

@@ -24,6 +24,7 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   namespace_unknown: EXIT_CODES.notFound,
   namespace_deleting: EXIT_CODES.refused,
   namespace_busy: EXIT_CODES.refused,
+  signals_full: EXIT_CODES.refused,
   namespace_full: EXIT_CODES.refused,
   task_unknown: EXIT_CODES.notFound,
   schedule_unknown: EXIT_CODES.notFound,

@@ -1,4 +1,4 @@
-import type { Reeve, TaskHandle } from '@reeve/sdk';
+import type { DurableTaskHandle, Reeve } from '@reeve/sdk';
 import { WORKFLOW } from './commands.ts';
 
 /** The caller, and the fixtures that a call can use. */
@@ -20,7 +20,7 @@ type SubApi = Exclude<keyof Reeve, Methods<Reeve>>;
 /** Every SDK method that contacts a coordinator. `task` does not, and every role may `close`. */
 type CallName =
   | Exclude<Methods<Reeve>, 'task' | 'close'>
-  | `task.${Methods<TaskHandle>}`
+  | `task.${Methods<DurableTaskHandle>}`
   | { [Part in SubApi]: `${Part}.${Methods<Reeve[Part]>}` }[SubApi];
 
 const HOURLY = { everyMs: 3_600_000, task: { argv: ['true'] } };
@@ -48,6 +48,8 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'task.describe': ['vswmo', ({ session, waiting }) => session.task(waiting).describe()],
   'task.finished': ['vswmo', ({ session, done }) => session.task(done).finished()],
   'task.result': ['vswmo', ({ session, done }) => session.task(done).result()],
+  'task.steps': ['vswmo', ({ session, waiting }) => session.task(waiting).steps()],
+  'task.sendSignal': ['so', ({ session, waiting }) => session.task(waiting).sendSignal('go')],
   'task.start': ['o', ({ session, waiting }) => session.task(waiting).start()],
   'task.cancel': ['smo', ({ session, waiting }) => session.task(waiting).cancel()],
   'task.retry': ['o', ({ session, done }) => session.task(done).retry()],

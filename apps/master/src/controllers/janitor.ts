@@ -56,7 +56,7 @@ export class Janitor {
     if (tasks.length === 0) return;
     const step = Math.ceil(tasks.length / Math.max(MEASURED_MIN, tasks.length * MEASURED_PART));
     const measured = tasks.filter((_, i) => i % step === 0);
-    const bytes = await store.readSizes(measured.map(({ view }) => view.taskId));
+    const bytes = await store.readSizes(measured.map(({ view }) => view));
     for (const [i, task] of tasks.entries()) {
       state.finishedTasks.learnBytes(task, bytes[Math.floor(i / step)] as number);
     }

@@ -12,6 +12,7 @@ import {
   addFolders,
   addPlainFolders,
   BatchStore,
+  CascadeStore,
   initialise,
   PrimaryStore,
   readBatches,
@@ -28,6 +29,7 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import { BoundsController } from '../controllers/bounds-controller.ts';
+import { CancellationController } from '../controllers/cancellation-controller.ts';
 import type { EventType } from '../controllers/controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
@@ -327,26 +329,18 @@ export class MasterSession {
     // The default namespace has no bounds.
     const bounds =
       namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })];
+    const cancellations = new CancellationController({ ...parts, store: new CascadeStore(parts), state, logger });
     const masters = new MastersFollower(this.#client, this.#layout);
     const holds = new HoldController({ ...parts, gate: state.rates });
     const rates = new RateController({ ...parts, gate: state.rates, holds });
-    const assigner = new Assigner({
-      cluster: this.#cluster,
-      state,
-      store,
-      batches: new BatchStore(parts),
-      specs: this.#specs,
-      masters,
-      rates,
-      clock,
-      logger,
-    });
+    const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
+    const assigner = new Assigner({ ...scheduling, batches: new BatchStore(parts) });
     const term: Scheduler = new Scheduler({
       state,
       store,
       assigner,
       specs: this.#specs,
-      controllers: [rates, holds, schedules, drains, fleets, masters, notices, ...bounds],
+      controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, ...bounds],
       keys,
       settings: { ...this.#settings, clock },
       onFailure,

@@ -1,8 +1,8 @@
 import { chunk, eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, Watch } from '@reeve/client';
-import type { ClusterState, Folder } from '@reeve/scheduler';
+import type { ClusterState, Folder, JournalFolder } from '@reeve/scheduler';
 import type { SpecCache } from '@reeve/task-store';
-import { BUCKET_FOLDERS, buckets, type Layout, namespacesFolder } from '@reeve/tasks';
+import { BUCKET_FOLDERS, buckets, JOURNAL_FOLDERS, type Layout, namespacesFolder } from '@reeve/tasks';
 import type { EventType } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
 
@@ -21,7 +21,7 @@ export interface ClusterWatcherOptions {
   readonly onEvent: (path: string, what: EventType) => void;
 }
 
-type Listing = { readonly folder: Folder; readonly path: string };
+type Listing = { readonly folder: Folder | JournalFolder; readonly path: string };
 
 /**
  * Keeps the cluster state current with one recursive watch. Events may be missed while disconnected, so all folders are
@@ -91,6 +91,20 @@ export class ClusterWatcher {
     });
     await this.#listAll(owned);
     await this.#listBuckets(bucketListings(layout));
+    await Promise.all(JOURNAL_FOLDERS.map((kind) => this.#listJournals(kind)));
+  }
+
+  /** These buckets are created on first use, so most of them are missing. */
+  async #listJournals(kind: JournalFolder['kind']): Promise<void> {
+    const { client, layout, cluster } = this.#options;
+    const [result] = await client.multiRead([{ op: 'getChildren', path: layout[kind] }]);
+    const existing = new Set(toChildren(layout[kind], result as ReadResult));
+    const listings: Listing[] = [];
+    for (const [bucket, name] of buckets.entries()) {
+      if (existing.has(name)) listings.push({ folder: { kind, bucket }, path: `${layout[kind]}/${name}` });
+      else cluster.list({ kind, bucket }, []);
+    }
+    await this.#listAll(listings);
   }
 
   /** Most buckets are empty, and one request can check the stats of many. */

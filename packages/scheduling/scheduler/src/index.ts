@@ -2,7 +2,7 @@
 export { PendingTask, type Stage } from './backlog/pending-task.ts';
 export type { ReadyQueue } from './backlog/ready-queue.ts';
 export { TimerHeap } from './backlog/timer-heap.ts';
-export { ClusterState, type ClusterStateListener, type Folder } from './cluster/cluster-state.ts';
+export { ClusterState, type ClusterStateListener, type Folder, type JournalFolder } from './cluster/cluster-state.ts';
 export type { GivenBatch } from './cluster/open-batches.ts';
 export { isCancelled, type Phase, TaskView } from './cluster/task-view.ts';
 export type { WorkerView } from './cluster/worker-view.ts';

@@ -14,5 +14,5 @@ export type Repair =
       readonly workerId: string;
       readonly place: WorkerOrigin | undefined;
     }
-  /** A cancellation request, retry record or assignment has outlived its task. */
+  /** A cancellation request, retry record, assignment or journal has outlived its task. */
   | { readonly kind: 'tidy'; readonly view: TaskView };

@@ -15,8 +15,10 @@ import { PendingTask, type StoredSpec } from './backlog/pending-task.ts';
 import type { ReadyQueue } from './backlog/ready-queue.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
-import { isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
+import { hasOrphanedJournal, isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
+import { Cancellations } from './durable/cancellations.ts';
+import { SuspendedTasks } from './durable/suspended-tasks.ts';
 import type { FairShares } from './fairness/fair-shares.ts';
 import { countStartable, type Gate } from './gates/gate.ts';
 import { RateGate } from './gates/rate-gate.ts';
@@ -36,6 +38,8 @@ export type { QueueBacklog, Repair };
 export interface TaskRecords {
   readonly spec?: RecordResult<TaskSpec>;
   readonly retry?: RecordResult<RetryRecord>;
+  /** The names of its pending signals, if it is suspended and waits for one. */
+  readonly signals?: readonly string[];
 }
 
 /** Task counts by stage. */
@@ -62,6 +66,11 @@ export class SchedulerState implements ClusterStateListener {
   readonly rates: RateGate;
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
+  readonly cancellations = new Cancellations((taskId) => this.#cluster.task(taskId));
+  readonly #suspended = new SuspendedTasks({
+    find: (taskId) => this.#cluster.task(taskId),
+    onWake: (view) => this.#onWaiting(view),
+  });
   /** Views that may need a repair. Checked by `takeRepairs`. */
   readonly #dirty = new Set<TaskView>();
   /** Views that still needed a repair after one was attempted. `sweep` checks them again. */
@@ -109,7 +118,7 @@ export class SchedulerState implements ClusterStateListener {
 
   /** Number of waiting and running tasks. */
   get unfinished(): number {
-    let count = this.#backlog.unread;
+    let count = this.#backlog.unread + this.#suspended.count;
     for (const { ready, delayed, parked } of this.#backlog.readyQueues()) count += ready + delayed + parked;
     for (const { worker } of this.#workerLoads.all()) count += worker.tasks.size;
     return count;
@@ -137,10 +146,10 @@ export class SchedulerState implements ClusterStateListener {
     return countStartable(this.#gates, [...this.#backlog.readyQueues()].filter(isWanted));
   }
 
-  /** When the next delayed or rate-limited task is due, in milliseconds since the epoch. */
+  /** When the next delayed, suspended or rate-limited task is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
-    const [delayed, limited] = [this.#backlog.dueAt, this.rates.dueAt];
-    return limited === undefined ? delayed : Math.min(limited, delayed ?? limited);
+    const dueAt = Math.min(...[this.#backlog, this.rates, this.#suspended].map(({ dueAt }) => dueAt ?? Infinity));
+    return dueAt === Infinity ? undefined : dueAt;
   }
 
   get shares(): FairShares {
@@ -154,6 +163,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Assigns ready tasks to workers; see `plan`. */
   plan(limits: PlanLimits, now: number): Plan {
     this.#now = now;
+    this.#suspended.wakeDue(now);
     this.#backlog.wake(now);
     this.shares.prepare(this.#workerLoads);
     for (;;) {
@@ -262,7 +272,12 @@ export class SchedulerState implements ClusterStateListener {
     }
     if (spec?.kind === 'found') this.#learnSpec(task, spec);
     if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
-    this.#backlog.enter(task, this.#now);
+    const suspended = retry?.kind === 'found' && !task.retryUnread ? retry.value.suspended : undefined;
+    if (suspended === undefined) this.#backlog.enter(task, this.#now);
+    else {
+      this.#backlog.leave(task);
+      this.#suspended.add(task, suspended, found.signals ?? []);
+    }
     return 'learned';
   }
 
@@ -274,6 +289,7 @@ export class SchedulerState implements ClusterStateListener {
 
   #enrol(task: PendingTask, spec: StoredSpec): void {
     this.#backlog.learnSpec(task, spec);
+    this.cancellations.learnSpec(task.taskId, spec.value);
     const { parent } = spec.value;
     if (parent !== undefined) this.shares.markParent(this.#cluster.task(parent)?.pending);
   }
@@ -350,6 +366,14 @@ export class SchedulerState implements ClusterStateListener {
     if (spec?.kind === 'found' && this.#cluster.task(task.taskId)?.pending === task) this.#learnSpec(task, spec);
   }
 
+  /** Applies `force` of a task's cancellation request: the task does not run again to clean up. */
+  learnForced(taskId: TaskId): void {
+    const view = this.#cluster.task(taskId);
+    if (view?.cancelRequested !== true || view.isForced) return;
+    view.setFlag('isForced', 'there');
+    this.taskChanged(view, view.phase);
+  }
+
   /** Rechecks everything that events might have missed. This keeps the scheduler level-triggered. */
   sweep(): void {
     for (const worker of this.#cluster.workers.values()) {
@@ -374,7 +398,9 @@ export class SchedulerState implements ClusterStateListener {
 
   taskChanged(view: TaskView, before: Phase): void {
     this.#markDirty(view);
+    this.#suspended.taskChanged(view);
     this.#onPhaseChange(view, before);
+    this.cancellations.taskChanged(view);
     this.#updateConcurrency(view);
   }
 
@@ -416,6 +442,10 @@ export class SchedulerState implements ClusterStateListener {
 
   retryWritten(view: TaskView): void {
     view.pending?.retryWritten();
+  }
+
+  signalSent(view: TaskView, name: string): void {
+    this.#suspended.signalSent(view, name);
   }
 
   workerChanged(worker: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void {
@@ -471,6 +501,8 @@ export class SchedulerState implements ClusterStateListener {
   /** Adds a task that exists at the start of the term. */
   #adopt(view: TaskView): void {
     view.pending = undefined;
+    // The request may have been replaced while this master missed events.
+    view.setFlag('isForced', 'gone');
     this.#markDirty(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#now);
     if (view.phase === 'waiting') this.#onWaiting(view);
@@ -513,6 +545,7 @@ export class SchedulerState implements ClusterStateListener {
     const task = view.pending;
     if (task === undefined) return;
     task.unreserve();
+    this.#suspended.remove(task);
     this.#backlog.forget(task);
     view.pending = undefined;
   }
@@ -533,6 +566,7 @@ export class SchedulerState implements ClusterStateListener {
    */
   #mayNeedRepair(view: TaskView): boolean {
     if (view.cancelRequested) return true;
+    if (hasOrphanedJournal(view)) return true;
     if (view.finished) return view.retried || view.hasCheckpoint;
     if (view.workerId === undefined) return (view.retried || view.hasCheckpoint) && !view.hasSpec;
     return this.#cluster.workers.get(view.workerId)?.alive !== true;
@@ -547,7 +581,11 @@ export class SchedulerState implements ClusterStateListener {
         return workerId === undefined ? undefined : this.#findAssignedRepair(view, workerId);
       case 'finished':
       case 'absent':
-        return view.cancelRequested || view.retried || view.hasCheckpoint || workerId !== undefined
+        return view.cancelRequested ||
+          view.retried ||
+          view.hasCheckpoint ||
+          workerId !== undefined ||
+          hasOrphanedJournal(view)
           ? { kind: 'tidy', view }
           : undefined;
       default:

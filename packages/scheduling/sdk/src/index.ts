@@ -41,7 +41,17 @@ export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task
 export * from './reeve.ts';
 export * from './reeve-error.ts';
 export type { TaskFate } from './results/task-fates.ts';
-export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';
+export type {
+  CancelOptions,
+  DurableTaskHandle,
+  PendingSignal,
+  RetryOptions,
+  SignalOptions,
+  SignalReceipt,
+  TaskHandle,
+  TaskReport,
+  TaskSteps,
+} from './results/task-handle.ts';
 export { type ApplyOptions, type ApplyReport, checkSchedules } from './schedules/schedule-apply.ts';
 export type { ScheduleReport } from './schedules/schedule-report.ts';
 export type { HandlerScheduleRequest, ScheduledTaskRequest, ScheduleRequest } from './schedules/schedule-request.ts';

@@ -19,10 +19,12 @@ export type ReeveErrorCode =
   | 'task_duplicate'
   /** The task cannot be retried, because an unfinished task holds its deduplication key. */
   | 'key_taken'
-  /** The task has already finished, so it cannot be cancelled or started. */
+  /** The task has already finished, so it cannot be cancelled, started or signalled. */
   | 'task_finished'
   /** The task has not finished, so it cannot be retried. */
   | 'task_not_finished'
+  /** The task has as many unconsumed signals as it may. */
+  | 'signals_full'
   /** A task waits for another one that cannot finish before it: itself, or a task with the same serial key. */
   | 'task_deadlock'
   /** The awaited task did not succeed. `facts.status` has its final status. */

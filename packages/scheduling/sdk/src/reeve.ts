@@ -20,7 +20,7 @@ import { OverviewReader } from './query/overview-reader.ts';
 import { type ListOptions, TaskLister, type TaskPage } from './query/task-list.ts';
 import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
-import type { TaskHandle } from './results/task-handle.ts';
+import type { DurableTaskHandle, TaskHandle } from './results/task-handle.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
 import { checkedName } from './submit/handler-name.ts';
@@ -128,23 +128,23 @@ export class Reeve {
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options: SubmitHandlerOptions & { readonly shards: number },
-  ): Promise<TaskHandle<readonly Result[]>>;
+  ): Promise<DurableTaskHandle<readonly Result[]>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options: SubmitHandlerOptions & { readonly eachHost: true },
-  ): Promise<TaskHandle<HostResults<Result>>>;
+  ): Promise<DurableTaskHandle<HostResults<Result>>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options?: SubmitHandlerOptions,
-  ): Promise<TaskHandle<Result>>;
-  submit(handler: string, payload?: unknown, options?: SubmitHandlerOptions): Promise<TaskHandle>;
+  ): Promise<DurableTaskHandle<Result>>;
+  submit(handler: string, payload?: unknown, options?: SubmitHandlerOptions): Promise<DurableTaskHandle>;
   async submit(
     handler: string | NamedHandler<unknown, unknown, unknown>,
     payload: unknown = null,
     { signal, ...options }: SubmitHandlerOptions = {},
-  ): Promise<TaskHandle> {
+  ): Promise<DurableTaskHandle> {
     if (typeof handler === 'string') return this.#submitOne({ ...options, handler, payload }, signal);
     const name = await checkedName(handler, payload);
     return this.#submitOne({ ...mergeDefaults(handler.defaults, options), handler: name, payload }, signal);
@@ -182,7 +182,7 @@ export class Reeve {
   /**
    * Returns a handle for a task id, without checking that the task exists. Throws `invalid_task` for a malformed id.
    */
-  task(taskId: string): TaskHandle {
+  task(taskId: string): DurableTaskHandle {
     return new SubmittedTask(taskIdOf(taskId), this.#handles);
   }
 
@@ -225,9 +225,15 @@ export class Reeve {
     return this.#connection.close();
   }
 
-  async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<TaskHandle> {
+  async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<DurableTaskHandle> {
     const send = async (task: TaskRequest) => this.#toHandle(await this.#submitter.submit(task, { signal }));
-    return this.#middleware.length === 0 ? send(request) : submitThrough(this.#middleware, request, send);
+    if (this.#middleware.length === 0) return send(request);
+    const handle = await submitThrough(this.#middleware, request, send);
+    if (handle instanceof SubmittedTask) return handle;
+    // Middleware has returned a handle of its own.
+    const task = new SubmittedTask(handle.taskId, this.#handles);
+    const durable = { sendSignal: task.sendSignal.bind(task), steps: task.steps.bind(task) };
+    return Object.isExtensible(handle) ? Object.assign(handle, durable) : { ...handle, ...durable };
   }
 
   async *#sendMany(
@@ -239,7 +245,7 @@ export class Reeve {
     }
   }
 
-  #toHandle({ taskId, how }: Placed): TaskHandle {
+  #toHandle({ taskId, how }: Placed): DurableTaskHandle {
     return new SubmittedTask(taskId, this.#handles, how);
   }
 }

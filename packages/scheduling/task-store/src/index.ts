@@ -1,9 +1,11 @@
 /** Reads and fenced writes of task records on the coordinator. */
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
+export { readCancellation } from './cancel-requests.ts';
+export { type CancelledTask, CascadeStore } from './cascade-store.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export * from './initialise.ts';
 export { planJournalDeletes } from './journal-folders.ts';
-export { JournalStore, readCancellation, readJournal } from './journal-store.ts';
+export { JournalStore, readJournal } from './journal-store.ts';
 export { countFitting, type MultiWrite, writeMulti } from './multi-write.ts';
 export * from './namespace-bounds.ts';
 export * from './namespace-store.ts';

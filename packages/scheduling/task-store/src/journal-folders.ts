@@ -1,3 +1,4 @@
+import { eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import { bucketOf, type Layout, RecordError, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
@@ -5,6 +6,8 @@ import { readParts } from './read-records.ts';
 
 /** A task's folder has at most about 1,200 children, or 100 kB of names. */
 const FOLDERS_PER_READ = 100;
+
+const STATS_IN_FLIGHT = 8;
 
 /** Lists the children of each folder. Returns undefined for a missing one. */
 export async function listFolders(
@@ -40,6 +43,21 @@ export async function planJournalDeletes(
     return paths.map((path) => ({ op: 'delete', path }));
   };
   return new Map(taskIds.map((taskId, at) => [taskId, [...toDeletes(2 * at), ...toDeletes(2 * at + 1)]]));
+}
+
+/** Returns the size of a task's journal and signals. Paths count, because they outweigh most entries. */
+export async function measureJournal(
+  client: Coordination,
+  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
+  options?: RequestOptions,
+): Promise<number> {
+  const znodes = (await planJournalDeletes(client, { layout, taskIds: [taskId] }, options)).get(taskId) ?? [];
+  let bytes = 0;
+  await eachLimited(znodes, STATS_IN_FLIGHT, async ({ path }) => {
+    const stat = await client.exists(path, options);
+    bytes += path.length + (stat?.dataLength ?? 0);
+  });
+  return bytes;
 }
 
 /** Creates a task's bucket below `steps` or `signals`. Most namespaces never need these. */

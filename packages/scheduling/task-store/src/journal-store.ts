@@ -1,8 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import {
-  type Cancellation,
-  decodeCancellation,
   decodeJournal,
   decodeStep,
   encodeJournal,
@@ -192,16 +190,4 @@ export class JournalStore {
     const hash = createHash('sha256').update(JSON.stringify(name)).digest('base64url');
     return `${this.#layout.stepsOf(this.#owner.taskId)}/${hash.slice(0, 22)}`;
   }
-}
-
-/** Reads a task's cancellation request. Returns undefined if there is none. */
-export async function readCancellation(
-  client: Coordination,
-  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
-): Promise<Cancellation | undefined> {
-  const [result] = await readAll(client, [layout.cancel(taskId)]);
-  if (result?.ok !== true) return undefined;
-  const found = toRecordResult('cancellation', result, decodeCancellation);
-  // A request without details has no data.
-  return found.kind === 'found' ? found.value : {};
 }

@@ -24,8 +24,10 @@ import {
   type WorkerRecord,
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
+import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { SignalStore } from './signal-store.ts';
 import type { SpecCache } from './spec-cache.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
@@ -180,7 +182,7 @@ export class PrimaryStore {
     return open.filter((_, i) => refusals[i]?.code === 'bad_version').map(({ key }) => key);
   }
 
-  /** Deletes the assignments, retry records, checkpoints and cancellation requests of tasks that are finished or deleted. */
+  /** Deletes the assignments, retry records, checkpoints and cancellation requests of tasks that are finished or deleted, and the journals of deleted ones. */
   async tidy(views: readonly TaskView[], options?: RequestOptions): Promise<void> {
     const layout = this.#layout;
     const items = views.flatMap((view): TransactionPart[][] => {
@@ -190,6 +192,18 @@ export class PrimaryStore {
       return leftovers(layout, view).map((path) => [...guard, { op: 'delete', path }]);
     });
     await this.write({ items, toParts: (parts) => parts }, options);
+    const journals = await this.#planJournalDeletes(
+      views.filter(({ phase }) => phase === 'absent'),
+      options,
+    );
+    // A task with the same id may have been submitted and signalled before the listing.
+    const orphans = views.filter(({ taskId, phase }) => phase === 'absent' && journals.has(taskId));
+    await this.write({ items: orphans, toParts: ({ taskId }) => journals.get(taskId) ?? [] }, options);
+  }
+
+  #planJournalDeletes(views: readonly TaskView[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {
+    const taskIds = views.filter(({ hasJournal, hasSignals }) => hasJournal || hasSignals).map(({ taskId }) => taskId);
+    return planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
   }
 
   /** Requests the cancellation of tasks. An existing request is kept. */
@@ -199,13 +213,14 @@ export class PrimaryStore {
   }
 
   /** Deletes finished tasks with all their records. A task that is no longer finished is kept. */
-  sweep(views: readonly TaskView[], options?: RequestOptions): Promise<Refusals> {
+  async sweep(views: readonly TaskView[], options?: RequestOptions): Promise<Refusals> {
     const layout = this.#layout;
+    const journals = await this.#planJournalDeletes(views, options);
     const toParts = (view: TaskView): TransactionPart[] => {
       // Delete the status last, or the task would appear to be waiting.
       const task = view.hasSpec ? [layout.task(view.taskId)] : [];
       const paths = [...task, ...leftovers(layout, view), layout.status(view.taskId)];
-      return paths.map((path) => ({ op: 'delete', path }));
+      return [...(journals.get(view.taskId) ?? []), ...paths.map((path) => ({ op: 'delete' as const, path }))];
     };
     return this.write({ items: views, toParts }, options);
   }
@@ -230,10 +245,16 @@ export class PrimaryStore {
     const paths = unread.flatMap(({ spec, retry }) => [...spec, ...retry]);
     const results = await readAll(this.#client, paths, options);
     let at = 0;
-    return unread.map(({ spec, retry }) => ({
+    const records = unread.map(({ spec, retry }) => ({
       ...(spec.length > 0 && { spec: toSpecResult(results[at++]) }),
       ...(retry.length > 0 && { retry: toRecordResult('retry', results[at++], decodeRetry) }),
     }));
+    const waiting = [...records.keys()].filter((i) => awaitsSignal(records[i]));
+    if (waiting.length === 0) return records;
+    const taskIds = waiting.map((i) => (tasks[i] as PendingTask).taskId);
+    const pending = await new SignalStore(this.#client, this.#layout).listPending(taskIds, options);
+    const signalsAt = new Map(waiting.map((i, at) => [i, pending[at] ?? []]));
+    return records.map((found, i) => ({ ...found, signals: signalsAt.get(i) ?? [] }));
   }
 
   async readWorkers(
@@ -296,13 +317,15 @@ export class PrimaryStore {
     return statuses.map((status, i) => withParent(status, specById.get(taskIds[i])));
   }
 
-  /** Returns the combined size of each task's spec and status. */
-  async readSizes(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly number[]> {
-    const sizes = taskIds.map(() => 0);
-    await eachLimited(taskIds.entries(), READS_IN_FLIGHT, async ([i, taskId]) => {
+  /** Returns the combined size of each task's spec, status, journal and signals. */
+  async readSizes(views: readonly TaskView[], options?: RequestOptions): Promise<readonly number[]> {
+    const sizes = views.map(() => 0);
+    await eachLimited(views.entries(), READS_IN_FLIGHT, async ([i, { taskId, hasJournal, hasSignals }]) => {
       const paths = [this.#layout.task(taskId), this.#layout.status(taskId)];
       const stats = await Promise.all(paths.map((path) => this.#client.exists(path, options)));
-      sizes[i] = stats.reduce((sum, stat) => sum + (stat?.dataLength ?? 0), 0);
+      const journal =
+        hasJournal || hasSignals ? await measureJournal(this.#client, { layout: this.#layout, taskId }, options) : 0;
+      sizes[i] = stats.reduce((sum, stat) => sum + (stat?.dataLength ?? 0), journal);
     });
     return sizes;
   }
@@ -320,6 +343,10 @@ export class PrimaryStore {
       throw isFence ? new TaskStoreError({ code: 'deposed', epoch: this.epoch }, { cause: error }) : error;
     }
   }
+}
+
+function awaitsSignal({ retry }: TaskRecords = {}): boolean {
+  return retry?.kind === 'found' && (retry.value.suspended?.signals?.length ?? 0) > 0;
 }
 
 type Relay = { readonly key: AssignmentKey; readonly path: string; readonly data: Buffer; readonly version: number };

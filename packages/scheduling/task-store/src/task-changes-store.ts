@@ -4,14 +4,16 @@ import {
   changedSpec,
   decodeRetry,
   dueRetry,
-  encodeCancellation,
   type Layout,
   noticeMark,
+  parseWorkflowName,
   type Retried,
   type SpecChange,
   type TaskId,
   withRetried,
 } from '@reeve/tasks';
+import { planCancelRequest } from './cancel-requests.ts';
+import { planJournalDeletes } from './journal-folders.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
   changeRuns,
@@ -29,6 +31,8 @@ export type ChangedTasks = readonly TaskId[];
 
 export interface RedriveOptions extends GuardedOptions {
   readonly retried?: Retried;
+  /** Discards the task's journal and signals. */
+  readonly fresh?: boolean;
 }
 
 /** Changes submitted tasks. Every write is conditional on the run that it was planned for; see `RunGuard`. */
@@ -47,19 +51,30 @@ export class TaskChangesStore {
    */
   async cancel(
     taskIds: readonly TaskId[],
-    { by, reason, ...options }: GuardedOptions & Cancellation = {},
+    { by, reason, force, cascade, ...options }: GuardedOptions & Cancellation = {},
   ): Promise<ChangedTasks> {
     const layout = this.#layout;
-    const request = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
-    const data = by === undefined && reason === undefined ? null : encodeCancellation(request);
+    const details = {
+      ...(by !== undefined && { by }),
+      ...(reason !== undefined && { reason }),
+      ...(force && { force }),
+    };
     const plan: RunChange['plan'] = async (runs) => {
-      const existing = await this.#findExisting(runs, ['cancel', 'status'], options);
-      return runs.flatMap((run): RunWrite[] => {
+      const [existing, requests] = await Promise.all([
+        this.#findExisting(runs, ['status'], options),
+        readAll(
+          this.#client,
+          runs.map(({ taskId }) => layout.cancel(taskId)),
+          options,
+        ),
+      ]);
+      return runs.flatMap((run, at): RunWrite[] => {
         const { taskId, znode } = run;
         if (existing.has(layout.status(taskId))) return [];
         const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
-        const create = { op: 'create', path: layout.cancel(taskId), data } as const;
-        return [{ run, parts: existing.has(create.path) ? [check] : [check, create] }];
+        // A workflow cancels its own steps as part of the clean-up that `force` skips.
+        const request = cascade || (force && isWorkflow(run)) ? { ...details, cascade: true as const } : details;
+        return [{ run, parts: [check, ...planCancelRequest(layout.cancel(taskId), request, requests[at])] }];
       });
     };
     const changed = await this.#change(taskIds, { plan, isDone: isRunOver }, options);
@@ -72,8 +87,13 @@ export class TaskChangesStore {
    *
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `key_taken`
    */
-  async redrive(taskId: TaskId, { retried, ...options }: RedriveOptions = {}): Promise<void> {
-    const plan: RunChange['plan'] = (runs) => Promise.all(runs.map((run) => this.#planRedrive(run, retried, options)));
+  async redrive(taskId: TaskId, { retried, fresh, ...options }: RedriveOptions = {}): Promise<void> {
+    const plan: RunChange['plan'] = async ([run]) => {
+      if (run === undefined) return [];
+      const { parts } = await this.#planRedrive(run, retried, options);
+      const journals = await this.#planJournalDeletes(fresh === true ? [run] : [], options);
+      return [{ run, parts: [...(journals.get(taskId) ?? []), ...parts] }];
+    };
     const changed = await this.#change([taskId], { plan, isDone: isRunOver }, options);
     if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });
   }
@@ -144,12 +164,12 @@ export class TaskChangesStore {
     const layout = this.#layout;
     const plan: RunChange['plan'] = async (runs) => {
       const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
-      return runs
-        .filter(({ taskId }) => existing.has(layout.status(taskId)))
-        .map((run) => {
-          const task = { op: 'delete', path: layout.task(run.taskId), version: run.znode.stat.version } as const;
-          return { run, parts: [task, ...this.#deleteEnd(run.taskId, existing)] };
-        });
+      const finished = runs.filter(({ taskId }) => existing.has(layout.status(taskId)));
+      const journals = await this.#planJournalDeletes(finished, options);
+      return finished.map((run) => {
+        const task = { op: 'delete', path: layout.task(run.taskId), version: run.znode.stat.version } as const;
+        return { run, parts: [...(journals.get(run.taskId) ?? []), task, ...this.#deleteEnd(run.taskId, existing)] };
+      });
     };
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
     return this.#change(taskIds, { plan, isDone }, options);
@@ -157,6 +177,11 @@ export class TaskChangesStore {
 
   #change(taskIds: readonly TaskId[], change: RunChange, options: GuardedOptions | undefined): Promise<ChangedTasks> {
     return changeRuns({ client: this.#client, layout: this.#layout }, { taskIds, change }, options);
+  }
+
+  #planJournalDeletes(runs: readonly TaskRun[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {
+    const taskIds = runs.map(({ taskId }) => taskId);
+    return planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
   }
 
   #rewriteSpec({ taskId, znode }: TaskRun, change: SpecChange): TransactionPart {
@@ -188,4 +213,8 @@ type RecordKind = (typeof LEFTOVERS)[number] | 'task' | 'status' | 'notice';
 
 function isRunOver(before: TaskRun, now: TaskRun | undefined): boolean {
   return now === undefined || !isSameRun(before, now);
+}
+
+function isWorkflow({ spec }: TaskRun): boolean {
+  return spec?.work.kind === 'handler' && parseWorkflowName(spec.work.handler) !== undefined;
 }

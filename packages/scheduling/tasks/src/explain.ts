@@ -1,7 +1,7 @@
 import { describeShare, type HeldShare } from './fairness.ts';
 import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
-import type { RetryRecord, TaskId, TaskSpec, WorkerRecord } from './task.ts';
+import type { RetryRecord, TaskId, TaskSpec, WakeConditions, WorkerRecord } from './task.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
 import { describeThrottle, type Throttle } from './throttle-reason.ts';
 import { hasLabels, readLabel } from './worker-demands.ts';
@@ -26,6 +26,8 @@ export interface WaitingTask {
   readonly spec: TaskSpec;
   readonly retry?: RetryRecord;
   readonly cancel?: 'requested';
+  /** It is suspended, but the signal or the tasks that it waits for have arrived. */
+  readonly isWoken?: boolean;
   /** Its queue's concurrency limit, if any. */
   readonly limit?: number | undefined;
   /** Present while its queue is paused. */
@@ -47,6 +49,9 @@ export interface WaitingReason {
   readonly code:
     | 'cancel_requested'
     | 'not_due'
+    | 'sleeping'
+    | 'awaiting_signal'
+    | 'awaiting_children'
     | 'queue_paused'
     | 'handler_paused'
     | 'no_worker'
@@ -74,7 +79,9 @@ export interface WaitingReason {
 export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   if (task.cancel !== undefined) return { code: 'cancel_requested', message: 'it is about to be cancelled' };
   const notBefore = Math.max(task.spec.notBefore, task.retry?.notBefore ?? 0);
-  if (notBefore > now) return notDue(notBefore, task.retry);
+  const suspended = task.retry?.suspended;
+  if (notBefore > now && task.isWoken !== true)
+    return suspended === undefined ? notDue(notBefore, task.retry) : describeSuspension(suspended);
   const { work, queue } = task.spec;
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
@@ -99,6 +106,18 @@ function notDue(notBefore: number, retry: RetryRecord | undefined): WaitingReaso
   const cause = retry?.lastError?.code === 'deferred' ? 'deferred by its handler: ' : '';
   const message = again ? `${cause}attempt ${retry.attempts + 1} starts at ${at}` : `it starts at ${at}`;
   return { code: 'not_due', message };
+}
+
+function describeSuspension({ until, signals = [], anyOf = [], allOf = [] }: WakeConditions): WaitingReason {
+  const deadline = until === undefined ? '' : ` until ${dateText(until)}`;
+  if (signals.length > 0) {
+    const names = signals.length > 5 ? [...signals.slice(0, 5), `${signals.length - 5} more`] : signals;
+    return { code: 'awaiting_signal', message: `it waits for the signal ${names.join(' or ')}${deadline}` };
+  }
+  const [first, ...others] = new Set([...anyOf, ...allOf]);
+  if (first === undefined) return { code: 'sleeping', message: `it sleeps${deadline}` };
+  const children = others.length === 0 ? `child task ${first}` : `${others.length + 1} child tasks`;
+  return { code: 'awaiting_children', message: `it waits for ${children}${deadline}` };
 }
 
 function pauseMessage(what: string, { since, by, reason }: QueuePause): string {

@@ -5,10 +5,10 @@ import { parseFanOutKind } from './workflow-handler.ts';
 export type Feature = 'deadlines' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources' | 'shards';
 
 /** The features that a master of this release supports. */
-export const MASTER_FEATURES: readonly Feature[] = ['rates', 'shards'];
+export const MASTER_FEATURES: readonly Feature[] = ['durable', 'rates', 'shards'];
 
 /** The features that a worker of this release supports. */
-export const WORKER_FEATURES: readonly Feature[] = ['shards'];
+export const WORKER_FEATURES: readonly Feature[] = ['durable', 'shards'];
 
 /** Spec fields that a reader must not ignore. A spec that has one is version 2, which earlier releases skip. */
 const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = ['needs', 'shard'];

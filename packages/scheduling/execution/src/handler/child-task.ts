@@ -52,20 +52,22 @@ export class ChildTask<Result> implements TaskHandle<Result> {
     return unwrapResult(this.taskId, await this.finished(options)) as Result;
   }
 
-  async cancel({ by, reason, ...options }: CancelOptions = {}): Promise<void> {
+  async cancel({ by, reason, force, cascade, ...options }: CancelOptions = {}): Promise<void> {
     requireText(by, 'by');
     requireText(reason, 'reason');
     const details = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
-    await this.#worker.call({ do: 'cancel', taskId: this.taskId, ...details }, options);
+    const flags = { ...(force !== undefined && { force }), ...(cascade !== undefined && { cascade }) };
+    await this.#worker.call({ do: 'cancel', taskId: this.taskId, ...details, ...flags }, options);
   }
 
   async start(options?: CallLimits): Promise<void> {
     await this.#worker.call({ do: 'start', taskId: this.taskId }, options);
   }
 
-  async retry({ by, ...options }: RetryOptions = {}): Promise<void> {
+  async retry({ by, fresh, ...options }: RetryOptions = {}): Promise<void> {
     requireText(by, 'by');
-    await this.#worker.call({ do: 'retry', taskId: this.taskId, ...(by !== undefined && { by }) }, options);
+    const details = { ...(by !== undefined && { by }), ...(fresh !== undefined && { fresh }) };
+    await this.#worker.call({ do: 'retry', taskId: this.taskId, ...details }, options);
   }
 
   #awaitFinish(): Promise<unknown> {

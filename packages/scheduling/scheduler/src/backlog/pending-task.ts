@@ -16,6 +16,8 @@ export type Stage =
   | 'reading'
   /** It is not due yet. */
   | 'delayed'
+  /** It waits for a wake condition, outside the backlog. */
+  | 'suspended'
   | 'ready'
   /** One of its keys is at its concurrency limit or rate limit, or is held. */
   | 'parked'

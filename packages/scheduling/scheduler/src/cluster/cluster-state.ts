@@ -1,6 +1,6 @@
 import { unreachable } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import { BUCKETS, bucketOf, buckets, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
+import { BUCKETS, bucketOf, buckets, type Layout, type PathKind, parseSignalName, type TaskId } from '@reeve/tasks';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
 import { type Flag, type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';
@@ -12,10 +12,18 @@ export interface ClusterStateListener {
   specWritten?(view: TaskView): void;
   /** A task's retry record was written. */
   retryWritten(view: TaskView): void;
+  /** A task was sent a signal. */
+  signalSent?(view: TaskView, name: string): void;
   /** A worker joined, updated its record (`written`) or left, or its assignment folder changed. */
   workerChanged(view: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void;
   /** A task has two assignments, which violates invariant I3. */
   assignedTwice(view: TaskView, workerId: string): void;
+}
+
+/** A bucket of `steps` or `signals`. */
+export interface JournalFolder {
+  readonly kind: 'steps' | 'signals';
+  readonly bucket: number;
 }
 
 /** A folder whose children were listed. */
@@ -31,6 +39,8 @@ const FLAG_BY_KIND = {
   cancel: 'cancelRequested',
   checkpoint: 'hasCheckpoint',
 } as const;
+
+const JOURNAL_FLAGS = { steps: 'hasJournal', signals: 'hasSignals' } as const;
 
 const noListener: ClusterStateListener = {
   taskChanged() {},
@@ -96,7 +106,7 @@ export class ClusterState {
   /** Applies one watch event. */
   apply({ type, path }: Pick<WatchedEvent, 'type' | 'path'>): void {
     const location = this.#layout.locate(path);
-    if (location === undefined) return;
+    if (location === undefined) return this.#applyToJournal({ type, path });
     switch (type) {
       case 'created':
         this.#created(location);
@@ -116,7 +126,8 @@ export class ClusterState {
    * Applies a folder listing. Call it as soon as the reply arrives: the client delivers replies and events in server
    * order, so earlier events are older than the listing, and later ones are newer.
    */
-  list(folder: Folder, names: readonly string[]): void {
+  list(folder: Folder | JournalFolder, names: readonly string[]): void {
+    if (isJournalFolder(folder)) return this.#listJournals(folder, names);
     const present = new Set(names);
     for (const name of this.#known(folder)) {
       if (!present.has(name)) this.#deleted(toPathKind(folder, name));
@@ -129,6 +140,24 @@ export class ClusterState {
       this.#written(location);
       this.#endBatched(location);
     }
+  }
+
+  #listJournals({ kind, bucket }: JournalFolder, names: readonly string[]): void {
+    const flag = JOURNAL_FLAGS[kind];
+    const present = new Set(names);
+    for (const name of this.#flagged(bucket, flag)) if (!present.has(name)) this.#setFlag(name as TaskId, flag, 'gone');
+    for (const name of names as readonly TaskId[])
+      if (buckets[bucket] === bucketOf(name)) this.#setFlag(name, flag, 'there');
+  }
+
+  #applyToJournal({ type, path }: Pick<WatchedEvent, 'type' | 'path'>): void {
+    const location = type === 'created' || type === 'deleted' ? this.#layout.locateJournal(path) : undefined;
+    if (location === undefined) return;
+    const { kind, taskId, child } = location;
+    if (child === undefined) return this.#setFlag(taskId, JOURNAL_FLAGS[kind], type === 'created' ? 'there' : 'gone');
+    const name = kind === 'signals' && type === 'created' ? parseSignalName(child) : undefined;
+    const view = this.task(taskId);
+    if (name !== undefined && view !== undefined) this.listener.signalSent?.(view, name);
   }
 
   /** A status or retry record ends a batched attempt, which has no assignment znode to delete. */
@@ -315,6 +344,10 @@ function detachString(taskId: TaskId): TaskId {
 /** Each task belongs in one bucket. A znode in another bucket is ignored. */
 function isInOwnBucket(folder: Folder, name: string): boolean {
   return !('bucket' in folder) || buckets[folder.bucket] === bucketOf(name as TaskId);
+}
+
+function isJournalFolder(folder: Folder | JournalFolder): folder is JournalFolder {
+  return folder.kind in JOURNAL_FLAGS;
 }
 
 function toPathKind(folder: Folder, name: string): PathKind {

@@ -7,12 +7,21 @@ export type Phase =
   'absent' | 'waiting' | 'assigned' | 'finished';
 
 /** One bit for each znode of a task, because every master holds a view of every task. */
-const BITS = { hasSpec: 1, finished: 2, retried: 4, cancelRequested: 8, hasCheckpoint: 16 } as const;
+const BITS = {
+  hasSpec: 1,
+  finished: 2,
+  retried: 4,
+  cancelRequested: 8,
+  hasCheckpoint: 16,
+  hasJournal: 32,
+  hasSignals: 64,
+  isForced: 128,
+} as const;
 
 /** The name under which a view reports that one of the task's znodes exists. */
 export type Flag = keyof typeof BITS;
 
-/** Which znodes of one task exist. Only the cluster state changes it. */
+/** Which znodes of one task exist. Only the cluster state changes those flags. */
 export class TaskView {
   readonly taskId: TaskId;
   #flags = 0;
@@ -45,8 +54,22 @@ export class TaskView {
     return (this.#flags & BITS.hasCheckpoint) !== 0;
   }
 
+  get hasJournal(): boolean {
+    return (this.#flags & BITS.hasJournal) !== 0;
+  }
+
+  get hasSignals(): boolean {
+    return (this.#flags & BITS.hasSignals) !== 0;
+  }
+
+  /** Whether the primary has read `force` in its cancellation request. */
+  get isForced(): boolean {
+    return (this.#flags & BITS.isForced) !== 0;
+  }
+
   setFlag(flag: Flag, now: 'there' | 'gone'): void {
     this.#flags = now === 'there' ? this.#flags | BITS[flag] : this.#flags & ~BITS[flag];
+    if (!this.cancelRequested) this.#flags &= ~BITS.isForced;
   }
 
   get phase(): Phase {
@@ -60,12 +83,19 @@ export class TaskView {
   }
 }
 
-/**
- * Whether a cancellation request keeps a waiting task from being assigned. A started workflow is still assigned, so
- * that its worker can cancel the steps and clean up.
- */
-export function isCancelled({ cancelRequested, retried, pending }: TaskView): boolean {
+/** Whether a task has begun, and is a durable handler or a workflow. A worker has to run it even if it is cancelled. */
+export function needsCleanUp({ retried, hasJournal, isForced, pending }: TaskView): boolean {
+  if (!retried || isForced) return false;
   const handler = pending?.requirements?.handler;
-  const isBegunWorkflow = retried && handler !== undefined && parseWorkflowName(handler) !== undefined;
-  return cancelRequested && !isBegunWorkflow;
+  return hasJournal || (handler !== undefined && parseWorkflowName(handler) !== undefined);
+}
+
+/** Whether a cancellation request keeps a waiting task from being assigned. */
+export function isCancelled(view: TaskView): boolean {
+  return view.cancelRequested && !needsCleanUp(view);
+}
+
+/** Whether a task was deleted without its journal or signals, as processes of earlier releases do. */
+export function hasOrphanedJournal({ hasSpec, finished, hasJournal, hasSignals }: TaskView): boolean {
+  return !hasSpec && !finished && (hasJournal || hasSignals);
 }

@@ -5,6 +5,7 @@ import type { Change } from '@reeve/task-index';
 import { TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { getSession } from '../connection/session-access.ts';
+import { TaskRetrier } from '../durable/task-retrier.ts';
 import type { Reeve } from '../reeve.ts';
 
 /** The number of tasks changed between two progress reports. */
@@ -18,6 +19,11 @@ export interface ChangeOrder {
   readonly to?: string | undefined;
   readonly perSecond?: number | undefined;
   readonly reason?: string | undefined;
+  /** For a cancellation; see `CancelOptions`. */
+  readonly force?: boolean | undefined;
+  readonly cascade?: boolean | undefined;
+  /** For a retry; see `RetryOptions`. */
+  readonly fresh?: boolean | undefined;
   /** The author, for the audit trail. */
   readonly by: string;
 }
@@ -55,6 +61,7 @@ export async function* changeTasks(
   { signal, stop = signal }: ChangeSignals,
 ): AsyncGenerator<ChangeProgress> {
   const counts = { done: 0, skipped: 0, failed: 0 };
+  const retrier = new TaskRetrier(getSession(reeve));
   const { perSecond = Number.POSITIVE_INFINITY } = order;
   const size = Math.min(STEP, perSecond);
   for (let start = 0; start < taskIds.length && !stop.aborted; start += size) {
@@ -62,7 +69,7 @@ export async function* changeTasks(
     const chosen = taskIds.slice(start, start + size);
     const fitting = await stillFitting(chosen);
     counts.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ reeve, taskIds: fitting, order, signal, stop, counts });
+    await CHANGES[order.do]({ reeve, retrier, taskIds: fitting, order, signal, stop, counts });
     yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
@@ -72,16 +79,17 @@ export async function* changeTasks(
 
 interface Step extends Required<ChangeSignals> {
   readonly reeve: Reeve;
+  readonly retrier: TaskRetrier;
   readonly taskIds: readonly TaskId[];
   readonly order: ChangeOrder;
   readonly counts: { done: number; skipped: number; failed: number };
 }
 
-async function retryAll({ reeve, taskIds, order, signal, stop, counts }: Step): Promise<void> {
+async function retryAll({ retrier, taskIds, order, signal, stop, counts }: Step): Promise<void> {
   await eachLimited(taskIds, IN_FLIGHT, async (taskId) => {
     if (stop.aborted) return;
     try {
-      await reeve.task(taskId).retry({ signal, by: order.by });
+      await retrier.retry(taskId, { signal, retried: { at: Date.now(), by: order.by }, fresh: order.fresh === true });
       counts.done += 1;
     } catch (error) {
       const code = codeOf(error);
@@ -94,9 +102,15 @@ async function retryAll({ reeve, taskIds, order, signal, stop, counts }: Step): 
 }
 
 async function cancelAll(step: Step): Promise<void> {
-  const { by, reason } = step.order;
+  const { by, reason, force, cascade } = step.order;
   await inStore(step, (store, request) =>
-    store.cancel(step.taskIds, { ...request, by, ...(reason !== undefined && { reason }) }),
+    store.cancel(step.taskIds, {
+      ...request,
+      by,
+      ...(reason !== undefined && { reason }),
+      ...(force && { force }),
+      ...(cascade && { cascade }),
+    }),
   );
 }
 

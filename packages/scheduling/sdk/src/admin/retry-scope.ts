@@ -87,8 +87,9 @@ export class RetryScope {
   ): boolean {
     const createdAt = this.#members.get(taskId)?.createdAt ?? 0;
     for (const [ancestor, { spec, retriedAt = 0 }] of this.#ancestors(taskId)) {
-      // A workflow retries its steps under their old ids.
-      if (retried.has(ancestor) || retriedAt > (isWorkflow(spec) ? finishedAt : createdAt)) return true;
+      // A workflow or durable handler retries its children under their old ids.
+      const keepsIds = isWorkflow(spec) || this.#members.get(taskId)?.spec.attached === true;
+      if (retried.has(ancestor) || retriedAt > (keepsIds ? finishedAt : createdAt)) return true;
     }
     return false;
   }

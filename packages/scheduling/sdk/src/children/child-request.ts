@@ -29,8 +29,15 @@ export type ChildRequest =
   | { readonly do: 'list_hosts'; readonly task: TaskRequest }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
-  | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string }
-  | { readonly do: 'cancel'; readonly taskId: TaskId; readonly by?: string; readonly reason?: string };
+  | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string; readonly fresh?: boolean }
+  | {
+      readonly do: 'cancel';
+      readonly taskId: TaskId;
+      readonly by?: string;
+      readonly reason?: string;
+      readonly force?: boolean;
+      readonly cascade?: boolean;
+    };
 
 /** The hosts of a broadcast, sorted by name. */
 export interface BroadcastHosts {

@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import type { TaskDescription } from '@reeve/task-store';
+import { existAll, SignalStore, type TaskDescription } from '@reeve/task-store';
 import { explainWaiting, type WaitingReason } from '@reeve/tasks';
 import { KeyLoads } from './key-loads.ts';
 import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
@@ -29,10 +29,11 @@ export async function explainTasks(
     queueLimits: settings.limits,
     request,
   });
+  const woken = await Promise.all(tasks.map((task) => isWoken(client, scan, task)));
   const explain = (parents?: ReadonlyMap<string, number>) =>
-    tasks.map((task) => {
+    tasks.map((task, at) => {
       const waiting = { ...task, ...findPausesAndLimits(settings, task.spec), ...keys.findLimits(task.spec) };
-      return explainWaiting(waiting, busyWorkers(workers, parents), Date.now());
+      return explainWaiting({ ...waiting, isWoken: woken[at] === true }, busyWorkers(workers, parents), Date.now());
     });
   const reasons = explain();
   const children = tasks.filter(({ spec }, at) => spec.parent !== undefined && SLOT_REASONS.has(reasons[at]?.code));
@@ -40,4 +41,24 @@ export async function explainTasks(
   const running = await scanAssignments(client, scan);
   if (!children.some(({ spec: { parent } }) => parent !== undefined && running.has(parent))) return reasons;
   return explain(parentsByWorker(running, await readPossibleChildren(client, scan, running)));
+}
+
+/** A task that is woken keeps its retry record until it has run, so the record alone would hide why it does not start. */
+async function isWoken(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  { taskId, retry }: TaskDescription,
+): Promise<boolean> {
+  const { signals = [], anyOf = [], allOf = [] } = retry?.suspended ?? {};
+  const [pending = []] = await new SignalStore(client, layout).listPending(
+    signals.length === 0 ? [] : [taskId],
+    request,
+  );
+  if (pending.some((name) => signals.includes(name))) return true;
+  const statuses = [...anyOf, ...allOf].map((child) => layout.status(child));
+  const finished = await existAll(client, statuses, request);
+  return (
+    finished.slice(0, anyOf.length).includes(true) ||
+    (allOf.length > 0 && !finished.slice(anyOf.length).includes(false))
+  );
 }

@@ -21,6 +21,13 @@ import { listFolders, type Running, type ScanOptions } from './task-scan.ts';
 const REASONS_MAX = 100;
 const RECORDS_PER_READ = 50;
 
+const GROUP_PREFIXES: Readonly<Record<string, string>> = {
+  not_due: 'not due yet; earliest',
+  sleeping: 'sleeping; earliest',
+  awaiting_signal: 'waiting for a signal; for example',
+  awaiting_children: 'waiting for child tasks; for example',
+};
+
 /** The waiting reason of every task while there is no primary. */
 export const NO_PRIMARY = { code: 'no_primary', message: 'no primary master; start one with "reeve master"' } as const;
 
@@ -105,17 +112,17 @@ export function busyWorkers(
   );
 }
 
-/** Tasks that are not due share one group, although each has its own message. */
+/** Tasks that are not due or suspended share one group per code, although each has its own message. */
 function addTo(groups: Map<string, Group>, reason: Reason & Pick<Group, 'dueAt'>): void {
-  const key = reason.code === 'not_due' ? reason.code : reason.message;
+  const key = reason.code in GROUP_PREFIXES ? reason.code : reason.message;
   const known = groups.get(key);
   const first = known === undefined || reason.dueAt < known.dueAt ? reason : known;
   groups.set(key, { ...first, tasks: (known?.tasks ?? 0) + 1 });
 }
 
 function toSummary({ code, message, tasks }: Group): ReasonSummary {
-  const isOneOfSeveral = code === 'not_due' && tasks > 1;
-  return { code, message: isOneOfSeveral ? `not due yet; earliest: ${message}` : message, tasks };
+  const prefix = tasks > 1 ? GROUP_PREFIXES[code] : undefined;
+  return { code, message: prefix === undefined ? message : `${prefix}: ${message}`, tasks };
 }
 
 /** Reads the retry records, which few tasks have. */

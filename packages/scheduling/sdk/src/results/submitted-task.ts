@@ -1,14 +1,32 @@
-import { type GuardedOptions, TaskChangesStore, type TaskDescription, TaskStore } from '@reeve/task-store';
-import { CANCEL_REASON_MAX, type Layout, type TaskId, type TaskStatus, type WaitingReason } from '@reeve/tasks';
+import { type GuardedOptions, SignalStore, TaskChangesStore, type TaskDescription, TaskStore } from '@reeve/task-store';
+import {
+  CANCEL_REASON_MAX,
+  type Layout,
+  SIGNALS_PENDING_MAX,
+  type TaskId,
+  type TaskStatus,
+  type WaitingReason,
+} from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { parseSignal, readSteps } from '../durable/signals.ts';
+import { TaskRetrier } from '../durable/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-reasons.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { requireText } from '../submit/argument-checks.ts';
+import { requireBoolean, requireText } from '../submit/argument-checks.ts';
 import type { FinalStatuses } from './final-statuses.ts';
-import type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './task-handle.ts';
+import type {
+  CancelOptions,
+  DurableTaskHandle,
+  RetryOptions,
+  SignalOptions,
+  SignalReceipt,
+  TaskHandle,
+  TaskReport,
+  TaskSteps,
+} from './task-handle.ts';
 import { unknownTaskError, unwrapResult } from './task-result.ts';
 import type { Wait } from './wait-monitor.ts';
 
@@ -22,7 +40,7 @@ export interface HandleContext {
 }
 
 /** The `TaskHandle` implementation of a connection. */
-export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
+export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result> {
   readonly taskId: TaskId;
   readonly joined: boolean;
   readonly #origin: Wait['origin'];
@@ -64,8 +82,15 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
     return unwrapResult(this.taskId, await this.finished(options)) as Result;
   }
 
-  async cancel({ by, reason, ...options }: CancelOptions = {}): Promise<void> {
-    const cancellation = { ...shortText(by, 'by'), ...shortText(reason, 'reason') };
+  async cancel({ by, reason, force, cascade, ...options }: CancelOptions = {}): Promise<void> {
+    requireBoolean(force, 'force');
+    requireBoolean(cascade, 'cascade');
+    const cancellation = {
+      ...shortText(by, 'by'),
+      ...shortText(reason, 'reason'),
+      ...(force && { force }),
+      ...(cascade && { cascade }),
+    };
     const cancelled = await this.#change(
       (store, request) => store.cancel([this.taskId], { ...request, ...cancellation }),
       options,
@@ -76,16 +101,49 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   }
 
   async start(options?: CallOptions): Promise<void> {
-    const { state, status } = await this.#describe(options);
+    const { state, status, retry } = await this.#describe(options);
     if (status !== undefined) throw finished(this.taskId, status, 'To run it again, use "reeve tasks retry".');
     if (state === 'running') return;
+    if (retry?.suspended !== undefined && retry.notBefore > Date.now()) {
+      const advice = 'Send it the signal that it waits for, or cancel it.';
+      const message = `Task ${this.taskId} is suspended, and its recorded waits cannot be skipped.`;
+      throw new ReeveError({ code: 'invalid_argument', taskId: this.taskId, advice }, message);
+    }
     const started = await this.#change((store, request) => store.start([this.taskId], request), options);
     if (started.length === 0) throw unknownTaskError(this.taskId);
   }
 
   async retry({ by, ...options }: RetryOptions = {}): Promise<void> {
+    requireBoolean(options.fresh, 'fresh');
     const retried = { at: Date.now(), ...shortText(by, 'by') };
-    await this.#change((store, request) => store.redrive(this.taskId, { ...request, retried }), options);
+    await new TaskRetrier(this.#context).retry(this.taskId, { ...options, retried });
+  }
+
+  async sendSignal(
+    name: string,
+    payload?: unknown,
+    { id, by, ...options }: SignalOptions = {},
+  ): Promise<SignalReceipt> {
+    const { taskId } = this;
+    const { connection, layout } = this.#context;
+    const signal = { ...parseSignal(name, payload, id), ...shortText(by, 'by') };
+    const result = await connection.run(
+      (client, request) => new SignalStore(client, layout).send(taskId, signal, request),
+      options,
+    );
+    if (result === 'finished') {
+      throw finished(taskId, (await this.#describe(options)).status, 'Only a waiting or running task accepts signals.');
+    }
+    // Without an `id`, only this call's own try can have sent it, before a lost reply.
+    if (result !== 'full') return { duplicate: result === 'duplicate' && id !== undefined };
+    const advice = `Check that the task waits for the signal "${name}", or send it again later.`;
+    const message = `Task ${taskId} has ${SIGNALS_PENDING_MAX} signals that it has not consumed, which is the limit.`;
+    throw new ReeveError({ code: 'signals_full', taskId, advice }, message);
+  }
+
+  steps(options?: CallOptions): Promise<TaskSteps> {
+    const { connection, layout } = this.#context;
+    return connection.run((client, request) => readSteps(client, { layout, taskId: this.taskId }, request), options);
   }
 
   async #describe(options?: CallOptions): Promise<TaskDescription> {

@@ -1,5 +1,5 @@
 import type { TaskDescription } from '@reeve/task-store';
-import type { TaskId, TaskStatus } from '@reeve/tasks';
+import type { JournalEntry, ReceivedSignal, TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 
 /** The full state of a task. */
@@ -12,11 +12,17 @@ export interface TaskReport extends TaskDescription {
 export interface CancelOptions extends CallOptions {
   readonly by?: string;
   readonly reason?: string;
+  /** Skips the clean-up steps of a durable handler or workflow. */
+  readonly force?: boolean;
+  /** Also cancels all tasks that it has submitted, and theirs, except detached ones. */
+  readonly cascade?: boolean;
 }
 
 /** Options for retrying a task. `by` is recorded with it. */
 export interface RetryOptions extends CallOptions {
   readonly by?: string;
+  /** Discards the recorded steps and pending signals of a durable task, so that it starts from the beginning. */
+  readonly fresh?: boolean;
 }
 
 /** A lightweight reference to a task. It caches nothing. */
@@ -53,6 +59,48 @@ export interface TaskHandle<Result = unknown> {
    */
   start(options?: CallOptions): Promise<void>;
 
-  /** Reruns a finished task from the first attempt. Rejects with `task_not_finished` or `task_unknown`. */
+  /**
+   * Reruns a finished task from the first attempt. A durable task keeps its successful steps, and its failed children are
+   * retried with it. Rejects with `task_not_finished` or `task_unknown`.
+   */
   retry(options?: RetryOptions): Promise<void>;
+}
+
+/** Options for sending a signal. */
+export interface SignalOptions extends CallOptions {
+  /** A deduplication key of up to 256 characters. A task accepts one signal per name and id. */
+  readonly id?: string;
+  /** Who sends it. Recorded with the signal. */
+  readonly by?: string;
+}
+
+/** The outcome of sending a signal. */
+export interface SignalReceipt {
+  /** True if the task had already accepted a signal with this name and `id`, so that this one was dropped. */
+  readonly duplicate: boolean;
+}
+
+/** A signal that no wait has consumed yet. `sentAt` is in milliseconds since the epoch. */
+export interface PendingSignal extends ReceivedSignal {
+  readonly sentAt: number;
+}
+
+/** The progress of a durable handler or workflow. */
+export interface TaskSteps {
+  /** Its steps, sleeps and signal waits, in the order in which they were recorded. */
+  readonly entries: readonly JournalEntry[];
+  /** Oldest first. */
+  readonly signals: readonly PendingSignal[];
+}
+
+/** A handle from a connection, which can also signal a durable task and read its steps. */
+export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> {
+  /**
+   * Sends a signal with a JSON payload of up to 64 KiB. It is kept until the task waits for it. Rejects with
+   * `task_finished`, `task_unknown`, or `signals_full` if 100 signals are pending.
+   */
+  sendSignal(name: string, payload?: unknown, options?: SignalOptions): Promise<SignalReceipt>;
+
+  /** Returns the recorded steps and the pending signals. Both are empty for a plain task. Rejects with `task_unknown`. */
+  steps(options?: CallOptions): Promise<TaskSteps>;
 }

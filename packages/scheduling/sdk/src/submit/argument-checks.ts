@@ -20,6 +20,12 @@ export function requireText(value: unknown, name: string): void {
   throw invalidArgument(`\`${name}\` must be a string; got ${quoteValue(value)}.`);
 }
 
+/** @throws ReeveError `invalid_argument` unless the value is a boolean or undefined */
+export function requireBoolean(value: unknown, name: string): void {
+  if (value === undefined || typeof value === 'boolean') return;
+  throw invalidArgument(`\`${name}\` must be true or false; got ${quoteValue(value)}.`);
+}
+
 /** @throws ReeveError `invalid_argument` unless the value is an object */
 export function requireOptions(value: unknown, advice: string): void {
   if (typeof value === 'object' && value !== null) return;

@@ -1,0 +1,58 @@
+import type { Logger } from '@reeve/base';
+import type { SchedulerState } from '@reeve/scheduler';
+import type { CancelledTask, CascadeStore } from '@reeve/task-store';
+import type { Layout, TaskId } from '@reeve/tasks';
+import type { Controller, EventType } from './controller.ts';
+
+const TASKS_PER_RUN = 500;
+
+export interface CancellationControllerOptions {
+  readonly layout: Layout;
+  readonly store: CascadeStore;
+  readonly state: SchedulerState;
+  readonly logger: Logger;
+}
+
+/** Passes cancellations on to children, and applies `force` to waiting tasks. Needs no worker. */
+export class CancellationController implements Controller {
+  readonly dueAt = undefined;
+  readonly #options: CancellationControllerOptions;
+  #isBusy = false;
+
+  constructor(options: CancellationControllerOptions) {
+    this.#options = options;
+  }
+
+  /** A repeated request may add `force` or `cascade`. */
+  changed(path: string, type: EventType): void {
+    const { layout, state } = this.#options;
+    const location = type === 'data_changed' ? layout.locate(path) : undefined;
+    if (location?.kind === 'cancel') state.cancellations.check(location.taskId);
+  }
+
+  work(): (() => Promise<void>) | undefined {
+    const taskIds = this.#isBusy ? [] : this.#options.state.cancellations.takeUnchecked(TASKS_PER_RUN);
+    if (taskIds.length === 0) return undefined;
+    this.#isBusy = true;
+    return async () => {
+      await this.#check(taskIds);
+      this.#isBusy = false;
+    };
+  }
+
+  async #check(taskIds: readonly TaskId[]): Promise<void> {
+    const { state, store, logger } = this.#options;
+    const cancelled = await store.readCancelled(taskIds);
+    for (const { taskId, cancellation } of cancelled) if (cancellation.force === true) state.learnForced(taskId);
+    const { count, changed } = await store.cancelChildren(cancelled.flatMap((parent) => this.#findReached(parent)));
+    for (const taskId of changed) state.cancellations.check(taskId);
+    if (count > 0) logger.info({ event: 'children_cancelled', count }, 'cancelled the children of cancelled tasks');
+  }
+
+  #findReached(parent: CancelledTask): readonly { readonly parent: CancelledTask; readonly taskId: TaskId }[] {
+    return this.#options.state.cancellations
+      .childrenOf(parent.taskId)
+      .filter(({ isAttached }) => isAttached || parent.cancellation.cascade === true)
+      .map(({ taskId }) => ({ parent, taskId }));
+  }
+}

@@ -1,0 +1,35 @@
+import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
+import { type Cancellation, decodeCancellation, encodeCancellation, type Layout, type TaskId } from '@reeve/tasks';
+import { readAll, toRecordResult } from './read-records.ts';
+
+/** Reads a task's cancellation request. Returns undefined if there is none. */
+export async function readCancellation(
+  client: Coordination,
+  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
+): Promise<Cancellation | undefined> {
+  const [result] = await readAll(client, [layout.cancel(taskId)]);
+  return toCancellation(result);
+}
+
+/** Decodes a cancellation request. Returns undefined if there is none. */
+export function toCancellation(result: ReadResult | undefined): Cancellation | undefined {
+  if (result?.ok !== true) return undefined;
+  const found = toRecordResult('cancellation', result, decodeCancellation);
+  // A request without details has no data.
+  return found.kind === 'found' ? found.value : {};
+}
+
+/** Returns the write that creates a request, or adds `force` or `cascade` to the existing one, if any is needed. */
+export function planCancelRequest(
+  path: string,
+  wanted: Cancellation,
+  existing: ReadResult | undefined,
+): readonly TransactionPart[] {
+  if (existing === undefined || !('stat' in existing)) {
+    return [{ op: 'create', path, data: Object.keys(wanted).length === 0 ? null : encodeCancellation(wanted) }];
+  }
+  const current = toCancellation(existing) ?? {};
+  const merged = { ...wanted, ...current };
+  if (merged.force === current.force && merged.cascade === current.cascade) return [];
+  return [{ op: 'setData', path, data: encodeCancellation(merged), version: existing.stat.version }];
+}

@@ -1,0 +1,100 @@
+import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
+import { type Cancellation, decodeStatus, type Layout, type TaskId } from '@reeve/tasks';
+import { planCancelRequest, toCancellation } from './cancel-requests.ts';
+import type { PrimaryStore } from './primary-store.ts';
+import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { runNumber } from './run-guard.ts';
+
+/** A task that has a cancellation request, or has finished as cancelled. */
+export interface CancelledTask {
+  readonly taskId: TaskId;
+  readonly cancellation: Cancellation;
+  /** The path of the request, or else of the status. */
+  readonly proof: string;
+  /** The czxid of its status, if it has finished. */
+  readonly finishedZxid: number | undefined;
+}
+
+export interface CascadeResult {
+  /** Number of requests written. */
+  readonly count: number;
+  /** The parents that have to be read again, because they or their children changed meanwhile. */
+  readonly changed: readonly TaskId[];
+}
+
+interface ReachedChild {
+  readonly parent: CancelledTask;
+  readonly taskId: TaskId;
+}
+
+/** The primary's reads and writes that pass a cancellation on to children. */
+export class CascadeStore {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+  readonly #store: PrimaryStore;
+
+  constructor({ client, layout, store }: { client: Coordination; layout: Layout; store: PrimaryStore }) {
+    this.#client = client;
+    this.#layout = layout;
+    this.#store = store;
+  }
+
+  /** Returns those of the tasks that are cancelled. */
+  async readCancelled(taskIds: readonly TaskId[]): Promise<readonly CancelledTask[]> {
+    const layout = this.#layout;
+    const results = await readAll(
+      this.#client,
+      taskIds.flatMap((id) => [layout.cancel(id), layout.status(id)]),
+    );
+    return taskIds.flatMap((taskId, at): CancelledTask[] => {
+      const request = toCancellation(results[2 * at]);
+      const status = toRecordResult('status', results[2 * at + 1], decodeStatus);
+      if (status.kind !== 'found') {
+        return request
+          ? [{ taskId, cancellation: request, proof: layout.cancel(taskId), finishedZxid: undefined }]
+          : [];
+      }
+      if (status.value.outcome !== 'cancelled') return [];
+      const cancellation = { ...status.value.cancellation, ...request };
+      return [{ taskId, cancellation, proof: layout.status(taskId), finishedZxid: status.czxid }];
+    });
+  }
+
+  /** Requests the cancellation of children, which inherit `by`, `force` and `cascade`. */
+  async cancelChildren(children: readonly ReachedChild[]): Promise<CascadeResult> {
+    const layout = this.#layout;
+    const results = await readAll(
+      this.#client,
+      children.flatMap(({ taskId }) => [layout.task(taskId), layout.cancel(taskId)]),
+    );
+    const items = children
+      .map((child, at) => ({ child, parts: this.#plan(child, results[2 * at], results[2 * at + 1]) }))
+      .filter(({ parts }) => parts.length > 0);
+    const refusals = await this.#store.write({ items, toParts: ({ parts }) => parts });
+    const changed = items.filter((_, at) => refusals[at] !== undefined).map(({ child }) => child.parent.taskId);
+    return { count: items.length - changed.length, changed };
+  }
+
+  #plan({ parent, taskId }: ReachedChild, task?: ReadResult, request?: ReadResult): readonly TransactionPart[] {
+    const spec = toSpecResult(task);
+    if (spec.kind !== 'found' || task === undefined || !('stat' in task)) return [];
+    // An operator has retried the child after its parent had finished.
+    if (runNumber(spec.version, spec.value) > 0 && task.stat.mzxid > (parent.finishedZxid ?? Infinity)) return [];
+    const { by, force, cascade } = parent.cancellation;
+    const reason = `parent task ${parent.taskId} was cancelled`;
+    const cancellation = {
+      ...(by !== undefined && { by }),
+      reason,
+      ...(force && { force }),
+      ...(cascade && { cascade }),
+    };
+    const writes = planCancelRequest(this.#layout.cancel(taskId), cancellation, request);
+    if (writes.length === 0) return [];
+    // A manual retry of either task deletes the proof or raises the version.
+    return [
+      { op: 'check', path: parent.proof },
+      { op: 'check', path: this.#layout.task(taskId), version: spec.version },
+      ...writes,
+    ];
+  }
+}

@@ -6,6 +6,7 @@ import { ConfigPublisher } from '@reeve/configuration';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
 import { SeededRandom, type World } from '@reeve/simulator';
+import { SHARED } from './checkers/fairness.ts';
 import { LIMITS } from './history.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
@@ -72,6 +73,8 @@ export class Cluster {
       const set = {
         [`limits/${LIMITS.keyFamily}/atOnce`]: LIMITS.perKey,
         [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
+        [`queues/${SHARED.queue}/limit`]: SHARED.limit,
+        ...Object.fromEntries(Object.entries(SHARED.weights).map(([tenant, weight]) => [`weights/${tenant}`, weight])),
       };
       await new ConfigPublisher(client, { path: '/reeve/config', author: 'simulator' }).publish({ set });
       if (this.#setup.viewers > 0) await grantRoles(new AccessStore(client, '/reeve'), this.#setup.viewers);
@@ -119,7 +122,7 @@ export class Cluster {
       const master = await runMaster({ ...member, retainFinishedMax: retainMax });
       node.shutdown = { drain: () => master.stop(), stop: () => master.stop() };
     } else if (name.startsWith('w')) {
-      const queues = ['default', 'other', LIMITS.queue];
+      const queues = ['default', 'other', SHARED.queue, LIMITS.queue];
       const handlers = this.handlers.bind(process);
       node.shutdown = await runWorker({ ...member, handlers, queues, concurrency: slots, drainMs: 500, signals: [] });
     } else {

@@ -22,7 +22,12 @@ interface Profile {
   readonly streams: readonly Stream[];
 }
 
-const ALL_STORIES = { ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])), burst: 0.2, schedule: 0.3 };
+const ALL_STORIES = {
+  ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])),
+  burst: 0.2,
+  tenants: 0.1,
+  schedule: 0.3,
+};
 const LINKS = { 'lose-reply': 8, cut: 4, reset: 2, disconnect: 1, slow: 3, partition: 1, pause: 1 };
 const EXITS = { kill: 2, drain: 1, stop: 2 };
 const RERUNS = { 'retry-on-finish': 3, cancel: 2, 'cancel-late': 2, resubmit: 1, unique: 1 };
@@ -113,6 +118,16 @@ export const PROFILES = {
     streams: [
       { everyMs: 50, untilMs: 700, weights: { workflow: 1 }, choices: { ms: [200, 400] } },
       { everyMs: 250, fromMs: 300, weights: EXITS, on: /^w/, choices: { downMs: [10] } },
+    ],
+  },
+  /** Tenants with different weights and priorities compete while primaries and workers come and go. */
+  tenants: {
+    durationMs: 1_200,
+    streams: [
+      { everyMs: 200, untilMs: 400, weights: { tenants: 1 } },
+      { everyMs: 400, weights: { ...EXITS, disconnect: 3 }, on: /^(w1|primary)/, choices: { downMs: [10], ms: [1] } },
+      { everyMs: 400, weights: { 'lose-reply': 1, slow: 2 } },
+      { everyMs: 50, untilMs: 600, weights: { plain: 1 }, choices: { ms: [3, 100], delayMs: [0] } },
     ],
   },
   retention: {

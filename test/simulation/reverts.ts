@@ -32,6 +32,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'retry-storm',
     rules: ['progress', 'overlap', 'fence'],
   },
+  'oldest-tenant-first': {
+    bug: 'a tenant with a backlog takes every slot',
+    patches: [{ find: 'if (a.standing === b.standing || ', replace: 'if (true || ' }],
+    profile: 'tenants',
+    rules: ['fair-share'],
+  },
+  'priority-ignored': {
+    bug: 'an urgent task waits behind the backlog',
+    patches: [remove('this.priority = spec.priority;')],
+    profile: 'tenants',
+    rules: ['priority'],
+  },
   'failure-in-batch-written-twice': {
     bug: 'a failure in a batch is written again after a lost reply, over the record of a later attempt',
     patches: [REPEAT_BLINDLY, remove("&& first.form === 'create'")],

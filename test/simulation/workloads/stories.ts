@@ -4,6 +4,7 @@ import { actionsOn } from '../action.ts';
 import { LIMITS, type Payload } from '../history.ts';
 import type { Client } from './client.ts';
 import { debounceStory } from './debounce.ts';
+import { tenantsStory } from './tenants.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
@@ -145,6 +146,8 @@ export const STORIES = {
   }),
 
   debounce: debounceStory,
+
+  tenants: tenantsStory,
 
   /** Tasks under a per-key or per-queue concurrency limit. */
   limited: story(

@@ -90,8 +90,8 @@ export class PendingTask {
   /** Its sequence number among the tasks submitted in this term; 0 for an inherited task. */
   arrivedAs = 0;
   priority = 0;
-  /** Undefined instead of 0, because V8 boxes a field in all instances once it holds only numbers and one is large. */
-  #notBefore: number | undefined = undefined;
+  /** Relative to `time`, because V8 stores a 32-bit integer in the field itself and allocates any larger number. */
+  #dueAfterMs: number | undefined = undefined;
   #details = NO_DETAILS;
 
   constructor(taskId: TaskId) {
@@ -130,11 +130,14 @@ export class PendingTask {
 
   /** When it is due, in milliseconds since the epoch; 0 without a delay. */
   get notBefore(): number {
-    return this.#notBefore ?? 0;
+    return this.#dueAfterMs === undefined ? 0 : this.time + this.#dueAfterMs;
   }
 
   set notBefore(time: number) {
-    this.#notBefore = time === 0 ? undefined : time;
+    const afterMs = time - this.time;
+    const asInt32 = afterMs | 0;
+    if (time === 0) this.#dueAfterMs = undefined;
+    else this.#dueAfterMs = asInt32 === afterMs ? asInt32 : afterMs;
   }
 
   /** Its concurrency keys. */

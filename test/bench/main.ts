@@ -13,6 +13,7 @@ import { benchSchedules } from './schedules.ts';
 import { benchServices, chapterNames } from './services/services.ts';
 import { type SideName, sideKinds } from './services/side.ts';
 import { benchTabs } from './tabs.ts';
+import { benchTenants } from './tenants.ts';
 import { benchWaiting } from './waiting.ts';
 
 const USAGE = `npm run bench -- failover [--rounds 9] [--engines reeve,zookeeper]
@@ -22,6 +23,7 @@ npm run bench -- waiting [--at-once 200,2000]
 npm run bench -- crash [--rounds 9]
 npm run bench -- fairness [--tasks 50000]
 npm run bench -- backlog [--tasks 1000000]
+npm run bench -- tenants [--tasks 1000000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- tabs
 npm run bench -- [--tasks 50000] [--reps 3] [--masters 1] [--slots CORES] [--peer 'COMMAND']
@@ -40,6 +42,8 @@ waiting runs many concurrent one-second tasks in one worker.
 crash kills primaries and workers and measures the time until tasks run again.
 
 backlog measures an idle worker, then the memory use and drain rate of a large backlog.
+
+tenants measures priorities and fair scheduling behind a large backlog, before and after a failover.
 
 console measures the web console's memory use, response times, and recovery after a coordinator stall.
 
@@ -84,6 +88,7 @@ else if (what === 'failover') {
 } else if (what === 'waiting') await benchWaiting(options['at-once'].split(',').map(Number), say);
 else if (what === 'crash') await benchCrash(Number(options.rounds), say);
 else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
+else if (what === 'tenants') await benchTenants(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
 else if (what === 'tabs') await benchTabs(say);
 else if (what === 'fairness') await benchFairness(Number(options.tasks), say);

@@ -49,6 +49,7 @@ export const groups: readonly Group[] = [
       { names: ['workflows'], load: async () => (await import('./commands/workflows/command.ts')).addWorkflows },
       { names: ['queues'], load: async () => (await import('./commands/tasks/queues-command.ts')).addTaskQueues },
       { names: ['handlers'], load: async () => (await import('./commands/tasks/handlers-command.ts')).addHandlers },
+      { names: ['weights'], load: async () => (await import('./commands/tasks/weights-command.ts')).addWeights },
       { names: ['status'], load: async () => (await import('./commands/cluster/status-command.ts')).addStatus },
       {
         names: ['workers', 'masters'],

@@ -334,6 +334,7 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call('PATCH /queues/idle', { paused: { reason: 'test' }, limit: 3, lateMs: 1_000 });
   await call('PATCH /handlers/other', { paused: {} });
   await call('PATCH /keys/customer', { limit: 2 });
+  await call('PATCH /weights/acme', { weight: 3 });
   await call(`PATCH /hosts/${hostname()}`, { drain: false });
   await call('POST /schedules/yearly/pause', {});
   const lists = [
@@ -344,6 +345,8 @@ test('every operation has a successful response that matches the OpenAPI documen
     'fleets',
     'queues',
     'keys',
+    'weights',
+    'shares',
     'handlers',
     'tasks',
     'tasks/groups',

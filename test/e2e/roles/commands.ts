@@ -41,6 +41,7 @@ export const PREPARATIONS: readonly string[] = [
   'schedules put hourly --every 1h -- true',
   'queues pause nobody',
   'handlers pause nothing',
+  'weights set acme 2',
   'fleet apply {files}/fleet.yaml --no-wait',
   'hosts drain somewhere',
   'namespaces create spare',
@@ -103,6 +104,10 @@ const TASKS: readonly CommandRow[] = [
   ['handlers list', ALL],
   ['handlers pause', 'o', 'nothing'],
   ['handlers resume', 'o', 'nothing'],
+  ['weights list', ALL],
+  ['weights shares', ALL],
+  ['weights set', 'o', 'acme 3'],
+  ['weights remove', 'o', 'acme'],
 ];
 
 const OPERATING: readonly CommandRow[] = [

@@ -1,6 +1,7 @@
 import { type BoundedLabels, finishedCounter } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermSurvey } from '@reeve/master';
 import { Counter, Gauge, type Registry } from 'prom-client';
+import { TenantMetrics } from './tenant-metrics.ts';
 
 type QueueSurvey = TermSurvey['queues'][number];
 type FleetSurvey = TermSurvey['fleets'][number];
@@ -16,6 +17,7 @@ export class TermMetrics {
   readonly #blocked: Gauge<'namespace' | 'queue' | 'reason'>;
   readonly #workers: Gauge<'namespace' | 'fleet' | 'state'>;
   readonly #slots: Gauge<'namespace' | 'fleet' | 'state'>;
+  readonly #tenants: TenantMetrics;
 
   constructor(registry: Registry, labels: BoundedLabels) {
     const registers = [registry];
@@ -23,6 +25,7 @@ export class TermMetrics {
       return { name, help, labelNames: ['namespace' as const, ...more], registers };
     };
     this.#labels = labels;
+    this.#tenants = new TenantMetrics(registry, labels);
     this.#finished = finishedCounter(registry);
     this.#submitted = new Counter(named('reeve_tasks_submitted_total', 'Tasks submitted', 'queue'));
     this.#ticks = new Counter(named('reeve_schedule_ticks_total', 'Schedule ticks, by result', 'result'));
@@ -52,8 +55,10 @@ export class TermMetrics {
   /** Updates all gauges from one consistent snapshot. */
   refresh(master: RunningMaster): void {
     for (const gauge of [this.#tasks, this.#oldest, this.#blocked, this.#workers, this.#slots]) gauge.reset();
-    for (const [namespace, { queues, fleets, now }] of master.surveys()) {
+    this.#tenants.reset();
+    for (const [namespace, { queues, tenants, fleets, now }] of master.surveys()) {
       for (const queue of queues) this.#showQueue(namespace, queue);
+      this.#tenants.show(namespace, tenants);
       this.#showAges(namespace, queues, now);
       for (const fleet of fleets) this.#showFleet(namespace, fleet);
     }

@@ -10,6 +10,7 @@ import type {
   TaskRecords,
   WorkerView,
 } from '@reeve/scheduler';
+import { surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import type { RecordResult, WorkerRecord } from '@reeve/tasks';
 import type { Controller, EventType } from '../controllers/controller.ts';
@@ -49,6 +50,7 @@ export interface TermReport {
 /** Detailed statistics for metrics. */
 export interface TermSurvey {
   readonly queues: readonly QueueSurvey[];
+  readonly tenants: readonly TenantSurvey[];
   readonly fleets: readonly FleetSurvey[];
   /** The coordinators' time in milliseconds since the epoch. */
   readonly now: number;
@@ -136,7 +138,7 @@ export class Scheduler {
   /** Returns detailed statistics. Scans every ready task. */
   survey(): TermSurvey {
     const fleets = surveyFleets(this.#state.workerLoads);
-    return { queues: this.#state.survey(), fleets, now: this.#clock.now() };
+    return { queues: this.#state.survey(), tenants: surveyTenants(this.#state.shares), fleets, now: this.#clock.now() };
   }
 
   /** Handles a change below the root. */

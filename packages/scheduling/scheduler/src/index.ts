@@ -15,3 +15,4 @@ export type { FinishedTasks, Retention } from './retention/finished-tasks.ts';
 export * from './scheduler-state.ts';
 export type { QueueBacklog } from './statistics/queue-backlog.ts';
 export type { QueueSurvey } from './statistics/queue-survey.ts';
+export { surveyTenants, type TenantSurvey } from './statistics/tenant-survey.ts';

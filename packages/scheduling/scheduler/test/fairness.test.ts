@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { surveyTenants } from '@reeve/scheduler';
 import type { TaskId, TaskSpec, Weights } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
@@ -168,6 +169,19 @@ describe('fair scheduling', () => {
     cluster.failOver();
     expect(steps(cluster, 2)).toBe('bb');
   });
+});
+
+test('surveyTenants() counts the waiting and running tasks of each tenant, once a task has a key', () => {
+  const cluster = new Cluster(2);
+  cluster.submit(undefined, 1);
+  cluster.assign();
+  expect(surveyTenants(cluster.tree.state.shares)).toEqual([]);
+  cluster.submit('a', 4);
+  cluster.assign();
+  expect(surveyTenants(cluster.tree.state.shares)).toEqual([
+    { queue: 'default', fairnessKey: 'a', waiting: 3, running: 1 },
+    { queue: 'default', fairnessKey: undefined, waiting: 0, running: 1 },
+  ]);
 });
 
 const command = fc.oneof(

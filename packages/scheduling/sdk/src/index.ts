@@ -22,6 +22,7 @@ export type {
   WorkerRecord,
 } from '@reeve/tasks';
 export type { Condition, Reference, Step, StepSummary, Workflow } from '@reeve/workflows';
+export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';
@@ -37,6 +38,7 @@ export type {
 } from './options/submit-options.ts';
 export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
+export type { SlotShare } from './query/slot-shares.ts';
 export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task-list.ts';
 export * from './reeve.ts';
 export * from './reeve-error.ts';

@@ -3,6 +3,7 @@ import { type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import { TenantWeights } from './admin/weights.ts';
 import type { CallOptions } from './connection/call.ts';
 import { resolveSecurity } from './connection/connection-security.ts';
 import { resolveNamespace, resolveTarget } from './connection/connection-target.ts';
@@ -85,6 +86,8 @@ export class Reeve {
   readonly schedules: Schedules;
   /** Submits and inspects workflows: tasks with dependencies between them. */
   readonly workflows: Workflows;
+  /** Manages the weights of tenants for fair scheduling. */
+  readonly weights: TenantWeights;
   /** Manages all namespaces, regardless of the one that this connection uses. */
   readonly namespaces: Namespaces;
 
@@ -107,6 +110,7 @@ export class Reeve {
       task: (taskId) => this.task(taskId),
       list: (options) => this.list(options),
     });
+    this.weights = new TenantWeights(connection, layout);
     this.namespaces = new Namespaces(connection, namespaceAt(layout.root)?.root ?? layout.root);
     this.#handles = {
       connection,

@@ -55,3 +55,10 @@ test('a child task inherits the tags of its parent', async () => {
   expect(tasks).toMatchObject([{ taskId }]);
   await expect(reeve.list({ tags: { 'no tag': '' } })).rejects.toMatchObject({ code: 'invalid_task' });
 });
+
+test('a child task inherits the fairness key of its parent, unless it has its own', async () => {
+  const parent = await reeve.submit('resize', null, { fairnessKey: 'acme' });
+  const children = [await submitIn(parent), await submitIn(parent, { fairnessKey: 'globex' })];
+  const reports = await Promise.all(children.map((child) => child.describe()));
+  expect(reports.map(({ spec }) => spec.fairnessKey)).toEqual(['acme', 'globex']);
+});

@@ -44,6 +44,7 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
           .map(([key, amount]) => `${key}=${amount}`)
           .join(', '),
     ],
+    ['fairness key', spec.fairnessKey],
     ['unique', formatUnique(spec.unique)],
     ['tags', tagsText(spec.tags)],
     ['requires', formatRequirements(spec)],

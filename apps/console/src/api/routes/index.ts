@@ -13,6 +13,7 @@ import { STATISTICS_ROUTES } from './statistics.ts';
 import { TASK_VIEW_ROUTES } from './task-views.ts';
 import { TASK_ROUTES } from './tasks.ts';
 import { TOKEN_ROUTES } from './tokens.ts';
+import { WEIGHT_ROUTES } from './weights.ts';
 import { WORKFLOW_ROUTES } from './workflows.ts';
 
 /** All operations except sessions, server-sent events and the OpenAPI document. */
@@ -24,6 +25,7 @@ export const ROUTES: readonly ApiRoute[] = [
   ...QUEUE_ROUTES,
   ...KEY_ROUTES,
   ...HANDLER_ROUTES,
+  ...WEIGHT_ROUTES,
   ...HOST_ROUTES,
   ...TASK_ROUTES,
   ...TASK_VIEW_ROUTES,

@@ -40,7 +40,7 @@ export async function resumeTasks(
   layout: Layout,
   { of, ...change }: PauseChange,
 ): Promise<'resumed' | 'was not paused'> {
-  return (await remove(client, layout, { key: pauseKey(of), ...change })) ? 'resumed' : 'was not paused';
+  return (await removeSetting(client, layout, { key: pauseKey(of), ...change })) ? 'resumed' : 'was not paused';
 }
 
 /** Sets the concurrency limit of a queue; `none` removes it. Running tasks continue. */
@@ -49,7 +49,7 @@ export async function limitQueue(
   layout: Layout,
   { queue, limit, ...change }: QueueChange & { readonly limit: number | 'none' },
 ): Promise<void> {
-  await set(client, layout, { key: `queues/${queue}/limit`, value: limit, ...change });
+  await setSetting(client, layout, { key: `queues/${queue}/limit`, value: limit, ...change });
 }
 
 /** Sets a per-key concurrency limit. `setting` is the config key of the limit. */
@@ -58,7 +58,7 @@ export async function limitKeys(
   layout: Layout,
   { setting, limit, ...change }: Omit<QueueChange, 'queue'> & KeysLimit,
 ): Promise<void> {
-  await set(client, layout, { key: setting, value: limit, ...change });
+  await setSetting(client, layout, { key: setting, value: limit, ...change });
 }
 
 interface KeysLimit {
@@ -75,24 +75,30 @@ export async function setQueueLateness(
   layout: Layout,
   { queue, lateMs, ...change }: QueueChange & { readonly lateMs: number | 'none' },
 ): Promise<void> {
-  await set(client, layout, { key: `late/${queue}`, value: lateMs, ...change });
+  await setSetting(client, layout, { key: `late/${queue}`, value: lateMs, ...change });
 }
 
 interface KeyChange extends Omit<QueueChange, 'queue'> {
   readonly key: string;
 }
 
-async function set(
+/** Sets a config key; `none` removes it. */
+export async function setSetting(
   client: Coordination,
   layout: Layout,
   { value, ...change }: KeyChange & { readonly value: number | 'none' },
 ): Promise<void> {
-  if (value === 'none') return void (await remove(client, layout, change));
+  if (value === 'none') return void (await removeSetting(client, layout, change));
   const { key, by, ...request } = change;
   await (await createPublisher(client, layout, by))({ set: { [key]: value } }, request);
 }
 
-async function remove(client: Coordination, layout: Layout, { key, by, ...request }: KeyChange): Promise<boolean> {
+/** Removes a config key, and returns whether it existed. */
+export async function removeSetting(
+  client: Coordination,
+  layout: Layout,
+  { key, by, ...request }: KeyChange,
+): Promise<boolean> {
   const publish = await createPublisher(client, layout, by);
   try {
     await publish({ remove: [key] }, request);

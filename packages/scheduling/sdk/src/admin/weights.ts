@@ -1,0 +1,107 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { TaskStore } from '@reeve/task-store';
+import {
+  configPath,
+  FAIRNESS_KEY_RULE,
+  isFairnessKey,
+  isWeight,
+  type Layout,
+  parseWeights,
+  toWeightSetting,
+  WEIGHT_RULE,
+  WEIGHTS,
+} from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { type SlotShare, SlotShares } from '../query/slot-shares.ts';
+import { scanAssignments } from '../query/task-scan.ts';
+import { ReeveError } from '../reeve-error.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
+import { removeSetting, setSetting } from './queue-changes.ts';
+
+/** The weight of a tenant. */
+export interface TenantWeight {
+  readonly fairnessKey: string;
+  readonly weight: number;
+}
+
+/** Options for changing a weight. */
+export interface WeightOptions extends CallOptions {
+  /** The author, for the configuration history. Default: `sdk`. */
+  readonly by?: string | undefined;
+}
+
+/** The number of running tasks that `shares` inspects. */
+const RUNNING_READ_MAX = 10_000;
+
+/** Manages the weights of fair scheduling. A tenant without a weight has the weight 1. All methods are idempotent. */
+export class TenantWeights {
+  readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
+    this.#layout = layout;
+  }
+
+  /** Lists the tenants that have a weight, sorted by fairness key. */
+  async list(options?: CallOptions): Promise<readonly TenantWeight[]> {
+    const weights = await this.#connection.run((client, request) => this.#read(client, request), options);
+    const all = [...weights].map(([fairnessKey, weight]) => ({ fairnessKey, weight }));
+    return all.sort((a, b) => (a.fairnessKey < b.fairnessKey ? -1 : 1));
+  }
+
+  /** Sets the weight of a tenant, from 0.01 to 10000. It applies to the next free slot. */
+  async set(fairnessKey: string, weight: number, { by = 'sdk', ...options }: WeightOptions = {}): Promise<void> {
+    const key = requireSetting(fairnessKey);
+    if (!isWeight(weight))
+      throw new ReeveError({ code: 'invalid_argument' }, `Invalid weight ${quoteValue(weight)}. Use ${WEIGHT_RULE}.`);
+    await this.#connection.run(
+      (client, request) => setSetting(client, this.#layout, { key, value: weight, by, ...request }),
+      options,
+    );
+  }
+
+  /** Restores the default weight of a tenant, and returns whether it had another. */
+  async remove(fairnessKey: string, { by = 'sdk', ...options }: WeightOptions = {}): Promise<boolean> {
+    const key = requireSetting(fairnessKey);
+    return await this.#connection.run(
+      (client, request) => removeSetting(client, this.#layout, { key, by, ...request }),
+      options,
+    );
+  }
+
+  /** Returns how the running tasks of each queue are divided among tenants. It inspects up to 10,000 tasks. */
+  shares(options?: CallOptions): Promise<readonly SlotShare[]> {
+    const layout = this.#layout;
+    return this.#connection.run(async (client, request) => {
+      const [weights, assigned] = await Promise.all([
+        this.#read(client, request),
+        scanAssignments(client, { layout, request }),
+      ]);
+      const found = await new TaskStore(client, layout).readSpecs(
+        [...assigned.keys()].slice(0, RUNNING_READ_MAX),
+        request,
+      );
+      const running = found.flatMap((spec) => (spec.kind === 'found' ? [spec.value] : []));
+      return new SlotShares(running, weights).list();
+    }, options);
+  }
+
+  async #read(client: Coordination, request: RequestOptions): Promise<ReadonlyMap<string, number>> {
+    const { ConfigReader, documentAt } = await import('@reeve/configuration');
+    const found = await new ConfigReader(client, { path: configPath(this.#layout.root) }).read(WEIGHTS, request);
+    const document = documentAt(
+      found.map(({ key, value }) => [key, value] as const),
+      WEIGHTS,
+    );
+    return parseWeights({ ...(document as object) }).weights;
+  }
+}
+
+/** @throws ReeveError `invalid_argument` */
+function requireSetting(fairnessKey: string): string {
+  if (isFairnessKey(fairnessKey)) return toWeightSetting(fairnessKey);
+  const message = `Invalid fairness key ${quoteValue(fairnessKey)}. Use ${FAIRNESS_KEY_RULE}.`;
+  throw new ReeveError({ code: 'invalid_argument' }, message);
+}

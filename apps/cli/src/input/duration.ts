@@ -29,6 +29,13 @@ function pad(count: number): string {
 
 export const duration = optionValue(parseDuration);
 
+/** Parser for a deadline option. Elsewhere 0 means no limit, but a deadline of 0 would end every task at once. */
+export const deadlineDuration = optionValue((text) => {
+  const ms = parseDuration(text);
+  if (ms > 0) return ms;
+  throw usageError(`Deadline ${quote(text)} must be longer than 0`, 'Omit the option for no deadline.');
+});
+
 /** Heartbeats cannot keep a shorter session alive. */
 const SESSION_MS_MIN = 100;
 

@@ -11,6 +11,7 @@ export class TermMetrics {
   readonly #labels: BoundedLabels;
   readonly #finished: ReturnType<typeof finishedCounter>;
   readonly #submitted: Counter<'namespace' | 'queue'>;
+  readonly #overdue: Counter<'namespace' | 'queue'>;
   readonly #ticks: Counter<'namespace' | 'result'>;
   readonly #tasks: Gauge<'namespace' | 'queue' | 'state'>;
   readonly #oldest: Gauge<'namespace' | 'queue'>;
@@ -28,6 +29,13 @@ export class TermMetrics {
     this.#tenants = new TenantMetrics(registry, labels);
     this.#finished = finishedCounter(registry);
     this.#submitted = new Counter(named('reeve_tasks_submitted_total', 'Tasks submitted', 'queue'));
+    this.#overdue = new Counter(
+      named(
+        'reeve_tasks_deadline_exceeded_total',
+        'Tasks cancelled because they passed their overall deadline',
+        'queue',
+      ),
+    );
     this.#ticks = new Counter(named('reeve_schedule_ticks_total', 'Schedule ticks, by result', 'result'));
     this.#tasks = new Gauge(
       named('reeve_tasks', 'Unfinished tasks by state: ready, delayed, held or running', 'queue', 'state'),
@@ -48,6 +56,7 @@ export class TermMetrics {
     if (count.kind === 'ticks') return this.#ticks.inc({ namespace, result: count.result }, count.count);
     const queue = this.#labels.of('queue', count.queue);
     if (count.kind === 'submitted') return this.#submitted.inc({ namespace, queue }, count.count);
+    if (count.kind === 'overdue') return this.#overdue.inc({ namespace, queue });
     const handler = this.#labels.of('handler', count.handler);
     this.#finished.inc({ namespace, queue, handler, outcome: count.outcome });
   }

@@ -14,6 +14,8 @@ export type PrimaryCount =
   | ({ readonly kind: 'finished'; readonly outcome: Outcome } & CountedTask)
   /** Submitted tasks, counted when their specs are read. */
   | { readonly kind: 'submitted'; readonly queue: string; readonly count: number }
+  /** A task that the primary cancels because it has passed its overall deadline. */
+  | { readonly kind: 'overdue'; readonly queue: string }
   /** The results of schedule ticks. */
   | { readonly kind: 'ticks'; readonly result: TickResult; readonly count: number };
 

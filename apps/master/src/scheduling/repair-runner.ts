@@ -19,6 +19,8 @@ import {
   type RetryRecord,
   replacedStatus,
   type TaskId,
+  type TaskSpec,
+  toDeadlineTimes,
 } from '@reeve/tasks';
 import { type CountedTask, type PrimaryCount, toCountedTask } from '../election/master-count.ts';
 import type { Assigner } from './assigner.ts';
@@ -40,6 +42,9 @@ export interface UnreadableTask {
   readonly reading: TaskRecords;
 }
 
+/** A task that has missed a deadline, and the version of its spec. */
+type LateTask = { readonly taskId: TaskId; readonly spec: TaskSpec; readonly version: number };
+
 type RepairOfKind<K extends Repair['kind']> = Extract<Repair, { kind: K }>;
 
 /** Runs the repairs that the scheduler state finds, batching each kind into one write. */
@@ -59,6 +64,8 @@ export class RepairRunner {
   async run(repairs: readonly Repair[]): Promise<void> {
     this.#isBusy = true;
     await this.#endWaiting(ofKind(repairs, 'end_waiting'));
+    await this.#expire(ofKind(repairs, 'expire'));
+    await this.#cancelOverdue(ofKind(repairs, 'cancel_overdue'));
     const relays = ofKind(repairs, 'relay_cancel');
     const moves = ofKind(repairs, 'move');
     await this.#options.assigner.separate([...relays, ...moves].map(({ view }) => view.taskId));
@@ -129,6 +136,49 @@ export class RepairRunner {
       { event: 'waiting_tasks_cancelled', count: ends.length, epoch: store.epoch },
       'cancelled waiting tasks',
     );
+  }
+
+  async #expire(candidates: readonly RepairOfKind<'expire'>[]): Promise<void> {
+    if (candidates.length === 0) return;
+    const { clock, logger, store } = this.#options;
+    const late = await this.#confirmMissed(candidates, 'startBy');
+    const finishedAt = clock.now();
+    const ends = late.map(({ taskId, spec }): WaitingCompletion => {
+      const error = { code: 'expired', message: `The task did not start within ${spec.startWithinMs} ms` };
+      return { taskId, status: { outcome: 'expired', error, attempts: 0, finishedAt }, hasCancelRequest: false };
+    });
+    if (ends.length === 0) return;
+    await this.#end(ends, candidates);
+    logger.info(
+      { event: 'tasks_expired', count: ends.length, epoch: store.epoch },
+      'tasks missed their start deadline',
+    );
+  }
+
+  async #cancelOverdue(candidates: readonly RepairOfKind<'cancel_overdue'>[]): Promise<void> {
+    if (candidates.length === 0) return;
+    const { logger, store, onCount } = this.#options;
+    const late = await this.#confirmMissed(candidates, 'finishBy');
+    const refusals = await store.cancelOverdue(late);
+    const cancelled = late.filter((_, i) => refusals[i] === undefined);
+    if (cancelled.length === 0) return;
+    for (const { spec } of cancelled) onCount({ kind: 'overdue', queue: spec.queue });
+    const facts = { count: cancelled.length, epoch: store.epoch };
+    logger.info({ event: 'task_deadlines_exceeded', ...facts }, 'tasks passed their deadline; cancelling them');
+  }
+
+  /** Reads the specs again, because a manual retry, move or start restarts the deadlines. */
+  async #confirmMissed(repairs: readonly Repair[], deadline: 'startBy' | 'finishBy'): Promise<readonly LateTask[]> {
+    const { state, store, clock } = this.#options;
+    const specs = await store.readSpecs(repairs.map(({ view }) => view.taskId));
+    const now = clock.now();
+    return repairs.flatMap(({ view }, i) => {
+      const found = specs[i];
+      if (found?.kind !== 'found' || view.finished) return [];
+      state.learnDeadlines(view, found.value);
+      const isLate = toDeadlineTimes(found.value)[deadline] <= now;
+      return isLate ? [{ taskId: view.taskId, spec: found.value, version: found.version }] : [];
+    });
   }
 
   async #end(ends: readonly WaitingCompletion[], repairs: readonly Repair[]): Promise<void> {

@@ -17,6 +17,7 @@ import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
 import { hasOrphanedJournal, isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
+import { Deadlines } from './deadlines.ts';
 import { Cancellations } from './durable/cancellations.ts';
 import { SuspendedTasks } from './durable/suspended-tasks.ts';
 import type { FairShares } from './fairness/fair-shares.ts';
@@ -64,6 +65,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly #gates: readonly Gate[];
   /** Rate limits and holds. */
   readonly rates: RateGate;
+  readonly #deadlines = new Deadlines();
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
   readonly cancellations = new Cancellations((taskId) => this.#cluster.task(taskId));
@@ -146,9 +148,11 @@ export class SchedulerState implements ClusterStateListener {
     return countStartable(this.#gates, [...this.#backlog.readyQueues()].filter(isWanted));
   }
 
-  /** When the next delayed, suspended or rate-limited task is due, in milliseconds since the epoch. */
+  /** When the next delayed, suspended or rate-limited task or deadline is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
-    const dueAt = Math.min(...[this.#backlog, this.rates, this.#suspended].map(({ dueAt }) => dueAt ?? Infinity));
+    const dueAt = Math.min(
+      ...[this.#backlog, this.rates, this.#suspended, this.#deadlines].map(({ dueAt }) => dueAt ?? Infinity),
+    );
     return dueAt === Infinity ? undefined : dueAt;
   }
 
@@ -165,6 +169,8 @@ export class SchedulerState implements ClusterStateListener {
     this.#now = now;
     this.#suspended.wakeDue(now);
     this.#backlog.wake(now);
+    for (let task = this.#deadlines.takeDue(now); task !== undefined; task = this.#deadlines.takeDue(now))
+      this.#checkDeadlines(task);
     this.shares.prepare(this.#workerLoads);
     for (;;) {
       this.rates.wake(now);
@@ -278,7 +284,21 @@ export class SchedulerState implements ClusterStateListener {
       this.#backlog.leave(task);
       this.#suspended.add(task, suspended, found.signals ?? []);
     }
+    this.#checkDeadlines(task);
     return 'learned';
+  }
+
+  /** Applies a spec that was read again. It may have been written while the task was assigned. */
+  learnDeadlines({ pending }: TaskView, spec: TaskSpec): void {
+    if (pending !== undefined) this.#deadlines.learn(pending, spec);
+  }
+
+  /** Keeps a task that has missed a deadline from being assigned, and schedules its repair. */
+  #checkDeadlines(task: PendingTask): void {
+    const view = this.#deadlines.has(task) ? this.#cluster.task(task.taskId) : undefined;
+    if (view === undefined || this.#deadlines.findMissed(view, this.#now) === undefined) return;
+    if (task.stage !== 'reserved') this.#backlog.leave(task);
+    this.#dirty.add(view);
   }
 
   #learnSpec(task: PendingTask, spec: StoredSpec): void {
@@ -288,6 +308,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #enrol(task: PendingTask, spec: StoredSpec): void {
+    this.#deadlines.learn(task, spec.value);
     this.#backlog.learnSpec(task, spec);
     this.cancellations.learnSpec(task.taskId, spec.value);
     const { parent } = spec.value;
@@ -520,7 +541,7 @@ export class SchedulerState implements ClusterStateListener {
     const own = this.#submitting.get(view.taskId);
     if (own !== undefined) this.#learnSpec(task, { value: own, czxid: 0 });
     if (task.stage === 'reserved') return;
-    if (isCancelled(view)) return this.#backlog.leave(task);
+    if (isCancelled(view) || this.#deadlines.findMissed(view, this.#now)) return this.#backlog.leave(task);
     if (task.stage !== 'away' && task.stage !== 'locked') return;
     if (this.#locks.has(view.taskId)) this.#backlog.lock(task);
     else this.#backlog.enter(task, this.#now);
@@ -547,6 +568,7 @@ export class SchedulerState implements ClusterStateListener {
     task.unreserve();
     this.#suspended.remove(task);
     this.#backlog.forget(task);
+    this.#deadlines.forget(task);
     view.pending = undefined;
   }
 
@@ -565,7 +587,7 @@ export class SchedulerState implements ClusterStateListener {
    * A cheap over-approximation. An assignment that outlives its task only within one write's events is left to `sweep`.
    */
   #mayNeedRepair(view: TaskView): boolean {
-    if (view.cancelRequested) return true;
+    if (view.cancelRequested || this.#deadlines.findMissed(view, this.#now)) return true;
     if (hasOrphanedJournal(view)) return true;
     if (view.finished) return view.retried || view.hasCheckpoint;
     if (view.workerId === undefined) return (view.retried || view.hasCheckpoint) && !view.hasSpec;
@@ -574,6 +596,8 @@ export class SchedulerState implements ClusterStateListener {
 
   #findRepair(view: TaskView): Repair | undefined {
     const { phase, workerId } = view;
+    const missed = this.#deadlines.findMissed(view, this.#now);
+    if (missed !== undefined) return { kind: missed, view };
     switch (phase) {
       case 'waiting':
         return isCancelled(view) && view.pending?.stage !== 'reserved' ? { kind: 'end_waiting', view } : undefined;

@@ -1,4 +1,4 @@
-import type { TaskStatus } from '@reeve/tasks';
+import { isFailureStatus, type TaskStatus } from '@reeve/tasks';
 import type { Pause, Schedule, TickRecord } from './schedule.ts';
 
 /** Limits the pause reason, because an error message may quote a whole output. */
@@ -7,9 +7,9 @@ const REASON_MAX = 300;
 /** Updates the count of consecutive failures with finished tasks, oldest first. */
 export function afterFinishing(record: TickRecord, ended: readonly TaskStatus[]): TickRecord {
   const { failures: before = 0, ...rest } = record;
-  const failures = ended.reduce((count, { outcome }) => {
-    if (outcome === 'succeeded') return 0;
-    return outcome === 'cancelled' ? count : count + 1;
+  const failures = ended.reduce((count, status) => {
+    if (status.outcome === 'succeeded') return 0;
+    return isFailureStatus(status) ? count + 1 : count;
   }, before);
   return failures === 0 ? rest : { ...rest, failures };
 }

@@ -5,12 +5,14 @@ import {
   type Assignment,
   type Cancellation,
   type CancellationRequest,
+  DEADLINE_EXCEEDED,
   decodeAssignment,
   decodeCancellation,
   decodeRetry,
   decodeStatus,
   decodeWorker,
   encodeAssignment,
+  encodeCancellation,
   encodePrimary,
   encodeStatus,
   type Layout,
@@ -210,6 +212,21 @@ export class PrimaryStore {
   async requestCancels(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
     const toParts = (taskId: TaskId) => [{ op: 'create' as const, path: this.#layout.cancel(taskId), data: null }];
     await this.write({ items: taskIds, toParts }, options);
+  }
+
+  /** Requests the cancellation of tasks that have passed their deadline, unless their spec has been written since `version`. */
+  cancelOverdue(tasks: readonly { readonly taskId: TaskId; readonly version: number }[]): Promise<Refusals> {
+    const data = encodeCancellation({ reason: DEADLINE_EXCEEDED });
+    const toParts = ({ taskId, version }: (typeof tasks)[number]): TransactionPart[] => [
+      { op: 'check', path: this.#layout.task(taskId), version },
+      { op: 'create', path: this.#layout.cancel(taskId), data },
+    ];
+    return this.write({ items: tasks, toParts });
+  }
+
+  async readSpecs(taskIds: readonly TaskId[]): Promise<readonly RecordResult<TaskSpec>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
+    return (await readAll(this.#client, paths)).map(toSpecResult);
   }
 
   /** Deletes finished tasks with all their records. A task that is no longer finished is kept. */

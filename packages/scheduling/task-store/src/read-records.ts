@@ -3,6 +3,7 @@ import type { Coordination, ReadPart, ReadResult, RequestOptions, Znode } from '
 import {
   decodeCarriedSpec,
   decodeSpec,
+  hasDeadline,
   RecordError,
   type RecordName,
   type RecordResult,
@@ -76,9 +77,14 @@ const TRANSIT_MS_MAX = 100;
 /**
  * Decodes a spec. Its delay counts from its creation on the coordinators' clock, because the submitter's clock may be
  * wrong. If both clocks agree, the written due time is kept.
+ *
+ * Deadlines count from the due time, so a spec that has one gets that time as `notBefore`. A manual retry, move or start
+ * writes the znode, and so restarts them.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
-  return correctClockSkew(toRecordResult('spec', result, decodeSpec));
+  const found = correctClockSkew(toRecordResult('spec', result, decodeSpec));
+  if (found.kind !== 'found' || !hasDeadline(found.value) || result === undefined || !('data' in result)) return found;
+  return { ...found, value: { ...found.value, notBefore: Math.max(found.value.notBefore, result.stat.mtime) } };
 }
 
 /** Decodes the spec embedded in an assignment. Returns undefined if it must be read separately. */

@@ -3,6 +3,7 @@
 export * from './attempt-history.ts';
 export * from './codec.ts';
 export * from './coordinator-clock.ts';
+export * from './deadlines.ts';
 export * from './debounce.ts';
 export * from './explain.ts';
 export * from './fairness.ts';

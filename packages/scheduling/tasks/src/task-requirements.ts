@@ -10,8 +10,8 @@ export interface TaskRequirements extends WorkerDemands {
   readonly handler: string | undefined;
   readonly repeat: TaskSpec['repeat'];
   /**
-   * Whether it may be queued at a worker before a slot is free. At-most-once tasks and tasks with concurrency keys may
-   * not. `no_slot` overrides that for workflows, which need no slot because they only wait for their steps.
+   * Whether it may be queued at a worker before a slot is free. At-most-once tasks, and tasks with concurrency keys, resources or a
+   * start deadline, may not. `no_slot` overrides that for workflows, which need no slot because they only wait for their steps.
    */
   readonly prefetch: 'allowed' | 'never' | 'no_slot';
   /** Set for a shard, and for the workflow of shards or a broadcast. Workers of earlier releases cannot run them. */
@@ -21,7 +21,7 @@ export interface TaskRequirements extends WorkerDemands {
 export function toRequirements(spec: TaskSpec): TaskRequirements {
   const { work, queue, repeat, keys, on, memoryMb, needs } = spec;
   const handler = work.kind === 'handler' ? work.handler : undefined;
-  const isHeldBack = repeat === 'once' || keys !== undefined;
+  const isHeldBack = repeat === 'once' || keys !== undefined || spec.startWithinMs !== undefined || needs !== undefined;
   const isWorkflow = handler !== undefined && parseWorkflowName(handler) !== undefined;
   const prefetch = isWorkflow ? 'no_slot' : isHeldBack ? 'never' : 'allowed';
   const plain = { queue, handler, repeat, prefetch } as const;

@@ -51,6 +51,9 @@ function normalizeStep(name: StepName, step: Step): Step {
   }
 }
 
+/** Task options that a worker of version 1 would drop when it submits the step. */
+const NEWER_OPTIONS = ['startWithin', 'startWithinMs', 'deadline', 'deadlineMs', 'needs'];
+
 /** Workers that know only version 1 reject the key `version`, so they fail such a workflow before any step starts. */
 function needsVersion2({ steps, result }: Workflow): boolean {
   const isBuiltIn = (path: string) =>
@@ -65,6 +68,7 @@ function needsVersion2({ steps, result }: Workflow): boolean {
       task.runAt !== undefined ||
       task.debounce !== undefined ||
       isFanOutTask(step) ||
+      NEWER_OPTIONS.some((option) => task[option] !== undefined) ||
       run === 'unsuccessful' ||
       'version' in nested ||
       listDynamicFields(task).length > 0 ||

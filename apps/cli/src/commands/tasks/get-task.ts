@@ -1,5 +1,6 @@
 import type { TaskReport } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
+import { toDeadlineTimes } from '@reeve/tasks/deadlines';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -48,18 +49,27 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
     ['unique', formatUnique(spec.unique)],
     ['tags', tagsText(spec.tags)],
     ['requires', formatRequirements(spec)],
+    ['shard', spec.shard && `${spec.shard.index} of ${spec.shard.count}, counted from 0`],
     ['submitted', formatTime(spec.submittedAt, now)],
     ['by', spec.by],
     ['parent', spec.parent],
     ['retry of', spec.retryOf],
     ['retried', retriedText(task, now)],
     ['not before', spec.notBefore > now ? formatTime(spec.notBefore, now) : undefined],
+    ...listDeadlines(task, now),
     ['policy', formatPolicy(task)],
     ['attempts', formatAttempts(task)],
     ['history', formatHistory(task, now)],
     ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
     ['worker', status?.workerId === undefined ? undefined : formatWorker(status)],
     ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
+    [
+      'hosts',
+      error?.hosts &&
+        Object.entries(error.hosts)
+          .map(([host, { outcome }]) => `${host}  ${outcome}`)
+          .join('\n'),
+    ],
     ['error code', error?.errorCode],
     ['caused by', (error && describeCauses(error).join('\n')) || undefined],
     [status?.error?.stdoutTruncated ? 'stdout (tail)' : 'stdout', status?.error?.stdout || undefined],
@@ -67,6 +77,17 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
     ['stack', status?.error?.stack],
   ];
   return renderDetails(details, output);
+}
+
+/** Shows the time of each deadline that the task can still miss. */
+function listDeadlines({ spec, state, retry, status }: TaskReport, now: number): readonly Detail[] {
+  const { startBy, finishBy } = toDeadlineTimes(spec);
+  const format = (ms: number | undefined, at: number | false) =>
+    ms === undefined ? undefined : `${formatDuration(ms)}${at === false ? '' : `, until ${formatTime(at, now)}`}`;
+  return [
+    ['start within', format(spec.startWithinMs, state === 'waiting' && !retry?.attempts && startBy)],
+    ['deadline', format(spec.deadlineMs, status === undefined && finishBy)],
+  ];
 }
 
 function formatUnique(unique: TaskReport['spec']['unique']): string | undefined {

@@ -5,7 +5,7 @@ import { type Command, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
 import { addCost } from '../../input/cost.ts';
-import { duration } from '../../input/duration.ts';
+import { deadlineDuration, duration } from '../../input/duration.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addOnce, addTag, type Pairs } from '../../input/pairs.ts';
@@ -21,6 +21,8 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly delay?: number;
   readonly runAt?: string;
   readonly timeout?: number;
+  readonly startWithin?: number;
+  readonly deadline?: number;
   readonly retries?: number;
   readonly backoff?: number;
   readonly backoffMax?: number;
@@ -76,6 +78,22 @@ const TASK_FLAGS = {
   timeoutMs: {
     flags: flag('--timeout <duration>', 'Timeout per attempt (default: none)', duration),
     value: (raw) => raw.timeout,
+  },
+  startWithinMs: {
+    flags: flag(
+      '--start-within <duration>',
+      'End as "expired" unless the task starts within this time after it is due',
+      deadlineDuration,
+    ),
+    value: (raw) => raw.startWithin,
+  },
+  deadlineMs: {
+    flags: flag(
+      '--deadline <duration>',
+      'Cancel the task unless it finishes within this time after it is due, retries included',
+      deadlineDuration,
+    ),
+    value: (raw) => raw.deadline,
   },
   retries: {
     flags: flag(

@@ -1,4 +1,4 @@
-import { type RecordResult, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
+import { isFailureStatus, type RecordResult, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import { FinishedChildren } from './finished-children.ts';
 import { type RetainedTask, RetainedTasks, type RetentionLimits } from './retained-tasks.ts';
@@ -128,7 +128,8 @@ export class FinishedTasks {
     const { parent } = status.value;
     if (parent !== undefined && isUnfinished(this.#find(parent))) this.#children.add(known, parent);
     else if (known.at > task.at + LATE_MS_MAX) this.#latest.push({ ...known, outcome: 'unread' });
-    else if (task.outcome === 'unread' && isFailure(status.value)) this.#failures.push({ ...known, outcome: 'failed' });
+    else if (task.outcome === 'unread' && isFailureStatus(status.value))
+      this.#failures.push({ ...known, outcome: 'failed' });
     else return 'delete';
     return 'keep';
   }
@@ -140,9 +141,4 @@ function latestLimits({ retainFinishedMs, retainFinishedMax, retainFinishedBytes
 
 function isUnfinished(view: TaskView | undefined): boolean {
   return view?.phase === 'waiting' || view?.phase === 'assigned';
-}
-
-/** Whether a user may still want to investigate and retry the task. */
-function isFailure({ outcome }: TaskStatus): boolean {
-  return outcome === 'failed' || outcome === 'lost' || outcome === 'expired';
 }

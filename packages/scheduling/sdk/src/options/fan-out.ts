@@ -13,9 +13,20 @@ import type { TaskOptions } from './submit-options.ts';
 import { TASK_OPTIONS } from './task-options.ts';
 
 /** The options that only the workflow gets. Its tasks inherit the tags. */
-const OF_WORKFLOW = ['id', 'delayMs', 'runAt', 'unique', 'debounce', 'tags', 'notify', 'retryOf', 'trace'];
+const OF_WORKFLOW = [
+  'id',
+  'delayMs',
+  'runAt',
+  'deadlineMs',
+  'unique',
+  'debounce',
+  'tags',
+  'notify',
+  'retryOf',
+  'trace',
+];
 /** The options that the workflow and each of its tasks get. All others apply only to the tasks. */
-const OF_BOTH = ['queue', 'priority'];
+const OF_BOTH = ['queue', 'priority', 'startWithinMs'];
 const OF_NEITHER = ['shards', 'eachHost', 'parallel'];
 
 /** Whether the options ask for shards or a broadcast. @throws ReeveError `invalid_task` */

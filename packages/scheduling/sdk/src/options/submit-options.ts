@@ -30,6 +30,10 @@ export interface TaskOptions {
   readonly runAt?: Date | number | string;
   /** `timeout` in milliseconds. */
   readonly timeoutMs?: number;
+  /** `startWithin` in milliseconds. */
+  readonly startWithinMs?: number;
+  /** `deadline` in milliseconds. */
+  readonly deadlineMs?: number;
   /** The number of retries after a failure, up to 1000. Default: the handler's, or 0. */
   readonly retries?: number;
   /** `backoff` in milliseconds. */
@@ -81,6 +85,10 @@ export interface TaskOptionAliases {
   readonly delay?: Duration;
   /** The timeout of each attempt. Default: none. */
   readonly timeout?: Duration;
+  /** The task ends as `expired` unless it starts within this time after it is due. Default: no limit. */
+  readonly startWithin?: Duration;
+  /** The task is cancelled unless it finishes within this time after it is due, including all waits and retries. */
+  readonly deadline?: Duration;
   /** The delay before the first retry; it doubles with each retry. Default: 1 second. */
   readonly backoff?: Duration;
   /** The maximum delay between retries. Default: 1 minute, or `backoff` if that is longer. */

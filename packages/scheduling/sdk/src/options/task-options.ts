@@ -63,6 +63,18 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     scope: 'any',
     onRerun: ({ spec }) => readAttemptOptions(spec).timeoutMs,
   },
+  startWithinMs: {
+    description: 'Start deadline: the task expires unless it starts within this time after it is due.',
+    schema: milliseconds,
+    scope: 'any',
+    onRerun: ({ spec }) => spec.startWithinMs,
+  },
+  deadlineMs: {
+    description: 'Overall deadline: the task is cancelled unless it finishes within this time after it is due.',
+    schema: milliseconds,
+    scope: 'any',
+    onRerun: ({ spec }) => spec.deadlineMs,
+  },
   retries: {
     description: 'Number of retries after a failure.',
     schema: (z) => z.int(),
@@ -185,6 +197,8 @@ export const OPTION_ALIASES: Readonly<
 > = {
   delay: { of: 'delayMs', kind: 'duration' },
   timeout: { of: 'timeoutMs', kind: 'duration' },
+  startWithin: { of: 'startWithinMs', kind: 'duration' },
+  deadline: { of: 'deadlineMs', kind: 'duration' },
   backoff: { of: 'backoffMs', kind: 'duration' },
   backoffMax: { of: 'backoffMaxMs', kind: 'duration' },
   once: { of: 'repeat', kind: 'once' },

@@ -1,3 +1,4 @@
+import { DURATION_MS_MAX } from '@reeve/base';
 import {
   FAIRNESS_KEY_RULE,
   isFairnessKey,
@@ -108,12 +109,13 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   // A null value passes this test and is rejected by its parser.
   const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
   const fair = fairnessKey === undefined ? undefined : { fairnessKey: parseFairnessKey(fairnessKey) };
-  if (isPlain && task.cost === undefined && tags === undefined && notify === undefined && retryOf === undefined)
-    return fair;
+  const hasLimits = task.cost !== undefined || task.startWithinMs !== undefined || task.deadlineMs !== undefined;
+  if (isPlain && !hasLimits && tags === undefined && notify === undefined && retryOf === undefined) return fair;
   const found = { ...parseTags(tags), ...parseNotify(notify), ...parseRetryOf(task) };
   return Object.assign(
     parseKeys(keys ?? []),
     parseCost(task),
+    parseDeadlines(task),
     parseUnique(unique, work),
     parseDemands(task),
     found,
@@ -125,6 +127,14 @@ function parseFairnessKey(key: unknown): string {
   if (isFairnessKey(key)) return key;
   const advice = typeof key === 'number' ? `Use a string, such as '${key}'.` : `Use ${FAIRNESS_KEY_RULE}.`;
   throw invalid(`Invalid fairness key ${quoteValue(key)}.`, advice);
+}
+
+function parseDeadlines({ startWithinMs, deadlineMs }: TaskRequest): Pick<TaskSpec, 'startWithinMs' | 'deadlineMs'> {
+  const parse = (ms: number, name: string) => within(ms, { name, min: 1, max: DURATION_MS_MAX });
+  return {
+    ...(startWithinMs !== undefined && { startWithinMs: parse(startWithinMs, 'startWithinMs') }),
+    ...(deadlineMs !== undefined && { deadlineMs: parse(deadlineMs, 'deadlineMs') }),
+  };
 }
 
 function parseRetryOf({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {

@@ -3,7 +3,7 @@ import { surveyTenants } from '@reeve/scheduler';
 import type { TaskId, TaskSpec, Weights } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
-import { FakeTree } from './fake-tree.ts';
+import { FakeTree, limits } from './fake-tree.ts';
 
 const HANDLERS = ['echo', 'resize', 'render'];
 const call = (handler: string): Partial<TaskSpec> => ({ work: { kind: 'handler', handler, payload: null } });
@@ -125,7 +125,9 @@ describe('fair scheduling', () => {
       expect([...cluster.keysOf(cluster.running.keys())].sort().join('')).toBe('llss');
       for (const taskId of cluster.running.keys()) if (cluster.keysOf([taskId]) === 's') cluster.finish(taskId);
     }
-    expect([...cluster.tree.state.workerLoads][0]?.prefetch).toBeGreaterThan(0);
+    const [load] = cluster.tree.state.workerLoads;
+    load?.updatePrefetch(cluster.now, limits.prefetch);
+    expect(load?.prefetch).toBeGreaterThan(0);
   });
 
   test('a tenant alone is prefetched', () => {

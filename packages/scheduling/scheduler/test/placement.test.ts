@@ -213,6 +213,20 @@ describe('prefetch', () => {
     expect(tree.plan(1_000, { prefetch: { horizonMs: 1_000, tasksMax: 7 } }).w).toHaveLength(8);
   });
 
+  test.each([[{ repeat: 'once' as const }], [{ keys: ['customer:42'] }]])(
+    'stops until an urgent task with %j has a slot',
+    (spec) => {
+      const tree = busyTable(200);
+      tree.submit(idOf(1_000));
+      tree.assign(idOf(1_000), 'w');
+      for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));
+      tree.submit(idOf(1_200), { ...spec, priority: 100 });
+      expect(tree.plan(1_000)).toEqual({});
+      tree.finish(idOf(1_000), 'w');
+      expect(tree.plan(1_000).w?.slice(0, 2)).toEqual([idOf(1_200), idOf(1_001)]);
+    },
+  );
+
   test('decays when no tasks finish', () => {
     const tree = busyTable(200);
     expect(tree.plan(1_000)).toEqual({});

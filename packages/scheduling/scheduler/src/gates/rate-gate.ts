@@ -96,11 +96,6 @@ export class RateGate implements Gate {
     return this.#sharedBuckets(requirements).length > 0;
   }
 
-  /** Whether one of the task's keys has a rate limit. */
-  hasLimitedKey({ keys }: PendingTask): boolean {
-    return this.#limits.key.size > 0 && keys.some((key) => findKeyBucket(this.#limits, key) !== undefined);
-  }
-
   /** Whether a ready queue, whose first task is `head`, must wait. */
   isClosed(requirements: TaskRequirements, head: PendingTask): boolean {
     const buckets = this.#sharedBuckets(requirements);

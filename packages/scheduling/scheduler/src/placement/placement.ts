@@ -87,7 +87,7 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
     const isClosed = left === 0 || rates.isClosed(requirements, head);
     const load = isClosed ? undefined : first.leastLoaded.next();
     if (load === undefined) {
-      if (!isClosed && (rates.isLimited(requirements) || rates.hasLimitedKey(head))) stopPrefetching(readyQueue);
+      if (!isClosed) stopPrefetching(readyQueue);
       open.skipFirst();
       continue;
     }
@@ -109,7 +109,7 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
   return { decisions, parked, throttled, room: hasRoomLeft ? 'left' : 'none' };
 }
 
-/** A rate-limited task needs a free slot, which it would never get while later tasks are queued at its workers. */
+/** A task that is not prefetched would never get a free slot while later tasks keep being queued at its workers. */
 function stopPrefetching({ workers }: ReadyQueue): void {
   for (const load of workers) load.prefetch = 0;
 }

@@ -138,7 +138,8 @@ describe('a workflow', () => {
         next: { ...sh('true'), after: 'long' },
         clean: { ...sh('sleep 0.2; echo clean'), after: 'long', run: 'finished' },
       } as const;
-      const run = await reeve.workflows.submit('ended', { steps });
+      // With a key, the workflow stays on its worker instead of being suspended.
+      const run = await reeve.workflows.submit('ended', { steps }, undefined, { keys: ['flow:ended'] });
       await eventually(async () => (await stepsOf(run)).long === 'running', {
         what: 'the long step starts',
         deadlineMs: 30_000,

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { isRecord } from '@reeve/base';
-import type { HandlerRequest, Workflow } from '@reeve/sdk';
+import type { HandlerRequest, WorkflowDefinition } from '@reeve/sdk';
 import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -24,7 +24,7 @@ const REFERENCE_KEY = /[{,]"\$(from|concat)":/;
 
 export interface NamedWorkflow {
   readonly name: string;
-  readonly workflow: Workflow;
+  readonly workflow: WorkflowDefinition;
 }
 
 /** The place in a file that messages refer to. */
@@ -76,7 +76,7 @@ function classifyInWorkflow([top, , field, ...rest]: readonly PathSegment[]): Sc
   if (top?.key === 'result') return 'data';
   if (top?.key !== 'steps' || field === undefined) return 'setting';
   if (field.key === 'task') return classifyInTask(rest);
-  if (field.key === 'envFrom' || field.key === 'after') return 'text';
+  if (['envFrom', 'after', 'signal'].includes(field.key)) return 'text';
   // A command receives its items as strings anyway.
   if (field.key === 'each') return field.sibling('task', 'handler') === undefined ? 'item' : 'data';
   return field.key === 'when' && (rest[0]?.key === 'value' || rest[0]?.key === 'equals') ? 'data' : 'setting';
@@ -101,6 +101,11 @@ function convertWorkflow(workflow: Mapping, { location, warn }: FileContext): Ma
 function convertStep(step: unknown, context: FileContext): unknown {
   if (!isRecord(step)) return step;
   if ('task' in step) return { ...step, task: convertNestedWorkflow(convertTask(step.task, context), context) };
+  if ('sleep' in step || 'signal' in step) {
+    for (const { warning } of findBareDurations(step, ['sleep', 'timeout']))
+      context.warn(`${context.location} ${warning}`);
+    return step;
+  }
   const misplaced = Object.keys(step).find((key) => Object.hasOwn(TASK_FIELDS, key));
   if (misplaced === undefined) return step;
   throw invalidFile(`${context.location} has "${misplaced}", which belongs under "task".`);

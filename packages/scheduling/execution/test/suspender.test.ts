@@ -33,7 +33,7 @@ describe('Suspender', () => {
 
   test('lingers for signals and children', async () => {
     expect(await suspend([{ until: 9_000 }, { signals: ['a', 'b'] }, { signals: ['b'] }, { taskId: first }])).toEqual({
-      at: 2_000,
+      at: 2_020,
       conditions: { until: 9_000, signals: ['a', 'b'], anyOf: [first] },
     });
   });

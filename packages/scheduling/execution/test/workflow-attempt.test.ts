@@ -3,6 +3,8 @@ import { childId } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import type { RunId, Workflow } from '@reeve/workflows';
+import { Suspender } from '../src/durable/suspender.ts';
+import { JournalClient } from '../src/journal/journal-client.ts';
 import type { Owner } from '../src/workflows/step-tasks.ts';
 import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
 
@@ -100,7 +102,10 @@ class World {
 
   begin(workflow: Workflow, input?: unknown, wish: 'to_run' | 'cancelled' = 'to_run') {
     const stopping = new AbortController();
+    const journal = new JournalClient({ ask: async () => ({ kind: 'taken' }), onSuspend: () => {} });
     const attempt = new WorkflowAttempt({
+      journal,
+      suspender: new Suspender({ journal, onSuspend: () => {} }),
       owner: { ...OWNER, redriven: this.redriven, schedule: this.schedule },
       run: { workflow, input, resumes: this.resumes },
       ask: this.ask,

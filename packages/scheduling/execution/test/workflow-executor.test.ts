@@ -19,7 +19,7 @@ function poolWith(answer: (request: ChildRequest) => ChildAnswer) {
       onSlots: () => {},
       announceStart: async () => 'announced',
       requests: {
-        journal: async () => ({ kind: 'taken' }),
+        journal: async (_, request) => (request.do === 'now' ? { kind: 'done', value: 0 } : { kind: 'taken' }),
         save: async () => 'saved',
         child: async (_, request) => answer(request),
         output: () => {},

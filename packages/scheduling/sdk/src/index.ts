@@ -21,7 +21,15 @@ export type {
   WakeConditions,
   WorkerRecord,
 } from '@reeve/tasks';
-export type { Condition, Reference, Step, StepSummary, Workflow } from '@reeve/workflows';
+export type {
+  Condition,
+  Reference,
+  SignalStep,
+  SleepStep,
+  Step,
+  StepSummary,
+  TaskWorkflow as Workflow,
+} from '@reeve/workflows';
 export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { AsJson } from './handlers/as-json.ts';

@@ -1,5 +1,5 @@
 import type { TaskSpec } from './task.ts';
-import { parseFanOutKind } from './workflow-handler.ts';
+import { hasWaitSteps, parseFanOutKind } from './workflow-handler.ts';
 
 /** A capability that masters or workers of earlier releases lack. Each process lists its own in its record. */
 export type Feature = 'deadlines' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources' | 'shards';
@@ -21,5 +21,6 @@ export function hasFeature(record: { readonly features?: readonly string[] }, fe
 /** Returns the lowest record version that can hold the spec. */
 export function toSpecVersion(spec: TaskSpec): 1 | 2 {
   if (spec.work.kind === 'handler' && parseFanOutKind(spec.work.handler) !== undefined) return 2;
+  if (spec.work.kind === 'handler' && hasWaitSteps(spec.work)) return 2;
   return VERSION_2_FIELDS.some((field) => spec[field] !== undefined) ? 2 : 1;
 }

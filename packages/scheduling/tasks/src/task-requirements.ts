@@ -1,7 +1,7 @@
 import { hasFeature } from './features.ts';
 import type { TaskSpec, WorkerRecord } from './task.ts';
 import { meets, type WorkerDemands } from './worker-demands.ts';
-import { parseFanOutKind, parseWorkflowName } from './workflow-handler.ts';
+import { hasWaitSteps, parseFanOutKind, parseWorkflowName } from './workflow-handler.ts';
 
 /** What a worker must offer to run a task: the queue, the handler or permission to run commands, labels and memory. */
 export interface TaskRequirements extends WorkerDemands {
@@ -14,8 +14,11 @@ export interface TaskRequirements extends WorkerDemands {
    * start deadline, may not. `no_slot` overrides that for workflows, which need no slot because they only wait for their steps.
    */
   readonly prefetch: 'allowed' | 'never' | 'no_slot';
-  /** Set for a shard, and for the workflow of shards or a broadcast. Workers of earlier releases cannot run them. */
-  readonly feature?: 'shards';
+  /**
+   * Set for work that workers of earlier releases cannot run. `shards`: a shard, or the workflow of shards or a broadcast.
+   * `durable`: a workflow with sleep or signal steps.
+   */
+  readonly feature?: 'durable' | 'shards';
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
@@ -26,9 +29,10 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
   const prefetch = isWorkflow ? 'no_slot' : isHeldBack ? 'never' : 'allowed';
   const plain = { queue, handler, repeat, prefetch } as const;
   const isFanOut = spec.shard !== undefined || (isWorkflow && parseFanOutKind(handler) !== undefined);
-  if (on === undefined && memoryMb === undefined && needs === undefined && !isFanOut) return plain;
+  const feature = isFanOut ? 'shards' : work.kind === 'handler' && hasWaitSteps(work) ? 'durable' : undefined;
+  if (on === undefined && memoryMb === undefined && needs === undefined && feature === undefined) return plain;
   const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
-  return { ...plain, ...demands, ...(isFanOut && { feature: 'shards' }) };
+  return { ...plain, ...demands, ...(feature && { feature }) };
 }
 
 /** Whether a worker is eligible for such a task, regardless of free slots. */

@@ -30,3 +30,17 @@ export function parseFanOutKind(handler: string): FanOutKind | undefined {
 
 /** Maximum number of shards or hosts in a fan-out. */
 export const FAN_OUT_ITEMS_MAX = 10_000;
+
+/** Whether this is a workflow with a sleep or signal step, at any depth. Workers of earlier releases cannot run those. */
+export function hasWaitSteps(task: { readonly handler?: unknown; readonly payload?: unknown }): boolean {
+  if (typeof task.handler !== 'string' || !task.handler.startsWith(PREFIX)) return false;
+  const steps = read(read(task.payload, 'workflow'), 'steps');
+  return Object.values(typeof steps === 'object' ? { ...steps } : {}).some(
+    (step) => (read(step, 'sleep') ?? read(step, 'signal')) !== undefined || hasWaitSteps(read(step, 'task') ?? {}),
+  );
+}
+
+/** A payload may be any JSON. */
+function read(value: unknown, key: string): unknown {
+  return typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
+}

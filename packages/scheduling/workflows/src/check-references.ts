@@ -4,7 +4,8 @@ import { isReference, pathRoot, referencesItem } from './reference.ts';
 import { quote, suggest } from './schema.ts';
 import { isCommandStep, isFanOutTask, STATUS_FIELDS } from './step-outcome.ts';
 import { isConcat, isDynamic, listDynamicFields, mapDynamicFields, splitPayload } from './task-template.ts';
-import { invalidWorkflow, isRecord, type Step, type Workflow } from './workflow.ts';
+import { isWaitStep, SIGNAL_FIELDS } from './wait-step.ts';
+import { type AnyStep, invalidWorkflow, isRecord, type Step, type Workflow } from './workflow.ts';
 
 const COMMAND_FIELDS = ['stdout', 'stderr', 'exitCode', 'stdoutTruncated', 'stderrTruncated'];
 const SCHEDULE_FIELDS = ['name', 'at', 'previousAt'];
@@ -15,12 +16,14 @@ export function checkReferences(workflow: Workflow): void {
   const roots = new Set(['input', 'item', 'steps', 'schedule', ...Object.keys(workflow.steps)]);
   for (const [name, step] of Object.entries(workflow.steps)) {
     const subject = `Step ${name}`;
-    const { task, when, each } = step;
+    const { task = {}, when, each } = step;
     checkSyntax([splitPayload(task).payload, listDynamicFields(task), when?.value, when?.equals, each], subject, roots);
     checkBarePaths(step, subject, workflow);
     checkItemUse(step, subject);
-    checkTaskFields(step, subject);
-    checkArguments(step, subject);
+    if (!isWaitStep(step)) {
+      checkTaskFields(step, subject);
+      checkArguments(step, subject);
+    }
     for (const path of listStepPaths(step)) checkPath(path, subject, workflow);
   }
   const subject = 'The result';
@@ -60,7 +63,7 @@ function isSimilarToFrom(key: string): boolean {
 }
 
 /** A path without `{ $from: … }` is a plain string. */
-function checkBarePaths({ when, each }: Step, subject: string, { steps }: Workflow): void {
+function checkBarePaths({ when, each }: AnyStep, subject: string, { steps }: Workflow): void {
   for (const [field, value] of Object.entries({ 'when.value': when?.value, each })) {
     if (typeof value !== 'string' || /\s/.test(value)) continue;
     const root = pathRoot(value);
@@ -74,7 +77,7 @@ function checkBarePaths({ when, each }: Step, subject: string, { steps }: Workfl
   );
 }
 
-function checkItemUse(step: Step, subject: string): void {
+function checkItemUse(step: AnyStep, subject: string): void {
   if (referencesItem(step.each)) throw invalidWorkflow(`${subject} cannot reference "item" in "each".`);
   if (step.each === undefined && listStepPaths(step).some((path) => pathRoot(path) === 'item'))
     throw invalidWorkflow(`${subject} references "item", which requires "each".`);
@@ -131,6 +134,12 @@ function checkPath(path: string, subject: string, workflow: Workflow): void {
     throw invalidWorkflow(`${subject} references the unknown step ${quote(target.step)}.${hint}`);
   }
   if (target.part === 'status') return requireField(target.keys[0], STATUS_FIELDS);
+  if (isWaitStep(step)) {
+    if (step.signal !== undefined) return requireField(target.keys[0], SIGNAL_FIELDS);
+    throw invalidWorkflow(
+      `${subject} references ${quote(path)}, but a sleep has no result. Use "after: ${target.step}".`,
+    );
+  }
   if (!isCommandStep(step) || isFanOutTask(step)) return;
   const field = commandField(target, step);
   if (step.output === 'json') return requireField(field, [...COMMAND_FIELDS, 'json']);

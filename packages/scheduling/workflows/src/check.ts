@@ -5,14 +5,15 @@ import { findReferences, pathRoot } from './reference.ts';
 import { parseRun, parseWorkflow, quote, suggest } from './schema.ts';
 import { isCommandStep, isFanOutTask } from './step-outcome.ts';
 import { listDynamicFields, normalizeTask, splitPayload } from './task-template.ts';
+import { isWaitStep } from './wait-step.ts';
 import {
+  type AnyStep,
   FORMAT_VERSION,
   invalidWorkflow,
   isCleanupStep,
   NAME,
   NAME_RULE,
   STEPS_MAX,
-  type Step,
   type StepName,
   type Workflow,
   WorkflowError,
@@ -39,7 +40,8 @@ export function checkWorkflow(value: unknown): Workflow {
   return needsVersion2(workflow) ? { ...workflow, version: FORMAT_VERSION } : workflow;
 }
 
-function normalizeStep(name: StepName, step: Step): Step {
+function normalizeStep(name: StepName, step: AnyStep): AnyStep {
+  if (isWaitStep(step)) return step;
   try {
     const task = normalizeTask(step.task);
     const { payload, nested } = splitPayload(task);
@@ -60,7 +62,8 @@ function needsVersion2({ steps, result }: Workflow): boolean {
     /^(steps|schedule)$/.test(pathRoot(path)) && !Object.hasOwn(steps, pathRoot(path));
   const hasDynamicDefault = (value: unknown) =>
     [...findReferences(value)].some((one) => listPaths(one.default).length > 0);
-  const usesVersion2 = (step: Step) => {
+  const usesVersion2 = (step: AnyStep) => {
+    if (isWaitStep(step)) return true;
     const { task, when, each, output, run } = step;
     const { payload, nested = {} } = splitPayload(task);
     return (
@@ -90,11 +93,12 @@ function checkDefinition(workflow: Workflow): void {
   checkDependencies(workflow);
 }
 
-function checkStep(name: StepName, step: Step): void {
+function checkStep(name: StepName, step: AnyStep): void {
   const { task, each, parallel, failuresMax, envFrom, output } = step;
   if (!NAME.test(name)) throw invalidWorkflow(`Invalid step name ${quote(name)}. Use ${NAME_RULE}.`);
   if (name === 'input' || name === 'item')
     throw invalidWorkflow(`The step name "${name}" is reserved. Choose another.`);
+  if (task === undefined) return;
   if (each === undefined && (parallel ?? failuresMax) !== undefined)
     throw invalidWorkflow(
       `Step ${name} has "${parallel === undefined ? 'failuresMax' : 'parallel'}", which requires "each".`,
@@ -117,7 +121,7 @@ function checkDependencies(workflow: Workflow): void {
       const hint = suggest(unknown, [...dependencies.keys()]);
       throw invalidWorkflow(`Step ${name} runs after the unknown step ${quote(unknown)}.${hint}`);
     }
-    const step = workflow.steps[name] as Step;
+    const step = workflow.steps[name] as AnyStep;
     if (needed.length === 0 && isCleanupStep(step))
       throw invalidWorkflow(`Step ${name} has "run: ${step.run}" but no dependencies. Add "after".`);
   }

@@ -1,7 +1,7 @@
 import { findReferences } from './reference.ts';
 import { isCommandStep } from './step-outcome.ts';
 import { listDynamicFields, splitPayload } from './task-template.ts';
-import type { Step, StepName, Workflow } from './workflow.ts';
+import type { AnyStep, StepName, Workflow } from './workflow.ts';
 
 export type OutputStream = 'stdout' | 'stderr';
 
@@ -30,7 +30,7 @@ export function listPaths(value: unknown): readonly string[] {
 }
 
 /** Lists the paths that a step references. */
-export function listStepPaths({ task, when, each, envFrom = {} }: Step): readonly string[] {
+export function listStepPaths({ task = {}, when, each, envFrom = {} }: AnyStep): readonly string[] {
   const values = [splitPayload(task).payload, listDynamicFields(task), when?.value, when?.equals, each];
   return [...listPaths(values), ...Object.values(envFrom)];
 }
@@ -44,7 +44,7 @@ export function findTarget(path: string, { steps }: Workflow): PathTarget | unde
 }
 
 /** Returns the field of a command's result that a path reads, past the index of a fan-out. */
-export function commandField({ keys }: PathTarget, { each }: Step): string | undefined {
+export function commandField({ keys }: PathTarget, { each }: AnyStep): string | undefined {
   return keys[each === undefined ? 0 : 1];
 }
 

@@ -1,10 +1,11 @@
-import type { Outcome, Tags, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
+import type { JournalEntry, Outcome, Tags, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
 import { isItemCondition } from './condition.ts';
 import { type Dependencies, findDependencies } from './dependencies.ts';
 import { failuresAllowed } from './items.ts';
 import { isUnsuccessful, SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
 import { chooseTagNames, readStepTags } from './step-task.ts';
-import type { Step, StepName, Workflow } from './workflow.ts';
+import { describeTimeout, hasPassed, isWaitStep, toStepName } from './wait-step.ts';
+import type { AnyStep, StepName, Workflow } from './workflow.ts';
 import { findSkipReason } from './workflow-state.ts';
 
 /** A child task of a workflow. */
@@ -38,6 +39,10 @@ export interface StepSummary {
   readonly finishedAt?: number;
   /** The error message or the reason for skipping, for display. */
   readonly message?: string;
+  /** When a waiting sleep step ends, or a waiting signal step times out. */
+  readonly wakeAt?: number;
+  /** The signals that a waiting signal step accepts. */
+  readonly signals?: readonly string[];
 }
 
 export interface OutlineOptions {
@@ -46,6 +51,8 @@ export interface OutlineOptions {
   readonly status: Pick<TaskStatus, 'outcome' | 'error'> | undefined;
   /** Its child tasks, including those of earlier runs. */
   readonly children: Iterable<ChildTask>;
+  /** The journal of its sleep and signal steps, oldest first. */
+  readonly entries?: readonly JournalEntry[];
 }
 
 type Verdict = Pick<StepSummary, 'state' | 'why' | 'message'>;
@@ -54,7 +61,7 @@ type StepRecords = NonNullable<TaskError['steps']>;
 /** The facts from which the state of a step is derived. */
 interface Evidence {
   readonly name: StepName;
-  readonly step: Step;
+  readonly step: AnyStep;
   readonly tasks: readonly ChildTask[];
   readonly upstream: readonly StepSummary[];
   readonly status: OutlineOptions['status'];
@@ -63,10 +70,11 @@ interface Evidence {
 }
 
 /** Summarizes each step of a workflow, in dependency order. */
-export function summarizeSteps({ workflow, status, children }: OutlineOptions): readonly StepSummary[] {
+export function summarizeSteps({ workflow, status, children, entries = [] }: OutlineOptions): readonly StepSummary[] {
   const tasksByStep = groupByStep(workflow, children);
   const dependencies = findDependencies(workflow);
-  const movedOn = new Set([...tasksByStep.keys()].flatMap((name) => dependencies.get(name) ?? []));
+  const waits = new Map(entries.map((entry) => [toStepName(entry), entry]));
+  const movedOn = new Set([...tasksByStep.keys(), ...waits.keys()].flatMap((name) => dependencies.get(name) ?? []));
   const summaries = new Map<StepName, StepSummary>();
   for (const name of sortTopologically(dependencies)) {
     const after = dependencies.get(name) ?? [];
@@ -74,14 +82,17 @@ export function summarizeSteps({ workflow, status, children }: OutlineOptions): 
     const upstream = after.flatMap((other) => summaries.get(other) ?? []);
     const evidence = {
       name,
-      step: workflow.steps[name] as Step,
+      step: workflow.steps[name] as AnyStep,
       tasks,
       upstream,
       status,
       hasMovedOn: movedOn.has(name),
     };
-    const verdict = readRecord(evidence) ?? (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
-    summaries.set(name, { name, after, ...summarizeTasks(tasks, verdict.state), ...verdict });
+    const wait = summarizeWait(waits.get(name), status);
+    const verdict =
+      readRecord(evidence) ?? wait ?? (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
+    const times = verdict.state === wait?.state ? wait : {};
+    summaries.set(name, { name, after, ...summarizeTasks(tasks, verdict.state), ...times, ...verdict });
   }
   return [...summaries.values()];
 }
@@ -133,6 +144,21 @@ function summarizeTasks(tasks: readonly ChildTask[], state: StepSummary['state']
   };
 }
 
+/** Returns undefined if the wait has not begun, or the end of the workflow has interrupted it. */
+function summarizeWait(
+  entry: JournalEntry | undefined,
+  status: OutlineOptions['status'],
+): Omit<StepSummary, 'name' | 'after' | 'tasks'> | undefined {
+  if (entry === undefined || entry.state === 'failed') return undefined;
+  const { startedAt, finishedAt = startedAt, wakeAt, signals, signal } = entry;
+  if (entry.state === 'pending') {
+    const wait = { ...(wakeAt !== undefined && { wakeAt }), ...(signals !== undefined && { signals }) };
+    return status === undefined ? { state: 'waiting', startedAt, ...wait } : undefined;
+  }
+  if (!hasPassed(entry)) return { state: 'failed', startedAt, finishedAt, message: describeTimeout(entry) };
+  return { state: 'succeeded', startedAt, finishedAt, ...(signal && { message: `received ${signal.name}` }) };
+}
+
 function hasFailed({ state }: ChildTask): boolean {
   return state !== 'succeeded' && state !== 'waiting' && state !== 'running';
 }
@@ -149,7 +175,7 @@ function inferFromTasks({ step, tasks, status, hasMovedOn }: Evidence): Verdict 
   if (tasks.some(({ state }) => state === 'waiting')) return { state: 'waiting' };
   const failures = tasks.filter(hasFailed).length;
   if (failures === 0 || status?.outcome === 'succeeded') return { state: 'succeeded' };
-  const isTolerated = failures <= failuresAllowed(step, tasks.length);
+  const isTolerated = failures <= (isWaitStep(step) ? 0 : failuresAllowed(step, tasks.length));
   // Until a dependent step starts, more items may follow.
   if (status === undefined && !hasMovedOn && (isTolerated || failures < tasks.length)) return { state: 'running' };
   return { state: isTolerated ? 'succeeded' : 'failed' };

@@ -1,8 +1,10 @@
 import { nearest } from '@reeve/base';
-import { isTaskId, type TaskId } from '@reeve/tasks';
+import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId, WAIT_MS_MAX } from '@reeve/tasks';
 import * as z from 'zod';
+import { toDurationMs } from './wait-step.ts';
 import { FORMAT_VERSION, invalidWorkflow, type Workflow, type WorkflowRun } from './workflow.ts';
 
+const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output'] as const;
 const PERCENTAGE = /^(100|\d{1,2})%$/;
 const FAILURES_RULE = 'must be a number, or a percentage such as "5%"';
 
@@ -18,8 +20,19 @@ const condition = z
     ({ value: _, ...comparisons }) => Object.values(comparisons).some((one) => one !== undefined),
     'requires "equals", "above", "below" or "exists"',
   );
+const duration = z.custom<number | string>((value) => {
+  const ms = toDurationMs(value as number | string);
+  return typeof ms === 'number' && Number.isInteger(ms) && ms >= 0 && ms <= WAIT_MS_MAX;
+}, 'must be a duration of at most one year, such as "30s", "1h30m" or "3d"');
+const signals = z.custom<string | readonly string[]>((value) => {
+  const names = [value].flat();
+  return names.length > 0 && names.length <= SIGNALS_PENDING_MAX && names.every(isSignalName);
+}, `must be a signal name or a list of them, such as [approve, reject]; a name has ${SIGNAL_NAME_RULE}`);
 const step = z.strictObject({
-  task: z.record(z.string(), z.unknown(), 'is required, such as { handler: "resize" }'),
+  task: z.record(z.string(), z.unknown(), 'must be an object, such as { handler: "resize" }').exactOptional(),
+  sleep: duration.exactOptional(),
+  signal: signals.exactOptional(),
+  timeout: duration.exactOptional(),
   after: z.union([z.string(), z.array(z.string())], 'must be a step name or a list of step names').exactOptional(),
   run: z.enum(['succeeded', 'finished', 'failed', 'unsuccessful']).exactOptional(),
   when: condition.exactOptional(),
@@ -55,7 +68,10 @@ export function parseRun(payload: unknown): WorkflowRun {
 /** Checks only the shape of a workflow. @throws WorkflowError */
 export function parseWorkflow(value: unknown): Workflow {
   const parsed = workflow.safeParse(value);
-  if (parsed.success) return parsed.data as Workflow;
+  if (parsed.success) {
+    for (const [name, one] of Object.entries(parsed.data.steps)) checkKind(name.slice(0, 200), one);
+    return parsed.data as Workflow;
+  }
   const { issues } = parsed.error;
   // A mistyped key also causes a "missing" issue for the correct one.
   const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0];
@@ -64,6 +80,26 @@ export function parseWorkflow(value: unknown): Workflow {
   if (issue?.code !== 'unrecognized_keys') throw invalidWorkflow(`Invalid value for ${location}: ${issue?.message}.`);
   const [key = ''] = issue.keys;
   throw invalidWorkflow(`Unknown key ${quote(key)} in ${location}.${suggest(key, KEYS_BY_DEPTH[path.length] ?? [])}`);
+}
+
+/** A step has a task, a sleep or a signal, and only the keys of that kind. */
+function checkKind(name: string, given: z.infer<typeof step>): void {
+  const [kind, other] = (['task', 'sleep', 'signal'] as const).filter((key) => given[key] !== undefined);
+  if (kind === undefined) {
+    const advice = 'such as { handler: "resize" }, unless the step has "sleep" or "signal"';
+    throw invalidWorkflow(`Invalid value for steps.${name}.task: is required, ${advice}.`);
+  }
+  if (other !== undefined)
+    throw invalidWorkflow(
+      `Step ${name} has both "${kind}" and "${other}". Use two steps, and order them with "after".`,
+    );
+  if (given.timeout !== undefined && kind !== 'signal') {
+    const advice = kind === 'task' ? 'Move it under "task".' : 'Remove it.';
+    throw invalidWorkflow(`Step ${name} has "timeout", which is for "signal" steps. ${advice}`);
+  }
+  const misplaced = TASK_KEYS.find((key) => given[key] !== undefined);
+  if (kind !== 'task' && misplaced !== undefined)
+    throw invalidWorkflow(`Step ${name} has "${misplaced}", which requires "task", not "${kind}".`);
 }
 
 /** Returns " Did you mean …?" if one of the words is similar. */

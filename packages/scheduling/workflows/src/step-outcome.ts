@@ -1,6 +1,6 @@
 import { readJson } from '@reeve/base';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import { isRecord, type Step, StepError } from './workflow.ts';
+import { type AnyStep, isRecord, type Step, StepError } from './workflow.ts';
 
 /**
  * Why a step was skipped. `condition`: its `when` was false. `not_needed`: it handles a failure that did not happen.
@@ -75,12 +75,12 @@ export function toDiagnostics(step: Step, taskId: TaskId, { outcome, result, err
   };
 }
 
-export function isCommandStep({ task }: Step): boolean {
-  return !('handler' in task);
+export function isCommandStep({ task }: AnyStep): boolean {
+  return task !== undefined && !('handler' in task);
 }
 
 /** Whether the step's task has shards or is a broadcast, so that its result is a collection of results. */
-export function isFanOutTask({ task }: Step): boolean {
+export function isFanOutTask({ task = {} }: AnyStep): boolean {
   return task.shards !== undefined || task.eachHost === true;
 }
 

@@ -52,7 +52,7 @@ export function taskKey(name: StepName, index?: number | string): string {
 /** The tags are `step` and `item`. If a step has a tag of that name itself, the workflow uses `reeve.step` or `reeve.item`. */
 export function chooseTagNames({ steps }: Workflow): TagNames {
   const choose = (tag: string) => {
-    const isTaken = Object.values(steps).some(({ task: { tags } }) => isRecord(tags) && tag in tags);
+    const isTaken = Object.values(steps).some(({ task: { tags } = {} }) => isRecord(tags) && tag in tags);
     return isTaken ? `reeve.${tag}` : tag;
   };
   return { step: choose('step'), item: choose('item') };

@@ -3,12 +3,12 @@ import { isConditionMet, isItemCondition } from './condition.ts';
 import { type Dependencies, findDependencies } from './dependencies.ts';
 import type { Scope } from './reference.ts';
 import { isUnsuccessful, type SkipReason, type StepOutcome } from './step-outcome.ts';
-import { type Step, StepError, type StepName, type Workflow, type WorkflowRun } from './workflow.ts';
+import { type AnyStep, StepError, type StepName, type Workflow, type WorkflowRun } from './workflow.ts';
 
 /** A step whose dependencies have all finished. */
 export interface ReadyStep {
   readonly name: StepName;
-  readonly step: Step;
+  readonly step: AnyStep;
   /** Set if the step is skipped. */
   readonly skip?: SkipReason | undefined;
   /** Set if its condition cannot be evaluated. The step then fails without starting. */
@@ -54,7 +54,7 @@ export class WorkflowState {
   takeReady(): readonly ReadyStep[] {
     const steps: ReadyStep[] = [];
     for (let name = this.#ready.shift(); name !== undefined; name = this.#ready.shift()) {
-      const step = this.#workflow.steps[name] as Step;
+      const step = this.#workflow.steps[name] as AnyStep;
       const ready: ReadyStep = { name, step, ...this.#decide(name, step) };
       steps.push(ready);
       if (ready.skip !== undefined && ready.skip !== 'stopped') this.finish(name, { kind: 'skipped', why: ready.skip });
@@ -77,7 +77,7 @@ export class WorkflowState {
     this.#isHalted = true;
   }
 
-  #decide(name: StepName, step: Step): Pick<ReadyStep, 'skip' | 'error'> {
+  #decide(name: StepName, step: AnyStep): Pick<ReadyStep, 'skip' | 'error'> {
     const outcomes = (this.dependencies.get(name) ?? []).map((other) => this.#outcomes.get(other) as StepOutcome);
     const skip = findSkipReason(step, { outcomes, isHalted: this.#isHalted });
     const { when } = step;
@@ -93,7 +93,7 @@ export class WorkflowState {
 
 /** Applies a step's `run` option to the outcomes of its dependencies. */
 export function findSkipReason(
-  { run = 'succeeded' }: Step,
+  { run = 'succeeded' }: AnyStep,
   { outcomes, isHalted }: { readonly outcomes: readonly StepOutcome[]; readonly isHalted: boolean },
 ): SkipReason | undefined {
   if (run === 'finished') return undefined;

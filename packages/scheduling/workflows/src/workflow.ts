@@ -55,9 +55,37 @@ export interface Step {
   readonly output?: 'json';
 }
 
+/** The keys that only a step with a task has. */
+type TaskKeys = Partial<Record<Exclude<keyof Step, 'after' | 'run' | 'when'>, undefined>>;
+
+/** A step that waits for a fixed time, without occupying a worker. It has no result. */
+export interface SleepStep extends Pick<Step, 'after' | 'run' | 'when'>, Readonly<TaskKeys> {
+  /** Milliseconds, or a duration such as `'1d'`. At most one year. */
+  readonly sleep: number | string;
+  readonly signal?: undefined;
+}
+
+/** A step that waits for a signal to the workflow's task. Its result is `{ name, payload }`. */
+export interface SignalStep extends Pick<Step, 'after' | 'run' | 'when'>, Readonly<TaskKeys> {
+  /** The name of the signal, or several names of which any one ends the wait. */
+  readonly signal: string | readonly string[];
+  /** The step fails after this long: milliseconds, or a duration such as `'3d'`. Default: no limit. */
+  readonly timeout?: number | string;
+  readonly sleep?: undefined;
+}
+
+export type WaitStep = SleepStep | SignalStep;
+
+export type AnyStep = Step | WaitStep;
+
+/** A workflow in which every step has a task. `WorkflowDefinition` also allows sleep and signal steps. */
+export interface TaskWorkflow extends Workflow {
+  readonly steps: Readonly<Record<StepName, Step>>;
+}
+
 /** A graph of steps, as plain data. */
 export interface Workflow {
-  readonly steps: Readonly<Record<StepName, Step>>;
+  readonly steps: Readonly<Record<StepName, AnyStep>>;
   /**
    * What happens after a step fails. `stop` (default) starts no further steps, `cancel` also cancels running steps, and
    * `continue` runs all steps and items that do not depend on the failure. Clean-up steps run in every case.
@@ -97,7 +125,7 @@ export function invalidWorkflow(message: string): WorkflowError {
 }
 
 /** Whether a step runs after failures, and so keeps running when the workflow stops or is cancelled. */
-export function isCleanupStep({ run = 'succeeded' }: Step): boolean {
+export function isCleanupStep({ run = 'succeeded' }: AnyStep): boolean {
   return run !== 'succeeded';
 }
 

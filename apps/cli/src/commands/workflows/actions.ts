@@ -9,6 +9,7 @@ import type { Pairs } from '../../input/pairs.ts';
 import { readWorkflow } from '../../input/workflow-file.ts';
 import { describeState, paintState, withThousands } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
+import { describeWait } from '../../output/steps.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { awaitTask } from '../tasks/await-task.ts';
 import { waitForElection } from '../tasks/election-wait.ts';
@@ -101,7 +102,8 @@ function formatTasks({ tasks, taskId }: StepSummary): string {
   return counts.map(([state, number]) => `${withThousands(number)} ${state}`).join(', ');
 }
 
-function formatNote({ message = '', tasks, taskId }: StepSummary): string {
+function formatNote({ message = '', tasks, taskId, wakeAt, signals }: StepSummary): string {
+  if (wakeAt !== undefined || signals !== undefined) return describeWait({ wakeAt, signals }, Date.now());
   const isOneOfMany = message !== '' && Object.values(tasks).reduce((sum, number) => sum + number, 0) > 1;
   return isOneOfMany ? `${taskId}: ${message}` : message;
 }

@@ -87,9 +87,10 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, caller, signal } = context;
       const task = await readRequestedTask(context);
-      const report = await buildWorkflowReport(task, (parent) =>
-        listWorkflowTasks(state.index, { task, parent }, signal),
-      );
+      const report = await buildWorkflowReport(task, {
+        listChildren: (parent) => listWorkflowTasks(state.index, { task, parent }, signal),
+        readSteps: () => state.reeve.task(task.taskId).steps({ signal }),
+      });
       return { ...report, task: redactTask(caller, task), ...describeLoading(state) };
     },
   }),

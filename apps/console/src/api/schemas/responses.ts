@@ -482,6 +482,8 @@ const step = z
     startedAt: recordTime.optional(),
     finishedAt: recordTime.optional(),
     message: z.string().optional().describe('The error, or the reason for skipping.'),
+    wakeAt: recordTime.optional().describe('When a waiting sleep step ends, or a waiting signal step times out.'),
+    signals: z.array(z.string()).optional().describe('The signals that a waiting signal step accepts.'),
   })
   .meta({ id: 'WorkflowStep' });
 export type WorkflowStep = z.infer<typeof step>;

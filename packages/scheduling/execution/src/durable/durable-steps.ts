@@ -8,8 +8,9 @@ import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail } from '../attempt/task-error.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import { checkName, type StepPolicy, toStepPolicy, toStoredResult } from './arguments.ts';
+import { isInterrupted } from './durable-waits.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
-import { isInterrupted, type Replay } from './replay.ts';
+import type { Replay } from './replay.ts';
 
 export interface DurableStepsOptions {
   readonly taskId: TaskId;

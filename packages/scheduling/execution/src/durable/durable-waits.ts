@@ -3,6 +3,17 @@ import type { Journal } from '../journal/journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
 import type { Suspender } from './suspender.ts';
 
+/** The error of an entry that a cancellation interrupted. */
+export const ABORTED = { code: 'aborted', message: 'The task was cancelled' } as const;
+
+export function toInterrupted(entry: JournalEntry, finishedAt: number): JournalEntry {
+  return { ...entry, state: 'failed', error: ABORTED, finishedAt };
+}
+
+export function isInterrupted({ state, error }: JournalEntry): boolean {
+  return state === 'failed' && error?.code === ABORTED.code;
+}
+
 /** A sleep, or a wait for a signal. */
 export interface WaitRequest {
   readonly name: string;

@@ -5,7 +5,7 @@ import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WakeConditions } from '@reeve/tasks';
 import type { Journal } from '../journal/journal.ts';
-import { DurableWaits } from './durable-waits.ts';
+import { ABORTED, DurableWaits, toInterrupted } from './durable-waits.ts';
 import type { JournalEntries } from './journal-entries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { Suspender } from './suspender.ts';
@@ -25,9 +25,6 @@ export interface ReplayOptions {
   readonly timeoutAt: number | undefined;
   readonly onCall: ((name: string) => void) | undefined;
 }
-
-/** The error of an entry that a cancellation interrupted. */
-const ABORTED = { code: 'aborted', message: 'The task was cancelled' } as const;
 
 interface RunningStep {
   readonly replay: Replay;
@@ -179,10 +176,8 @@ export class Replay {
   async interrupt(entry?: JournalEntry): Promise<never> {
     if (this.over.aborted) return never();
     if (!this.#isCleaningUp) {
-      if (entry?.state === 'pending') {
-        const failed = { ...entry, state: 'failed', error: ABORTED, finishedAt: this.journal.now() } as const;
-        await this.suspender.work(() => this.entries.record(failed));
-      }
+      if (entry?.state === 'pending')
+        await this.suspender.work(() => this.entries.record(toInterrupted(entry, this.journal.now())));
       this.#delivery ??= this.suspender.whenQuiet().then(() => {
         this.#isCleaningUp = true;
         this.#handlerAbort.abort(cancelledReason());
@@ -197,11 +192,6 @@ export class Replay {
     this.#over.abort();
     this.#overOrCancelled.abort();
   }
-}
-
-/** Whether a cancellation ended this entry. */
-export function isInterrupted({ state, error }: JournalEntry): boolean {
-  return state === 'failed' && error?.code === ABORTED.code;
 }
 
 function cancelledReason(): DOMException {

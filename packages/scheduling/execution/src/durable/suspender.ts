@@ -6,6 +6,9 @@ import type { Journal } from '../journal/journal.ts';
 /** How long an attempt stays on its worker when it only waits. A shorter wait is cheaper than a replay. */
 const LINGER_MS = 2_000;
 
+/** Each task that is awaited by itself adds this much. Otherwise n slow tasks would cause n replays of n reads each. */
+const LINGER_PER_TASK_MS = 20;
+
 /** One thing that an attempt waits for. */
 export interface Wait {
   readonly until?: number | undefined;
@@ -33,6 +36,7 @@ export class Suspender {
   readonly #waits = new Set<Wait>();
   #working = 0;
   #changes = 0;
+  #lingerMs = LINGER_MS;
   #changed: Deferred<void> | undefined;
   #suspendAt = 0;
   #timer: Timer | undefined;
@@ -57,6 +61,7 @@ export class Suspender {
   /** Awaits `ended`. The attempt may be suspended meanwhile, and then resumes when the wait is over. */
   async wait<T>(wait: Wait, ended: Promise<T>): Promise<T> {
     this.#waits.add(wait);
+    if (wait.taskId !== undefined && wait.group === undefined) this.#lingerMs += LINGER_PER_TASK_MS;
     this.#onChange();
     try {
       return await ended;
@@ -78,10 +83,15 @@ export class Suspender {
     }
   }
 
-  /** Rules out a suspension. Resolves when the work in flight has finished. */
-  async close(): Promise<void> {
+  /** Keeps the attempt on its worker from here on. */
+  stay(): void {
     this.#isClosed = true;
     this.#clearTimer();
+  }
+
+  /** Rules out a suspension. Resolves when the work in flight has finished. */
+  async close(): Promise<void> {
+    this.stay();
     while (this.#working > 0) await this.#nextChange();
   }
 
@@ -101,7 +111,7 @@ export class Suspender {
     if (!this.#isOnlyWaiting) return this.#clearTimer();
     const { journal, timeoutAt = Number.POSITIVE_INFINITY } = this.#options;
     const now = journal.now();
-    const lingerUntil = now + Math.min(LINGER_MS, Math.max(0, Math.floor((timeoutAt - now) / 2)));
+    const lingerUntil = now + Math.min(this.#lingerMs, Math.max(0, Math.floor((timeoutAt - now) / 2)));
     this.#suspendAt = this.#mayEndBy(lingerUntil) ? lingerUntil : now;
     // A timer that fires too early is set again, which is cheaper than replacing it for each of many children.
     if (this.#timer === undefined || this.#timer.at > this.#suspendAt) this.#setTimer();

@@ -1,7 +1,14 @@
 import { type Backoff, type Clock, codeOf, deferred, type Logger, messageOf, unreachable } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import type { JournalStore } from '@reeve/task-store';
-import { type Cancellation, RecordError, type RetryPolicy, type TaskId, type WakeConditions } from '@reeve/tasks';
+import {
+  type Cancellation,
+  type ReceivedSignal,
+  RecordError,
+  type RetryPolicy,
+  type TaskId,
+  type WakeConditions,
+} from '@reeve/tasks';
 import type { JournalAnswer, JournalRequest } from './journal-messages.ts';
 import type { WakeWaiter } from './wake-waiter.ts';
 
@@ -44,12 +51,16 @@ export class AttemptJournal {
         // An attempt whose process has crashed starts again, and must see what that process has sent.
         await Promise.all(this.#writes);
         return this.#withRetries(() => this.#load());
+      case 'now':
+        return { kind: 'done', value: clock.now() };
       case 'record':
         return this.#write(async () => ((await store.record(request.entry)) === 'taken' ? TAKEN : { kind: 'done' }));
       case 'receive':
         return this.#write(async () => {
           const value = await store.receive(request.entry, clock.now());
-          return value === 'taken' ? TAKEN : { kind: 'done', value };
+          if (value === 'taken') return TAKEN;
+          if (value?.signal !== undefined) this.#logSignal(value.name, value.signal);
+          return { kind: 'done', value };
         });
       case 'wait':
         return this.#wait(request.id, request.conditions);
@@ -73,6 +84,12 @@ export class AttemptJournal {
   close(): void {
     this.#closed.abort();
     for (const wait of this.#waits.values()) wait.abort();
+  }
+
+  /** The audit trail of signals from every source. It leaves out the payload. */
+  #logSignal(step: string, { name, by }: ReceivedSignal): void {
+    const { taskId, logger } = this.#options;
+    logger.info({ event: 'signal_received', taskId, step, signal: name, by }, 'a task received a signal');
   }
 
   async #load(): Promise<JournalAnswer> {

@@ -1,4 +1,5 @@
 import { CodedError } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
 import type { JournalEntry, WakeConditions } from '@reeve/tasks';
 import type { Journal, LoadedJournal } from './journal.ts';
 import type { JournalAnswer, JournalRequest, LoadAnswer } from './journal-messages.ts';
@@ -32,6 +33,11 @@ export class JournalClient implements Journal {
     return Math.round(performance.now() + this.#offsetMs);
   }
 
+  /** Makes `now()` and `wait()` usable without `load()`. */
+  async syncClock(): Promise<void> {
+    this.#offsetMs = ((await this.#call({ do: 'now' })) as number) - performance.now();
+  }
+
   async load(): Promise<LoadedJournal> {
     const { now, isCancelled, ...loaded } = (await this.#call({ do: 'load' })) as LoadAnswer;
     this.#offsetMs = now - performance.now();
@@ -54,9 +60,9 @@ export class JournalClient implements Journal {
     this.#waits += 1;
     const id = this.#waits;
     const stop = () => void this.#options.ask({ do: 'stop_wait', id });
-    signal?.addEventListener('abort', stop, { once: true });
+    const unsubscribe = signal && onAbort(signal, stop);
     await this.#call({ do: 'wait', id, conditions });
-    signal?.removeEventListener('abort', stop);
+    unsubscribe?.();
   }
 
   suspend(conditions: WakeConditions): void {

@@ -4,6 +4,8 @@ import type { LoadedJournal } from './journal.ts';
 /** An attempt's request to its worker about its journal. Plain data, because it may cross a process boundary. */
 export type JournalRequest =
   | { readonly do: 'load' }
+  /** Reads the coordinators' clock, and needs no journal. */
+  | { readonly do: 'now' }
   | { readonly do: 'record' | 'receive'; readonly entry: JournalEntry }
   /** `id` numbers the waits of the attempt. */
   | { readonly do: 'wait'; readonly id: number; readonly conditions: WakeConditions }
@@ -20,6 +22,6 @@ export interface LoadAnswer extends LoadedJournal {
 
 /** `taken`: the attempt no longer owns the task. `unreadable`: the stored journal is invalid. */
 export type JournalAnswer =
-  | { readonly kind: 'done'; readonly value?: LoadAnswer | JournalEntry | undefined }
+  | { readonly kind: 'done'; readonly value?: number | LoadAnswer | JournalEntry | undefined }
   | { readonly kind: 'taken' }
   | { readonly kind: 'unreadable'; readonly message: string };

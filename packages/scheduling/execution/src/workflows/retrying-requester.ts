@@ -1,6 +1,7 @@
 import type { Backoff } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
+import type { Suspender } from '../durable/suspender.ts';
 
 /** Performs one request about a child task. Never rejects. */
 export type SendRequest = (request: ChildRequest) => Promise<ChildAnswer>;
@@ -24,6 +25,8 @@ export interface RetryingRequesterOptions {
   readonly signal: AbortSignal;
   /** Called once per error code, when a request keeps failing. */
   readonly onBlocked: (reason: string) => void;
+  /** Learns of each request. Without one, the attempt is never suspended. */
+  readonly suspender?: Suspender;
 }
 
 /** Retries idempotent requests until they succeed or fail permanently. */
@@ -40,6 +43,16 @@ export class RetryingRequester {
    * @throws ReeveError, or the reason of the abort signal
    */
   request<T>(request: ChildRequest, isWanted = (): boolean => true): Promise<T> {
+    const { suspender } = this.#options;
+    const send = () => this.#sendWithRetries<T>(request, isWanted);
+    if (suspender === undefined) return send();
+    if (request.do !== 'finished') return suspender.work(send);
+    // A replay would not join the task again once it has finished, but submit a new one.
+    if (request.how === 'joined') suspender.stay();
+    return suspender.wait({ taskId: request.taskId }, send());
+  }
+
+  #sendWithRetries<T>(request: ChildRequest, isWanted: () => boolean): Promise<T> {
     const { send, signal, onBlocked } = this.#options;
     const sendOnce = async () => {
       const answer = await send(request);

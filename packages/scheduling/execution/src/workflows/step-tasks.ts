@@ -109,7 +109,14 @@ export class StepTasks {
     const { redriven, schedule } = this.#owner;
     const task = withResumedRuns(build(), earlier) as unknown as TaskRequest;
     const placement = await this.#requester.request<ChildPlacement>(
-      { do: 'submit_step', task, mark: { key }, ...(schedule && { schedule }), ...(shard && { shard }) },
+      {
+        do: 'submit_step',
+        task,
+        mark: { key },
+        ...(schedule && { schedule }),
+        ...(shard && { shard }),
+        ...(pending.mode === 'cleanup' && { attached: false }),
+      },
       () => pending.mode !== 'cancel',
     );
     return { taskId: placement.taskId, status: await this.#awaitStatus(pending, placement), run: redriven };

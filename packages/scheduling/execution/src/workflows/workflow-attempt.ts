@@ -4,10 +4,13 @@ import {
   buildTask,
   chooseTagNames,
   type Diagnostics,
+  describeTimeout,
   failuresAllowed,
   findUsage,
+  hasPassed,
   type Item,
   isCleanupStep,
+  isWaitStep,
   lacksResult,
   PARALLEL_DEFAULT,
   type ReadyStep,
@@ -25,13 +28,17 @@ import {
   toDiagnostics,
   toStepRecords,
   toStepResult,
+  type WaitStep,
   type WorkflowRun,
   WorkflowState,
 } from '@reeve/workflows';
 import { type AttemptResult, abortError } from '../attempt/attempt-result.ts';
+import type { Suspender } from '../durable/suspender.ts';
+import type { Journal } from '../journal/journal.ts';
 import { fanOut } from './fan-out.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks, type TaskLookup } from './step-tasks.ts';
+import { StepWaits } from './step-waits.ts';
 
 export interface WorkflowAttemptOptions {
   readonly owner: Owner;
@@ -46,6 +53,8 @@ export interface WorkflowAttemptOptions {
   readonly save: (state: HaltCheckpoint) => Promise<unknown>;
   /** Aborts the attempt immediately and leaves its tasks running. */
   readonly signal: AbortSignal;
+  readonly journal: Journal;
+  readonly suspender: Suspender;
 }
 
 /** Records a halt. Without it, the next attempt would start new steps before it rediscovers the failure. */
@@ -73,17 +82,21 @@ const ERRORS_RECORDED_MAX = 20;
 const ERROR_CHARACTERS_MAX = 500;
 
 /**
- * Runs a workflow by submitting the tasks of each step when it is ready. Only a halt is saved: a later attempt replays the
- * workflow, requests the same task ids and finds the existing tasks.
+ * Runs a workflow by submitting the tasks of each step when it is ready. Only halts and waits are saved: a later attempt
+ * replays the workflow, requests the same task ids and finds the existing tasks.
  */
 export class WorkflowAttempt {
   readonly #options: WorkflowAttemptOptions;
   readonly #state: WorkflowState;
   readonly #tasks: StepTasks;
+  readonly #waits: StepWaits;
+  readonly #halted = new AbortController();
   readonly #usage: StepUsage;
   readonly #tagNames: TagNames;
   /** The latest run in which each step executed. A skipped step takes the value of its dependencies. */
   readonly #lastRun = new Map<StepName, number>();
+  /** When the tasks or the wait of each step began and ended. A replay cannot measure that. */
+  readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
   readonly #errors = new Map<StepName, string>();
   #resultCharacters = 0;
@@ -93,18 +106,21 @@ export class WorkflowAttempt {
   #haltSaved: Promise<unknown> | undefined;
 
   constructor(options: WorkflowAttemptOptions) {
-    const { run, owner, ask, signal, log, saved } = options;
+    const { run, owner, ask, signal, log, saved, journal, suspender } = options;
     this.#options = options;
     this.#state = new WorkflowState(run, owner.schedule);
     this.#usage = findUsage(run.workflow);
     this.#tagNames = chooseTagNames(run.workflow);
-    const requester = new RetryingRequester({ send: ask, signal, onBlocked: (reason) => log(`waiting: ${reason}`) });
+    const onBlocked = (reason: string) => log(`waiting: ${reason}`);
+    const requester = new RetryingRequester({ send: ask, signal, onBlocked, suspender });
+    this.#waits = new StepWaits({ journal, suspender, redriven: owner.redriven });
     this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, requester, log);
     const checkpoint = saved as Partial<HaltCheckpoint> | null | undefined;
     // The checkpoint may belong to an earlier run.
     if (checkpoint?.run !== owner.redriven) return;
     this.#cancelCause = checkpoint.cause;
     this.#state.halt();
+    this.#halted.abort();
   }
 
   /** Whether only clean-up steps may still start. */
@@ -128,6 +144,8 @@ export class WorkflowAttempt {
 
   /** Cancels the running steps, runs the clean-up steps, and then fails with `cause`. */
   cancel(cause: TaskError = abortError('cancelled')): void {
+    // A cancelled task would be resumed at once.
+    this.#options.suspender.stay();
     if (this.#cancelCause !== undefined) return;
     this.#cancelCause = cause;
     this.#options.log(`stopping: ${cause.message}`);
@@ -142,6 +160,7 @@ export class WorkflowAttempt {
 
   #halt(): void {
     this.#state.halt();
+    this.#halted.abort();
     const { save, owner } = this.#options;
     this.#haltSaved = save({ run: owner.redriven, ...(this.#cancelCause && { cause: this.#cancelCause }) });
   }
@@ -163,6 +182,7 @@ export class WorkflowAttempt {
   /** After a halt, a step still runs to completion if an earlier attempt started it. */
   async #skipUnlessStarted(ready: ReadyStep): Promise<void> {
     const { name, step } = ready;
+    if (isWaitStep(step)) return this.#runStep(ready);
     const first = step.each === undefined ? undefined : orUndefined(() => selectItems(step, this.#state.scope)[0]);
     if (await this.#tasks.exists(this.#lookup(name, first))) return this.#runStep(ready);
     this.#options.log(`${name} skipped: ${SKIP_MESSAGES.stopped}`);
@@ -172,7 +192,6 @@ export class WorkflowAttempt {
 
   async #runStep(ready: ReadyStep): Promise<void> {
     const { name, step } = ready;
-    const startedAt = Date.now();
     this.#reportProgress(name, name);
     for (const [variable, path] of Object.entries(step.envFrom ?? {})) {
       if (lacksResult(path, this.#state.scope))
@@ -180,16 +199,43 @@ export class WorkflowAttempt {
     }
     const outcome = await this.#execute(ready);
     this.#progressNotes.delete(name);
-    this.#options.log(`${name} ${outcome.kind} after ${((Date.now() - startedAt) / 1_000).toFixed(1)} s`);
+    const { from = 0, to = 0 } = this.#spans.get(name) ?? {};
+    const detail =
+      outcome.kind === 'skipped' ? `: ${SKIP_MESSAGES[outcome.why]}` : ` after ${((to - from) / 1_000).toFixed(1)} s`;
+    this.#options.log(`${name} ${outcome.kind}${detail}`);
     this.#state.finish(name, outcome);
     await this.#advance();
   }
 
   async #execute({ name, step, error }: ReadyStep): Promise<StepOutcome> {
     if (error !== undefined) return this.#failStep(name, [failedToStart(name, error)]);
+    if (isWaitStep(step)) return this.#runWait(name, step);
     if (step.each !== undefined) return this.#runFanOut(name, step);
     const outcome = await this.#runTask(name, step);
     return outcome.kind === 'succeeded' ? outcome : this.#failStep(name, [outcome]);
+  }
+
+  /** A halt ends the wait, because a failed workflow should not stay open for days. */
+  async #runWait(name: StepName, step: WaitStep): Promise<StepOutcome> {
+    const stop = isCleanupStep(step) ? this.#options.signal : this.#halted.signal;
+    try {
+      const { entry, run } = await this.#waits.run({ name, step, sinceRun: this.#sinceRun(name), stop });
+      if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
+      this.#lastRun.set(name, run);
+      this.#extendSpan(name, entry);
+      const { signal } = entry;
+      const result = signal && { name: signal.name, payload: signal.payload ?? null };
+      if (hasPassed(entry)) return { kind: 'succeeded', ...this.#retain(name, { result }) };
+      return this.#failStep(name, [{ ...failedToStart(name, describeTimeout(entry)), started: true }]);
+    } catch (error) {
+      return this.#failStep(name, [failedToStart(name, error)]);
+    }
+  }
+
+  #extendSpan(name: StepName, times: { readonly startedAt?: number; readonly finishedAt?: number }): void {
+    const { finishedAt = 0, startedAt = finishedAt } = times;
+    const { from = startedAt, to = finishedAt } = this.#spans.get(name) ?? {};
+    this.#spans.set(name, { from: Math.min(from, startedAt), to: Math.max(to, finishedAt) });
   }
 
   async #runFanOut(name: StepName, step: Step): Promise<StepOutcome> {
@@ -249,6 +295,7 @@ export class WorkflowAttempt {
       return failedToStart(lookup.key, error);
     }
     const { taskId, status, run } = task;
+    this.#extendSpan(name, status);
     this.#lastRun.set(name, Math.max(run, this.#lastRun.get(name) ?? run));
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
     const failure = (message: string): TaskFailure => {

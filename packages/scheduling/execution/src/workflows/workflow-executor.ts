@@ -1,6 +1,5 @@
 import { messageOf } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
-import { parseFanOutKind, parseWorkflowName } from '@reeve/tasks';
+import { parseFanOutKind, parseWorkflowName, type WakeConditions } from '@reeve/tasks';
 import {
   type AttemptResult,
   abortError,
@@ -8,12 +7,16 @@ import {
   failed,
   timeoutError,
   toFailure,
+  toSuspension,
 } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
+import { Suspender } from '../durable/suspender.ts';
 import { clampFraction, toProgressNote } from '../handler/progress-reporter.ts';
+import { JournalClient } from '../journal/journal-client.ts';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
 import type { WorkflowAttempt, WorkflowAttemptOptions } from './workflow-attempt.ts';
+import { WorkflowTimeout } from './workflow-timeout.ts';
 
 interface RunningWorkflow {
   readonly startedAt: number;
@@ -22,7 +25,7 @@ interface RunningWorkflow {
   /** Missing until the workflow code is loaded. */
   attempt?: Pick<WorkflowAttempt, 'run' | 'cancel'>;
   isCancelled: boolean;
-  timer?: NodeJS.Timeout;
+  suspender?: Suspender;
 }
 
 /**
@@ -84,7 +87,22 @@ export class WorkflowExecutor implements Executor {
       import('./workflow-attempt.ts'),
     ]);
     const { FanOutAttempt } = await import('./fan-out-attempt.ts');
+    const onSuspend = (conditions: WakeConditions) => this.#finish(spec, toSuspension(conditions));
+    const journal = new JournalClient({ ask: (request) => requests.journal(spec, request), onSuspend });
     signal.throwIfAborted();
+    await journal.syncClock();
+    signal.throwIfAborted();
+    const suspender = new Suspender({ journal, onSuspend });
+    running.suspender = suspender;
+    const saved = checkpoint?.state;
+    const timeout = new WorkflowTimeout({
+      journal,
+      suspender,
+      timeoutMs,
+      redriven,
+      saved,
+      save: (state) => requests.save(spec, state),
+    });
     try {
       const { handler = '', payload } = work.kind === 'handler' ? work : {};
       const options: Omit<WorkflowAttemptOptions, 'run' | 'save'> = {
@@ -93,12 +111,16 @@ export class WorkflowExecutor implements Executor {
         log: (line) => requests.output(spec, [{ at: Date.now(), stream: 'log', text: `${line}\n` }]),
         progress: ({ fraction, note }) =>
           requests.progress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) }),
-        saved: checkpoint?.state,
+        saved,
         signal,
+        journal,
+        suspender,
       };
-      const save = (state: unknown) => requests.save(spec, state);
+      const { save } = timeout;
       const kind = parseFanOutKind(handler);
       const resultBytesMax = this.#resultBytesMax;
+      // A fan-out stays on its worker, which reports the progress of its parts.
+      if (kind !== undefined) suspender.stay();
       running.attempt =
         kind === undefined
           ? new WorkflowAttempt({ ...options, save, run: checkRun(payload) })
@@ -107,7 +129,8 @@ export class WorkflowExecutor implements Executor {
       return failed('payload_invalid', `Invalid workflow: ${messageOf(error)}`, 'never');
     }
     const { attempt } = running;
-    if (timeoutMs > 0) running.timer = setTimeout(() => attempt.cancel(timeoutError(timeoutMs)), timeoutMs);
+    await timeout.start(() => attempt.cancel(timeoutError(timeoutMs)), signal);
+    signal.throwIfAborted();
     if (running.isCancelled) attempt.cancel();
     const result = await attempt.run();
     if (result.kind === 'failed') return result;
@@ -125,7 +148,7 @@ export class WorkflowExecutor implements Executor {
     const running = this.#running.get(spec);
     this.#running.delete(spec);
     running?.controller.abort();
-    clearTimeout(running?.timer);
+    running?.suspender?.stay();
     return running;
   }
 }

@@ -52,18 +52,19 @@ export async function withCheckedWorkflow<Task extends object>(task: Task): Prom
 export async function listStepRequests(name: string, workflow: unknown): Promise<readonly StepRequest[]> {
   const { steps } = await checkedWorkflow(name, workflow);
   const { withPlaceholders, listPaths } = await import('@reeve/workflows');
-  return Object.entries(steps).map(([name, { task, each }]) => ({
-    name,
-    request: withPlaceholders(task) as unknown as TaskRequest,
-    hasDynamicUniqueKey: [task.unique, task.debounce].some(
+  return Object.entries(steps).flatMap(([name, { task, each }]) => {
+    if (task === undefined) return [];
+    const hasDynamicUniqueKey = [task.unique, task.debounce].some(
       (key) => key !== undefined && (each !== undefined || listPaths(key).length > 0),
-    ),
-  }));
+    );
+    return [{ name, request: withPlaceholders(task) as unknown as TaskRequest, hasDynamicUniqueKey }];
+  });
 }
 
 /** Validates the task of each step. Aliases such as `timeout` are replaced, because older workers would ignore them. */
 function resolveSteps(workflow: Workflow, library: Library): Workflow {
   const steps = Object.entries(workflow.steps).map(([name, step]) => {
+    if (step.task === undefined) return [name, step] as const;
     try {
       return [name, { ...step, task: resolveTask(step.task, library) }] as const;
     } catch (error) {

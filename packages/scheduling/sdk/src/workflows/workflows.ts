@@ -8,7 +8,7 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage, TaskSummary } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
-import type { RetryOptions, TaskHandle, TaskReport } from '../results/task-handle.ts';
+import type { DurableTaskHandle, RetryOptions, TaskReport, TaskSteps } from '../results/task-handle.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { CheckedSteps, WorkflowDefinition, WorkflowInput } from './workflow-definition.ts';
@@ -33,8 +33,8 @@ export interface RetryWorkflowOptions extends RetryOptions {
 export interface WorkflowsOptions {
   readonly connection: ReconnectingClient;
   readonly layout: Layout;
-  readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<TaskHandle>;
-  readonly task: (taskId: string) => TaskHandle;
+  readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<DurableTaskHandle>;
+  readonly task: (taskId: string) => DurableTaskHandle;
   readonly list: (options: ListOptions & CallOptions) => Promise<TaskPage>;
 }
 
@@ -61,20 +61,20 @@ export class Workflows {
     workflow: Definition & CheckedSteps<Definition>,
     input?: unknown,
     options?: SubmitWorkflowOptions,
-  ): Promise<TaskHandle>;
+  ): Promise<DurableTaskHandle>;
   /** Submits a workflow whose `input` schema types and validates the input. */
   submit<const Definition extends WorkflowDefinition>(
     name: string,
     workflow: Definition & CheckedSteps<Definition>,
     input?: NoInfer<WorkflowInput<Definition>>,
     options?: SubmitWorkflowOptions,
-  ): Promise<TaskHandle>;
+  ): Promise<DurableTaskHandle>;
   async submit(
     name: string,
     definition: WorkflowDefinition,
     input?: unknown,
     options: SubmitWorkflowOptions = {},
-  ): Promise<TaskHandle> {
+  ): Promise<DurableTaskHandle> {
     const { input: schema, ...rest }: WorkflowDefinition = { ...definition };
     const hasSchema = schema?.['~standard'] !== undefined;
     const workflow = await checkedWorkflow(name, hasSchema ? rest : definition);
@@ -86,12 +86,15 @@ export class Workflows {
   /** Returns the status of a workflow and its steps. Rejects with `task_unknown`, or `invalid_argument` for another kind of task. */
   async get(taskId: string, options: CallOptions = {}): Promise<WorkflowReport> {
     const task = await this.#options.task(taskId).describe(options);
-    return buildWorkflowReport(task, (parent) => this.#listChildren(parent, options));
+    return buildWorkflowReport(task, {
+      listChildren: (parent) => this.#listChildren(parent, options),
+      readSteps: () => this.#options.task(taskId).steps(options),
+    });
   }
 
   /** Retries a finished workflow under the same id. Succeeded steps keep their results, unless a dependency runs again. */
   async retry(taskId: string, { from, ...options }: RetryWorkflowOptions = {}): Promise<void> {
-    const { by: _, ...call } = options;
+    const { by: _, fresh: __, ...call } = options;
     const task = await this.#options.task(taskId).describe(call);
     const { workflow, parents } = await readDefinition(task);
     if (from !== undefined && task.status !== undefined) {
@@ -100,6 +103,13 @@ export class Workflows {
         throw new ReeveError(
           { code: 'invalid_argument', advice },
           `Unknown step ${JSON.stringify(from.slice(0, 200))}.`,
+        );
+      }
+      if (workflow.steps[from]?.task === undefined) {
+        const advice = 'Name a step that it depends on. A wait that did not succeed runs again in any retry.';
+        throw new ReeveError(
+          { code: 'invalid_argument', advice },
+          `Cannot retry from the sleep or signal step "${from}".`,
         );
       }
       // A step without tasks runs again.
@@ -139,15 +149,22 @@ export class Workflows {
   }
 }
 
+interface ReportSources {
+  readonly listChildren: (parent: TaskId) => Promise<readonly ChildTask[]>;
+  /** Called only for a workflow with sleep or signal steps. */
+  readonly readSteps: () => Promise<TaskSteps>;
+}
+
 /** Builds the report of a workflow from its child tasks. @throws ReeveError `invalid_argument` for another kind of task */
 export async function buildWorkflowReport(
   task: TaskReport,
-  listChildren: (parent: TaskId) => Promise<readonly ChildTask[]>,
+  { listChildren, readSteps }: ReportSources,
 ): Promise<WorkflowReport> {
   const { name, workflow, parents } = await readDefinition(task);
-  const { summarizeSteps } = await import('@reeve/workflows');
+  const { isWaitStep, summarizeSteps } = await import('@reeve/workflows');
   const children = (await Promise.all(parents.map((parent) => listChildren(parent)))).flat();
-  return { name, task, steps: summarizeSteps({ workflow, status: task.status, children }) };
+  const entries = Object.values(workflow.steps).some(isWaitStep) ? (await readSteps()).entries : [];
+  return { name, task, steps: summarizeSteps({ workflow, status: task.status, children, entries }) };
 }
 
 interface Definition {

@@ -1,0 +1,91 @@
+import type { JournalEntry, TaskSteps } from '@reeve/sdk';
+import { formatDuration } from '../input/duration.ts';
+import { formatTime } from './format.ts';
+import type { Output } from './output.ts';
+import { type Column, renderTable } from './table.ts';
+
+const VALUE_CHARACTERS_MAX = 200;
+
+interface Wait {
+  readonly wakeAt?: number | undefined;
+  readonly signals?: readonly string[] | undefined;
+}
+
+/** Describes a sleep or a signal wait that is not over. */
+export function describeWait({ wakeAt, signals }: Wait, now: number): string {
+  const until = wakeAt === undefined ? 'without a timeout' : `until ${formatTime(wakeAt, now)}`;
+  return signals === undefined ? `sleeps ${until}` : `waits for the signal ${signals.join(' or ')} ${until}`;
+}
+
+/** Formats the signals that no wait has consumed, one per line. */
+export function formatPendingSignals(signals: TaskSteps['signals'], now: number): string | undefined {
+  const lines = signals.map(({ sentAt, ...signal }) => `${describeSignal(signal)}, sent ${formatTime(sentAt, now)}`);
+  return lines.length === 0 ? undefined : lines.join('\n');
+}
+
+interface StepsView {
+  readonly now: number;
+  /** Whether the task has finished, so that its pending waits are over. */
+  readonly isFinished: boolean;
+}
+
+/** Renders the journal of a durable task as a table. */
+export function renderSteps(
+  entries: readonly JournalEntry[],
+  output: Pick<Output, 'colors' | 'width'>,
+  view: StepsView,
+): string {
+  const { colors } = output;
+  const paints = { succeeded: colors.green, failed: colors.red, waiting: colors.yellow, retrying: colors.yellow };
+  const columns: readonly Column<JournalEntry>[] = [
+    { head: 'STEP', text: ({ name }) => name, widthMax: 40 },
+    { head: 'KIND', text: ({ kind }) => kind },
+    {
+      head: 'STATE',
+      text: (entry) => toState(entry, view),
+      paint: (entry) => paints[toState(entry, view) as keyof typeof paints] ?? colors.dim,
+    },
+    { head: 'TOOK', text: formatElapsed, align: 'right' },
+    { head: 'DETAILS', text: (entry) => formatDetails(entry, view) },
+  ];
+  return renderTable(columns, entries, output);
+}
+
+function toState({ kind, state, signal, error }: JournalEntry, { isFinished }: StepsView): string {
+  if (state === 'failed') return error?.code === 'aborted' ? 'cancelled' : state;
+  if (state === 'succeeded') return kind === 'signal' && signal === undefined ? 'timed out' : state;
+  if (isFinished) return 'discarded';
+  return kind === 'step' ? 'retrying' : 'waiting';
+}
+
+function formatElapsed({ startedAt, finishedAt }: JournalEntry): string {
+  return finishedAt === undefined ? '-' : formatDuration(Math.max(0, finishedAt - startedAt));
+}
+
+function formatDetails(entry: JournalEntry, { now, isFinished }: StepsView): string {
+  const { kind, state, value, error, signal, failures = 0, wakeAt } = entry;
+  const isWaiting = state === 'pending' && !isFinished;
+  if (kind !== 'step')
+    return signal === undefined ? (isWaiting ? describeWait(entry, now) : '') : describeSignal(signal);
+  const parts = [
+    failures > 0 && `${failures} failed attempt${failures === 1 ? '' : 's'}`,
+    isWaiting && wakeAt !== undefined && `next at ${formatTime(wakeAt, now)}`,
+    error?.code !== 'aborted' && error?.message,
+    value !== undefined && abbreviate(value),
+  ];
+  return parts.filter(Boolean).join(', ');
+}
+
+function describeSignal({ name, by, payload }: NonNullable<JournalEntry['signal']>): string {
+  return [name, payload !== undefined && abbreviate(payload), by !== undefined && `from ${by}`]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** `--json` prints the whole value. */
+function abbreviate(value: unknown): string {
+  const characters = [...JSON.stringify(value).slice(0, 2 * VALUE_CHARACTERS_MAX + 1)];
+  return characters.length > VALUE_CHARACTERS_MAX
+    ? `${characters.slice(0, VALUE_CHARACTERS_MAX).join('')}…`
+    : characters.join('');
+}

@@ -1,0 +1,56 @@
+import type { JournalEntry } from '@reeve/tasks';
+import { findWaitMs, hasPassed, listSignals, type StepName, type WaitStep, waitEntryName } from '@reeve/workflows';
+import { DurableWaits, toInterrupted } from '../durable/durable-waits.ts';
+import { JournalEntries } from '../durable/journal-entries.ts';
+import type { Suspender } from '../durable/suspender.ts';
+import type { Journal } from '../journal/journal.ts';
+
+export interface StepWaitsOptions {
+  readonly journal: Journal;
+  readonly suspender: Suspender;
+  /** The run number of the workflow. */
+  readonly redriven: number;
+}
+
+interface StepWait {
+  readonly name: StepName;
+  readonly step: WaitStep;
+  /** The earliest run whose wait may be reused. An approval in an older run was about other upstream results. */
+  readonly sinceRun: number;
+  /** Interrupts the wait. */
+  readonly stop: AbortSignal;
+}
+
+interface EndedWait {
+  /** Undefined if the wait was stopped before it began. */
+  readonly entry: JournalEntry | undefined;
+  /** The run in which the workflow waited. */
+  readonly run: number;
+}
+
+/** Runs the sleep and signal steps of a workflow. */
+export class StepWaits {
+  readonly #options: StepWaitsOptions;
+  /** Loaded on first use, so that a workflow without these steps needs no journal. */
+  #entries: Promise<JournalEntries> | undefined;
+
+  constructor(options: StepWaitsOptions) {
+    this.#options = options;
+  }
+
+  /** Idempotent: a later attempt of the same run continues the same wait. */
+  async run({ name, step, sinceRun, stop }: StepWait): Promise<EndedWait> {
+    const { journal, suspender, redriven } = this.#options;
+    this.#entries ??= suspender.work(async () => new JournalEntries(journal, (await journal.load()).entries));
+    const entries = await this.#entries;
+    for (let run = redriven - 1; run >= Math.max(0, sinceRun); run -= 1) {
+      const earlier = entries.find(waitEntryName(name, run));
+      if (earlier !== undefined && hasPassed(earlier)) return { entry: earlier, run };
+    }
+    const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs: findWaitMs(step) };
+    const entry = await new DurableWaits({ journal, entries, suspender }).run(request, stop);
+    if (entry.state !== 'pending') return { entry, run: redriven };
+    if (entries.find(entry.name) === undefined) return { entry: undefined, run: redriven };
+    return { entry: await suspender.work(() => entries.record(toInterrupted(entry, journal.now()))), run: redriven };
+  }
+}

@@ -1,0 +1,223 @@
+import { describe, expect, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
+import { childId } from '@reeve/sdk/child-tasks';
+import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
+import type { JournalEntry, ReceivedSignal, TaskId } from '@reeve/tasks';
+import { summarizeSteps, type Workflow } from '@reeve/workflows';
+import type { AttemptResult } from '../src/attempt/attempt-result.ts';
+import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
+import type { JournalAnswer, JournalRequest } from '../src/journal/journal-messages.ts';
+import type { ExecutorHost } from '../src/pool/executor.ts';
+import { WorkflowExecutor } from '../src/workflows/workflow-executor.ts';
+
+const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
+/** The executor's clock keeps running, so times are compared to the nearest hour. */
+const toHours = (ms = Number.NaN) => Math.round(ms / HOUR);
+
+const TASK_ID = '01900000-0000-7000-8000-000000000000' as TaskId;
+const never = () => new Promise<never>(() => {});
+const nextTurn = () => new Promise(setImmediate);
+
+/** The stored state of one workflow task. A step's handler is its outcome, or `hangs`. Short waits end at once. */
+class StoredWorkflow {
+  now = 0;
+  redriven = 0;
+  timeoutMs = 0;
+  readonly signals: ReceivedSignal[] = [];
+  readonly entries = new Map<string, JournalEntry>();
+  readonly tasks = new Map<TaskId, { readonly key: string; readonly handler: string; readonly payload: unknown }>();
+  readonly #workflow: Workflow;
+  readonly #cancelled = deferred();
+  readonly #waits = new Map<number, () => void>();
+  #saved: unknown;
+
+  constructor(workflow: Workflow) {
+    this.#workflow = workflow;
+  }
+
+  get submitted(): readonly string[] {
+    return [...this.tasks.values()].map(({ key }) => key);
+  }
+
+  get states(): readonly string[] {
+    const summaries = summarizeSteps({
+      workflow: this.#workflow,
+      status: undefined,
+      children: [],
+      entries: [...this.entries.values()],
+    });
+    return summaries.map(({ state }) => state);
+  }
+
+  /** Runs one attempt, on a new executor. */
+  attempt({ isCancelled = false } = {}): Promise<AttemptResult> {
+    const ended = deferred<AttemptResult>();
+    const requests: ExecutorHost['requests'] = {
+      journal: (_, request) => this.#serveJournal(request),
+      child: (_, request) => this.#serveChild(request),
+      save: async (_, state) => {
+        this.#saved = state;
+        return 'saved';
+      },
+      output: () => {},
+      progress: () => {},
+    };
+    const finished: ExecutorHost['finished'] = (_, result) => ended.resolve(result);
+    const executor = new WorkflowExecutor({ resultBytesMax: 1_000 }, { requests, finished } as ExecutorHost);
+    const work = { kind: 'handler', handler: 'workflow:test', payload: { workflow: this.#workflow } };
+    const { redriven, timeoutMs } = this;
+    const spec = { taskId: TASK_ID, redriven, timeoutMs, work, checkpoint: { state: this.#saved } } as AttemptSpec;
+    executor.tryStart(spec);
+    if (isCancelled) executor.abort(spec, 'cancelled');
+    return ended.promise;
+  }
+
+  /** Runs an attempt that has to suspend, and returns its conditions with the timer in hours. */
+  async suspend(): Promise<object> {
+    const result = await this.attempt();
+    expect(result).toMatchObject({ retry: 'resume' });
+    const { until, ...rest } = (result.kind === 'failed' && result.wake) || {};
+    return { ...rest, ...(until !== undefined && { hours: toHours(until) }) };
+  }
+
+  async #serveJournal(request: JournalRequest): Promise<JournalAnswer> {
+    const { now } = this;
+    if (request.do === 'now') return { kind: 'done', value: now };
+    if (request.do === 'load') {
+      const retry = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
+      return { kind: 'done', value: { entries: [...this.entries.values()], run: 0, retry, now, isCancelled: false } };
+    }
+    if (request.do === 'record') this.entries.set(request.entry.name, request.entry);
+    if (request.do === 'receive') return { kind: 'done', value: this.#receive(request.entry) };
+    if (request.do === 'await_cancel') return never();
+    if (request.do === 'stop_wait') this.#waits.get(request.id)?.();
+    if (request.do === 'wait') {
+      await new Promise<void>((resolve) => {
+        this.#waits.set(request.id, resolve);
+        if ((request.conditions.until ?? Number.POSITIVE_INFINITY) < now + HOUR / 2)
+          void nextTurn().then(() => resolve());
+      });
+    }
+    return { kind: 'done' };
+  }
+
+  #receive(entry: JournalEntry): JournalEntry | undefined {
+    const signal = this.signals.shift();
+    if (signal === undefined && this.now < (entry.wakeAt ?? Number.POSITIVE_INFINITY)) return undefined;
+    const decided = { ...entry, state: 'succeeded', ...(signal && { signal }), finishedAt: this.now } as const;
+    this.entries.set(entry.name, decided);
+    return decided;
+  }
+
+  async #serveChild(request: ChildRequest): Promise<ChildAnswer> {
+    if (request.do === 'submit_step') {
+      const { handler, payload, unique } = request.task as { handler: string; payload: unknown; unique?: string };
+      const taskId = childId({ taskId: TASK_ID, redriven: this.redriven }, request.mark);
+      this.tasks.set(taskId, { key: (request.mark as { key: string }).key, handler, payload });
+      return { kind: 'done', value: { taskId, how: unique === undefined ? 'submitted' : 'joined' } };
+    }
+    const task = this.tasks.get((request as { taskId: TaskId }).taskId);
+    if (task === undefined) return { kind: 'failed', facts: { code: 'task_unknown' }, message: 'unknown' };
+    if (request.do === 'cancel') this.#cancelled.resolve();
+    const isHanging = task.handler === 'hangs';
+    const status = { outcome: isHanging ? 'cancelled' : task.handler, attempts: 1, finishedAt: 0 };
+    if (request.do !== 'finished') return { kind: 'done', value: { spec: {}, ...(!isHanging && { status }) } };
+    if (isHanging) await this.#cancelled.promise;
+    return { kind: 'done', value: status };
+  }
+}
+
+const task = { handler: 'succeeded' };
+const approval: Workflow = {
+  steps: {
+    build: { task },
+    approve: { after: 'build', signal: ['approve', 'reject'], timeout: '3d' },
+    wait: { after: 'approve', sleep: '1d' },
+    ship: { after: 'wait', task: { ...task, payload: { $from: 'approve.payload' } } },
+    tidy: { after: 'approve', run: 'unsuccessful', task },
+  },
+  result: { $from: 'approve' },
+};
+
+describe('a workflow with sleep and signal steps', () => {
+  test('suspends for each, and passes the signal on', async () => {
+    const stored = new StoredWorkflow(approval);
+    expect(await stored.suspend()).toEqual({ signals: ['approve', 'reject'], hours: 72 });
+    stored.now = DAY;
+    stored.signals.push({ name: 'approve', payload: 7, by: 'ada' });
+    expect(await stored.suspend()).toEqual({ hours: 48 });
+    expect(stored.states).toEqual(['open', 'succeeded', 'waiting', 'open', 'open']);
+    stored.now = 2 * DAY + HOUR;
+    expect(await stored.attempt()).toMatchObject({ kind: 'succeeded', result: { name: 'approve', payload: 7 } });
+    expect([...stored.tasks.values()]).toMatchObject([{ key: 'build' }, { key: 'ship', payload: 7 }]);
+  });
+
+  test('fails at a signal timeout, and waits again after a retry', async () => {
+    const stored = new StoredWorkflow(approval);
+    await stored.suspend();
+    stored.now = 4 * DAY;
+    expect(await stored.attempt()).toMatchObject({
+      error: { code: 'step_failed', steps: { approve: { state: 'failed' } } },
+    });
+    expect(stored.submitted).toEqual(['build', 'tidy']);
+    stored.redriven = 1;
+    expect(await stored.suspend()).toMatchObject({ hours: 7 * 24 });
+  });
+
+  test.each([
+    ['keeps a signal if the steps before it do not run again', false, { hours: 24 }],
+    ['asks for a new signal if a step before it runs again', true, { signals: ['approve', 'reject'], hours: 72 }],
+  ])('a retry %s', async (_, isRebuilt, conditions) => {
+    const stored = new StoredWorkflow(approval);
+    stored.signals.push({ name: 'approve' });
+    await stored.suspend();
+    stored.redriven = 1;
+    if (isRebuilt) stored.tasks.clear();
+    expect(await stored.suspend()).toEqual(conditions);
+  });
+
+  test('ends its wait when it is cancelled, and cleans up', async () => {
+    const stored = new StoredWorkflow(approval);
+    await stored.suspend();
+    expect(await stored.attempt({ isCancelled: true })).toMatchObject({ error: { code: 'cancelled' } });
+    expect(stored.submitted).toEqual(['build', 'tidy']);
+    expect(stored.entries.get('approve')).toMatchObject({ state: 'failed' });
+  });
+
+  test('ends its wait when another step fails', async () => {
+    const stored = new StoredWorkflow({
+      steps: { approve: { signal: 'approve' }, bad: { task: { handler: 'failed' } } },
+    });
+    expect(await stored.attempt()).toMatchObject({
+      error: { code: 'step_failed', steps: { approve: { state: 'stopped' } } },
+    });
+  });
+});
+
+describe('a workflow that waits for tasks', () => {
+  test('suspends without a journal, and keeps the end of its timeout', async () => {
+    const stored = new StoredWorkflow({ steps: { slow: { task: { handler: 'hangs' } } } });
+    stored.timeoutMs = DAY;
+    const conditions = await stored.suspend();
+    expect(conditions).toEqual({ anyOf: [...stored.tasks.keys()], hours: 24 });
+    stored.now = 5 * HOUR;
+    expect(await stored.suspend()).toEqual(conditions);
+    stored.now = DAY + HOUR;
+    expect(await stored.attempt()).toMatchObject({ error: { code: 'timed_out' } });
+    expect(stored.entries.size).toBe(0);
+  });
+
+  test('does not suspend after it has joined a unique task, which a replay would submit again', async () => {
+    const stored = new StoredWorkflow({
+      steps: { join: { task: { ...task, unique: 'key' } }, wait: { after: 'join', sleep: '1d' } },
+    });
+    let result: AttemptResult | undefined;
+    void stored.attempt().then((ended) => {
+      result = ended;
+    });
+    while (!stored.entries.has('wait')) await nextTurn();
+    for (let turn = 0; turn < 5; turn += 1) await nextTurn();
+    expect(result).toBeUndefined();
+  });
+});

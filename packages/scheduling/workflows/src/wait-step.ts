@@ -1,0 +1,44 @@
+import { parseDurationMs } from '@reeve/base';
+import type { JournalEntry } from '@reeve/tasks';
+import type { AnyStep, SignalStep, StepName, WaitStep } from './workflow.ts';
+
+/** The fields of a signal step's result. */
+export const SIGNAL_FIELDS = ['name', 'payload'];
+
+export function isWaitStep(step: AnyStep): step is WaitStep {
+  return step.task === undefined;
+}
+
+/** The signals that end the step. Undefined for a sleep. */
+export function listSignals({ signal }: WaitStep): readonly string[] | undefined {
+  return signal === undefined ? undefined : [signal].flat();
+}
+
+/** The length of a sleep, or the timeout of a signal step. */
+export function findWaitMs(step: WaitStep): number | undefined {
+  return toDurationMs(step.sleep ?? (step as SignalStep).timeout);
+}
+
+export function toDurationMs(duration: number | string | undefined): number | undefined {
+  return typeof duration === 'string' ? parseDurationMs(duration) : duration;
+}
+
+/** The name of a wait step's journal entry. Each run has its own, because a retry may have to wait again. */
+export function waitEntryName(step: StepName, run: number): string {
+  return run === 0 ? step : `${step} (retry ${run})`;
+}
+
+/** The step that a journal entry belongs to. */
+export function toStepName({ name }: JournalEntry): StepName {
+  return name.split(' ', 1)[0] as string;
+}
+
+/** Whether a wait is over, and did not time out. */
+export function hasPassed({ kind, state, signal }: JournalEntry): boolean {
+  return state === 'succeeded' && (kind === 'sleep' || signal !== undefined);
+}
+
+/** Describes a signal step that has timed out. */
+export function describeTimeout({ signals = [] }: JournalEntry): string {
+  return `Timed out waiting for the signal ${signals.join(' or ')}`;
+}

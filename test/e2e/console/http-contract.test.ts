@@ -364,6 +364,8 @@ test('every operation has a successful response that matches the OpenAPI documen
   ];
   for (const name of [...lists, ...more]) await call(`GET /${name}`);
   await send(`GET ${path}/logs`);
+  await call(`POST ${path}/signals/go`, { payload: 1 });
+  await call(`GET ${path}/steps`);
   await call(`POST ${path}/start`, {});
   await call(`POST /tasks/${delayed}/cancel`, {});
   await call(`POST /workflows/${workflow.taskId}/retry`, {});

@@ -79,6 +79,7 @@ const TASKS: readonly CommandRow[] = [
   ['tasks start', 'o', '{waiting}'],
   ['tasks move', 'o', '{waiting} --to elsewhere'],
   ['tasks move', 'o', '--handler nothing --to nobody --yes'],
+  ['tasks signal', 'so', '{waiting} approve'],
   ['tasks cancel', 'smo', '{waiting}'],
   ['tasks retry', 'o', '{done}'],
   ['tasks retry', 'o', '--tag kind=spare --state succeeded --yes'],

@@ -8,6 +8,7 @@ const LINES_TYPE = 'application/x-ndjson';
 
 const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   '/tasks': 'Task id.',
+  '/signals': 'Signal name.',
   '/workflows': 'Task id of the workflow run.',
   '/workers': 'Worker id from the registration.',
   '/schedules': 'Schedule name.',

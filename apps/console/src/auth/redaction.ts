@@ -1,4 +1,4 @@
-import type { ScheduleReport, TaskChange, TaskReport } from '@reeve/sdk';
+import type { ScheduleReport, TaskChange, TaskReport, TaskSteps } from '@reeve/sdk';
 import type { StoredFleet } from '@reeve/task-store/fleets';
 import { programName, type TaskSpec } from '@reeve/tasks';
 import type { Caller } from './caller.ts';
@@ -19,6 +19,17 @@ export function redactTask({ may }: Caller, report: TaskReport): object {
     ...(retry && { retry: withoutOutput(retry) }),
     omitted: spec.notify === undefined ? REDACTED_FIELDS : [...REDACTED_FIELDS, 'notify'],
   };
+}
+
+export function redactSteps({ may }: Caller, { entries, signals }: TaskSteps): object {
+  if (may.includes('payloads')) return { steps: entries, signals };
+  const withoutPayload = <Signal extends { readonly payload?: unknown }>({ payload: _, ...rest }: Signal) => rest;
+  const steps = entries.map(({ value: _, error, signal, ...rest }) => ({
+    ...rest,
+    ...(error && { error: redactError(error) }),
+    ...(signal && { signal: withoutPayload(signal) }),
+  }));
+  return { steps, signals: signals.map(withoutPayload), omitted: ['value', 'payload'] };
 }
 
 export function redactSchedule({ may }: Caller, report: ScheduleReport): ScheduleReport | object {

@@ -49,7 +49,8 @@ export async function showAudit(context: Context): Promise<ExitCode> {
   const entries = await withClient(context, (client) => new AuditStore(client, context.settings.root).read());
   if (output.format === 'json') for (const entry of entries) await output.json(entry);
   else if (entries.length > 0) await output.line(renderTable(AUDIT_COLUMNS, entries, output));
-  else output.note('No changes have been made through the HTTP API.');
+  else
+    output.note('The audit log is empty. It lists changes made through the HTTP API, and signals sent with the CLI.');
   return EXIT_CODES.ok;
 }
 

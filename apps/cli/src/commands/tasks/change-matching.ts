@@ -26,6 +26,9 @@ export interface RawChange extends RawFilter {
   readonly upTo?: number;
   readonly reason?: string;
   readonly to?: string;
+  readonly cascade?: true;
+  readonly force?: true;
+  readonly fresh?: true;
 }
 
 /** Options that cannot be combined with task ids. */
@@ -146,8 +149,8 @@ async function changeAll(
   stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
   const { signal } = late;
   const stillFitting = async (some: readonly TaskId[]) => (await now.read(some, signal)).ids(chosen);
-  const { to, perSecond, reason } = raw;
-  const order = { do: what, to, perSecond, reason, by: localIdentity(), taskIds, stillFitting };
+  const { to, perSecond, reason, cascade, force, fresh } = raw;
+  const order = { do: what, to, perSecond, reason, cascade, force, fresh, by: localIdentity(), taskIds, stillFitting };
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });
   let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: taskIds.length };
   const processed = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;

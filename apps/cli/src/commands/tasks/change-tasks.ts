@@ -5,6 +5,7 @@ import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { defined } from '../../input/defined.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { changeEach } from '../change-each.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
@@ -22,7 +23,7 @@ export interface RawMove extends RawChange {
 
 /** `reeve tasks cancel`. With `--wait-timeout`, also waits until the tasks have finished. */
 export async function cancelTasks(context: Context, ids: readonly string[], raw: RawCancel): Promise<ExitCode> {
-  const { waitTimeout: waitTimeoutMs, reason } = raw;
+  const { waitTimeout: waitTimeoutMs, reason, cascade, force } = raw;
   if (isByFilter(ids, raw)) {
     if (waitTimeoutMs === undefined) return changeMatching(context, 'cancel', raw);
     throw usageError('--wait-timeout requires task ids', 'Remove it, and check progress with "reeve tasks list".');
@@ -30,7 +31,7 @@ export async function cancelTasks(context: Context, ids: readonly string[], raw:
   const { signal } = context;
   const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
-    await task.cancel({ signal, by, ...(reason !== undefined && { reason }) });
+    await task.cancel({ signal, by, ...defined({ reason, cascade, force }) });
     if (waitTimeoutMs === undefined) return 'cancel requested';
     const ended = task.finished({ signal, timeoutMs: waitTimeoutMs }).catch((error) => {
       throw explainEarlyExit(error, { tasks: [task], timeoutMs: waitTimeoutMs });
@@ -50,7 +51,7 @@ export async function retryTasks(context: Context, ids: readonly string[], raw: 
   if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
   const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
-    await task.retry({ signal: context.signal, by });
+    await task.retry({ signal: context.signal, by, ...defined({ fresh: raw.fresh }) });
     return 'waiting again';
   });
 }

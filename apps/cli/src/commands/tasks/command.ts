@@ -10,12 +10,13 @@ import type { RawChange } from './change-matching.ts';
 import type { RawCancel, RawMove } from './change-tasks.ts';
 import { TASK_STATES, withFilter } from './filter-options.ts';
 import type { RawList } from './list-tasks.ts';
+import type { RawSignal } from './signal-task.ts';
 import type { RawTaskLogs } from './task-logs.ts';
 
 export function addTasks(program: Command, act: Act): void {
   const tasks = program
     .command('tasks')
-    .summary('List, watch, start, cancel, retry, move and delete tasks')
+    .summary('List, watch, start, signal, cancel, retry, move and delete tasks')
     .description('Inspect and manage tasks, by id or in bulk by filter.');
   addList(tasks, act);
   addGet(tasks, act);
@@ -23,6 +24,7 @@ export function addTasks(program: Command, act: Act): void {
   addWatch(tasks, act);
   addCancel(tasks, act);
   addStart(tasks, act);
+  addSignal(tasks, act);
   addRetry(tasks, act);
   addMove(tasks, act);
   addDelete(tasks, act);
@@ -57,7 +59,7 @@ function addGet(tasks: Command, act: Act): void {
   withSettings(
     tasks
       .command('get')
-      .description('Show the details of a task, including why it is waiting.')
+      .description('Show the details of a task, including why it is waiting and its recorded steps.')
       .addArgument(nameArgument('task', '<id>', 'Task id')),
   )
     .addHelpText('after', examples('reeve tasks get 01a1f9d8-ea13-7650-9fc1-40191144f53a'))
@@ -105,6 +107,8 @@ function addCancel(tasks: Command, act: Act): void {
     .description('Cancel tasks. A waiting task is cancelled immediately, and a running task once its handler stops.')
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
     .option('--reason <text>', 'Reason to record with the change')
+    .option('--cascade', 'Also cancel all child tasks and their descendants, except detached ones')
+    .option('--force', 'Skip the clean-up steps of durable handlers and workflows')
     .option('--wait-timeout <duration>', 'With ids, wait up to this long for the tasks to finish', duration);
   withSettings(withBulkOptions(command))
     .addHelpText(
@@ -132,11 +136,35 @@ function addStart(tasks: Command, act: Act): void {
     );
 }
 
+function addSignal(tasks: Command, act: Act): void {
+  const command = tasks
+    .command('signal')
+    .description('Send a signal to a durable task or workflow. The signal is kept until the task waits for it.')
+    .addArgument(nameArgument('task', '<id>', 'Task id'))
+    .argument('<name>', 'Signal name, such as approve')
+    .option('-p, --payload <json>', 'JSON payload: inline, @file, or - for standard input')
+    .option('--id <key>', 'Deduplication key: a task accepts one signal per name and key');
+  withSettings(command)
+    .addHelpText(
+      'after',
+      examples(
+        'reeve tasks signal 01a1f9d8-ea13-7650-9fc1-40191144f53a approve',
+        `reeve tasks signal 01a1f9d8-ea13-7650-9fc1-40191144f53a reject --payload '{"reason": "too late"}'`,
+      ),
+    )
+    .action((id: string, name: string, raw: RawSignal, self: Command) =>
+      act(self, async (context) => (await import('./signal-task.ts')).signalTask(context, { id, name }, raw)),
+    );
+}
+
 function addRetry(tasks: Command, act: Act): void {
   const command = tasks
     .command('retry')
-    .description('Rerun finished tasks from the first attempt. Works for any outcome, not only failed and lost tasks.')
+    .description(
+      'Rerun finished tasks of any outcome from the first attempt. A durable task keeps its successful steps.',
+    )
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
+    .option('--fresh', 'Discard the recorded steps and pending signals of durable tasks')
     .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work');
   withSettings(withBulkOptions(command))
     .addHelpText(

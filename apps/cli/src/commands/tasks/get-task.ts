@@ -1,4 +1,4 @@
-import type { TaskReport } from '@reeve/sdk';
+import type { TaskReport, TaskSteps } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { toDeadlineTimes } from '@reeve/tasks/deadlines';
 import { describeCauses } from '@reeve/tasks/task-error';
@@ -15,18 +15,38 @@ import {
   tagsText,
 } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
+import { formatPendingSignals, renderSteps } from '../../output/steps.ts';
+
+/** `steps` and `signals` are present only if the task has some. */
+interface TaskDetails extends TaskReport {
+  readonly steps?: TaskSteps['entries'];
+  readonly signals?: TaskSteps['signals'];
+}
 
 /** `reeve tasks get`. */
 export async function getTask(context: Context, id: string): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const taskId = taskIdOf(id);
-  const report = await withReeve(context, (reeve) => reeve.task(taskId).describe({ signal }));
-  await output.show(report, () => formatReport(report, output, Date.now()));
+  const [report, { entries: steps, signals }] = await withReeve(context, (reeve) => {
+    const task = reeve.task(taskId);
+    return Promise.all([task.describe({ signal }), task.steps({ signal })]);
+  });
+  const details: TaskDetails = {
+    ...report,
+    ...(steps.length > 0 && { steps }),
+    ...(signals.length > 0 && { signals }),
+  };
+  await output.show(details, () => {
+    const now = Date.now();
+    const table =
+      steps.length === 0 ? [] : [renderSteps(steps, output, { now, isFinished: report.status !== undefined })];
+    return [formatReport(details, output, now), ...table].join('\n\n');
+  });
   return undefined;
 }
 
 /** Formats the details of a task. */
-export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, now: number): string {
+export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, now: number): string {
   const { spec, state, status } = task;
   const error = status === undefined ? task.retry?.lastError : status.error;
   const note = describeState(task);
@@ -35,6 +55,7 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
     ['task', task.taskId],
     ['state', note === '' ? painted : `${painted}  ${note}`],
     ['cancel', task.cancel === undefined ? undefined : 'requested'],
+    ['unread signals', formatPendingSignals(task.signals ?? [], now)],
     [spec.work.kind, describeWork(spec)],
     ['queue', spec.priority === 0 ? spec.queue : `${spec.queue}, priority ${spec.priority}`],
     ['keys', spec.keys?.join(', ')],

@@ -7,6 +7,7 @@ import { describeSearchRange } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
 import { KEY_HEADER, readFirstUse } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../route.ts';
+import { cancelFields, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filter } from '../schemas/task-filter.ts';
 
@@ -30,6 +31,8 @@ const order = z
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
     reason: z.string().max(500).optional().describe('Cancellation reason.'),
+    ...cancelFields,
+    ...retryFields,
     dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
   })
   .meta({ id: 'ChangeRequest' });
@@ -52,6 +55,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);
+      checkOptions(body);
       const { dryRun, limit, filter: requested, ...order } = body;
       const filter = restrictFilter(caller, requested);
       // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
@@ -82,6 +86,15 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     },
   }),
 ];
+
+/** @throws ApiError `invalid_argument` for an option of another action */
+function checkOptions(body: z.infer<typeof order>): void {
+  const actions = { cascade: 'cancel', force: 'cancel', fresh: 'retry' } as const;
+  for (const [option, action] of Object.entries(actions)) {
+    if (body[option as keyof typeof actions] !== true || body.do === action) continue;
+    throw new ApiError({ code: 'invalid_argument', advice: 'Remove it.' }, `"${option}" requires "do": "${action}".`);
+  }
+}
 
 /** @throws ApiError `invalid_argument`, `not_allowed` */
 function checkTarget(caller: Caller, to: string | undefined): void {

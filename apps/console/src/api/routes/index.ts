@@ -10,6 +10,7 @@ import { LOG_ROUTES } from './logs.ts';
 import { QUEUE_ROUTES } from './queues.ts';
 import { SCHEDULE_ROUTES } from './schedules.ts';
 import { STATISTICS_ROUTES } from './statistics.ts';
+import { TASK_STEP_ROUTES } from './task-steps.ts';
 import { TASK_VIEW_ROUTES } from './task-views.ts';
 import { TASK_ROUTES } from './tasks.ts';
 import { TOKEN_ROUTES } from './tokens.ts';
@@ -28,6 +29,7 @@ export const ROUTES: readonly ApiRoute[] = [
   ...WEIGHT_ROUTES,
   ...HOST_ROUTES,
   ...TASK_ROUTES,
+  ...TASK_STEP_ROUTES,
   ...TASK_VIEW_ROUTES,
   ...WORKFLOW_ROUTES,
   ...LOG_ROUTES,

@@ -10,6 +10,7 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, keyLines, requireSame, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
+import { cancelFields, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { taskRequest } from '../schemas/task-request.ts';
@@ -200,13 +201,28 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'cancelTask',
     summary: 'Request cancellation of a task',
-    body: z.strictObject({ reason: z.string().optional().describe('Cancellation reason.'), by: authorField }),
+    body: z.strictObject({
+      reason: z.string().optional().describe('Cancellation reason.'),
+      ...cancelFields,
+      by: authorField,
+    }),
+    about: ({ params, body: { cascade, force } }) => ({
+      ...params,
+      ...(cascade && { cascade }),
+      ...(force && { force }),
+    }),
     response: responses.changed,
     run: async (context) => {
       const { caller, body, signal } = context;
       const task = await openRequestedTask(context);
-      const { reason } = body;
-      await task.cancel({ by: formatAuthor(caller, body.by), signal, ...(reason !== undefined && { reason }) });
+      const { reason, cascade = false, force = false } = body;
+      await task.cancel({
+        by: formatAuthor(caller, body.by),
+        signal,
+        cascade,
+        force,
+        ...(reason !== undefined && { reason }),
+      });
       return { taskId: task.taskId, done: 'cancelled' };
     },
   }),
@@ -233,13 +249,16 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'retryTask',
     summary: 'Retry a finished task from its first attempt',
-    body: z.strictObject({ by: authorField }),
+    description: 'A durable task keeps its successful steps, unless `fresh` is set.',
+    body: z.strictObject({ ...retryFields, by: authorField }),
+    about: ({ params, body: { fresh } }) => ({ ...params, ...(fresh && { fresh }) }),
     headers: KEY_HEADER,
     response: responses.changed,
     run: async (context) => {
       const task = await openRequestedTask(context);
       return runOnce(context, async () => {
-        await task.retry({ signal: context.signal, by: formatAuthor(context.caller, context.body.by) });
+        const { by, fresh = false } = context.body;
+        await task.retry({ signal: context.signal, fresh, by: formatAuthor(context.caller, by) });
         return { taskId: task.taskId, done: 'retried' };
       });
     },

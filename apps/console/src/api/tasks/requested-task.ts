@@ -1,4 +1,4 @@
-import { type TaskHandle, type TaskId, type TaskReport, taskIdOf } from '@reeve/sdk';
+import { type DurableTaskHandle, type TaskId, type TaskReport, taskIdOf } from '@reeve/sdk';
 import { requireQueue } from '../../auth/caller.ts';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
@@ -17,7 +17,7 @@ export async function readRequestedTask(context: RequestContext<unknown, unknown
 }
 
 /** Returns the task named in the path, after checking the caller's queue restriction. */
-export async function openRequestedTask(context: RequestContext<unknown, unknown>): Promise<TaskHandle> {
+export async function openRequestedTask(context: RequestContext<unknown, unknown>): Promise<DurableTaskHandle> {
   if (context.caller.queues !== undefined) await readRequestedTask(context);
   return context.state.reeve.task(parseTaskId(context.params.id));
 }

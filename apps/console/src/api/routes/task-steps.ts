@@ -1,0 +1,52 @@
+import * as z from 'zod';
+import { formatAuthor } from '../../auth/caller.ts';
+import { redactSteps } from '../../auth/redaction.ts';
+import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
+import { type ApiRoute, route } from '../route.ts';
+import { authorField } from '../schemas/author-field.ts';
+import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
+import { openRequestedTask } from '../tasks/requested-task.ts';
+
+export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/tasks/{id}/steps',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'listTaskSteps',
+    summary: 'List the recorded steps and pending signals of a durable task',
+    description: 'Both lists are empty for a plain task.',
+    response: taskSteps,
+    run: async (context) => {
+      const task = await openRequestedTask(context);
+      return redactSteps(context.caller, await task.steps({ signal: context.signal }));
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/tasks/{id}/signals/{name}',
+    may: 'submit',
+    enforcesQueues: true,
+    operationId: 'signalTask',
+    summary: 'Send a signal to a durable task or workflow',
+    description: 'The signal is kept until the task waits for it.',
+    body: z.strictObject({
+      payload: z.unknown().optional().describe('Any JSON value of up to 64 KiB.'),
+      id: z.string().optional().describe('Deduplication key: a task accepts one signal per name and id.'),
+      by: authorField,
+    }),
+    headers: KEY_HEADER,
+    response: sentSignal,
+    run: async (context) => {
+      const { caller, body, params, signal } = context;
+      const { name = '' } = params;
+      const task = await openRequestedTask(context);
+      return runOnce(context, async (derivedId) => {
+        const id = body.id ?? derivedId;
+        const options = { signal, by: formatAuthor(caller, body.by), ...(id !== undefined && { id }) };
+        const { duplicate } = await task.sendSignal(name, body.payload, options);
+        return { taskId: task.taskId, name, duplicate };
+      });
+    },
+  }),
+];

@@ -1,0 +1,12 @@
+import * as z from 'zod';
+
+/** The options of a cancellation, for one task or in bulk. */
+export const cancelFields = {
+  cascade: z.boolean().optional().describe('Also cancel all child tasks and their descendants, except detached ones.'),
+  force: z.boolean().optional().describe('Skip the clean-up steps of a cancelled durable handler or workflow.'),
+};
+
+/** The options of a retry, for one task or in bulk. */
+export const retryFields = {
+  fresh: z.boolean().optional().describe('Discard the recorded steps and pending signals of a retried durable task.'),
+};

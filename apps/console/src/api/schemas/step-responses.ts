@@ -1,0 +1,48 @@
+import * as z from 'zod';
+
+// Response schemas of the routes for durable tasks.
+
+const time = z.number().describe('Milliseconds since the epoch.');
+
+const signal = z.object({
+  name: z.string(),
+  payload: z.unknown().optional().describe('Requires the "payloads" right.'),
+  by: z.string().optional().describe('The sender.'),
+});
+
+const step = z
+  .object({
+    name: z.string(),
+    kind: z.enum(['step', 'sleep', 'signal']),
+    state: z
+      .enum(['pending', 'succeeded', 'failed'])
+      .describe('"pending": a wait that is not over, or a step that waits for a retry.'),
+    value: z.unknown().optional().describe('The result of a step. Requires the "payloads" right.'),
+    error: z
+      .looseObject({ code: z.string(), message: z.string() })
+      .optional()
+      .describe('The last error. The code "aborted" marks a step that a cancellation interrupted.'),
+    wakeAt: time.optional().describe('When a sleep ends, a signal wait times out, or a step is retried.'),
+    failures: z.int().min(0).optional().describe('Number of failed attempts of a step.'),
+    signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
+    signal: signal.optional().describe('The signal that ended a wait. A wait that succeeded without one timed out.'),
+    startedAt: time,
+    finishedAt: time.optional(),
+  })
+  .meta({ id: 'TaskStep' });
+
+export const taskSteps = z
+  .object({
+    steps: z.array(step).describe('In the order in which they were recorded.'),
+    signals: z.array(signal.extend({ sentAt: time })).describe('Signals that no wait has consumed, oldest first.'),
+    omitted: z.array(z.string()).optional().describe('Fields that are left out for lack of the "payloads" right.'),
+  })
+  .meta({ id: 'TaskSteps' });
+
+export const sentSignal = z
+  .object({
+    taskId: z.string(),
+    name: z.string(),
+    duplicate: z.boolean().describe('The task had already accepted a signal with this name and id.'),
+  })
+  .meta({ id: 'SentSignal' });

@@ -1,0 +1,126 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { AuditLog } from '@reeve/console/answers';
+import { startReeve, type TestReeve } from '@reeve/library/testing';
+import { type DurableTaskHandle, durableHandler } from '@reeve/sdk';
+import { atTestEnd, eventually, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+import { reeve } from '../fleet.ts';
+
+jest.setTimeout(90_000);
+
+const executed: string[] = [];
+
+const refund = durableHandler({
+  name: 'refund',
+  run: async (order: string, { step, waitForSignal }) => {
+    await step('quote', () => executed.push(`quote ${order}`) && 'secret quote');
+    try {
+      return (await waitForSignal('approve', { timeout: '3d' }))?.payload;
+    } finally {
+      await step('release', () => void executed.push(`release ${order}`));
+    }
+  },
+});
+
+let cluster: TestReeve;
+let api: TestConsole;
+
+beforeAll(async () => {
+  cluster = await startReeve({ handlers: { refund, echo: (payload: unknown) => payload } });
+  atTestEnd(cluster.stop);
+  api = await startConsole(cluster.connect);
+}, 90_000);
+
+async function cli(...words: readonly string[]): Promise<string> {
+  const command = new TestProcess(reeve(...words, '--connect', cluster.connect), {});
+  expect([await command.exited, command.stderr]).toMatchObject([{ code: 0 }, '']);
+  return command.stdout;
+}
+
+function untilWaiting(task: DurableTaskHandle): Promise<unknown> {
+  const isWaiting = async () => (await task.steps()).entries.some(({ state }) => state === 'pending');
+  return eventually(isWaiting, { what: 'the task waits' });
+}
+
+async function submitRefund(order: string): Promise<DurableTaskHandle> {
+  const task = await cluster.reeve.submit(refund, order);
+  await untilWaiting(task);
+  return task;
+}
+
+describe('the CLI', () => {
+  test('shows the steps of a durable task, signals it with an audit entry, and retries it afresh', async () => {
+    const task = await submitRefund('a');
+    const { taskId } = task;
+    expect(await cli('tasks', 'get', taskId)).toMatch(/approve +signal +waiting .* until \d{4}-/);
+    await cli('tasks', 'signal', taskId, 'approve', '--payload', '{"by":"ada"}');
+    expect(await task.result()).toEqual({ by: 'ada' });
+    const { entries } = await api.ask<AuditLog>('/audit');
+    expect(entries[0]).toMatchObject({ call: 'reeve tasks signal', about: { id: taskId, name: 'approve' } });
+
+    await cli('tasks', 'retry', taskId, '--fresh');
+    await untilWaiting(task);
+    await cli('tasks', 'cancel', taskId, '--force', '--cascade', '--wait-timeout', '60s');
+    expect(executed.filter((step) => step.endsWith(' a'))).toEqual(['quote a', 'release a', 'quote a']);
+  });
+
+  test('runs a workflow file with signal and sleep steps', async () => {
+    const file = join(temporaryDirectory(), 'release.yaml');
+    const steps = [
+      'approve: { signal: [approve, reject], timeout: 3d }',
+      'wait: { after: approve, sleep: 10ms }',
+      'ship: { after: wait, task: { handler: echo, payload: { $from: approve } } }',
+    ];
+    writeFileSync(file, `steps:\n  ${steps.join('\n  ')}\nresult: { $from: ship }\n`);
+    const task = cluster.reeve.task((await cli('workflows', 'submit', file)).trim());
+    const isSuspended = async () => (await task.describe()).reason?.code === 'awaiting_signal';
+    await eventually(isSuspended, { what: 'the workflow is suspended', deadlineMs: 60_000 });
+    expect(await api.ask(`/workflows/${task.taskId}`)).toMatchObject({
+      steps: [{ state: 'waiting', signals: ['approve', 'reject'] }, { state: 'open' }, { state: 'open' }],
+    });
+    await task.sendSignal('reject', 7);
+    expect(await task.result()).toEqual({ name: 'reject', payload: 7 });
+  });
+});
+
+describe('the HTTP API', () => {
+  async function sendWith(may: readonly string[], path: string, body?: object) {
+    const { key } = await api.ask<{ key: string }>('/tokens', { name: `key-${crypto.randomUUID()}`, may });
+    const headers = { authorization: `Bearer ${key}`, ...(body && { 'content-type': 'application/json' }) };
+    return api.send(`/api/v1${path}`, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
+  }
+
+  test('requires the right to submit for a signal, audits it, and hides values from a reader', async () => {
+    const task = await submitRefund('b');
+    const path = `/tasks/${task.taskId}`;
+    const signal = { payload: 'secret answer', id: 'click' };
+    expect(await sendWith(['read'], `${path}/signals/approve`, signal)).toMatchObject({ status: 403 });
+    expect(await api.ask(`${path}/signals/other`, signal)).toMatchObject({ duplicate: false });
+    expect(await api.ask(`${path}/signals/other`, signal)).toMatchObject({ duplicate: true });
+    expect(await sendWith(['submit'], `${path}/signals/approve`, signal)).toMatchObject({ status: 200 });
+    expect(await task.result()).toBe('secret answer');
+    expect(await api.ask(`${path}/signals/approve`, {})).toMatchObject({ status: 409, code: 'task_finished' });
+
+    const { entries } = await api.ask<AuditLog>('/audit');
+    expect(entries[0]?.about).toEqual({ id: task.taskId, name: 'approve' });
+    expect(await api.ask(`${path}/steps`)).toMatchObject({
+      steps: [{ value: 'secret quote' }, { signal: { payload: 'secret answer' } }, { name: 'release' }],
+    });
+    const { status, body } = await sendWith(['read'], `${path}/steps`);
+    expect([status, body.includes('secret')]).toEqual([200, false]);
+  });
+
+  test('cancels with or without clean-up, and retries afresh', async () => {
+    const task = await submitRefund('c');
+    const path = `/tasks/${task.taskId}`;
+    await api.ask(`${path}/cancel`, { force: true });
+    await task.finished();
+    await api.ask(`${path}/retry`, { fresh: true });
+    await untilWaiting(task);
+    await api.ask(`${path}/cancel`, {});
+    expect(await task.finished()).toMatchObject({ outcome: 'cancelled' });
+    expect(executed.filter((step) => step.endsWith(' c'))).toEqual(['quote c', 'quote c', 'release c']);
+  });
+});

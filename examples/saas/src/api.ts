@@ -6,9 +6,14 @@ import type { User } from './users.ts';
 /** The CSV travels in the task's payload. Keep larger files in object storage, and submit their key. */
 const CSV_BYTES_MAX = 100_000;
 
-const STATUS_BY_CODE: Record<string, number> = { invalid_task: 400, invalid_argument: 400, task_unknown: 404 };
+const STATUS_BY_CODE: Record<string, number> = {
+  invalid_task: 400,
+  invalid_argument: 400,
+  task_unknown: 404,
+  task_finished: 409,
+};
 
-export function createApi(reeve: Reeve, { signUp, importUsers }: Handlers): FastifyInstance {
+export function createApi(reeve: Reeve, { signUp, importUsers, onboard }: Handlers): FastifyInstance {
   const api = Fastify();
   api.addContentTypeParser('text/csv', { parseAs: 'string' }, (_request, body, done) => done(null, body));
 
@@ -21,6 +26,17 @@ export function createApi(reeve: Reeve, { signUp, importUsers }: Handlers): Fast
   api.post<{ Body: string }>('/imports', { bodyLimit: CSV_BYTES_MAX }, async (request, reply) => {
     const { taskId } = await reeve.submit(importUsers, { csv: request.body });
     return reply.code(202).send({ taskId });
+  });
+
+  api.post<{ Body: User }>('/trials', async (request, reply) => {
+    const { taskId } = await reeve.submit(onboard, request.body);
+    return reply.code(202).send({ taskId });
+  });
+
+  // The id makes a second click harmless.
+  api.post<{ Params: { id: string } }>('/trials/:id/confirm', async (request, reply) => {
+    await reeve.task(request.params.id).sendSignal('confirm', null, { id: 'click' });
+    return reply.code(202).send({});
   });
 
   api.get<{ Params: { id: string } }>('/tasks/:id', async (request) => {

@@ -2,6 +2,7 @@ import { parse } from 'csv-parse/sync';
 import { DoNotRetry, handler } from 'reeve/handlers';
 import { z } from 'zod';
 import type { Mailer } from './mailer.ts';
+import { createOnboarding } from './onboarding.ts';
 import { User, type Users } from './users.ts';
 
 export interface Services {
@@ -58,7 +59,7 @@ export function createHandlers({ users, mailer }: Services) {
     },
   });
 
-  return { sendEmail, signUp, importUsers, nightlyReport };
+  return { sendEmail, signUp, importUsers, nightlyReport, onboard: createOnboarding(users, mailer) };
 }
 
 function parseRows(csv: string): unknown[] {

@@ -2,7 +2,8 @@ import { appendFile } from 'node:fs/promises';
 import { createTransport } from 'nodemailer';
 
 export interface Mailer {
-  send(email: { to: string; subject: string; text: string }): Promise<void>;
+  /** `id` becomes the Message-ID, by which many mail servers drop a repeated email. */
+  send(email: { to: string; subject: string; text: string; id?: string }): Promise<void>;
   close(): void;
 }
 
@@ -11,8 +12,8 @@ export function createMailer(smtpUrl: string | undefined, outbox: string): Maile
   if (!smtpUrl) return { send: (email) => appendFile(outbox, `${JSON.stringify(email)}\n`), close: () => {} };
   const transport = createTransport(smtpUrl, { from: 'hello@example.com' });
   return {
-    send: async (email) => {
-      await transport.sendMail(email);
+    send: async ({ id, ...email }) => {
+      await transport.sendMail({ ...email, ...(id && { messageId: `<${id}@example.com>` }) });
     },
     close: () => transport.close(),
   };

@@ -109,6 +109,10 @@ const TASKS: readonly CommandRow[] = [
   ['weights shares', ALL],
   ['weights set', 'o', 'acme 3'],
   ['weights remove', 'o', 'acme'],
+  ['handlers set', 'o', 'nothing --rate 5/s'],
+  ['keys list', ALL],
+  ['keys set', 'o', 'api --rate 5/s --limit 2'],
+  ['keys release', ALL, 'api:unheld'],
 ];
 
 const OPERATING: readonly CommandRow[] = [

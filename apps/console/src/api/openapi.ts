@@ -17,6 +17,7 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   '/fleets': 'Fleet name.',
   '/hosts': 'Host name.',
   '/keys': 'Concurrency key such as customer:42, or family such as customer.',
+  '/rates': 'kind: queue, handler or key. name: its name; for a key, one such as api:acme, or a family such as api.',
   '/tokens': 'Name of the API key.',
 };
 

@@ -6,6 +6,7 @@ import {
   readKeyLimits,
   readPausesAndLimits,
   readQueueLateness,
+  Throttles,
 } from '@reeve/sdk/following';
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
@@ -22,6 +23,8 @@ export interface ClusterMembership extends PausesAndLimits {
   readonly primary: PrimarySummary | undefined;
   /** Configured latency thresholds by queue, in milliseconds. */
   readonly lateness: ReadonlyMap<string, number>;
+  /** The state of the rate limits of queues and handlers. */
+  readonly throttles: Throttles;
 }
 
 export interface Fleets {
@@ -66,7 +69,8 @@ export class ClusterCaches {
           ]);
           for (const { workerId, record } of workers)
             if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
-          return { workers, masters, primary, ...pausesAndLimits, lateness };
+          const throttles = await Throttles.read(client, layout, { primary, request });
+          return { workers, masters, primary, ...pausesAndLimits, lateness, throttles };
         }, deadline),
     });
     this.schedules = new CachedValue({

@@ -7,12 +7,25 @@ import type { ClusterMembership } from '../cache/cluster-caches.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 
 /** Reasons that can hide a cause unknown to the index: a concurrency limit, or slots held by parent tasks. */
-const GENERAL_REASONS: ReadonlySet<string> = new Set(['next_in_line', 'slots_busy', 'queue_limited']);
+const GENERAL_REASONS: ReadonlySet<string> = new Set([
+  'next_in_line',
+  'slots_busy',
+  'queue_limited',
+  'queue_rate_limited',
+  'handler_rate_limited',
+]);
 const DETAILED_REASONS: ReadonlySet<string> = new Set([
   'key_limited',
+  'key_rate_limited',
+  'key_held',
   'slots_held_by_parents',
   'limit_held_by_parents',
 ]);
+const KEY_CAUSES: Partial<Record<WaitingReason['code'], string>> = {
+  key_limited: 'a concurrency limit',
+  key_rate_limited: 'a rate limit',
+  key_held: 'a hold',
+};
 /** Tasks that have waited less than this are probably about to start. */
 const WAITED_MS = 5_000;
 /** Maximum task kinds to inspect, longest waiting first. */
@@ -67,8 +80,8 @@ export function withDetailedReasons(
     const reason = GENERAL_REASONS.has(tasks.reason.code) ? detailed.get(tasks.kind) : undefined;
     if (reason === undefined) return tasks;
     // Tasks of one kind can have different concurrency keys.
-    const isFirstOfMany = reason.code === 'key_limited' && tasks.ready > 1;
-    const message = isFirstOfMany ? `blocked by a concurrency limit; oldest task: ${reason.message}` : reason.message;
+    const cause = tasks.ready > 1 ? KEY_CAUSES[reason.code] : undefined;
+    const message = cause === undefined ? reason.message : `blocked by ${cause}; oldest task: ${reason.message}`;
     return { ...tasks, reason: { code: reason.code, message } };
   });
 }

@@ -112,7 +112,13 @@ const PERSISTENT_REASONS: ReadonlySet<string> = new Set([
 ]);
 
 /** Intentional waiting reasons, which do not count as latency. */
-const INTENTIONAL_REASONS: ReadonlySet<string> = new Set(['queue_paused', 'handler_paused', 'key_limited']);
+const INTENTIONAL_REASONS: ReadonlySet<string> = new Set([
+  'queue_paused',
+  'handler_paused',
+  'key_limited',
+  'key_rate_limited',
+  'key_held',
+]);
 
 function unstartableTasks({ waiting, now }: Sources): readonly Problem[] {
   const found = new Map<string, Problem & { readonly tasks: number; readonly since: number }>();

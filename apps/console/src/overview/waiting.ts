@@ -22,7 +22,8 @@ export function explainKinds(
     .map((tasks) => {
       if (cluster.primary === undefined) return { ...tasks, reason: NO_PRIMARY };
       const spec = toSampleSpec(tasks.kind);
-      return { ...tasks, reason: explainWaiting({ spec, ...findPausesAndLimits(cluster, spec) }, workers, now) };
+      const task = { spec, ...findPausesAndLimits(cluster, spec), throttle: cluster.throttles.find(spec, now) };
+      return { ...tasks, reason: explainWaiting(task, workers, now) };
     });
 }
 

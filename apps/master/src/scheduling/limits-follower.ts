@@ -7,9 +7,11 @@ import {
   configPath,
   type FamilyLimit,
   familySettings,
+  findIgnoredSettings,
   formatRate,
   HANDLER_PAUSES,
   type KeyLimits,
+  LENIENT_SETTINGS,
   NO_RATE_LIMITS,
   parseHandlerPauses,
   parseRateLimits,
@@ -20,13 +22,12 @@ import {
   RATES,
   type RateLimits,
   type SettingsReader,
-  WEIGHT_RULE,
   WEIGHTS,
   type Weights,
   weightSettings,
 } from '@reeve/tasks';
 
-const RATES_LOGGED_MAX = 100;
+const LOGGED_MAX = 100;
 
 export interface LimitsFollowerOptions {
   readonly client: Coordination;
@@ -70,7 +71,7 @@ export class LimitsFollower {
     this.#options = options;
     this.#follower = new ConfigFollower(client, {
       path: configPath(root),
-      follow: ['queues', 'pauses', HANDLER_PAUSES, WEIGHTS, 'limits', RATES],
+      follow: ['queues', 'pauses', HANDLER_PAUSES, WEIGHTS, 'limits', RATES, 'late'],
       id: name,
     });
   }
@@ -88,6 +89,7 @@ export class LimitsFollower {
     this.#follow('limits', familySettings, (keys) => this.#applyKeys(keys));
     this.#follow(WEIGHTS, weightSettings, (weights) => this.#applyWeights(weights));
     this.#follow(RATES, anySettings, (rates) => this.#applyRates(parseRateLimits(rates)));
+    for (const tree of LENIENT_SETTINGS) this.#follow(tree, anySettings, (found) => this.#warnIgnored(tree, found));
     this.#follower.events.subscribe((event) => {
       // A new follower is created for the next session.
       if (event.kind === 'lost' && codeOf(event.cause) !== 'session_over') this.#warn(messageOf(event.cause));
@@ -146,11 +148,9 @@ export class LimitsFollower {
   }
 
   #applyWeights(settings: Readonly<Record<string, unknown>>): void {
-    const { weights, ignored } = parseWeights(settings);
+    const { weights } = parseWeights(settings);
     const { logger } = this.#options;
     logger.info({ event: 'weights_applied', weights: Object.fromEntries(weights) }, 'fairness weights applied');
-    if (ignored.length > 0)
-      logger.warn({ event: 'weights_ignored', ignored }, `ignoring invalid weights; a weight is ${WEIGHT_RULE}`);
     this.#apply({ ...this.#limits, weights });
   }
 
@@ -158,7 +158,7 @@ export class LimitsFollower {
     const all = Object.entries(rates).flatMap(([kind, byName]) =>
       [...byName].map(([name, rate]) => `${kind} ${name}: ${formatRate(rate)}, burst ${rate.burst}`),
     );
-    const facts = { count: all.length, rates: all.slice(0, RATES_LOGGED_MAX) };
+    const facts = { count: all.length, rates: all.slice(0, LOGGED_MAX) };
     this.#options.logger.info({ event: 'rate_limits', ...facts }, 'rate limits applied');
     this.#apply({ ...this.#limits, rates });
   }
@@ -166,6 +166,11 @@ export class LimitsFollower {
   #apply(limits: Limits): void {
     this.#limits = limits;
     this.#options.onChange(limits);
+  }
+
+  #warnIgnored(tree: string, settings: object): void {
+    for (const ignored of findIgnoredSettings(tree, settings).slice(0, LOGGED_MAX))
+      this.#options.logger.warn({ event: 'setting_ignored', ...ignored }, 'a config key has no effect on Reeve');
   }
 
   #warn(reason: string): void {

@@ -26,8 +26,18 @@ export {
   readQueuePauses,
 } from './query/limits.ts';
 export { MembershipReader } from './query/membership-reader.ts';
+export { warnAboutOldMasters } from './query/old-masters.ts';
 export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
 export { busyWorkers } from './query/waiting-reasons.ts';
+export {
+  checkRate,
+  checkRateTarget,
+  listRateLimits,
+  readRateLimits,
+  removeRateLimit,
+  setRateLimit,
+} from './rates/rate-settings.ts';
+export { Throttles } from './rates/throttles.ts';
 export { SubmittedTask } from './results/submitted-task.ts';
 export { isNotifyUrl } from './submit/notify-url.ts';
 export { ChangeFeed } from './watch/change-feed.ts';

@@ -48,6 +48,8 @@ export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membe
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
 export type { SlotShare } from './query/slot-shares.ts';
 export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task-list.ts';
+export type { RateLimit, SetRateLimit } from './rates/rate-settings.ts';
+export type { RateSubject, Rates, SetRateOptions } from './rates/rates.ts';
 export * from './reeve.ts';
 export * from './reeve-error.ts';
 export type { TaskFate } from './results/task-fates.ts';

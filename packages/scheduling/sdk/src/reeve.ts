@@ -19,6 +19,7 @@ import { type MasterSummary, MembershipReader, type WorkerSummary } from './quer
 import type { Overview } from './query/overview.ts';
 import { OverviewReader } from './query/overview-reader.ts';
 import { type ListOptions, TaskLister, type TaskPage } from './query/task-list.ts';
+import { Rates } from './rates/rates.ts';
 import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
 import type { DurableTaskHandle, TaskHandle } from './results/task-handle.ts';
@@ -84,6 +85,8 @@ export class Reeve {
   readonly #middleware: readonly SubmitMiddleware[];
   /** Manages cron and interval schedules. */
   readonly schedules: Schedules;
+  /** Manages the rate limits of queues, handlers and keys. */
+  readonly rates: Rates;
   /** Submits and inspects workflows: tasks with dependencies between them. */
   readonly workflows: Workflows;
   /** Manages the weights of tenants for fair scheduling. */
@@ -103,6 +106,7 @@ export class Reeve {
     this.#middleware = middleware;
     this.#submitter = new Submitter(connection, layout, () => currentTask(ownTask));
     this.schedules = new Schedules(connection, layout);
+    this.rates = new Rates(connection, layout);
     this.workflows = new Workflows({
       connection,
       layout,

@@ -10,6 +10,7 @@ import {
   throttlePath,
   unescapeName,
 } from '@reeve/tasks';
+import { writeMulti } from './multi-write.ts';
 import { readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
 
 /** This many lists of up to 1 MB fit into one reply. */
@@ -18,6 +19,15 @@ const LISTS_PER_REQUEST = 8;
 /** A hold and its znode. */
 export interface StoredHold extends KeyHold {
   readonly path: string;
+}
+
+/** Ends holds early. */
+export async function releaseHolds(
+  client: Coordination,
+  holds: readonly StoredHold[],
+  options?: RequestOptions,
+): Promise<void> {
+  await writeMulti(client, { items: holds, toParts: ({ path }) => [{ op: 'delete', path }] }, options);
 }
 
 /** Reads the holds of keys and the stored usage of rate limits. */

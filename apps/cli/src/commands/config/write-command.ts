@@ -9,6 +9,7 @@ import { addPair, type Pairs } from '../../input/pairs.ts';
 import type { Act } from '../action.ts';
 import { parseAssignments, readDocument } from './assignments.ts';
 import { withAuthorOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
+import type { SettingsChange } from './setting-warnings.ts';
 import { type RawStage, toStage, withStageOptions } from './stage-options.ts';
 
 interface RawAuthorship {
@@ -111,11 +112,17 @@ async function setKeys(context: Context, words: readonly string[], raw: RawSet):
   if (stage !== undefined) return beginRollout(context, { set }, { ...raw, stage });
   const { ConfigPublisher } = await import('@reeve/configuration');
   const options = { comment: raw.comment, expected: parseExpectedVersions(raw.expect), signal: context.signal };
-  const published = await withConfig(context, raw.author, (client, config) =>
-    new ConfigPublisher(client, config).publish({ set }, options),
-  );
+  const published = await withConfig(context, raw.author, async (client, config) => ({
+    ...(await new ConfigPublisher(client, config).publish({ set }, options)),
+    ...(await findWarnings(context, { client, config, set })),
+  }));
   await context.output.show(published, () => `version ${published.revision}: ${published.keys.join(', ')}`);
   return EXIT_CODES.ok;
+}
+
+async function findWarnings(context: Context, change: SettingsChange): Promise<{ warnings?: readonly string[] }> {
+  const warnings = await (await import('./setting-warnings.ts')).warnAboutSettings(context, change);
+  return warnings.length === 0 ? {} : { warnings };
 }
 
 async function readValues(words: readonly string[], raw: RawSet): Promise<NonNullable<Changes['set']>> {
@@ -138,9 +145,10 @@ async function beginRollout(
 ): Promise<ExitCode> {
   const { ConfigRollouts } = await import('@reeve/configuration');
   const options = { comment, expected: parseExpectedVersions(expect), signal: context.signal };
-  const rollout = await withConfig(context, author, (client, config) =>
-    new ConfigRollouts(client, config).begin(changes, stage, options),
-  );
+  const rollout = await withConfig(context, author, async (client, config) => ({
+    ...(await new ConfigRollouts(client, config).begin(changes, stage, options)),
+    ...(await findWarnings(context, { client, config, set: changes.set ?? {} })),
+  }));
   const key = rollout.entries[0]?.key ?? '';
   await context.output.show(
     rollout,

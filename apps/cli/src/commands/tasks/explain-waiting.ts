@@ -30,9 +30,11 @@ export async function explainWaiting(
     if (waited === undefined) return;
     const why = await fetchReason(waited, over, onReport);
     if (over.aborted) return;
-    if (why !== lastPrinted && (why !== '' || lastPrinted !== ''))
+    // A countdown alone is no news.
+    const cause = why.replace(/: next start in .*/, '');
+    if (cause !== lastPrinted && (why !== '' || lastPrinted !== ''))
       output.note(`${name()} ${why === '' ? 'is running' : why}`);
-    lastPrinted = why;
+    lastPrinted = cause;
   }
 }
 

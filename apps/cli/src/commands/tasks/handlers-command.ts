@@ -3,13 +3,14 @@ import { nameArgument } from '../../completion/name-kinds.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawPause } from './pause-actions.ts';
+import { type RawRate, withRateOptions } from './rate-options.ts';
 
 export function addHandlers(program: Command, act: Act): void {
   const handlers = program
     .command('handlers')
-    .summary('List, pause and resume handlers')
+    .summary('List, pause and limit handlers')
     .description('Manage handlers, the functions that workers call to run tasks.');
-  withSettings(handlers.command('list').description('List loaded and paused handlers.'))
+  withSettings(handlers.command('list').description('List loaded, paused and rate-limited handlers.'))
     .addHelpText('after', examples('reeve handlers list'))
     .action((_raw, self: Command) =>
       act(self, async (context) => (await import('./handlers-actions.ts')).listHandlers(context)),
@@ -40,5 +41,14 @@ export function addHandlers(program: Command, act: Act): void {
           names.map((handler) => ({ handler })),
         ),
       ),
+    );
+  const set = handlers
+    .command('set')
+    .description('Set the rate limit of handlers, across all queues and workers.')
+    .addArgument(nameArgument('handler', '<handlers...>', 'Handler names'));
+  withSettings(withRateOptions(set))
+    .addHelpText('after', examples('reeve handlers set geocode --rate 5/s', 'reeve handlers set geocode --rate none'))
+    .action((names: readonly string[], raw: RawRate, self: Command) =>
+      act(self, async (context) => (await import('./handlers-actions.ts')).setHandlers(context, names, raw)),
     );
 }

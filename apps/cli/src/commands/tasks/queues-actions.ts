@@ -8,14 +8,16 @@ import { localIdentity } from '../../input/local-identity.ts';
 import { withThousands } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 import { pausedFor, withEach } from './pause-actions.ts';
+import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
+import type { RawRate } from './rate-options.ts';
 
 /** Parsed options of `reeve queues set`. */
-export interface RawSet {
+export interface RawSet extends RawRate {
   readonly limit?: number | 'none';
   readonly late?: number | 'none';
 }
 
-interface Queue extends QueueSummary {
+interface Queue extends QueueSummary, RateFields {
   readonly limit?: number;
   readonly lateMs?: number;
   readonly paused?: QueuePause;
@@ -23,16 +25,19 @@ interface Queue extends QueueSummary {
 
 export async function listQueues(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
-  const { readQueueLateness, readQueueLimits, readQueuePauses, getSession } = await import('@reeve/sdk/following');
+  const { readQueueLateness, readQueueLimits, readQueuePauses, readRateLimits, getSession } = await import(
+    '@reeve/sdk/following'
+  );
   const queues = await withReeve(context, async (reeve) => {
     const { connection, layout } = getSession(reeve);
-    const [{ queues: open }, limits, lateness, pauses] = await Promise.all([
+    const [{ queues: open }, limits, lateness, pauses, rates] = await Promise.all([
       reeve.status({ signal }),
       connection.run((client, request) => readQueueLimits(client, layout, request), { signal }),
       connection.run((client, request) => readQueueLateness(client, layout, request), { signal }),
       connection.run((client, request) => readQueuePauses(client, layout, request), { signal }),
+      connection.run((client, request) => readRateLimits(client, layout, request), { signal }),
     ]);
-    const settled = new Set([...pauses.keys(), ...limits.keys(), ...lateness.keys()]);
+    const settled = new Set([...pauses.keys(), ...limits.keys(), ...lateness.keys(), ...rates.queue.keys()]);
     const idle = [...settled].filter((name) => open.every(({ queue }) => queue !== name));
     return [...open, ...idle.map((queue) => ({ queue, waiting: 0, running: 0 }))].map((queue): Queue => {
       const [limit, lateMs, paused] = [limits.get(queue.queue), lateness.get(queue.queue), pauses.get(queue.queue)];
@@ -41,11 +46,15 @@ export async function listQueues(context: Context): Promise<ExitCode> {
         ...(limit !== undefined && { limit }),
         ...(lateMs !== undefined && { lateMs }),
         ...(paused && { paused }),
+        ...toRateFields(rates.queue.get(queue.queue)),
       };
     });
   });
   if (output.format === 'json') for (const queue of queues) await output.json(queue);
-  else if (queues.length > 0) await output.line(renderTable(COLUMNS, queues, output));
+  else if (queues.length > 0)
+    await output.line(
+      renderTable<Queue>([...COLUMNS.slice(0, -2), ...rateColumns(queues), ...COLUMNS.slice(-2)], queues, output),
+    );
   else output.note('No waiting or running tasks.');
   return EXIT_CODES.ok;
 }
@@ -53,19 +62,20 @@ export async function listQueues(context: Context): Promise<ExitCode> {
 export async function setQueues(
   context: Context,
   names: readonly string[],
-  { limit, late }: RawSet,
+  { limit, late, ...raw }: RawSet,
 ): Promise<ExitCode> {
-  if (limit === undefined && late === undefined)
-    throw usageError('No setting was specified', 'Pass --limit, --late, or both.');
+  if ((limit ?? late ?? raw.rate ?? raw.burst) === undefined)
+    throw usageError('No setting was specified', 'Pass --limit, --rate or --late.');
   if (late === 0) throw usageError('--late must be greater than 0', 'Example: --late 30s.');
   const { limitQueue, setQueueLateness } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, names, async (client, layout, queue) => {
     const change = { queue, by: localIdentity(), signal };
+    const rate = await updateRate(context, { ...raw, client, layout, target: { kind: 'queue', name: queue } });
     if (limit !== undefined) await limitQueue(client, layout, { ...change, limit });
     if (late !== undefined) await setQueueLateness(client, layout, { ...change, lateMs: late });
     const set = { ...(typeof limit === 'number' && { limit }), ...(typeof late === 'number' && { lateMs: late }) };
-    await output.show({ queue, ...set }, () => `${queue}  updated`);
+    await output.show({ queue, ...set, ...rate }, () => formatUpdate(queue, rate));
   });
 }
 

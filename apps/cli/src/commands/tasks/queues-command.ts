@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { duration } from '../../input/duration.ts';
 import { queueName } from '../../input/names.ts';
-import { wholeNumber } from '../../input/numbers.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawPause } from './pause-actions.ts';
 import type { RawSet } from './queues-actions.ts';
+import { concurrencyLimit, orNone, withRateOptions } from './rate-options.ts';
 
 /** `reeve queues`: task queues. `reeve queue` is the recipe for raw items. */
 export function addTaskQueues(program: Command, act: Act): void {
@@ -40,36 +40,30 @@ export function addTaskQueues(program: Command, act: Act): void {
   addSet(queues, act);
 }
 
-const LIMIT_MAX = 1_000_000;
-
 function addSet(queues: Command, act: Act): void {
   const set = queues
     .command('set')
-    .summary('Set the concurrency limit and latency threshold')
-    .description('Set the concurrency limit and the latency alert threshold of queues.')
+    .summary('Set the concurrency limit, rate limit and latency threshold')
+    .description('Set the concurrency limit, the rate limit and the latency alert threshold of queues.')
     .argument('<queues...>', 'Queue names', addQueue)
-    .option(
-      '--limit <number>',
-      'Maximum number of concurrent tasks; "none" removes the limit',
-      orNone(wholeNumber({ min: 0, max: LIMIT_MAX })),
-    )
+    .option('--limit <number>', 'Maximum number of concurrent tasks; "none" removes the limit', concurrencyLimit)
     .option(
       '--late <duration>',
       'Report a problem when the oldest task has waited this long; "none" restores the default of 5m',
       orNone(duration),
     );
-  withSettings(set)
+  withSettings(withRateOptions(set))
     .addHelpText(
       'after',
-      examples('reeve queues set images --limit 10 --late 30s', 'reeve queues set images --late none'),
+      examples(
+        'reeve queues set images --limit 10 --late 30s',
+        'reeve queues set mail --rate 10/s --burst 1',
+        'reeve queues set images --late none',
+      ),
     )
     .action((names: readonly string[], raw: RawSet, self: Command) =>
       act(self, async (context) => (await import('./queues-actions.ts')).setQueues(context, names, raw)),
     );
-}
-
-function orNone(parse: (text: string) => number): (text: string) => number | 'none' {
-  return (text) => (text === 'none' ? text : parse(text));
 }
 
 function toPauseTargets(names: readonly string[]) {

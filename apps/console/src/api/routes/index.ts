@@ -8,6 +8,7 @@ import { HANDLER_ROUTES } from './handlers.ts';
 import { HOST_ROUTES } from './hosts.ts';
 import { LOG_ROUTES } from './logs.ts';
 import { QUEUE_ROUTES } from './queues.ts';
+import { RATE_ROUTES } from './rates.ts';
 import { SCHEDULE_ROUTES } from './schedules.ts';
 import { STATISTICS_ROUTES } from './statistics.ts';
 import { TASK_STEP_ROUTES } from './task-steps.ts';
@@ -25,6 +26,7 @@ export const ROUTES: readonly ApiRoute[] = [
   ...SCHEDULE_ROUTES,
   ...QUEUE_ROUTES,
   ...KEY_ROUTES,
+  ...RATE_ROUTES,
   ...HANDLER_ROUTES,
   ...WEIGHT_ROUTES,
   ...HOST_ROUTES,

@@ -109,7 +109,8 @@ export async function removeSetting(
   }
 }
 
-async function createPublisher(client: Coordination, layout: Layout, author: string) {
+/** Returns a function that publishes changes of Reeve's own configuration. */
+export async function createPublisher(client: Coordination, layout: Layout, author: string) {
   const { ConfigPublisher } = await import('@reeve/configuration');
   const publisher = new ConfigPublisher(client, { path: configPath(layout.root), author });
   return async (...change: Parameters<typeof publisher.publish>) => {

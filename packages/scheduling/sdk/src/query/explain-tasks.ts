@@ -1,6 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import { existAll, SignalStore, type TaskDescription } from '@reeve/task-store';
 import { explainWaiting, type WaitingReason } from '@reeve/tasks';
+import { Throttles } from '../rates/throttles.ts';
 import { KeyLoads } from './key-loads.ts';
 import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
 import { MembershipReader } from './membership-reader.ts';
@@ -30,10 +31,13 @@ export async function explainTasks(
     request,
   });
   const woken = await Promise.all(tasks.map((task) => isWoken(client, scan, task)));
+  const throttles = await Throttles.read(client, layout, { specs: tasks.map(({ spec }) => spec), primary, request });
   const explain = (parents?: ReadonlyMap<string, number>) =>
     tasks.map((task, at) => {
       const waiting = { ...task, ...findPausesAndLimits(settings, task.spec), ...keys.findLimits(task.spec) };
-      return explainWaiting({ ...waiting, isWoken: woken[at] === true }, busyWorkers(workers, parents), Date.now());
+      const now = Date.now();
+      const found = { isWoken: woken[at] === true, throttle: throttles.find(task.spec, now) };
+      return explainWaiting({ ...waiting, ...found }, busyWorkers(workers, parents), now);
     });
   const reasons = explain();
   const children = tasks.filter(({ spec }, at) => spec.parent !== undefined && SLOT_REASONS.has(reasons[at]?.code));

@@ -10,6 +10,7 @@ import {
   type WaitingReason,
 } from '@reeve/tasks';
 import { bulkRead } from '../connection/bulk-read.ts';
+import { Throttles } from '../rates/throttles.ts';
 import { KeyLoads } from './key-loads.ts';
 import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
@@ -83,6 +84,7 @@ export async function reasonOfEach(
     readPausesAndLimits(client, layout, request),
   ]);
   const keys = await KeyLoads.read(client, layout, { specs, queueLimits: settings.limits, request });
+  const throttles = await Throttles.read(client, layout, { specs, primary, request });
   const busy = busyWorkers(workers, parentsByWorker(running, specs));
   const now = Date.now();
   return waiting.map(({ taskId, spec }) => {
@@ -91,6 +93,7 @@ export async function reasonOfEach(
       spec,
       ...findPausesAndLimits(settings, spec),
       ...keys.findLimits(spec),
+      throttle: throttles.find(spec, now),
       ...(retry === undefined ? {} : { retry }),
       ...(cancels.has(taskId) ? { cancel: 'requested' as const } : {}),
     };

@@ -1,0 +1,105 @@
+import { checkRate, checkRateTarget, getSession, removeRateLimit, setRateLimit } from '@reeve/sdk/following';
+import type { RateTarget } from '@reeve/tasks';
+import * as z from 'zod';
+import { type Caller, formatAuthor, requireQueue } from '../../auth/caller.ts';
+import { ApiError } from '../api-error.ts';
+import { excerpt } from '../excerpt.ts';
+import { type ApiRoute, route } from '../route.ts';
+
+const target = { kind: z.enum(['queue', 'handler', 'key']), name: z.string() };
+
+const rateLimit = z
+  .object({
+    ...target,
+    rate: z.string().meta({ description: 'The rate as text, such as 10/s.' }),
+    limit: z.number().meta({ description: 'Task starts, or units of cost, per period.' }),
+    periodMs: z.int(),
+    burst: z.int().meta({ description: 'How many may start at once after an idle time.' }),
+  })
+  .meta({ id: 'RateLimit' });
+
+export const RATE_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/rates',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'listRateLimits',
+    summary: 'List the rate limits of queues, handlers and keys',
+    response: z.object({ rates: z.array(rateLimit) }),
+    run: async ({ state, caller: { queues }, signal }) => {
+      const all = await state.reeve.rates.list({ signal });
+      return {
+        rates: all.filter(({ kind, name }) => queues === undefined || (kind === 'queue' && queues.includes(name))),
+      };
+    },
+  }),
+  route({
+    method: 'PUT',
+    path: '/rates/{kind}/{name}',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'setRateLimit',
+    summary: 'Set the rate limit of a queue, a handler, a key or a key family',
+    description: 'Tasks over the limit wait. The limit of a family applies to each of its keys separately.',
+    body: z.strictObject({
+      rate: z
+        .string('must be a rate such as "10/s"')
+        .meta({ description: 'A rate such as 10/s, 100/m, 5/30s or 1000/d.' }),
+      burst: z
+        .int()
+        .min(1)
+        .optional()
+        .meta({ description: "How many may start at once. Default: one second's worth." }),
+    }),
+    response: rateLimit.extend({
+      warnings: z.array(z.string()).meta({ description: 'Reasons why it may not be enforced, such as old masters.' }),
+    }),
+    about: ({ params, body }) => ({ ...params, ...body }),
+    run: async ({ state, caller, params, body, signal }) => {
+      const change = {
+        target: toTarget(params, caller),
+        rate: checkRate(body.rate, body.burst),
+        by: formatAuthor(caller),
+      };
+      const { connection, layout } = getSession(state.reeve);
+      const set = await connection.run((client, request) => setRateLimit(client, layout, { ...change, ...request }), {
+        signal,
+      });
+      state.caches.membership.expire();
+      state.overview.expire();
+      return set;
+    },
+  }),
+  route({
+    method: 'DELETE',
+    path: '/rates/{kind}/{name}',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'removeRateLimit',
+    summary: 'Remove a rate limit',
+    description: 'A key then has the limit of its family.',
+    response: z.object({ ...target, removed: z.boolean().meta({ description: 'False if there was no such limit.' }) }),
+    run: async ({ state, caller, params, signal }) => {
+      const change = { target: toTarget(params, caller), by: formatAuthor(caller) };
+      const { connection, layout } = getSession(state.reeve);
+      const removed = await connection.run(
+        (client, request) => removeRateLimit(client, layout, { ...change, ...request }),
+        { signal },
+      );
+      state.caches.membership.expire();
+      state.overview.expire();
+      return { ...change.target, removed };
+    },
+  }),
+];
+
+/** @throws ApiError `invalid_argument`, or `not_allowed` if the limit is outside the queues of the caller's API key */
+function toTarget({ kind = '', name = '' }: Readonly<Record<string, string>>, caller: Caller): RateTarget {
+  if (kind !== 'queue' && kind !== 'handler' && kind !== 'key')
+    throw new ApiError({ code: 'invalid_argument' }, `Invalid kind "${excerpt(kind)}": must be queue, handler or key.`);
+  if (kind === 'queue') requireQueue(caller, name);
+  else if (caller.queues !== undefined)
+    throw new ApiError({ code: 'not_allowed' }, `This API key is restricted to queues, so it cannot limit a ${kind}.`);
+  return checkRateTarget({ kind, name });
+}

@@ -1,0 +1,147 @@
+import { codeOf } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import {
+  configPath,
+  formatRate,
+  isRateTarget,
+  type Layout,
+  LIMIT_KEY_RULE,
+  parseRate,
+  parseRateLimits,
+  QUEUE_NAME_RULE,
+  RATE_AMOUNT_MAX,
+  RATES,
+  type Rate,
+  type RateLimits,
+  type RateTarget,
+  toRateSetting,
+} from '@reeve/tasks';
+import { createPublisher } from '../admin/queue-changes.ts';
+import { warnAboutOldMasters } from '../query/old-masters.ts';
+import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+
+/** A configured rate limit. */
+export interface RateLimit {
+  readonly kind: 'queue' | 'handler' | 'key';
+  /** The queue, the handler, a key such as `api:acme`, or a key family such as `api`. */
+  readonly name: string;
+  /** The rate as text, such as `10/s`. */
+  readonly rate: string;
+  /** The number of task starts, or units of cost, per period. */
+  readonly limit: number;
+  readonly periodMs: number;
+  /** How many may start at once after an idle time. */
+  readonly burst: number;
+}
+
+/** A rate limit that has been set. */
+export interface SetRateLimit extends RateLimit {
+  /** Reasons why it may not be enforced, such as masters of an earlier release. */
+  readonly warnings: readonly string[];
+}
+
+/** The rate limit to change, and the author of the change. */
+export interface RateChange extends RequestOptions {
+  readonly target: RateTarget;
+  readonly by: string;
+}
+
+/** Validates a rate and a burst. @throws ReeveError `invalid_argument` */
+export function checkRate(text: unknown, burst?: unknown): Rate {
+  const rate = parseRate(typeof text === 'string' ? text : '');
+  if (typeof rate === 'string') throw invalidArgument(`Invalid rate ${quoteValue(text)}.`, { advice: rate });
+  if (burst === undefined) return rate;
+  if (typeof burst === 'number' && Number.isInteger(burst) && burst >= 1 && burst <= RATE_AMOUNT_MAX)
+    return { ...rate, burst };
+  throw invalidArgument(`Invalid burst ${quoteValue(burst)}.`, {
+    advice: `Use a whole number from 1 to ${RATE_AMOUNT_MAX}.`,
+  });
+}
+
+const NAME_RULES = {
+  queue: `Use ${QUEUE_NAME_RULE}.`,
+  handler: 'Use the name that tasks are submitted with.',
+  key: `Use a family such as customer, or ${LIMIT_KEY_RULE}.`,
+} as const;
+
+/** @throws ReeveError `invalid_argument` */
+export function checkRateTarget(target: RateTarget): RateTarget {
+  const { kind, name } = target;
+  if (typeof name === 'string' && isRateTarget(target)) return target;
+  throw invalidArgument(`Invalid ${kind} name ${quoteValue(name)}.`, { advice: NAME_RULES[kind] });
+}
+
+export async function readRateLimits(
+  client: Coordination,
+  layout: Layout,
+  request: RequestOptions,
+): Promise<RateLimits> {
+  const { documentAt } = await import('@reeve/configuration');
+  return parseRateLimits(documentAt(await readSettings(client, layout, { tree: RATES, ...request }), RATES));
+}
+
+/** Lists rate limits: those of queues, of handlers and of keys, each sorted by name. */
+export function listRateLimits(limits: RateLimits): readonly RateLimit[] {
+  return (['queue', 'handler', 'key'] as const).flatMap((kind) =>
+    [...limits[kind]].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([name, rate]) => toRateLimit({ kind, name }, rate)),
+  );
+}
+
+/** Sets a rate limit, replacing any earlier one of the target. */
+export async function setRateLimit(
+  client: Coordination,
+  layout: Layout,
+  { target, rate, by, ...request }: RateChange & { readonly rate: Rate },
+): Promise<SetRateLimit> {
+  const setting = toRateSetting(checkRateTarget(target));
+  // A config key cannot be the prefix of another, and a family has the overrides of its keys below it.
+  const isFamily = target.kind === 'key' && !target.name.includes(':');
+  const fields = Object.entries(rate).map(([field, value]) => [`${setting}/${field}`, value] as const);
+  const set = isFamily ? Object.fromEntries(fields) : { [setting]: { ...rate } };
+  const remove = (await findOwnKeys(client, layout, { tree: setting, ...request })).filter((key) => !(key in set));
+  await (await createPublisher(client, layout, by))({ set, remove }, request);
+  const warnings = await warnAboutOldMasters(client, layout, { feature: 'rates', subject: 'rate limits', ...request });
+  return { ...toRateLimit(target, rate), warnings };
+}
+
+/** Removes a rate limit, and reports whether it existed. Removing that of a family keeps the overrides of its keys. */
+export async function removeRateLimit(
+  client: Coordination,
+  layout: Layout,
+  { target, by, ...request }: RateChange,
+): Promise<boolean> {
+  const remove = await findOwnKeys(client, layout, { tree: toRateSetting(checkRateTarget(target)), ...request });
+  if (remove.length === 0) return false;
+  try {
+    await (await createPublisher(client, layout, by))({ remove }, request);
+    return true;
+  } catch (error) {
+    if (codeOf(error) === 'key_unknown') return false;
+    throw error;
+  }
+}
+
+function toRateLimit({ kind, name }: RateTarget, rate: Rate): RateLimit {
+  return { kind, name, rate: formatRate(rate), ...rate };
+}
+
+type TreeQuery = RequestOptions & { readonly tree: string };
+
+async function findOwnKeys(client: Coordination, layout: Layout, query: TreeQuery): Promise<readonly string[]> {
+  const keys = (await readSettings(client, layout, query)).map(([key]) => key);
+  return keys.filter((key) => !key.startsWith(`${query.tree}/of/`));
+}
+
+async function readSettings(client: Coordination, layout: Layout, { tree, ...request }: TreeQuery) {
+  // Loaded lazily, because most applications only submit tasks.
+  const { ConfigReader } = await import('@reeve/configuration');
+  try {
+    const found = await new ConfigReader(client, { path: configPath(layout.root) }).read(tree, request);
+    return found.map(({ key, value }) => [key, value] as const);
+  } catch (error) {
+    if (codeOf(error) === 'key_unknown') return [];
+    if (codeOf(error) === 'key_invalid')
+      throw invalidArgument('The name is too long for a rate limit.', { advice: 'Use at most 300 bytes.' });
+    throw error;
+  }
+}

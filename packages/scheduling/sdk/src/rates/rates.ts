@@ -1,0 +1,85 @@
+import { hostname } from 'node:os';
+import type { Layout, RateTarget } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { warnOnce, warnUnknownOptions } from '../options/warnings.ts';
+import { invalidArgument, requireOptions } from '../submit/argument-checks.ts';
+import {
+  checkRate,
+  checkRateTarget,
+  listRateLimits,
+  type RateLimit,
+  readRateLimits,
+  removeRateLimit,
+  type SetRateLimit,
+  setRateLimit,
+} from './rate-settings.ts';
+
+/** What a rate limit applies to. `key` is one key, such as `api:acme`, or a family whose keys are limited separately. */
+export type RateSubject = { readonly queue: string } | { readonly handler: string } | { readonly key: string };
+
+/** Options for setting a rate limit. */
+export interface SetRateOptions extends CallOptions {
+  /** How many tasks may start at once after an idle time. Default: one second's worth, and at least 1. */
+  readonly burst?: number | undefined;
+}
+
+const SET_OPTIONS = { of: 'rates.set()', known: ['burst', 'signal', 'timeoutMs'] satisfies (keyof SetRateOptions)[] };
+
+/** Manages rate limits. They apply to all workers together. All methods are idempotent. */
+export class Rates {
+  readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
+    this.#layout = layout;
+  }
+
+  /**
+   * Sets a rate limit, such as `10/s`, `100/m`, `5/30s` or `1000/d`. Tasks over the limit wait.
+   *
+   * @example
+   * await reeve.rates.set({ queue: 'mail' }, '10/s', { burst: 1 });
+   * await reeve.rates.set({ key: 'api' }, '100/m'); // Each `api:…` key separately.
+   */
+  async set(subject: RateSubject, rate: string, options: SetRateOptions = {}): Promise<SetRateLimit> {
+    requireOptions(options, "Example: rates.set({ queue: 'mail' }, '10/s', { burst: 1 }).");
+    warnUnknownOptions(options, SET_OPTIONS);
+    const change = { target: toTarget(subject), rate: checkRate(rate, options.burst), by: hostname() };
+    const limit = await this.#connection.run(
+      (client, request) => setRateLimit(client, this.#layout, { ...change, ...request }),
+      options,
+    );
+    for (const warning of limit.warnings) warnOnce(warning);
+    return limit;
+  }
+
+  /** Lists all rate limits. */
+  async list(options?: CallOptions): Promise<readonly RateLimit[]> {
+    return listRateLimits(
+      await this.#connection.run((client, request) => readRateLimits(client, this.#layout, request), options),
+    );
+  }
+
+  /** Removes a rate limit, and resolves to whether it existed. A key then has the limit of its family. */
+  async remove(subject: RateSubject, options?: CallOptions): Promise<boolean> {
+    const change = { target: toTarget(subject), by: hostname() };
+    return this.#connection.run(
+      (client, request) => removeRateLimit(client, this.#layout, { ...change, ...request }),
+      options,
+    );
+  }
+}
+
+function toTarget(subject: RateSubject): RateTarget {
+  const given = Object.entries(typeof subject === 'object' ? (subject ?? {}) : {}).filter(
+    ([, name]) => name !== undefined,
+  );
+  const [kind, name] = given[0] ?? [];
+  if (given.length === 1 && (kind === 'queue' || kind === 'handler' || kind === 'key'))
+    return checkRateTarget({ kind, name: name as string });
+  throw invalidArgument('A rate limit requires exactly one of `queue`, `handler` and `key`.', {
+    advice: "Example: { queue: 'mail' }.",
+  });
+}

@@ -1,0 +1,88 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { ThrottleReader } from '@reeve/task-store';
+import {
+  costOfKey,
+  findKeyBucket,
+  findSharedBuckets,
+  hasFeature,
+  type Layout,
+  NO_RATE_LIMITS,
+  type PrimaryRecord,
+  type RateBucket,
+  type RateLimits,
+  type RateUsage,
+  type TaskSpec,
+  type Throttle,
+  toBucketId,
+  toRequirements,
+  usedAt,
+  waitForTokens,
+} from '@reeve/tasks';
+import { readRateLimits } from './rate-settings.ts';
+
+interface ThrottlesQuery {
+  /** The waiting tasks to explain. Without them, only the limits of queues and handlers are read. */
+  readonly specs?: readonly TaskSpec[];
+  readonly primary: PrimaryRecord | undefined;
+  readonly request: RequestOptions;
+}
+
+/** The state of the rate limits and holds that may delay some tasks. */
+export class Throttles {
+  readonly #limits: RateLimits;
+  readonly #usage = new Map<string, RateUsage | undefined>();
+  readonly #holds = new Map<string, number>();
+
+  private constructor(limits: RateLimits) {
+    this.#limits = limits;
+  }
+
+  /** Finds nothing under a primary of an earlier release, which enforces neither. */
+  static async read(
+    client: Coordination,
+    layout: Layout,
+    { specs, primary, request }: ThrottlesQuery,
+  ): Promise<Throttles> {
+    if (primary === undefined || !hasFeature(primary, 'rates')) return new Throttles(NO_RATE_LIMITS);
+    // A failure to read the settings must not fail the explanation.
+    const limits = await readRateLimits(client, layout, request).catch(() => NO_RATE_LIMITS);
+    const throttles = new Throttles(limits);
+    const targets =
+      specs?.flatMap((spec) => throttles.#findBuckets(spec)) ??
+      (['queue', 'handler'] as const).flatMap((kind) => [...limits[kind].keys()].map((name) => ({ kind, name })));
+    const ids = [...new Set(targets.map(toBucketId))];
+    const reader = new ThrottleReader(client, layout, request);
+    const keys = new Set(specs?.flatMap((spec) => spec.keys ?? []));
+    const [usages, holds] = await Promise.all([reader.readUsage(ids), reader.readHolds(keys)]);
+    for (const [at, id] of ids.entries()) throttles.#usage.set(id, usages[at]);
+    for (const { key, until } of holds) throttles.#holds.set(key, Math.max(until, throttles.#holds.get(key) ?? 0));
+    return throttles;
+  }
+
+  /** Returns the rate limit or hold that delays a task the longest, or else its slowest rate limit. */
+  find(spec: TaskSpec, now: number): Throttle | undefined {
+    const held = (spec.keys ?? []).flatMap((name): Throttle[] => {
+      const nextAt = this.#holds.get(name) ?? 0;
+      return nextAt > now ? [{ kind: 'key', name, isHold: true, nextAt }] : [];
+    });
+    const limited = this.#findBuckets(spec)
+      .map((bucket) => ({ ...bucket, cost: bucket.kind === 'key' ? costOfKey(spec.cost, bucket.name) : 1 }))
+      .filter(({ cost }) => cost > 0)
+      .sort((a, b) => intervalMs(b) - intervalMs(a))
+      .map(({ kind, name, rate, cost }): Throttle => {
+        const usage = this.#usage.get(toBucketId({ kind, name }));
+        const waitMs = usage === undefined ? 0 : waitForTokens(rate, { used: usedAt(usage, rate, now), cost });
+        return { kind, name, nextAt: waitMs === 0 ? undefined : now + waitMs };
+      });
+    return [...held, ...limited].sort((a, b) => (b.nextAt ?? 0) - (a.nextAt ?? 0))[0];
+  }
+
+  #findBuckets(spec: TaskSpec): readonly RateBucket[] {
+    const ofKeys = (spec.keys ?? []).flatMap((key) => findKeyBucket(this.#limits, key) ?? []);
+    return [...findSharedBuckets(this.#limits, toRequirements(spec)), ...ofKeys];
+  }
+}
+
+function intervalMs({ rate, cost }: RateBucket & { readonly cost: number }): number {
+  return (cost * rate.periodMs) / rate.limit;
+}

@@ -14,6 +14,7 @@
 """
 
 import asyncio
+import datetime
 import http.client
 import inspect
 import json
@@ -29,7 +30,7 @@ import traceback
 import urllib.parse
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Awaitable, Callable, Dict, List, Optional, Tuple
+from typing import Any, Awaitable, Callable, Dict, List, Optional, Tuple, Union
 
 log = logging.getLogger("reeve")
 RESULT_BYTES_MAX = 256 * 1024
@@ -37,6 +38,7 @@ STATE_BYTES_MAX = 64 * 1024
 FINISHED_MAX = 50  # Finished tasks reported per poll.
 POLL_BYTES_MAX = 512 * 1024  # Bytes of results and checkpoints per poll. The rest goes into later polls.
 NOTE_MAX = 120
+DEFERRAL_SECONDS_MAX = 24 * 3600
 WAIT_MS = 10_000
 CALL_SECONDS = 10.0  # Request timeout, after which the next console is tried.
 CALLS_MAX = 4  # Polls in flight.
@@ -58,6 +60,30 @@ class Failure(Exception):
         self.retry_hint: Dict[str, Any] = {"again": "never"} if again == "never" else {}
         if try_after_seconds > 0:
             self.retry_hint["tryAfterMs"] = round(try_after_seconds * 1000)
+
+
+class RetryAfter(Failure):
+    """Raise this in a handler to run the task again later, without using up a retry.
+
+    `delay` is a number of seconds, a timedelta, a duration such as "30s", or the value of a Retry-After header.
+    Without one, the task's backoff applies. `key`, one of the task's keys or its family, is paused for as long.
+    """
+
+    def __init__(
+        self,
+        delay: Union[float, str, datetime.timedelta, None] = None,
+        key: Optional[str] = None,
+        message: str = "The handler asked to run again later",
+    ) -> None:
+        super().__init__(message)
+        self.retry_hint = {"again": "later"}
+        if isinstance(delay, str):
+            self.retry_hint["retryAfter"] = delay[:200]
+        elif delay is not None:
+            seconds = delay.total_seconds() if isinstance(delay, datetime.timedelta) else delay
+            self.retry_hint["tryAfterMs"] = round(min(max(seconds, 0), DEFERRAL_SECONDS_MAX) * 1000)
+        if key is not None:
+            self.retry_hint["holdKey"] = str(key)[:1000]
 
 
 class Reeve:
@@ -180,6 +206,7 @@ class Task:
     def __init__(self, received: Dict[str, Any], wake: threading.Event) -> None:
         self.id: str = received["taskId"]
         self.attempt: int = received["attempt"]
+        self.deferrals: int = received.get("deferrals", 0)  # Earlier attempts that raised RetryAfter.
         self.shard: Any = received.get("shard")  # {"index": 0, "count": 64} for a sharded task.
         self.saved: Any = received.get("saved")  # The checkpoint saved by an earlier attempt.
         self.stopped = threading.Event()  # Set on cancellation, timeout or lease loss. Check it in long handlers.

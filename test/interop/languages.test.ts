@@ -70,6 +70,13 @@ describe.each(languages)('workers in $name', (language: Language) => {
   test('support every handler feature, and shut down gracefully', async () => {
     const { port, key } = await startConsole(keyFile);
     const worker = await start('one', `http://127.0.0.1:${port}/#key=${key}`);
+    const later = async (header: string) =>
+      (await reeve.submit('later', header, { queue, keys: ['api:a'] })).finished();
+    expect(await later('0')).toMatchObject({ outcome: 'succeeded', result: 2, deferrals: 2 });
+    expect(await later('soon')).toMatchObject({
+      outcome: 'failed',
+      error: { message: expect.stringMatching(/"soon"/) },
+    });
     const steps = await reeve.submit('steps', {}, { queue, retries: 5 });
     expect(await steps.result()).toEqual({ done: 3, attempt: 3 });
     const { attempts } = await steps.describe();

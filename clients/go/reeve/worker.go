@@ -52,6 +52,29 @@ type Error struct {
 
 func (e *Error) Error() string { return strings.TrimSpace(e.Code + " " + e.Detail) }
 
+// RetryAfter is an error that a handler returns to run the task again later, without using up a retry. Without a
+// Delay or a Header, the task's backoff applies.
+type RetryAfter struct {
+	Delay  time.Duration
+	Header string // The value of a Retry-After header. It replaces Delay.
+	Key    string // One of the task's keys, or its family, to pause for as long.
+}
+
+func (r *RetryAfter) Error() string { return "the handler asked to run again later" }
+
+func (r *RetryAfter) addTo(end map[string]any) {
+	end["again"] = "later"
+	if r.Delay > 0 {
+		end["tryAfterMs"] = r.Delay.Milliseconds()
+	}
+	if r.Header != "" {
+		end["retryAfter"] = truncate(r.Header, 200)
+	}
+	if r.Key != "" {
+		end["holdKey"] = truncate(r.Key, textBytesMax)
+	}
+}
+
 // Client is an HTTP API client that fails over between consoles.
 type Client struct {
 	urls   []string
@@ -216,6 +239,7 @@ type Task struct {
 	TaskID, Handler string
 	Fence           int64
 	Attempt         int
+	Deferrals       int // Earlier attempts that returned RetryAfter.
 	Payload         json.RawMessage
 	Shard           *Shard          // Nil unless the task is sharded.
 	Saved           json.RawMessage // The checkpoint saved by an earlier attempt.
@@ -268,7 +292,9 @@ func (t *Task) finish(result any, err error) {
 	if err == nil {
 		text, err = toJSON(result, "result", resultBytesMax)
 	}
-	if hint := (&Error{}); errors.As(err, &hint) && hint.Again == "never" {
+	if later := (&RetryAfter{}); errors.As(err, &later) {
+		later.addTo(end)
+	} else if hint := (&Error{}); errors.As(err, &hint) && hint.Again == "never" {
 		end["again"] = hint.Again
 	} else if hint.TryAfterMs > 0 {
 		end["tryAfterMs"] = hint.TryAfterMs

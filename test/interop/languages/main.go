@@ -48,6 +48,16 @@ func main() {
 			}
 			return map[string]int{"done": done, "attempt": task.Attempt}, nil
 		},
+		"later": func(_ context.Context, task *reeve.Task) (any, error) {
+			later := &reeve.RetryAfter{Delay: 10 * time.Millisecond, Key: "api"}
+			if task.Deferrals == 1 {
+				_ = json.Unmarshal(task.Payload, &later.Header)
+			}
+			if task.Deferrals < 2 {
+				return nil, fmt.Errorf("wrapped: %w", later)
+			}
+			return task.Deferrals, nil
+		},
 		"hopeless": func(context.Context, *reeve.Task) (any, error) {
 			return nil, &reeve.Error{Detail: "there is no such file", Again: "never"}
 		},

@@ -6,7 +6,7 @@ import os
 import time
 from typing import Any
 
-from reeve_worker import Failure, Reeve, Task, Worker
+from reeve_worker import Failure, Reeve, RetryAfter, Task, Worker
 
 logging.basicConfig(level=logging.INFO)
 reeve = Reeve()
@@ -36,6 +36,14 @@ def steps(payload: Any, task: Task) -> Any:
     if done < 3:
         raise Failure(f"after step {done}", try_after_seconds=0.05)
     return {"done": done, "attempt": task.attempt}
+
+
+@worker.handler
+def later(payload: Any, task: Task) -> int:
+    """Defers itself with a delay, and then with the header value in its payload."""
+    if task.deferrals < 2:
+        raise RetryAfter(payload if task.deferrals else 0.01, key="api")
+    return task.deferrals
 
 
 @worker.handler

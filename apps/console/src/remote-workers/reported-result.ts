@@ -1,5 +1,8 @@
+import { messageOf } from '@reeve/base';
 import { type AttemptResult, clipTaskError, toDeferral } from '@reeve/execution';
 import { reassignedResult } from '@reeve/execution/remote';
+import { RetryAfter } from '@reeve/sdk/handlers';
+import { DEFERRAL_MS_MAX } from '@reeve/tasks';
 import type { ReportedFinished } from './turn-schemas.ts';
 
 /** Error codes that only Reeve itself may set. */
@@ -9,7 +12,7 @@ const NO_REASON: NonNullable<ReportedFinished['error']> = { message: 'The handle
 
 /** Converts the result that a worker reports. */
 export function parseReportedResult(
-  { result, error: reported, again, tryAfterMs, holdKey, returned }: ReportedFinished,
+  { result, error: reported, again, tryAfterMs, retryAfter, holdKey, returned }: ReportedFinished,
   startedAt: number,
 ): AttemptResult {
   if (returned === true) return reassignedResult(startedAt);
@@ -17,7 +20,17 @@ export function parseReportedResult(
   if (error === undefined) return { kind: 'succeeded', result, startedAt };
   const { code = 'handler_failed' } = error;
   const clipped = clipTaskError({ ...error, code: RESERVED_CODES.has(code) ? 'handler_failed' : code });
-  const retry = again === 'never' ? 'never' : 'policy';
-  const failure = { kind: 'failed', error: clipped, retry, startedAt, tryAfterMs, holdKey } as const;
-  return again === 'later' ? toDeferral(failure) : failure;
+  const failure = { kind: 'failed', error: clipped, retry: again === 'never' ? 'never' : 'policy', startedAt } as const;
+  try {
+    const delayMs = retryAfter === undefined ? undefined : new RetryAfter(retryAfter).delayMs;
+    const delayed = {
+      ...failure,
+      tryAfterMs: delayMs === undefined ? tryAfterMs : Math.min(delayMs, DEFERRAL_MS_MAX),
+      holdKey,
+    };
+    return again === 'later' ? toDeferral(delayed) : delayed;
+  } catch (invalid) {
+    // The value comes from a third party. Rejecting the poll would lose the other results in it.
+    return { ...failure, error: { code: 'handler_failed', message: messageOf(invalid) } };
+  }
 }

@@ -83,6 +83,9 @@ const finished = z.strictObject({
     description: '"never": do not retry the task. "later": run it again without using up a retry; `error` is optional.',
   }),
   tryAfterMs: z.int().min(0).optional().meta({ description: 'Delay before the next attempt.' }),
+  retryAfter: z.string().optional().meta({
+    description: 'The delay as the value of a Retry-After header, or a duration such as "30s". Replaces `tryAfterMs`.',
+  }),
   holdKey: z.string().optional().meta({
     description: 'A key of the task, or its family. No task with that key starts until the delay is over.',
   }),

@@ -11,6 +11,9 @@ await reeve.schedules.put('nightly-report', {
   task: { handler: handlers.nightlyReport, payload: { to: process.env.REPORT_TO ?? 'ops@example.com' } },
 });
 
+// The limit applies to all workers together. A burst of 1 spaces the emails evenly.
+await reeve.rates.set({ handler: 'sendEmail' }, process.env.MAIL_RATE ?? '10/s', { burst: 1 });
+
 const api = createApi(reeve, handlers);
 const address = await api.listen({ port: Number(process.env.PORT ?? 3000) });
 

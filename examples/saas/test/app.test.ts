@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { runHandler, startReeve } from 'reeve/testing';
 import { createApi } from '../src/api.ts';
 import { createHandlers, type Services } from '../src/handlers.ts';
+import { createHttpMailer } from '../src/mailer.ts';
+import { startProvider } from './provider.ts';
 
 const ada = { email: 'ada@example.com', name: 'Ada' };
 
@@ -15,6 +17,13 @@ test('sendEmail is retried when the mail server fails', async (t) => {
   send.mock.mockImplementationOnce(() => Promise.reject(new Error('connection refused')));
   const { outcome, attempts } = await runHandler(setUp(send).sendEmail, { to: ada.email, subject: 'Hi', text: '' });
   assert.deepEqual({ outcome, attempts }, { outcome: 'succeeded', attempts: 2 });
+});
+
+test('the HTTP mailer defers its task for as long as the provider asks', async (t) => {
+  const provider = await startProvider(0);
+  t.after(provider.stop);
+  const sent = createHttpMailer(provider.url).send({ to: ada.email, subject: 'Hi', text: '' });
+  await assert.rejects(sent, { name: 'RetryAfter', delayMs: 1_000 });
 });
 
 test('importUsers submits a child for each valid row', async () => {

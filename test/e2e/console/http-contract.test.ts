@@ -337,6 +337,9 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call('PATCH /weights/acme', { weight: 3 });
   await call(`PATCH /hosts/${hostname()}`, { drain: false });
   await call('POST /schedules/yearly/pause', {});
+  await call('PUT /rates/queue/idle', { rate: '10/s' });
+  await call('GET /rates');
+  await call('DELETE /rates/queue/idle');
   const lists = [
     'overview',
     'workers',

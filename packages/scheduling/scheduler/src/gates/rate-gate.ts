@@ -45,6 +45,8 @@ export class RateGate implements Gate {
   #hasSharedLimits = false;
   /** When the first ready queue that the last plan found closed opens again. */
   #opensAt = NEVER;
+  /** Until when all tasks wait for limits that have changed but are not read yet. */
+  #awaitsLimitsUntil = 0;
   #now: number;
   /** While the holds and usage of earlier terms are being read, the tasks that they may apply to wait. */
   isRestoring = false;
@@ -64,9 +66,15 @@ export class RateGate implements Gate {
   setLimits(limits: RateLimits): void {
     if (limits === this.#limits) return;
     this.#limits = limits;
+    this.#awaitsLimitsUntil = 0;
     this.#hasSharedLimits = limits.queue.size + limits.handler.size > 0;
     this.buckets.changeRates((target) => this.#findRate(target), this.#now);
     this.#options.backlog.throttled.checkAll();
+  }
+
+  /** Holds back all tasks until `setLimits` is called with new limits, or at most `until`. */
+  awaitLimits(until: number): void {
+    this.#awaitsLimitsUntil = until;
   }
 
   /** Sets the end of a key's hold, or removes the hold. */
@@ -99,8 +107,8 @@ export class RateGate implements Gate {
   /** Whether a ready queue, whose first task is `head`, must wait. */
   isClosed(requirements: TaskRequirements, head: PendingTask): boolean {
     const buckets = this.#sharedBuckets(requirements);
-    if (this.isRestoring) return buckets.length > 0 || head.keys.length > 0;
-    let waitMs = 0;
+    if (this.isRestoring && buckets.length + head.keys.length > 0) return true;
+    let waitMs = Math.max(0, this.#awaitsLimitsUntil - this.#now);
     for (const bucket of buckets) waitMs = Math.max(waitMs, this.#waitMs(bucket, 1));
     if (waitMs > 0) this.#opensAt = Math.min(this.#opensAt, this.#now + waitMs);
     return waitMs > 0;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
@@ -98,8 +99,10 @@ export async function setRateLimit(
   const isFamily = target.kind === 'key' && !target.name.includes(':');
   const fields = Object.entries(rate).map(([field, value]) => [`${setting}/${field}`, value] as const);
   const set = isFamily ? Object.fromEntries(fields) : { [setting]: { ...rate } };
-  const remove = (await findOwnKeys(client, layout, { tree: setting, ...request })).filter((key) => !(key in set));
-  await (await createPublisher(client, layout, by))({ set, remove }, request);
+  const stored = await readOwnSettings(client, layout, { tree: setting, ...request });
+  const remove = Object.keys(stored).filter((key) => !(key in set));
+  // Applications set their limits on every start, which must not fill the history.
+  if (!isDeepStrictEqual(stored, set)) await (await createPublisher(client, layout, by))({ set, remove }, request);
   const warnings = await warnAboutOldMasters(client, layout, { feature: 'rates', subject: 'rate limits', ...request });
   return { ...toRateLimit(target, rate), warnings };
 }
@@ -110,7 +113,9 @@ export async function removeRateLimit(
   layout: Layout,
   { target, by, ...request }: RateChange,
 ): Promise<boolean> {
-  const remove = await findOwnKeys(client, layout, { tree: toRateSetting(checkRateTarget(target)), ...request });
+  const remove = Object.keys(
+    await readOwnSettings(client, layout, { tree: toRateSetting(checkRateTarget(target)), ...request }),
+  );
   if (remove.length === 0) return false;
   try {
     await (await createPublisher(client, layout, by))({ remove }, request);
@@ -127,9 +132,11 @@ function toRateLimit({ kind, name }: RateTarget, rate: Rate): RateLimit {
 
 type TreeQuery = RequestOptions & { readonly tree: string };
 
-async function findOwnKeys(client: Coordination, layout: Layout, query: TreeQuery): Promise<readonly string[]> {
-  const keys = (await readSettings(client, layout, query)).map(([key]) => key);
-  return keys.filter((key) => !key.startsWith(`${query.tree}/of/`));
+async function readOwnSettings(client: Coordination, layout: Layout, query: TreeQuery): Promise<object> {
+  // A lagging server may not show the latest change, and this call would then skip its write.
+  await client.sync(layout.root, query);
+  const found = await readSettings(client, layout, query);
+  return Object.fromEntries(found.filter(([key]) => !key.startsWith(`${query.tree}/of/`)));
 }
 
 async function readSettings(client: Coordination, layout: Layout, { tree, ...request }: TreeQuery) {

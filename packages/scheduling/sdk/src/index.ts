@@ -49,7 +49,7 @@ export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, 
 export type { SlotShare } from './query/slot-shares.ts';
 export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task-list.ts';
 export type { RateLimit, SetRateLimit } from './rates/rate-settings.ts';
-export type { RateSubject, Rates, SetRateOptions } from './rates/rates.ts';
+export type { RateOptions, RateSubject, Rates, SetRateOptions } from './rates/rates.ts';
 export * from './reeve.ts';
 export * from './reeve-error.ts';
 export type { TaskFate } from './results/task-fates.ts';

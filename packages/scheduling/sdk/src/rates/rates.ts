@@ -1,4 +1,3 @@
-import { hostname } from 'node:os';
 import type { Layout, RateTarget } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -18,13 +17,22 @@ import {
 /** What a rate limit applies to. `key` is one key, such as `api:acme`, or a family whose keys are limited separately. */
 export type RateSubject = { readonly queue: string } | { readonly handler: string } | { readonly key: string };
 
+/** Options for changing a rate limit. */
+export interface RateOptions extends CallOptions {
+  /** The author, for the configuration history. Default: `sdk`. */
+  readonly by?: string | undefined;
+}
+
 /** Options for setting a rate limit. */
-export interface SetRateOptions extends CallOptions {
+export interface SetRateOptions extends RateOptions {
   /** How many tasks may start at once after an idle time. Default: one second's worth, and at least 1. */
   readonly burst?: number | undefined;
 }
 
-const SET_OPTIONS = { of: 'rates.set()', known: ['burst', 'signal', 'timeoutMs'] satisfies (keyof SetRateOptions)[] };
+const SET_OPTIONS = {
+  of: 'rates.set()',
+  known: ['burst', 'by', 'signal', 'timeoutMs'] satisfies (keyof SetRateOptions)[],
+};
 
 /** Manages rate limits. They apply to all workers together. All methods are idempotent. */
 export class Rates {
@@ -46,7 +54,7 @@ export class Rates {
   async set(subject: RateSubject, rate: string, options: SetRateOptions = {}): Promise<SetRateLimit> {
     requireOptions(options, "Example: rates.set({ queue: 'mail' }, '10/s', { burst: 1 }).");
     warnUnknownOptions(options, SET_OPTIONS);
-    const change = { target: toTarget(subject), rate: checkRate(rate, options.burst), by: hostname() };
+    const change = { target: toTarget(subject), rate: checkRate(rate, options.burst), by: options.by ?? 'sdk' };
     const limit = await this.#connection.run(
       (client, request) => setRateLimit(client, this.#layout, { ...change, ...request }),
       options,
@@ -63,8 +71,8 @@ export class Rates {
   }
 
   /** Removes a rate limit, and resolves to whether it existed. A key then has the limit of its family. */
-  async remove(subject: RateSubject, options?: CallOptions): Promise<boolean> {
-    const change = { target: toTarget(subject), by: hostname() };
+  async remove(subject: RateSubject, options?: RateOptions): Promise<boolean> {
+    const change = { target: toTarget(subject), by: options?.by ?? 'sdk' };
     return this.#connection.run(
       (client, request) => removeRateLimit(client, this.#layout, { ...change, ...request }),
       options,

@@ -17,7 +17,8 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   '/fleets': 'Fleet name.',
   '/hosts': 'Host name.',
   '/keys': 'Concurrency key such as customer:42, or family such as customer.',
-  '/rates': 'kind: queue, handler or key. name: its name; for a key, one such as api:acme, or a family such as api.',
+  '/rates/{kind}': 'One of queue, handler and key.',
+  '/rates': 'Queue name, handler name, key such as api:acme, or key family such as api.',
   '/tokens': 'Name of the API key.',
 };
 
@@ -97,11 +98,11 @@ function buildOperation(route: ApiRoute, components: Components): object {
 }
 
 function buildParameters({ path, query, headers = {} }: ApiRoute, components: Components): readonly object[] {
-  const inPath = [...path.matchAll(/(\/\w+)\/\{(\w+)\}/g)].map(([, resource = '', name]) => ({
+  const inPath = [...path.matchAll(/(?<=(\/\w+)(?:\/\{\w+\})*)\/\{(\w+)\}/g)].map(([, resource = '', name]) => ({
     name,
     in: 'path',
     required: true,
-    description: PATH_PARAMETERS[resource],
+    description: PATH_PARAMETERS[`${resource}/{${name}}`] ?? PATH_PARAMETERS[resource],
     schema: { type: 'string' },
   }));
   const { properties = {}, required = [] } = components.convert(query, 'input');

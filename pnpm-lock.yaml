@@ -168,6 +168,9 @@ importers:
       '@reeve/task-store':
         specifier: workspace:*
         version: link:../../packages/scheduling/task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
       tar:
         specifier: 7.5.24
         version: 7.5.24
@@ -686,6 +689,9 @@ importers:
       '@reeve/base':
         specifier: workspace:*
         version: link:../../foundation/base
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -1,7 +1,8 @@
-import { hostname, totalmem } from 'node:os';
+import { availableParallelism, hostname, totalmem } from 'node:os';
 import { resolve } from 'node:path';
 import { type Logger, silent } from '@reeve/base';
 import type { AuthInfo, ClientTls } from '@reeve/client';
+import { type DeviceIds, parseOffer, type ResourceAmounts, type ResourceOffer } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
 
 export interface AgentOptions {
@@ -20,6 +21,9 @@ export interface AgentOptions {
   readonly labels?: Readonly<Record<string, string>>;
   /** Total memory for workers in MiB. Defaults to 75% of system memory. */
   readonly memoryMb?: number;
+  /** The counted resources to divide among workers. `cpu` defaults to all CPUs, and `memory` to `memoryMb`. */
+  readonly resources?: ResourceAmounts;
+  readonly devices?: DeviceIds;
   /** The directory for releases, logs and worker state. */
   readonly directory: string;
   /** The address for serving releases and logs. Defaults to the address used to reach the coordinators. */
@@ -36,7 +40,9 @@ export interface AgentOptions {
 type Optional = 'tls' | 'listenHost' | 'stopWorkersMs';
 
 /** Validated options with defaults applied. */
-export type AgentSettings = Required<Omit<AgentOptions, Optional>> & Pick<AgentOptions, Optional>;
+export type AgentSettings = Required<Omit<AgentOptions, Optional | keyof ResourceOffer>> &
+  ResourceOffer &
+  Pick<AgentOptions, Optional>;
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/;
 const WORKERS_SHARE = 0.75;
@@ -44,7 +50,7 @@ const WORKERS_SHARE = 0.75;
 export const FINISH_ONCE_MS = 3_600_000;
 
 /** Applies defaults and validates the options. @throws AgentError `agent_options_invalid` */
-export function completeOptions(options: AgentOptions): AgentSettings {
+export function completeOptions({ resources, devices, ...options }: AgentOptions): AgentSettings {
   const settings = {
     root: '/reeve',
     auth: [],
@@ -63,5 +69,9 @@ export function completeOptions(options: AgentOptions): AgentSettings {
     const rule = `Invalid host name "${settings.host.slice(0, 200)}": expected 1 to 64 of A-Z a-z 0-9 . _ -`;
     throw new AgentError({ code: 'agent_options_invalid', option: 'host' }, rule);
   }
-  return settings;
+  const defaults = { cpu: availableParallelism(), memory: settings.memoryMb || Math.floor(totalmem() / 1024 / 1024) };
+  const counted = Object.entries(defaults).filter(([name]) => devices?.[name] === undefined);
+  const offer = parseOffer({ ...Object.fromEntries(counted), ...resources }, devices);
+  if ('problem' in offer) throw new AgentError({ code: 'agent_options_invalid', option: 'resources' }, offer.problem);
+  return { ...settings, ...offer.value };
 }

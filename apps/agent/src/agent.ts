@@ -79,7 +79,9 @@ class Agent implements RunningAgent, Guest {
       command,
       // `root` already includes the namespace.
       env: { ...env, REEVE_CONNECT: settings.connect, REEVE_ROOT: root, REEVE_NAMESPACE: undefined },
+      host,
       labels: settings.labels,
+      devices: settings.devices,
       releaseDirectory: (spec) => this.#releaseDirectory(spec),
       onDead: (status) => this.#cleanUpAfter(status),
       logger,
@@ -240,7 +242,7 @@ class Agent implements RunningAgent, Guest {
   }
 
   #record(): Buffer {
-    const { host, labels, memoryMb } = this.#settings;
+    const { host, labels, memoryMb, resources, devices } = this.#settings;
     const own: Omit<AgentRecord, 'workers'> = {
       host,
       pid: process.pid,
@@ -248,6 +250,8 @@ class Agent implements RunningAgent, Guest {
       address: this.#address,
       labels,
       memoryMb,
+      ...(resources && { resources }),
+      ...(devices && { devices }),
       platform: `${process.platform}-${process.arch}`,
       node: process.versions.node,
     };

@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Logger } from '@reeve/base';
 import {
@@ -9,9 +10,11 @@ import {
   type WorkerProcess,
   workerLabels,
 } from '@reeve/fleets';
+import { type Devices, HOST_LABEL } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
 import { isAlive } from './process-identity.ts';
 import { type Launch, STATUS_FILE, type StopLimits, SupervisedWorker } from './supervised-worker.ts';
+import { WorkerDevices } from './worker-devices.ts';
 import { readWorkerState, removeWorkerState, type WorkerState } from './worker-state-file.ts';
 import type { WorkerStatus } from './worker-status.ts';
 
@@ -24,6 +27,8 @@ export interface SupervisorOptions {
   /** The program and leading arguments that run `reeve`. */
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
+  readonly host: string;
+  readonly devices?: Devices | undefined;
   /** The host's labels, which its workers inherit. */
   readonly labels: Readonly<Record<string, string>>;
   /** Returns the directory of the fleet's release. */
@@ -36,9 +41,11 @@ export interface SupervisorOptions {
 export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #workers = new Map<string, SupervisedWorker>();
+  readonly #devices: WorkerDevices;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
+    this.#devices = new WorkerDevices(options.directory, options.devices);
     mkdirSync(options.directory, { recursive: true });
     for (const name of readdirSync(options.directory)) {
       const state = readWorkerState(join(options.directory, name));
@@ -51,7 +58,10 @@ export class Supervisor {
    * runners' pids may have been reused.
    */
   #adopt(state: WorkerState): void {
-    if (isAlive(state.process)) return this.#supervise(state.worker, state.spec, state);
+    if (isAlive(state.process)) {
+      this.#devices.adopt(state.worker.name);
+      return this.#supervise(state.worker, state.spec, state);
+    }
     const workerDirectory = join(this.#options.directory, state.worker.name);
     rmSync(join(workerDirectory, STATUS_FILE), { force: true });
     removeWorkerState(workerDirectory);
@@ -74,6 +84,7 @@ export class Supervisor {
       worker.poll();
       if (!worker.isStopped) continue;
       this.#workers.delete(name);
+      this.#devices.release(name);
       this.#pruneDirectories();
     }
   }
@@ -123,11 +134,22 @@ export class Supervisor {
   }
 
   async #prepare({ worker, spec, statusFile }: Start): Promise<Launch> {
+    // Before any wait, during which the worker may be removed and its devices released.
+    const devices = spec.resources === undefined ? {} : this.#devices.acquire(worker.name, spec.resources);
     const cwd = await this.#options.releaseDirectory(spec);
     const secrets = Object.entries(spec.secrets).map(([variable, file]) => [variable, readSecret(variable, file)]);
     const env = { ...process.env, ...spec.env, ...Object.fromEntries(secrets), ...this.#options.env };
-    const labels = workerLabels(spec, this.#options);
-    return { argv: [...this.#options.command, ...workerArgs({ worker, spec, statusFile, labels })], cwd, env };
+    const { host } = this.#options;
+    const labels = { ...(host !== hostname() && { [HOST_LABEL]: host }), ...workerLabels(spec, this.#options) };
+    return {
+      argv: [
+        ...this.#options.command,
+        ...workerArgs({ worker, spec, statusFile, labels }),
+        ...resourceArgs(spec, devices),
+      ],
+      cwd,
+      env,
+    };
   }
 }
 
@@ -155,6 +177,14 @@ function workerArgs({
     ...(spec.memoryMb > 0 ? ['--memory', String(spec.memoryMb)] : []),
     ...labelled,
   ];
+}
+
+function resourceArgs({ resources = {} }: FleetSpec, devices: Devices): readonly string[] {
+  return Object.entries(resources).flatMap(([name, amount]) =>
+    Object.hasOwn(devices, name)
+      ? ['--devices', `${name}=${devices[name]?.join(',')}`]
+      : ['--resource', `${name}=${amount}`],
+  );
 }
 
 function readSecret(variable: string, file: string): string {

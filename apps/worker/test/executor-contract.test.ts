@@ -25,7 +25,17 @@ const LIMITS = { graceMs: AMPLE_GRACE_MS, resultBytesMax: 1_000 };
 const SHELL = { succeed: 'echo', fail: 'echo; exit 1', hold: 'echo; exec sleep 1000' };
 
 const processPool = (processes: 'own' | 'shared', modules: readonly string[]) => async (events: PoolEvents) =>
-  createProcessPool({ slots: 1, processes, logger: silent, runners: build, settings: { ...LIMITS, modules } }, events);
+  createProcessPool(
+    {
+      slots: 1,
+      processes,
+      devices: { gpu: ['0', '1'] },
+      logger: silent,
+      runners: build,
+      settings: { ...LIMITS, modules },
+    },
+    events,
+  );
 
 async function inProcessPool(events: PoolEvents): Promise<AttemptPool> {
   const handlers = handlersOf(await import(fixture('contract.mjs')));
@@ -43,6 +53,7 @@ const workflow = (name: Behaviour): Work => ({
 const EXECUTORS = [
   { name: 'isolated process', createPool: processPool('own', [fixture('contract.mjs')]), work: handler },
   { name: 'shared process', createPool: processPool('shared', [fixture('contract.mjs')]), work: handler },
+  { name: 'dedicated process', createPool: processPool('shared', [fixture('contract.mjs')]), work: handler },
   { name: 'command', createPool: processPool('own', []), work: command },
   { name: 'in-process', createPool: inProcessPool, work: handler },
   { name: 'workflow', createPool: inProcessPool, work: workflow },
@@ -85,7 +96,8 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
   function add(behaviour: Behaviour, overrides: Partial<AttemptSpec> = {}): Probe {
     const taskId = `01900000-0000-7000-8000-${String(probes.size).padStart(12, '0')}` as TaskId;
     const defaults = { workerId: 'w', queue: 'default', attempt: 1, fence: 1, timeoutMs: 0, redriven: 0, queuedMs: 0 };
-    const added = new Probe({ ...defaults, taskId, work: work(behaviour), repeat: 'repeatable', ...overrides });
+    const needs = name === 'dedicated process' ? { gpu: 1 } : undefined;
+    const added = new Probe({ ...defaults, needs, taskId, work: work(behaviour), repeat: 'repeatable', ...overrides });
     probes.set(added.spec, added);
     pool.add(added.spec);
     return added;

@@ -23,6 +23,7 @@ export interface HarnessOptions {
   readonly processes?: ProcessPoolOptions['processes'];
   readonly watch?: ProcessPoolOptions['watch'];
   readonly requests?: PoolEvents['requests'];
+  readonly devices?: ProcessPoolOptions['devices'];
 }
 
 /** Allows for the backoff after failed runner starts. */
@@ -55,12 +56,13 @@ export class PoolHarness {
     processes = 'own',
     watch,
     requests = IGNORED_EVENTS.requests,
+    devices,
   }: HarnessOptions = {}) {
     const log = (facts: object, message: string) => this.logged.push({ facts, message });
     const logger: Logger = { debug: log, info: log, warn: log, error: log };
     const settings = { modules: modules.map(fixture), resultBytesMax, graceMs, memoryMaxMb, recycleTasks };
     this.pool = createProcessPool(
-      { slots, settings, logger, runners, processes, watch },
+      { slots, settings, logger, runners, processes, watch, devices },
       { ...IGNORED_EVENTS, announceStart, requests, onEnd: (spec, result) => this.#onEnd(spec, result) },
     );
     atTestEnd(() => this.pool.stop());

@@ -1,6 +1,7 @@
 import { dirname, isAbsolute, posix, resolve } from 'node:path';
 import type { FleetSpec } from '@reeve/fleets';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
+import { parseResources, RESOURCES_MAX } from '@reeve/tasks/resources';
 import * as z from 'zod';
 import { quote, usageError } from '../cli-error.ts';
 import { durationField, memoryField, type Parsed, readAs } from '../input/task-object.ts';
@@ -37,6 +38,13 @@ const secret = z.strictObject({
 });
 const DIGEST = /^(?:sha256:)?([0-9a-f]{64})$/i;
 
+const resourcesField = z.unknown().transform((input, context) => {
+  const parsed = parseResources(input, RESOURCES_MAX);
+  if ('value' in parsed) return parsed.value;
+  context.issues.push({ code: 'custom', message: parsed.problem, input });
+  return z.NEVER;
+});
+
 const fleet = z.strictObject({
   fleet: z.string().regex(NAME, 'expected 1 to 40 of A-Z a-z 0-9 . _ -, starting with a letter or digit'),
   release: text.optional(),
@@ -57,6 +65,7 @@ const fleet = z.strictObject({
   env: texts.optional(),
   secrets: z.record(z.string(), secret).optional(),
   memoryMb: memoryField.pipe(z.int().min(16)).optional(),
+  resources: resourcesField.optional(),
   roll: z
     .strictObject({
       parallel: z.int().min(1).optional(),
@@ -160,6 +169,7 @@ function toFleetFile(raw: Raw, directory: string): FleetFile {
     env: raw.env ?? {},
     secrets: Object.fromEntries(Object.entries(raw.secrets ?? {}).map(([name, { file }]) => [name, file])),
     memoryMb: raw.memoryMb ?? 0,
+    ...(raw.resources && Object.keys(raw.resources).length > 0 && { resources: raw.resources }),
     drainMs: Math.max(1, raw.stop?.drainMs ?? 600_000),
     roll: {
       parallel: raw.roll?.parallel ?? 1,

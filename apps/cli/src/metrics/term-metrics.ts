@@ -18,6 +18,7 @@ export class TermMetrics {
   readonly #blocked: Gauge<'namespace' | 'queue' | 'reason'>;
   readonly #workers: Gauge<'namespace' | 'fleet' | 'state'>;
   readonly #slots: Gauge<'namespace' | 'fleet' | 'state'>;
+  readonly #resources: Gauge<'namespace' | 'fleet' | 'resource' | 'state'>;
   readonly #tenants: TenantMetrics;
 
   constructor(registry: Registry, labels: BoundedLabels) {
@@ -47,6 +48,15 @@ export class TermMetrics {
       named('reeve_tasks_blocked', 'Due tasks that cannot start, by reason', 'queue', 'reason'),
     );
     this.#workers = new Gauge(named('reeve_workers', 'Connected workers, by state', 'fleet', 'state'));
+    this.#resources = new Gauge(
+      named(
+        'reeve_resources',
+        'Counted resources of connected workers: used or free. Sizes are in MiB.',
+        'fleet',
+        'resource',
+        'state',
+      ),
+    );
     this.#slots = new Gauge(named('reeve_slots', 'Task slots of connected workers, by state', 'fleet', 'state'));
   }
 
@@ -63,7 +73,8 @@ export class TermMetrics {
 
   /** Updates all gauges from one consistent snapshot. */
   refresh(master: RunningMaster): void {
-    for (const gauge of [this.#tasks, this.#oldest, this.#blocked, this.#workers, this.#slots]) gauge.reset();
+    for (const gauge of [this.#tasks, this.#oldest, this.#blocked, this.#workers, this.#slots, this.#resources])
+      gauge.reset();
     this.#tenants.reset();
     for (const [namespace, { queues, tenants, fleets, now }] of master.surveys()) {
       for (const queue of queues) this.#showQueue(namespace, queue);
@@ -90,9 +101,14 @@ export class TermMetrics {
     for (const [queue, at] of since) this.#oldest.set({ namespace, queue }, (now - at) / 1_000);
   }
 
-  #showFleet(namespace: string, { fleet: name, workers, slots }: FleetSurvey): void {
+  #showFleet(namespace: string, { fleet: name, workers, slots, resources }: FleetSurvey): void {
     const labels = { namespace, fleet: this.#labels.of('fleet', name) };
     for (const [state, count] of Object.entries(workers)) this.#workers.inc({ ...labels, state }, count);
     for (const [state, count] of Object.entries(slots)) this.#slots.inc({ ...labels, state }, count);
+    for (const [name, amounts] of resources) {
+      const resource = this.#labels.of('resource', name);
+      for (const [state, amount] of Object.entries(amounts))
+        this.#resources.inc({ ...labels, resource, state }, amount);
+    }
   }
 }

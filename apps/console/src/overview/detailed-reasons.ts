@@ -18,6 +18,7 @@ const DETAILED_REASONS: ReadonlySet<string> = new Set([
   'key_limited',
   'key_rate_limited',
   'key_held',
+  'resources_busy',
   'slots_held_by_parents',
   'limit_held_by_parents',
 ]);

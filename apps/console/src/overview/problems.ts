@@ -107,6 +107,8 @@ const PERSISTENT_REASONS: ReadonlySet<string> = new Set([
   'commands_not_run',
   'labels_not_offered',
   'memory_not_offered',
+  'resources_not_offered',
+  'primary_outdated',
   'slots_held_by_parents',
   'limit_held_by_parents',
 ]);

@@ -22,19 +22,25 @@ export function explainKinds(
     .map((tasks) => {
       if (cluster.primary === undefined) return { ...tasks, reason: NO_PRIMARY };
       const spec = toSampleSpec(tasks.kind);
-      const task = { spec, ...findPausesAndLimits(cluster, spec), throttle: cluster.throttles.find(spec, now) };
+      const task = {
+        spec,
+        primary: cluster.primary,
+        ...findPausesAndLimits(cluster, spec),
+        throttle: cluster.throttles.find(spec, now),
+      };
       return { ...tasks, reason: explainWaiting(task, workers, now) };
     });
 }
 
 /** Builds a representative spec for a task kind. */
-function toSampleSpec({ queue, handler, command = '', on, memoryMb }: TaskKind): TaskSpec {
+function toSampleSpec({ queue, handler, command = '', on, memoryMb, needs }: TaskKind): TaskSpec {
   return {
     ...SPEC_DEFAULTS,
     work: handler === undefined ? { kind: 'command', argv: [command] } : { kind: 'handler', handler, payload: null },
     queue,
     ...(on && { on }),
     ...(memoryMb !== undefined && { memoryMb }),
+    ...(needs && { needs }),
     submittedAt: 0,
   };
 }

@@ -97,6 +97,7 @@ export class RemoteWorker {
       fleet,
       labels,
       ...memory,
+      ...(record.resources && { resources: record.resources }),
       onAttempt,
       logger,
     };

@@ -28,6 +28,10 @@ export const registration = z
     fleet: z.string().optional().describe('Fleet name, for metrics.'),
     labels: LABELS.optional().describe('Labels that tasks can require.'),
     memoryMb: z.int().min(1).optional().meta({ description: 'Memory available to each task, in MiB.' }),
+    resources: z
+      .record(z.string(), z.union([z.number(), z.string()]))
+      .optional()
+      .meta({ description: 'Counted resources that its tasks share, such as {"cpu": 16, "memory": "64G"}.' }),
     host: z.string().max(255).optional().describe('Host name.'),
     pid: z.int().min(0).optional().describe('Process id.'),
     leaseMs: z

@@ -26,7 +26,9 @@ export interface RunHandlerOptions {
   readonly middleware?: readonly Middleware[] | undefined;
   /** Overrides fields of the handler's context. */
   readonly context?:
-    | Partial<Pick<HandlerContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'shard' | 'tags'>>
+    | Partial<
+        Pick<HandlerContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'shard' | 'devices' | 'tags'>
+      >
     | undefined;
 }
 

@@ -137,7 +137,7 @@ export class Scheduler {
 
   /** Returns detailed statistics. Scans every ready task. */
   survey(): TermSurvey {
-    const fleets = surveyFleets(this.#state.workerLoads);
+    const fleets = surveyFleets(this.#state);
     return { queues: this.#state.survey(), tenants: surveyTenants(this.#state.shares), fleets, now: this.#clock.now() };
   }
 

@@ -1,6 +1,6 @@
 import { unreachable } from '@reeve/base';
 import { type AttemptSpec, logHookFailure, timeoutError, writeToWorkerLog } from '@reeve/execution';
-import type { TaskError } from '@reeve/tasks';
+import type { Devices, TaskError } from '@reeve/tasks';
 import type { Ledger } from '../protocol/ledger.ts';
 import type { FromRunner, RecycleReason } from '../protocol/messages.ts';
 import type { RunnerExit, RunnerProcess } from './runner-process.ts';
@@ -25,12 +25,13 @@ export abstract class HandlerProcess implements SupervisedRunner {
   readonly #version: number;
 
   /** @param ledger only an isolated process has one */
-  constructor(supervisor: RunnerSupervisor, ledger?: Ledger) {
+  constructor(supervisor: RunnerSupervisor, ledger?: Ledger, devices?: Devices) {
     this.supervisor = supervisor;
     this.#version = supervisor.files.version();
     this.process = supervisor.spawn('handlers-main.js', {
       settings: { ...supervisor.options.settings, isShared: ledger === undefined },
       ledger: ledger?.descriptor,
+      devices,
       onReport: (report) => this.onReport(report),
       onExit: (exit) => this.#onExit(exit),
     });

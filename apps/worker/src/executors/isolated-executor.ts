@@ -41,8 +41,9 @@ export class IsolatedExecutor implements Executor, DefaultExecutor {
 
   tryStart(spec: AttemptSpec, freeSlots: number): boolean {
     if (this.#needsFreshProcess.has(spec)) return freeSlots > 0 && this.#tryStartFresh(spec);
-    // An at-most-once attempt never shares an inbox.
-    const expectedMs = spec.repeat === 'repeatable' ? this.#durations.expectedMs(spec.work) : Number.POSITIVE_INFINITY;
+    // An attempt that runs at most once or holds resources never shares an inbox.
+    const isShareable = spec.repeat === 'repeatable' && spec.needs === undefined;
+    const expectedMs = isShareable ? this.#durations.expectedMs(spec.work) : Number.POSITIVE_INFINITY;
     const chosen = this.#choose(expectedMs, freeSlots);
     if (chosen !== undefined) chosen.push(spec, expectedMs);
     else if (freeSlots > 0) this.#scaleUp(spec);

@@ -6,6 +6,7 @@ import {
   WorkflowExecutor,
 } from '@reeve/execution';
 import { CommandExecutor } from './command-executor.ts';
+import { DedicatedExecutor } from './dedicated-executor.ts';
 import { IsolatedExecutor } from './isolated-executor.ts';
 import { RunnerSupervisor, type SupervisorOptions } from './runner-supervisor.ts';
 import { SharedExecutor } from './shared-executor.ts';
@@ -22,8 +23,13 @@ export function createProcessPool(options: ProcessPoolOptions, events: PoolEvent
     const supervisor: RunnerSupervisor = new RunnerSupervisor(options, host, () => shared ?? isolated);
     const isolated = new IsolatedExecutor(supervisor);
     const shared = options.processes === 'shared' ? new SharedExecutor(supervisor) : undefined;
-    const executors = [isolated, new CommandExecutor(supervisor), new WorkflowExecutor(options.settings, host)];
+    const executors = [
+      new DedicatedExecutor(supervisor),
+      isolated,
+      new CommandExecutor(supervisor),
+      new WorkflowExecutor(options.settings, host),
+    ];
     return { executors: shared === undefined ? executors : [shared, ...executors], supervisor };
   };
-  return new AttemptPool({ slots: options.slots, events, createExecutors });
+  return new AttemptPool({ slots: options.slots, devices: options.devices, events, createExecutors });
 }

@@ -12,6 +12,8 @@ import {
   type RunnerUser,
   serveRequest,
 } from '@reeve/execution';
+import type { Devices } from '@reeve/tasks';
+import { toDeviceVariables } from '../protocol/device-variables.ts';
 import { LineSplitter } from '../protocol/line-splitter.ts';
 import { DESCRIPTORS, type FromRunner, parseReport, type RunnerSettings, type ToRunner } from '../protocol/messages.ts';
 import { signalGroup } from '../protocol/process-group.ts';
@@ -40,6 +42,8 @@ export interface RunnerHooks {
   readonly settings: RunnerSettings;
   /** The file descriptor of the ledger, if the runner has one. */
   readonly ledger?: number | undefined;
+  /** The devices that the process may use. */
+  readonly devices?: Devices | undefined;
   readonly onReport: (report: FromRunner) => void;
   /** Called once, after the last report. */
   readonly onExit: (exit: RunnerExit) => void;
@@ -189,8 +193,10 @@ function spawnRunner(options: RunnerOptions): ChildProcess {
   const memory = memoryMaxMb === undefined ? [] : [`--max-old-space-size=${memoryMaxMb}`];
   const argv = [...memory, fileURLToPath(options.entry), JSON.stringify(options.settings)];
   const ledger = options.ledger ?? 'ignore';
+  const { env = process.env, ...user } = spawnOptionsFor(options.runAs);
   return spawn(process.execPath, argv, {
-    ...spawnOptionsFor(options.runAs),
+    ...user,
+    env: { ...env, ...toDeviceVariables(options.devices) },
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe', ledger],
   });

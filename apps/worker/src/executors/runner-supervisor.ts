@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { type Deferred, deferred, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { type ExecutorHost, monotonicMs, PoolError, type RunnerUser, type Supervisor } from '@reeve/execution';
+import type { Devices } from '@reeve/tasks';
 import type { FromRunner, RunnerSettings } from '../protocol/messages.ts';
 import { stderrTail } from './exit-error.ts';
 import { HandlerFiles } from './handler-files.ts';
@@ -12,7 +13,8 @@ import { spawnOptionsFor } from './runner-user.ts';
 
 /** How often busy runners are checked. This is the precision of forced timeouts. */
 const SWEEP_MS = 100;
-const LOAD_MS_MAX = 60_000;
+/** A runner that has not loaded the handlers by then is killed. */
+export const LOAD_MS_MAX = 60_000;
 
 export interface SupervisorOptions {
   readonly settings: RunnerSettings;
@@ -20,6 +22,8 @@ export interface SupervisorOptions {
   readonly watch?: 'files' | undefined;
   /** The user that runners run as. Default: the worker's. */
   readonly runAs?: RunnerUser | undefined;
+  /** The worker's devices. A runner sees only those of its own attempt. */
+  readonly devices?: Devices | undefined;
   readonly logger: Logger;
   /** Receives each line that runners print. Default: the log, at level `debug`. */
   readonly onOutput?: ((line: string) => void) | undefined;
@@ -125,7 +129,9 @@ export class RunnerSupervisor implements Supervisor {
   spawn(script: 'handlers-main.js' | 'commands-main.js', own: RunnerHooks): RunnerProcess {
     const { runAs, logger, onOutput } = this.options;
     const entry = new URL(script, this.#directory);
-    return new RunnerProcess({ ...own, entry, runAs, logger, onOutput, leaseMs: this.#leaseMs });
+    const hidden = Object.fromEntries(Object.keys(this.options.devices ?? {}).map((name) => [name, []]));
+    const devices = { ...hidden, ...own.devices };
+    return new RunnerProcess({ ...own, devices, entry, runAs, logger, onOutput, leaseMs: this.#leaseMs });
   }
 
   add(runner: SupervisedRunner): void {
@@ -141,7 +147,7 @@ export class RunnerSupervisor implements Supervisor {
   }
 
   /** Starts another process for `executor`, unless recent failures call for a pause. */
-  scaleUp(executor: DefaultExecutor): void {
+  scaleUp(executor: Pick<DefaultExecutor, 'startProcess'>): void {
     if (!this.#restarts.isBackingOff) this.#startProcess(executor);
   }
 
@@ -181,7 +187,7 @@ export class RunnerSupervisor implements Supervisor {
     else if (this.#stopping === undefined) this.#restarts.failed(message);
   }
 
-  #startProcess(executor: DefaultExecutor): void {
+  #startProcess(executor: Pick<DefaultExecutor, 'startProcess'>): void {
     if (this.#stopping !== undefined) return;
     try {
       executor.startProcess();

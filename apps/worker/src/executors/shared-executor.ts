@@ -28,10 +28,10 @@ export class SharedExecutor implements Executor, DefaultExecutor {
     return [...this.#processes].some(({ state }) => state === 'ready');
   }
 
-  /** Leaves at-most-once attempts to the isolated executor, because a neighbour's crash would lose them. */
+  /** Leaves at-most-once attempts to the isolated executor, because a neighbour's crash would lose them, and those with resources. */
   accepts(spec: AttemptSpec): boolean {
     const { handlers } = this.#supervisor.host;
-    if (spec.repeat === 'once' || this.#groupSizes.get(spec) === 1) return false;
+    if (spec.repeat === 'once' || spec.needs !== undefined || this.#groupSizes.get(spec) === 1) return false;
     return handlers.has(spec) && !handlers.isIsolated(spec);
   }
 

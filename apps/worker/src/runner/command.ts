@@ -4,6 +4,7 @@ import { programName } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type AttemptResult, type RunMessage, timeoutError, toFailure } from '@reeve/execution/runtime';
 import type { TaskError, Work } from '@reeve/tasks';
+import { toDeviceVariables } from '../protocol/device-variables.ts';
 import type { RunnerSettings } from '../protocol/messages.ts';
 import { signalGroup } from '../protocol/process-group.ts';
 import { type Start, startFailure } from '../start-failure.ts';
@@ -98,6 +99,7 @@ export function buildLaunch(message: RunMessage, work: CommandWork): Launch {
     REEVE_FENCE: String(message.fence),
     ...scheduleVariables(message),
     ...(message.shard && { REEVE_SHARD_INDEX: `${message.shard.index}`, REEVE_SHARD_COUNT: `${message.shard.count}` }),
+    ...toDeviceVariables(message.devices),
     ...traceVariables(message),
   };
   return { file, args, cwd: work.cwd, env };

@@ -31,6 +31,8 @@ const count = z.int().min(0);
 const texts = z.record(z.string(), z.string());
 const list = z.array(z.string());
 
+const resources = z.record(z.string(), z.number().min(0));
+
 const spec = z.object({
   release: z.string().exactOptional(),
   url: z.string().exactOptional(),
@@ -48,6 +50,7 @@ const spec = z.object({
   env: texts,
   secrets: texts,
   memoryMb: count,
+  resources: resources.exactOptional(),
   drainMs: count,
   roll: z.object({
     parallel: count,
@@ -96,6 +99,8 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
     address: z.string(),
     labels: texts,
     memoryMb: count,
+    resources: resources.exactOptional(),
+    devices: z.record(z.string(), list).exactOptional(),
     platform: z.string(),
     node: z.string(),
     workers: z.array(

@@ -1,3 +1,5 @@
+import type { Devices, Resources } from '@reeve/tasks';
+
 /** The rolling deployment policy of a fleet. */
 export interface RollRule {
   /** Maximum number of new workers starting at once. */
@@ -50,6 +52,8 @@ export interface FleetSpec {
   readonly secrets: Readonly<Record<string, string>>;
   /** The memory limit of one worker in MiB; 0 for unlimited. */
   readonly memoryMb: number;
+  /** The counted resources that each worker takes from its host and offers to tasks. */
+  readonly resources?: Resources;
   /** The graceful shutdown timeout of a worker. */
   readonly drainMs: number;
   readonly roll: RollRule;
@@ -128,6 +132,9 @@ export interface AgentRecord {
   readonly labels: Readonly<Record<string, string>>;
   /** Total memory for workers in MiB; 0 for unlimited. */
   readonly memoryMb: number;
+  /** The counted resources for workers, including the number of each kind of device. */
+  readonly resources?: Resources;
+  readonly devices?: Devices;
   /** Such as `linux-x64`. */
   readonly platform: string;
   readonly node: string;

@@ -1,3 +1,4 @@
+import { ResourceBudget, type WorkerOffer } from '@reeve/tasks';
 import type { AgentRecord, FleetSpec } from './fleet.ts';
 
 /** The remaining capacity of a host during planning. */
@@ -5,13 +6,15 @@ export interface HostCapacity {
   readonly agent: AgentRecord;
   /** Free memory in MiB. */
   freeMb: number;
+  readonly resources: ResourceBudget;
   /** Planned workers of all fleets. */
   workers: number;
 }
 
-/** Whether a host has the labels that the fleet requires. */
-export function fits({ hosts }: FleetSpec, { labels }: AgentRecord): boolean {
-  return Object.entries(hosts).every(([name, values]) => values.includes(labels[name] ?? ''));
+/** Whether a host has the labels that the fleet requires, and resources for one of its workers. */
+export function fits({ hosts, resources }: FleetSpec, agent: AgentRecord): boolean {
+  if (resources !== undefined && !new ResourceBudget(agent).fits(resources)) return false;
+  return Object.entries(hosts).every(([name, values]) => values.includes(agent.labels[name] ?? ''));
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -29,34 +32,32 @@ function ownLabels({ labels, release }: Pick<FleetSpec, 'labels' | 'release'>): 
   return { ...(release !== undefined && { release: release.slice(0, RELEASE_DIGITS) }), ...labels };
 }
 
-/** The combinations of labels and memory that the fleet's workers can offer on the matching hosts. */
-export function workerOffers(
-  spec: FleetSpec,
-  agents: readonly AgentRecord[],
-): readonly { readonly labels: Labels; readonly memoryMb?: number }[] {
+/** The combinations of labels, memory and resources that the fleet's workers can offer on the matching hosts. */
+export function workerOffers(spec: FleetSpec, agents: readonly AgentRecord[]): readonly WorkerOffer[] {
   const labels = agents.filter((agent) => fits(spec, agent)).map((agent) => workerLabels(spec, agent));
   // Include the host-independent labels, because agents can be briefly offline.
   return [ownLabels(spec), ...labels].map((one) => ({
     labels: one,
     ...(spec.memoryMb > 0 && { memoryMb: spec.memoryMb }),
+    ...(spec.resources && { resources: spec.resources }),
   }));
 }
 
 /**
- * Picks the host for a new worker: among those with enough memory, the one with the fewest workers of this fleet, then
+ * Picks the host for a new worker: among those with enough memory and resources, the one with the fewest workers of this fleet, then
  * the fewest workers overall.
  *
  * @param siblings the fleet's planned workers per host
  */
 export function pickHost(
-  { memoryMb }: FleetSpec,
+  { memoryMb, resources = {} }: FleetSpec,
   capacities: readonly HostCapacity[],
   siblings: ReadonlyMap<string, number>,
 ): HostCapacity | undefined {
   const onHost = ({ agent }: HostCapacity) => siblings.get(agent.host) ?? 0;
   let best: HostCapacity | undefined;
   for (const capacity of capacities) {
-    if (capacity.freeMb < memoryMb) continue;
+    if (capacity.freeMb < memoryMb || !capacity.resources.fits(resources)) continue;
     if (best === undefined) best = capacity;
     else {
       const order = onHost(capacity) - onHost(best) || capacity.workers - best.workers;

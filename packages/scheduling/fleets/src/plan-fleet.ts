@@ -1,3 +1,4 @@
+import { formatResources } from '@reeve/tasks';
 import {
   type AgentRecord,
   type FleetRecord,
@@ -191,6 +192,7 @@ class PlanStep {
       const place = pickHost(spec, open, siblings);
       if (place === undefined) break;
       place.freeMb -= spec.memoryMb;
+      place.resources.take(spec.resources ?? {});
       place.workers += 1;
       count(place.agent.host);
       started.push({ name: this.#newName(), fleet: this.#view.name, revision, host: place.agent.host });
@@ -212,16 +214,21 @@ class PlanStep {
     const { spec } = this.#latest;
     if (spec.roll.surge === 0) return needed.slice(0, -spec.roll.parallel);
     const onHost = groupBy(needed, ({ host }) => host);
-    const place = without(failing, capacities).find(
-      (capacity) => this.#freedOn(capacity, onHost.get(capacity.agent.host) ?? []) >= spec.memoryMb,
+    const place = without(failing, capacities).find((capacity) =>
+      this.#fitsWithout(capacity, onHost.get(capacity.agent.host) ?? []),
     );
     const evicted = needed.findLast(({ host }) => host === place?.agent.host);
     return needed.filter((member) => member !== evicted);
   }
 
-  #freedOn({ freeMb }: HostCapacity, own: readonly Member[]): number {
-    const freed = own.map(({ revision }) => findRevision(this.#view.record, revision)?.spec.memoryMb ?? 0);
-    return freed.reduce((sum, memoryMb) => sum + memoryMb, freeMb);
+  /** Whether a new worker would fit on the host once these members have stopped. */
+  #fitsWithout({ freeMb, resources }: HostCapacity, own: readonly Member[]): boolean {
+    const { spec } = this.#latest;
+    const freed = own.flatMap(({ revision }) => findRevision(this.#view.record, revision)?.spec ?? []);
+    const budget = resources.without(freed.map((one) => one.resources ?? {}));
+    return (
+      freed.reduce((sum, { memoryMb }) => sum + memoryMb, freeMb) >= spec.memoryMb && budget.fits(spec.resources ?? {})
+    );
   }
 
   /** A revision with the same workers as the last good one cannot be the cause of a failure. */
@@ -265,9 +272,12 @@ class PlanStep {
     if (reason !== undefined) return `revision ${this.#latest.revision} failed: ${reason}`;
     if (failing !== undefined) return `${failing.name} on ${failing.host}: ${failing.running?.reason ?? 'not healthy'}`;
     if (this.#hosts.agents.size === 0) return 'no agent is running; start one with "reeve agent"';
-    if (this.#hosts.capacities.length === 0) return 'no undrained host has the required labels';
+    const { memoryMb, resources } = this.#latest.spec;
+    const offering = resources === undefined ? '' : ` and offers ${formatResources(resources)}`;
+    if (this.#hosts.capacities.length === 0) return `no undrained host has the required labels${offering}`;
     if (this.#planned.length >= this.#wanted) return undefined;
-    return `no host has ${this.#latest.spec.memoryMb} MiB free for another worker`;
+    const wanted = [memoryMb > 0 && `${memoryMb} MiB`, resources && formatResources(resources)].filter(Boolean);
+    return `no host has ${wanted.join(' and ')} free for another worker`;
   }
 
   #newName(): string {

@@ -1,3 +1,4 @@
+import { ResourceBudget } from '@reeve/tasks';
 import {
   type AgentRecord,
   type FleetRecord,
@@ -90,12 +91,12 @@ function listStopping({ agents, plans }: FleetWorld): readonly WorkerProcess[] {
   });
 }
 
-/** Computes the capacity of undrained hosts. Stopping workers still use memory. */
+/** Computes the capacity of undrained hosts. Stopping workers still use memory and resources. */
 function computeCapacities(world: FleetWorld, members: readonly Member[]): readonly HostCapacity[] {
-  const workerMemory = ({ fleet, revision }: PlannedWorker): number => {
+  const findSpec = ({ fleet, revision }: PlannedWorker): readonly FleetSpec[] => {
     const record = world.fleets.get(fleet)?.record;
-    if (record === undefined) return 0;
-    return (findRevision(record, revision) ?? latestRevision(record)).spec.memoryMb;
+    if (record === undefined) return [];
+    return [(findRevision(record, revision) ?? latestRevision(record)).spec];
   };
   const onHost = groupBy(members, ({ host }) => host);
   return [...world.agents.values()]
@@ -103,9 +104,14 @@ function computeCapacities(world: FleetWorld, members: readonly Member[]): reado
     .map((agent) => {
       const there = new Map<string, PlannedWorker>(agent.workers.map((worker) => [worker.name, worker]));
       for (const member of onHost.get(agent.host) ?? []) there.set(member.name, member);
-      const taken = [...there.values()].reduce((sum, worker) => sum + workerMemory(worker), 0);
+      const specs = [...there.values()].flatMap(findSpec);
+      const resources = new ResourceBudget(
+        agent,
+        specs.map((spec) => spec.resources ?? {}),
+      );
+      const taken = specs.reduce((sum, { memoryMb }) => sum + memoryMb, 0);
       const freeMb = agent.memoryMb === 0 ? Number.POSITIVE_INFINITY : agent.memoryMb - taken;
-      return { agent, freeMb, workers: there.size };
+      return { agent, freeMb, resources, workers: there.size };
     });
 }
 

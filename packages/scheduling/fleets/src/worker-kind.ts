@@ -36,6 +36,11 @@ export function findRevision({ revisions }: FleetRecord, revision: number): Flee
 }
 
 /** The key list of `JSON.stringify` applies to every level, so it must include the nested keys. */
-function nestedKeys({ labels, env, secrets }: Pick<FleetSpec, 'labels' | 'env' | 'secrets'>): readonly string[] {
-  return [labels, env, secrets].flatMap((values) => Object.keys(values)).toSorted();
+function nestedKeys({
+  labels,
+  env,
+  secrets,
+  resources = {},
+}: Pick<FleetSpec, 'labels' | 'env' | 'secrets' | 'resources'>): readonly string[] {
+  return [labels, env, secrets, resources].flatMap((values) => Object.keys(values)).toSorted();
 }

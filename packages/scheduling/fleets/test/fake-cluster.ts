@@ -51,6 +51,8 @@ export class FakeCluster {
   readonly #plans = new Map<string, HostPlan>();
   readonly #processes = new Map<string, readonly Process[]>();
   readonly #memory = new Map<string, number>();
+  /** The resources of each host. */
+  readonly resources = new Map<string, Readonly<Record<string, number>>>();
   readonly away = new Set<string>();
   readonly drained = new Set<string>();
   /** Workers with an at-most-once task. They do not exit while they are in this set. */
@@ -149,7 +151,7 @@ export class FakeCluster {
       if (this.away.has(host)) continue;
       const memoryMb = this.#memory.get(host) ?? 0;
       const own = { host, pid: 1, startedAt: 0, address: '', labels: { host }, platform: '', node: '' };
-      agents.set(host, { ...own, memoryMb, workers });
+      agents.set(host, { ...own, memoryMb, resources: this.resources.get(host) ?? {}, workers });
     }
     const alive = new Set(this.workers().map(({ name }) => name));
     const tasksOf = (name: string) => (alive.has(name) ? 0 : undefined);

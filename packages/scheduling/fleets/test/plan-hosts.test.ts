@@ -20,6 +20,20 @@ describe('planHosts()', () => {
     expect(cluster.stateOf('f')).toEqual({ good: 1 });
   });
 
+  test('never oversubscribes the resources of a host, also while it replaces the workers of a full one', () => {
+    const cluster = new FakeCluster(hosts);
+    cluster.resources.set('h2', { gpu: 2, cpu: 8 });
+    cluster.apply('f', fleetSpec({ count: 3, resources: { gpu: 1, cpu: 2 } }));
+    cluster.settle();
+    expect(cluster.stateOf('f').problem).toContain('gpu=1');
+    cluster.apply('f', fleetSpec({ count: 2, resources: { gpu: 1, cpu: 4 } }));
+    for (let step = 0; step < 40; step += 1) {
+      cluster.step();
+      expect(cluster.workers().length).toBeLessThanOrEqual(2);
+    }
+    expect(cluster.workers('healthy')).toMatchObject(Array(2).fill({ host: 'h2', revision: 2 }));
+  });
+
   test('runs a per-host fleet on each host with matching labels', () => {
     const cluster = new FakeCluster(hosts);
     cluster.apply('f', fleetSpec({ count: 1, per: 'host', hosts: { host: ['h2', 'h3'] } }));

@@ -25,6 +25,7 @@ import { countStartable, type Gate } from './gates/gate.ts';
 import { RateGate } from './gates/rate-gate.ts';
 import { ConcurrencyCounts, type QueueLimits } from './placement/concurrency-counts.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
+import { ResourceLedger } from './placement/resource-plan.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
 import { type HeldBack, WorkerLoads } from './placement/worker-loads.ts';
 import type { Repair } from './repair.ts';
@@ -66,6 +67,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Rate limits and holds. */
   readonly rates: RateGate;
   readonly #deadlines = new Deadlines();
+  readonly resources = new ResourceLedger((taskId) => this.#cluster.task(taskId)?.pending);
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
   readonly cancellations = new Cancellations((taskId) => this.#cluster.task(taskId));
@@ -138,6 +140,7 @@ export class SchedulerState implements ClusterStateListener {
       loads: [...this.#workerLoads.all()],
       pendingOf: (taskId) => this.#cluster.task(taskId)?.pending,
       gates: this.#gates,
+      lacksResources: (readyQueue) => this.resources.isBlocked(readyQueue),
       isPaused: (queue) => this.#concurrency.isPaused(queue),
     });
   }
@@ -181,6 +184,7 @@ export class SchedulerState implements ClusterStateListener {
         shares: this.shares,
         rooms: this.#concurrency.rooms(),
         rates: this.rates,
+        resources: this.resources,
         roomOfKey: (key: string) => this.#concurrency.roomOfKey(key),
         isNext: (task: PendingTask, key: string) => this.#backlog.serialOrder.isNext(task, key),
       };

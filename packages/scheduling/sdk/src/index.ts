@@ -4,6 +4,8 @@ export type { BoundsChange, TaskDescription } from '@reeve/task-store';
 export type {
   Assignment,
   Cancellation,
+  DeviceIds,
+  Devices,
   ErrorDetail,
   JournalEntry,
   NamespaceBounds,
@@ -11,6 +13,8 @@ export type {
   PastAttempt,
   PrimaryFailure,
   Progress,
+  ResourceAmounts,
+  Resources,
   Retried,
   Shard,
   TaskError,

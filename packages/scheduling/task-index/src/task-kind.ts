@@ -5,7 +5,7 @@ import type { TaskKind } from './task-row.ts';
 const NAME_MAX = 128;
 
 /** Extracts the attributes that many tasks share. */
-export function extractKind({ work, queue, repeat, on, memoryMb, schedule, retry }: TaskSpec): TaskKind {
+export function extractKind({ work, queue, repeat, on, memoryMb, needs, schedule, retry }: TaskSpec): TaskKind {
   return {
     queue,
     ...(work.kind === 'handler'
@@ -14,6 +14,7 @@ export function extractKind({ work, queue, repeat, on, memoryMb, schedule, retry
     repeat,
     ...(on && { on }),
     ...(memoryMb !== undefined && { memoryMb }),
+    ...(needs && { needs }),
     ...(schedule && { schedule: schedule.name }),
     attemptsMax: retry.attemptsMax,
   };

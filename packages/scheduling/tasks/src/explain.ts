@@ -1,7 +1,9 @@
+import { describeBusyResources, describeUnofferedNeeds } from './explain-resources.ts';
 import { describeShare, type HeldShare } from './fairness.ts';
+import { toSpecVersion } from './features.ts';
 import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
-import type { RetryRecord, TaskId, TaskSpec, WakeConditions, WorkerRecord } from './task.ts';
+import type { PrimaryRecord, Resources, RetryRecord, TaskId, TaskSpec, WakeConditions, WorkerRecord } from './task.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
 import { describeThrottle, type Throttle } from './throttle-reason.ts';
 import { hasLabels, readLabel } from './worker-demands.ts';
@@ -12,6 +14,8 @@ export interface BusyWorker {
   readonly assigned: number;
   /** How many of those are parents of waiting tasks, if known. */
   readonly parents?: number;
+  /** The needs of its tasks, if known. */
+  readonly held?: readonly Resources[] | undefined;
 }
 
 /** A concurrency key at its limit, and the tasks that hold it. */
@@ -26,6 +30,7 @@ export interface WaitingTask {
   readonly spec: TaskSpec;
   readonly retry?: RetryRecord;
   readonly cancel?: 'requested';
+  readonly primary?: Pick<PrimaryRecord, 'features'> | undefined;
   /** It is suspended, but the signal or the tasks that it waits for have arrived. */
   readonly isWoken?: boolean;
   /** Its queue's concurrency limit, if any. */
@@ -60,6 +65,9 @@ export interface WaitingReason {
     | 'commands_not_run'
     | 'labels_not_offered'
     | 'memory_not_offered'
+    | 'resources_not_offered'
+    | 'resources_busy'
+    | 'primary_outdated'
     | 'workers_draining'
     | 'slots_busy'
     | 'fair_share'
@@ -83,6 +91,11 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   if (notBefore > now && task.isWoken !== true)
     return suspended === undefined ? notDue(notBefore, task.retry) : describeSuspension(suspended);
   const { work, queue } = task.spec;
+  if (task.primary !== undefined && task.primary.features === undefined && toSpecVersion(task.spec) > 1)
+    return {
+      code: 'primary_outdated',
+      message: 'the primary master runs version 1.0, which skips this task; upgrade the masters',
+    };
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
@@ -153,9 +166,9 @@ export function describeMissingWorker(
   return { code: 'handler_not_loaded', message: `no worker of queue ${queue} has handler ${handler}` };
 }
 
-/** Names the labels or memory that none of the otherwise eligible workers offers. */
+/** Names the labels, memory or resources that none of the otherwise eligible workers offers. */
 function describeUnmetDemand(
-  { on = {}, memoryMb }: TaskRequirements,
+  { on = {}, memoryMb, needs }: TaskRequirements,
   eligible: readonly WorkerRecord[],
 ): WaitingReason {
   const labelled = eligible.filter((record) => hasLabels(record, { on }));
@@ -167,6 +180,9 @@ function describeUnmetDemand(
     const missing = labelText(absent.length > 0 ? absent : Object.entries(on));
     return { code: 'labels_not_offered', message: `no worker that could run it has ${missing}` };
   }
+  const large = labelled.filter((record) => (record.memoryMb ?? 0) >= (memoryMb ?? 0));
+  if (needs !== undefined && large.length > 0)
+    return { code: 'resources_not_offered', message: describeUnofferedNeeds(needs, large) };
   const most = Math.max(...labelled.map((record) => record.memoryMb ?? 0));
   const found = most === 0 ? 'none declares its memory per task with --memory' : `the most is ${most} MiB`;
   const where = Object.keys(on).length === 0 ? '' : ` with ${labelText(Object.entries(on))}`;
@@ -197,11 +213,15 @@ function describeCapacity(
   const slots = accepting.reduce((sum, { record }) => sum + record.slots, 0);
   const isBusy = accepting.every(({ record, assigned }) => assigned >= record.slots);
   if (!isBusy && fullKey !== undefined) return { code: 'key_limited', message: keyMessage(fullKey) };
+  const withSlot = accepting.filter(({ record, assigned }) => assigned < record.slots);
+  const lacking = isBusy || spec.needs === undefined ? undefined : describeBusyResources(spec.needs, withSlot);
+  if (lacking !== undefined) return { code: 'resources_busy', message: lacking };
   if (!isBusy && limit !== undefined) return { code: 'queue_limited', message: limitMessage(spec.queue, limit) };
   const serialKey = isBusy ? undefined : spec.keys?.find(isSerialKey);
   if (serialKey !== undefined)
     return { code: 'next_in_line', message: `it starts when the earlier tasks with key ${serialKey} have finished` };
-  if (!isBusy) return { code: 'next_in_line', message: 'a slot is free: it is about to be assigned' };
+  const unless = spec.needs === undefined ? '' : ', unless its resources are reserved for an earlier task';
+  if (!isBusy) return { code: 'next_in_line', message: `a slot is free: it is about to be assigned${unless}` };
   const which = slots === 1 ? 'the only slot is' : `all ${slots} slots are`;
   const isHeld = accepting.every(({ record, parents = 0 }) => parents >= record.slots);
   if (isHeld) return { code: 'slots_held_by_parents', message: `${which} ${HELD_BY_PARENTS}` };

@@ -5,6 +5,7 @@ export * from './codec.ts';
 export * from './coordinator-clock.ts';
 export * from './deadlines.ts';
 export * from './debounce.ts';
+export * from './device-pool.ts';
 export * from './explain.ts';
 export * from './fairness.ts';
 export * from './features.ts';

@@ -131,8 +131,10 @@ export class ResourceBudget {
   /** In thousandths. */
   readonly #used = new Map<string, number>();
 
-  constructor(offer: ResourceOffer) {
+  /** @param held the needs of the tasks or workers that it has already */
+  constructor(offer: ResourceOffer, held: readonly Resources[] = []) {
     this.#offer = offer;
+    for (const needs of held) this.take(needs);
   }
 
   fits(needs: Resources): boolean {
@@ -149,8 +151,17 @@ export class ResourceBudget {
     for (const name in needs) this.#used.set(name, (this.#used.get(name) ?? 0) + this.#cost(needs, name));
   }
 
-  release(needs: Resources): void {
-    for (const name in needs) this.#used.set(name, (this.#used.get(name) ?? 0) - this.#cost(needs, name));
+  /** Returns a copy in which these needs are free again. */
+  without(released: readonly Resources[]): ResourceBudget {
+    const copy = new ResourceBudget(this.#offer);
+    for (const [name, used] of this.#used) {
+      const costs = released.map((needs) => (Object.hasOwn(needs, name) ? this.#cost(needs, name) : 0));
+      copy.#used.set(
+        name,
+        costs.reduce((left, cost) => left - cost, used),
+      );
+    }
+    return copy;
   }
 
   used(name: string): number {
@@ -161,9 +172,9 @@ export class ResourceBudget {
     return Math.max(0, this.#free(name)) / UNITS;
   }
 
-  /** Returns the largest share of any one resource that these needs take, where 1 is all of it. */
-  shareOf(needs: Resources): number {
-    return Math.max(0, ...Object.keys(needs).map((name) => this.#cost(needs, name) / this.#total(name)));
+  /** Returns how many tasks with these needs fit at once. */
+  countFitting(needs: Resources): number {
+    return Math.min(...Object.keys(needs).map((name) => Math.floor(this.#free(name) / this.#cost(needs, name))));
   }
 
   #total(name: string): number {

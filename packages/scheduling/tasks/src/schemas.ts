@@ -233,6 +233,7 @@ const worker = z.object({
   labels: strings,
   memoryMb: count.exactOptional(),
   resources: resources.exactOptional(),
+  hasBlockedHolder: z.literal(true).exactOptional(),
   devices: z.record(z.string(), z.array(z.string())).exactOptional(),
   fleet: z.string(),
   startedAt: z.number(),

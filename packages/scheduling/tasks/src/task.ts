@@ -336,6 +336,8 @@ export interface WorkerRecord {
   readonly resources?: Resources;
   /** The resources that are devices. A task holds whole devices. */
   readonly devices?: Devices;
+  /** Set while one of its tasks holds resources and waits for another task. */
+  readonly hasBlockedHolder?: true;
   readonly fleet: string;
   readonly startedAt: number;
   /** `starts`: it removes `started` from an assignment before it starts the attempt. */

@@ -1,4 +1,5 @@
 import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
+import { formatResources } from '@reeve/tasks/resources';
 import type { Command } from 'commander';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -84,9 +85,11 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
   ];
 }
 
-/** The labels and memory that a worker offers. Empty for most workers. */
+/** The labels, memory and resources that a worker offers. Empty for most workers. */
 function formatOffers({ record }: WorkerSummary): string {
-  return record === undefined ? '' : (formatRequirements({ ...record, on: record.labels }) ?? '');
+  if (record === undefined) return '';
+  const parts = [formatRequirements({ ...record, on: record.labels }), formatResources(record.resources ?? {})];
+  return parts.filter(Boolean).join(', ');
 }
 
 function formatHandlers({ record, problem }: WorkerSummary): string {

@@ -14,6 +14,7 @@ import { memoryWithin } from '../../input/memory.ts';
 import { addQueues } from '../../input/names.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addPair, type Pairs } from '../../input/pairs.ts';
+import { type RawResources, withResources } from '../../input/resources.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { runnerUser } from '../../input/user.ts';
 import { createLogger } from '../../logger.ts';
@@ -28,7 +29,7 @@ import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
-interface RawWorker extends RawMetrics, RawTaskLogs {
+interface RawWorker extends RawMetrics, RawResources, RawTaskLogs {
   readonly handlers?: readonly string[];
   readonly commands?: true;
   readonly slots?: number;
@@ -56,6 +57,13 @@ interface RawWorker extends RawMetrics, RawTaskLogs {
 const DRAIN_MS = 30_000;
 /** Extra time after draining, for in-flight writes and for handler processes to exit. */
 const STOP_MS_MAX = 15_000;
+
+const RESOURCE_HELP = 'Counted resource that tasks can ask for with --needs, such as cpu=16 or memory=64G (repeatable)';
+const EXAMPLES = examples(
+  'reeve worker --handlers ./handlers.ts --slots 8',
+  'reeve worker --commands --queues builds',
+  'reeve worker --commands --resource cpu=16 --resource memory=64G --devices gpu=0,1',
+);
 
 export function addWorker(program: Command, act: Act): void {
   const command = program
@@ -122,11 +130,9 @@ export function addWorker(program: Command, act: Act): void {
     .option('--finish-once', 'On shutdown, wait for at-most-once tasks without a time limit')
     .option('--show-output', 'Print handler output instead of logging it at debug level')
     .option('--status-file <file>', "Write the worker's status to this file, for a supervisor");
+  withResources(command, RESOURCE_HELP);
   withSettings(withTaskLogs(withMetrics(withEnvFile(command))))
-    .addHelpText(
-      'after',
-      examples('reeve worker --handlers ./handlers.ts --slots 8', 'reeve worker --commands --queues builds'),
-    )
+    .addHelpText('after', EXAMPLES)
     .action((raw: RawWorker, self: Command) => act(self, (context) => worker(context, raw)));
 }
 
@@ -228,6 +234,8 @@ async function toWorkerOptions(
     ...(raw.name === undefined ? {} : { name: raw.name }),
     ...(raw.fleet === undefined ? {} : { fleet: raw.fleet }),
     ...(raw.label === undefined ? {} : { labels: raw.label }),
+    ...(raw.resource && { resources: raw.resource }),
+    ...(raw.devices && { devices: raw.devices }),
     ...(raw.sessionTimeout === undefined ? {} : { sessionTimeoutMs: raw.sessionTimeout }),
     ...(raw.memory === undefined ? {} : { memoryMaxMb: raw.memory }),
     ...(raw.runAs === undefined ? {} : { runAs: raw.runAs }),

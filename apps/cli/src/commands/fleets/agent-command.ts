@@ -8,6 +8,7 @@ import { parseMemory } from '../../input/memory.ts';
 import { port } from '../../input/numbers.ts';
 import { optionValue } from '../../input/option-value.ts';
 import { addPair, type Pairs } from '../../input/pairs.ts';
+import { type RawResources, withResources } from '../../input/resources.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { interruptible } from '../../processes/interruptible.ts';
@@ -16,7 +17,7 @@ import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts
 import { identityEnvironment, withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
-interface RawAgent {
+interface RawAgent extends RawResources {
   readonly host?: string;
   readonly label?: Pairs;
   readonly memory?: number;
@@ -68,6 +69,10 @@ export function addAgent(program: Command, act: Act): void {
       'Heartbeat timeout before this host is considered offline (default: 10s)',
       sessionDuration,
     );
+  withResources(
+    command,
+    'Counted resource to divide among workers, such as cpu=32 (repeatable; default: all CPUs, and --memory)',
+  );
   withSettings(command)
     .addHelpText(
       'after',
@@ -100,6 +105,8 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
     ...(raw.host !== undefined && { host: raw.host }),
     ...(raw.label && { labels: raw.label }),
     ...(raw.memory !== undefined && { memoryMb: raw.memory }),
+    ...(raw.resource && { resources: raw.resource }),
+    ...(raw.devices && { devices: raw.devices }),
     ...(raw.listen !== undefined && { listenHost: raw.listen }),
     ...(raw.sessionTimeout !== undefined && { sessionTimeoutMs: raw.sessionTimeout }),
   };

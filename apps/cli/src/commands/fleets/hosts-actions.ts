@@ -1,6 +1,7 @@
 import type { Client } from '@reeve/client';
 import { type HostDrain, isDrained } from '@reeve/fleets';
 import type { StoredHost } from '@reeve/task-store/fleets';
+import { formatResources } from '@reeve/tasks/resources';
 import { CliError, quote } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -101,6 +102,7 @@ function buildColumns(now: number) {
       align: 'right' as const,
     },
     { head: 'MEMORY', text: ({ agent }: Host) => memoryText(agent), align: 'right' as const },
+    { head: 'RESOURCES', text: ({ agent }: Host) => formatResources(agent?.resources ?? {}) },
     {
       head: 'UP',
       text: ({ agent }: Host) => (agent === undefined ? '' : ago(agent.startedAt, now)),

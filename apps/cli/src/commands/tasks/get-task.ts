@@ -1,6 +1,7 @@
 import type { TaskReport, TaskSteps } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { toDeadlineTimes } from '@reeve/tasks/deadlines';
+import { formatResources } from '@reeve/tasks/resources';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -70,6 +71,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
     ['unique', formatUnique(spec.unique)],
     ['tags', tagsText(spec.tags)],
     ['requires', formatRequirements(spec)],
+    ['needs', spec.needs && formatResources(spec.needs)],
     ['shard', spec.shard && `${spec.shard.index} of ${spec.shard.count}, counted from 0`],
     ['submitted', formatTime(spec.submittedAt, now)],
     ['by', spec.by],

@@ -35,6 +35,7 @@ const help = examples(
   'reeve submit train --on gpu=yes --memory 8G',
   `reeve submit --shell 'ls "$0" | wc -l' --wait -- /tmp`,
   `reeve submit bill --payload '{"invoice": 42}' --unique invoice-42`,
+  'reeve submit train --needs cpu=4 --needs gpu=1 --start-within 1h',
   'reeve submit reindex --shards 64 --parallel 8',
   'reeve submit --each-host -- ./prune.sh',
   'reeve submit --from tasks.ndjson --wait',

@@ -9,6 +9,7 @@ import { deadlineDuration, duration } from '../../input/duration.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addOnce, addTag, type Pairs } from '../../input/pairs.ts';
+import { addNeed } from '../../input/resources.ts';
 import { debounceFlags, type RawDebounce, toDebounceOptions } from './debounce-options.ts';
 import { type RawUnique, toUniqueOptions, uniqueFlags } from './unique-options.ts';
 
@@ -31,6 +32,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly cost?: Readonly<Record<string, number>>;
   readonly on?: Pairs;
   readonly memory?: number;
+  readonly needs?: Readonly<Record<string, number>>;
   readonly shards?: number;
   readonly eachHost?: true;
   readonly parallel?: number;
@@ -126,6 +128,14 @@ const TASK_FLAGS = {
       memoryWithin({ min: 1, max: MEMORY_MB_MAX }),
     ),
     value: (raw) => raw.memory,
+  },
+  needs: {
+    flags: flag(
+      '--needs <name=amount>',
+      'Resource to hold while the task runs, such as cpu=4, memory=16G or gpu=1 (repeatable)',
+      addNeed,
+    ),
+    value: (raw) => raw.needs,
   },
   shards: {
     flags: flag(

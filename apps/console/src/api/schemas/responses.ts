@@ -279,6 +279,7 @@ const worker = z
         queues: z.array(z.string()),
         handlers: z.array(z.string()),
         phase: z.enum(['accepting', 'draining']),
+        resources: z.record(z.string(), z.number()).optional().describe('Counted resources that its tasks share.'),
         labels,
       })
       .optional()
@@ -403,6 +404,13 @@ const taskSpec = z
     timeoutMs: z.number().describe('Timeout per attempt. 0 means none.'),
     retry: z.looseObject({ attemptsMax: z.int() }),
     keys: z.array(z.string()).optional().describe('Concurrency keys.'),
+    needs: z
+      .record(z.string(), z.number())
+      .optional()
+      .describe('Resources that it holds while it runs. Sizes are in MiB.'),
+    startWithinMs: z.int().optional().describe('Start deadline, counted from "notBefore".'),
+    deadlineMs: z.int().optional().describe('Overall deadline, counted from "notBefore".'),
+    shard: z.object({ index: count, count }).optional(),
     fairnessKey: z.string().optional().describe('Tenant for fair scheduling.'),
     tags: labels.optional(),
     parent: taskId.optional(),

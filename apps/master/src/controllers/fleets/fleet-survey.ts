@@ -1,4 +1,5 @@
-import type { WorkerLoad } from '@reeve/scheduler';
+import type { SchedulerState } from '@reeve/scheduler';
+import { ResourceBudget } from '@reeve/tasks';
 
 /** A fleet's live workers and their slots. */
 export interface FleetSurvey {
@@ -6,23 +7,36 @@ export interface FleetSurvey {
   readonly workers: { accepting: number; draining: number };
   /** `draining` counts free slots of draining workers. */
   readonly slots: { busy: number; free: number; draining: number };
+  /** By resource name. `free` excludes draining workers. */
+  readonly resources: Map<string, { used: number; free: number }>;
 }
 
-/** Counts workers and slots by fleet. */
-export function surveyFleets(loads: Iterable<WorkerLoad>): readonly FleetSurvey[] {
+/** Counts workers, slots and resources by fleet. */
+export function surveyFleets(state: Pick<SchedulerState, 'workerLoads' | 'resources'>): readonly FleetSurvey[] {
   const fleets = new Map<string, FleetSurvey>();
-  for (const { record, worker } of loads) {
+  for (const load of state.workerLoads) {
+    const { record, worker } = load;
     const { fleet, phase, slots } = record;
-    const survey = fleets.get(fleet) ?? {
+    const survey: FleetSurvey = fleets.get(fleet) ?? {
       fleet,
       workers: { accepting: 0, draining: 0 },
       slots: { busy: 0, free: 0, draining: 0 },
+      resources: new Map(),
     };
     fleets.set(fleet, survey);
     const busy = Math.min(worker.tasks.size, slots);
     survey.workers[phase] += 1;
     survey.slots.busy += busy;
     survey.slots[phase === 'accepting' ? 'free' : 'draining'] += slots - busy;
+    if (record.resources === undefined) continue;
+    const budget = new ResourceBudget(record, state.resources.listNeeds(load));
+    for (const name of Object.keys(record.resources)) {
+      const { used = 0, free = 0 } = survey.resources.get(name) ?? {};
+      survey.resources.set(name, {
+        used: used + budget.used(name),
+        free: free + (phase === 'accepting' ? budget.free(name) : 0),
+      });
+    }
   }
   return [...fleets.values()];
 }

@@ -1,5 +1,5 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { TaskId, TaskSpec, Work } from '@reeve/tasks';
+import type { Devices, TaskId, TaskSpec, Work } from '@reeve/tasks';
 import type { JournalAnswer, JournalRequest } from '../journal/journal-messages.ts';
 import type { OutputPiece, RunMessage, SaveAnswer } from './messages.ts';
 
@@ -21,6 +21,8 @@ export interface AttemptSpec {
   readonly schedule?: TaskSpec['schedule'] | undefined;
   readonly shard?: TaskSpec['shard'] | undefined;
   readonly needs?: TaskSpec['needs'] | undefined;
+  /** The devices that it holds until its executor reports the result. The pool sets them before it starts. */
+  devices?: Devices | undefined;
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
   /** Number of retries that the policy allows if this attempt fails. Default: 0. */
@@ -64,6 +66,7 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     work,
     schedule,
     shard: spec.shard,
+    devices: spec.devices,
     trace,
     saved,
     tags,

@@ -1,5 +1,5 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
+import type { Devices, ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
 import type { JournalAnswer, JournalRequest } from '../journal/journal-messages.ts';
 
 /** Starts an attempt. `n` is its sequence number within the runner. */
@@ -17,6 +17,7 @@ export interface RunMessage {
   /** The schedule tick that submitted the task. */
   readonly schedule?: ScheduleTick | undefined;
   readonly shard?: Shard | undefined;
+  readonly devices?: Devices | undefined;
   /** The span that submitted the task. */
   readonly trace?: TraceContext | undefined;
   /** The latest checkpoint. */

@@ -93,6 +93,10 @@ export class RunningAttempt implements MiddlewareContext {
     return this.message.tags ?? {};
   }
 
+  get devices(): RunMessage['devices'] {
+    return this.message.devices;
+  }
+
   get logger(): TaskLogger {
     const { taskId, handler, queue, attempt } = this;
     this.#logger ??= createTaskLogger((record) => this.#writeLog(record), { taskId, handler, queue, attempt });

@@ -1,15 +1,16 @@
-import { AttemptPool } from '../pool/attempt-pool.ts';
+import { AttemptPool, type AttemptPoolOptions } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
 import { WorkflowExecutor } from '../workflows/workflow-executor.ts';
 import { InProcessExecutor, type InProcessOptions } from './in-process-executor.ts';
 
 /** A pool that runs handlers and workflows in this process. */
 export function createInProcessPool(
-  options: InProcessOptions & { readonly slots: number },
+  options: InProcessOptions & Pick<AttemptPoolOptions, 'slots' | 'devices'>,
   events: PoolEvents,
 ): AttemptPool {
   return new AttemptPool({
     slots: options.slots,
+    devices: options.devices,
     events,
     createExecutors: (host) => ({
       executors: [new InProcessExecutor(options, host), new WorkflowExecutor(options, host)],

@@ -3,7 +3,7 @@ import type { Handler, HandlerDefinition, WorkerParts } from '@reeve/sdk/handler
 export type { ProgramWorker, RunningWorker, WorkerReport } from '../worker/running-worker.ts';
 
 import type { ConnectOptions } from '@reeve/sdk/reeve';
-import type { TaskId } from '@reeve/tasks';
+import type { DeviceIds, ResourceAmounts, TaskId } from '@reeve/tasks';
 
 /** The context that `onError` receives with an error. */
 export interface WorkerErrorFacts {
@@ -30,6 +30,10 @@ export interface ProgramWorkerOptions
   /** The fleet that the worker belongs to. Default: `default`. */
   readonly fleet?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** The counted resources that tasks can ask for with `needs`, such as `{ cpu: 16, memory: '64G' }`. */
+  readonly resources?: ResourceAmounts | undefined;
+  /** Devices that tasks can ask for with `needs`, such as `{ gpu: [0, 1] }`. A handler finds its own in `context.devices`. */
+  readonly devices?: DeviceIds | undefined;
   /**
    * Heartbeat timeout. The tasks are reassigned if the process dies or its event loop is blocked for this long.
    * Default: 10 s.

@@ -21,6 +21,8 @@ const SETTINGS = [
   'name',
   'fleet',
   'labels',
+  'resources',
+  'devices',
   'sessionTimeoutMs',
   'graceMs',
   'drainMs',

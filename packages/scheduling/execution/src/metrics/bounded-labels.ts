@@ -3,7 +3,7 @@ import type { Logger } from '@reeve/base';
 const OTHER = 'other';
 
 /** The maximum number of distinct values of each label, per process. */
-const NAMES_MAX = { queue: 100, handler: 200, fleet: 100, tenant: 100, error: 50 };
+const NAMES_MAX = { queue: 100, handler: 200, fleet: 100, tenant: 100, resource: 100, error: 50 };
 
 /** A label whose values come from users. */
 export type BoundedLabel = keyof typeof NAMES_MAX;

@@ -1,4 +1,4 @@
-import type { TaskId } from '@reeve/tasks';
+import { DevicePool, type Devices, type Resources, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, abortError, toFailure, unknownHandlerFailure } from '../attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
@@ -15,6 +15,7 @@ const LEASE_STEP_MS = 100;
 
 export interface AttemptPoolOptions {
   readonly slots: number;
+  readonly devices?: Devices | undefined;
   readonly events: PoolEvents;
   readonly createExecutors: (host: ExecutorHost) => ExecutorGroup;
 }
@@ -27,6 +28,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   readonly #executors: readonly Executor[];
   readonly #supervisor: Supervisor | undefined;
   readonly #gate: StartGate;
+  readonly #devices: DevicePool<AttemptSpec>;
   #queue = new Map<TaskId, AttemptSpec>();
   readonly #active = new Map<AttemptSpec, Executor>();
   readonly #slotless = new Set<AttemptSpec>();
@@ -39,8 +41,9 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   #isStarted = false;
   #isStopped = false;
 
-  constructor({ slots, events, createExecutors }: AttemptPoolOptions) {
+  constructor({ slots, devices, events, createExecutors }: AttemptPoolOptions) {
     this.#slots = slots;
+    this.#devices = new DevicePool(devices);
     this.#events = events;
     this.requests = events.requests;
     this.#gate = new StartGate({ announce: events.announceStart, onSettled: () => this.wake() });
@@ -75,6 +78,10 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
 
   get extraSlots(): number {
     return this.#blocked.size + this.#slotless.size;
+  }
+
+  get hasBlockedHolder(): boolean {
+    return [...this.#blocked].some(({ needs }) => needs !== undefined);
   }
 
   get slotsMax(): number {
@@ -185,6 +192,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     for (const [taskId, spec] of this.#queue) {
       const gate = this.#gate.state(spec);
       if (gate === 'closed' || this.handlers.isAtLimit(spec)) continue;
+      if (spec.needs !== undefined && !this.#chooseDevices(spec, spec.needs)) continue;
       // An in-process handler may have blocked the event loop since the dispatch began.
       if (this.#supervisor === undefined && monotonicMs() >= this.#leaseMs) break;
       const executor = this.#findExecutor(spec);
@@ -201,10 +209,18 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     this.#supervisor?.flush();
   }
 
+  /** Returns false while devices are still held, for example by an aborted attempt whose assignment is already gone. */
+  #chooseDevices(spec: AttemptSpec, needs: Resources): boolean {
+    const devices = this.#devices.find(needs);
+    if (devices !== undefined && Object.keys(devices).length > 0) spec.devices = devices;
+    return devices !== undefined;
+  }
+
   #tryStart(spec: AttemptSpec, executor: Executor): boolean {
     // Registered first: an in-process handler runs inside `tryStart` and may call back into the pool.
     this.#active.set(spec, executor);
     this.handlers.count(spec, 1);
+    if (spec.devices !== undefined) this.#devices.hold(spec, spec.devices);
     const isStarted = executor.tryStart(spec, this.slotsMax - this.#slotsUsed());
     if (!isStarted) this.#release(spec);
     return isStarted;
@@ -213,6 +229,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   #release(spec: AttemptSpec): void {
     if (!this.#active.delete(spec)) return;
     this.handlers.count(spec, -1);
+    if (spec.devices !== undefined) this.#devices.release(spec);
     if (this.#blocked.delete(spec) || this.#slotless.delete(spec)) this.#events.onSlots();
   }
 

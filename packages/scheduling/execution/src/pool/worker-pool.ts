@@ -21,6 +21,8 @@ export interface PoolEvents {
 export interface WorkerPool {
   /** Slots in addition to the configured ones, freed by attempts that wait for other tasks. */
   readonly extraSlots: number;
+  /** Whether one of those attempts holds resources. */
+  readonly hasBlockedHolder?: boolean;
   /** The loaded handlers. HTTP workers have none. */
   readonly handlers?: Pick<HandlerCatalog, 'findDefaults' | 'isDurable' | 'queues'>;
   /** Changes the number of slots. Running attempts continue. */

@@ -6,7 +6,7 @@ export type WorkerState = Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'>
 
 /** Builds the record with which a worker registers. */
 export function workerRecord(settings: WorkerSettings, { handlers, startedAt, phase }: WorkerState): WorkerRecord {
-  const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs } = settings;
+  const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs, resources, devices } = settings;
   const runs: WorkerRecord['runs'] = [
     ...(handlers.length > 0 ? (['handlers'] as const) : []),
     ...(commands === 'allowed' ? (['commands'] as const) : []),
@@ -20,5 +20,19 @@ export function workerRecord(settings: WorkerSettings, { handlers, startedAt, ph
   } as const;
   const memory = memoryMaxMb === undefined ? {} : { memoryMb: memoryMaxMb };
   const logs = taskLogs?.address === undefined ? {} : { logs: taskLogs.address };
-  return { ...own, slots, queues, handlers, runs, phase, labels, ...memory, ...logs, fleet, startedAt };
+  return {
+    ...own,
+    slots,
+    queues,
+    handlers,
+    runs,
+    phase,
+    labels,
+    ...memory,
+    ...(resources && { resources }),
+    ...(devices && { devices }),
+    ...logs,
+    fleet,
+    startedAt,
+  };
 }

@@ -552,7 +552,8 @@ export class WorkerSession {
     const { remote } = this.#options;
     // HTTP workers cannot run workflows.
     const workflows = remote === undefined ? { workflows: 'run' as const } : {};
-    return { ...record, ...workflows, host: this.#origin.host, pid: remote?.pid ?? record.pid };
+    const blocked = this.#options.pool.hasBlockedHolder === true && { hasBlockedHolder: true as const };
+    return { ...record, ...workflows, ...blocked, host: this.#origin.host, pid: remote?.pid ?? record.pid };
   }
 
   #lose(reason: string): void {

@@ -2,7 +2,16 @@ import { hostname } from 'node:os';
 import { isAbsolute, resolve } from 'node:path';
 import { CodedError, type Logger, silent } from '@reeve/base';
 import type { AuthInfo, ClientTls, SessionKey } from '@reeve/client';
-import { isQueueName, type Outcome, QUEUE_NAME_RULE, type WorkerLiveSettings } from '@reeve/tasks';
+import {
+  type DeviceIds,
+  isQueueName,
+  type Outcome,
+  parseOffer,
+  QUEUE_NAME_RULE,
+  type ResourceAmounts,
+  type ResourceOffer,
+  type WorkerLiveSettings,
+} from '@reeve/tasks';
 import type { AttemptResult } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputPiece } from '../attempt/messages.ts';
@@ -82,6 +91,10 @@ export interface WorkerOptions {
   /** Default: `default`. */
   readonly fleet?: string;
   readonly labels?: Readonly<Record<string, string>>;
+  /** The counted resources that its tasks share, such as `{ cpu: 16, memory: '64G' }`. */
+  readonly resources?: ResourceAmounts;
+  /** The ids of its devices, such as `{ gpu: [0, 1] }`. */
+  readonly devices?: DeviceIds;
   /** The requested session timeout, after which a dead worker's tasks are reassigned. Default: 10 s. */
   readonly sessionTimeoutMs?: number;
   /**
@@ -124,7 +137,10 @@ export interface WorkerOptions {
 type WithoutDefault = 'tls' | 'runAs' | 'onOutput' | 'watch' | 'taskLogs' | 'check' | 'recycleMemoryMb';
 
 /** Validated worker options with the defaults filled in. */
-export type WorkerSettings = Required<Omit<WorkerOptions, WithoutDefault | 'memoryMaxMb' | 'concurrency'>> &
+export type WorkerSettings = Required<
+  Omit<WorkerOptions, WithoutDefault | keyof ResourceOffer | 'memoryMaxMb' | 'concurrency'>
+> &
+  ResourceOffer &
   Pick<WorkerOptions, WithoutDefault> & {
     readonly memoryMaxMb: number | undefined;
     /** Whether attempts of handlers share processes. */
@@ -156,11 +172,16 @@ export function completeSettings({
   memoryMaxMb,
   handlers = [],
   concurrency,
+  resources,
+  devices,
   ...options
 }: WorkerOptions): WorkerSettings {
   if (concurrency !== undefined && options.slots !== undefined) {
     throw invalid('concurrency', 'cannot be combined with `slots`');
   }
+  const offer = parseOffer(resources, devices);
+  if ('problem' in offer)
+    throw new WorkerOptionsError({ code: 'worker_options_invalid', option: 'resources' }, offer.problem);
   const settings = {
     root: '/reeve',
     auth: [],
@@ -184,6 +205,7 @@ export function completeSettings({
     onAttempt: () => {},
     setLogLevel: () => {},
     ...options,
+    ...offer.value,
     handlers: handlers.map((module) => (isAbsolute(module) ? module : resolve(module))),
     memoryMaxMb,
   };

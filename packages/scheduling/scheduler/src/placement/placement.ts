@@ -6,6 +6,7 @@ import { Contenders } from '../fairness/contenders.ts';
 import type { FairShares } from '../fairness/fair-shares.ts';
 import type { RateGate } from '../gates/rate-gate.ts';
 import type { Charge } from '../gates/token-buckets.ts';
+import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
 import type { PrefetchLimits, WorkerLoad } from './worker-load.ts';
 
 /** The limits of one plan. */
@@ -35,6 +36,7 @@ export interface PlacementInput {
   /** The remaining capacity of each limited queue. Other queues are limited only by worker slots. */
   readonly rooms: ReadonlyMap<string, number>;
   readonly rates: RateGate;
+  readonly resources: ResourceLedger;
   /** Returns the remaining capacity of a key. */
   readonly roomOfKey: (key: string) => number;
   /** Whether the task is next for one of its serial keys. */
@@ -75,6 +77,7 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
     input,
   );
   const { rates } = input;
+  const resources = new ResourcePlan(input.resources, now);
   let throttled = 0;
   const decisions: Decision[] = [];
   while (decisions.length < limits.decisionsMax) {
@@ -85,9 +88,11 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
     const { requirements } = readyQueue;
     const left = rooms.get(requirements.queue);
     const isClosed = left === 0 || rates.isClosed(requirements, head);
-    const load = isClosed ? undefined : first.leastLoaded.next();
-    if (load === undefined) {
-      if (!isClosed) stopPrefetching(readyQueue);
+    const { needs } = requirements;
+    const load = isClosed ? undefined : needs ? resources.pick(readyQueue, needs) : first.leastLoaded.next();
+    // The keys of a task with resources are checked even without a worker, so that it reserves none in vain.
+    if (load === undefined && (isClosed || needs === undefined)) {
+      if (!isClosed) stopPrefetching(readyQueue.workers);
       open.skipFirst();
       continue;
     }
@@ -97,8 +102,13 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
     else if (slowKey !== undefined) {
       rates.throttle(readyQueue.take() as PendingTask, slowKey);
       throttled += 1;
+    } else if (load === undefined) {
+      stopPrefetching(resources.block(readyQueue, head));
+      open.skipFirst();
+      continue;
     } else {
       keys.take(head);
+      if (needs) resources.take(head, load, needs);
       decisions.push(withCharges(reserve(readyQueue, load), rates.charge(requirements, head)));
       input.shares.serve(head);
       if (left !== undefined && requirements.prefetch !== 'no_slot') rooms.set(requirements.queue, left - 1);
@@ -110,7 +120,7 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
 }
 
 /** A task that is not prefetched would never get a free slot while later tasks keep being queued at its workers. */
-function stopPrefetching({ workers }: ReadyQueue): void {
+function stopPrefetching(workers: readonly WorkerLoad[]): void {
   for (const load of workers) load.prefetch = 0;
 }
 

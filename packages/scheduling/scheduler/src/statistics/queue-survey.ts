@@ -26,6 +26,7 @@ export interface SurveySources {
   readonly loads: readonly WorkerLoad[];
   readonly pendingOf: (taskId: TaskId) => PendingTask | undefined;
   readonly gates: readonly Gate[];
+  readonly lacksResources: (readyQueue: ReadyQueue) => boolean;
   readonly isPaused: (queue: string) => boolean;
 }
 
@@ -35,6 +36,7 @@ export function surveyQueues({
   loads,
   pendingOf,
   gates,
+  lacksResources,
   isPaused,
 }: SurveySources): readonly QueueSurvey[] {
   const found = new Map<string, QueueSurvey>();
@@ -73,6 +75,7 @@ export function surveyQueues({
     survey.readySince = Math.min(survey.readySince ?? readySince, readySince);
     const reason = findBlockingReason(readyQueue, loads, gates);
     if (reason !== 'next_in_line') block(survey, reason, ready);
+    else if (lacksResources(readyQueue)) block(survey, 'resources_busy', ready);
   }
   const explained = new Map<QueueSurvey, number>();
   for (const gate of gates) {

@@ -1,4 +1,4 @@
-import type { ScheduleTick, Shard, TaskId } from '@reeve/tasks';
+import type { Devices, ScheduleTick, Shard, TaskId } from '@reeve/tasks';
 import type { HandlerDefaults, HostResults } from '../options/submit-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
@@ -26,6 +26,8 @@ export interface TaskContext {
   readonly schedule?: ScheduleTick | undefined;
   /** With the option `shards`: the part of the work that this task does. `index` runs from 0 to `count` - 1. */
   readonly shard?: Shard | undefined;
+  /** The ids of the devices that this attempt holds, such as `{ gpu: ['1'] }`. */
+  readonly devices?: Devices | undefined;
   /** The last checkpoint that an earlier attempt passed to `save`, if any. */
   readonly saved?: unknown;
   /** Aborted when the task is cancelled or times out, or when the worker may have lost ownership of it. */

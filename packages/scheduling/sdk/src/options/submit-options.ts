@@ -1,4 +1,4 @@
-import type { Tags } from '@reeve/tasks';
+import type { ResourceAmounts, Tags } from '@reeve/tasks';
 import type { UniqueOptions } from '../submit/unique-options.ts';
 
 /** A number of milliseconds, or a string such as `'500ms'`, `'30s'`, `'5m'`, `'1h30m'` or `'3d'`. */
@@ -60,6 +60,8 @@ export interface TaskOptions {
   readonly on?: Readonly<Record<string, string>>;
   /** `memory` in MiB. */
   readonly memoryMb?: number;
+  /** Up to 8 counted resources that the task holds while it runs, such as `{ cpu: 4, memory: '16G', gpu: 1 }`. */
+  readonly needs?: ResourceAmounts;
   /**
    * Runs the task once per shard, up to 10,000. Each run reads its part from `context.shard`. The result is the list of their
    * results.

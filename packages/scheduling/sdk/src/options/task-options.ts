@@ -153,6 +153,12 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     scope: 'any',
     onRerun: ({ spec }) => spec.memoryMb,
   },
+  needs: {
+    description: 'Counted resources that the task holds while it runs, such as {"cpu": 4, "memory": "16G", "gpu": 1}.',
+    schema: (z) => z.record(z.string(), z.union([z.number(), z.string()], 'must be a number, or a size such as "16G"')),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.needs,
+  },
   shards: {
     description: 'Number of shards; the task runs once for each.',
     schema: (z) => z.int(),

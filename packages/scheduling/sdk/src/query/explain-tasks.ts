@@ -2,6 +2,7 @@ import type { Coordination } from '@reeve/client';
 import { existAll, SignalStore, type TaskDescription } from '@reeve/task-store';
 import { explainWaiting, type WaitingReason } from '@reeve/tasks';
 import { Throttles } from '../rates/throttles.ts';
+import { readHeldResources } from './held-resources.ts';
 import { KeyLoads } from './key-loads.ts';
 import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
 import { MembershipReader } from './membership-reader.ts';
@@ -32,12 +33,13 @@ export async function explainTasks(
   });
   const woken = await Promise.all(tasks.map((task) => isWoken(client, scan, task)));
   const throttles = await Throttles.read(client, layout, { specs: tasks.map(({ spec }) => spec), primary, request });
+  const held = await readHeldResources(client, scan, { specs: tasks.map(({ spec }) => spec), workers });
   const explain = (parents?: ReadonlyMap<string, number>) =>
     tasks.map((task, at) => {
-      const waiting = { ...task, ...findPausesAndLimits(settings, task.spec), ...keys.findLimits(task.spec) };
+      const waiting = { ...task, primary, ...findPausesAndLimits(settings, task.spec), ...keys.findLimits(task.spec) };
       const now = Date.now();
       const found = { isWoken: woken[at] === true, throttle: throttles.find(task.spec, now) };
-      return explainWaiting({ ...waiting, ...found }, busyWorkers(workers, parents), now);
+      return explainWaiting({ ...waiting, ...found }, busyWorkers(workers, parents, held), now);
     });
   const reasons = explain();
   const children = tasks.filter(({ spec }, at) => spec.parent !== undefined && SLOT_REASONS.has(reasons[at]?.code));

@@ -11,6 +11,7 @@ import {
 } from '@reeve/tasks';
 import { bulkRead } from '../connection/bulk-read.ts';
 import { Throttles } from '../rates/throttles.ts';
+import { type HeldResources, readHeldResources } from './held-resources.ts';
 import { KeyLoads } from './key-loads.ts';
 import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
@@ -85,12 +86,14 @@ export async function reasonOfEach(
   ]);
   const keys = await KeyLoads.read(client, layout, { specs, queueLimits: settings.limits, request });
   const throttles = await Throttles.read(client, layout, { specs, primary, request });
-  const busy = busyWorkers(workers, parentsByWorker(running, specs));
+  const held = await readHeldResources(client, scan, { specs, workers });
+  const busy = busyWorkers(workers, parentsByWorker(running, specs), held);
   const now = Date.now();
   return waiting.map(({ taskId, spec }) => {
     const retry = retries.get(taskId);
     const task = {
       spec,
+      primary,
       ...findPausesAndLimits(settings, spec),
       ...keys.findLimits(spec),
       throttle: throttles.find(spec, now),
@@ -109,9 +112,10 @@ export async function reasonOfEach(
 export function busyWorkers(
   workers: readonly WorkerSummary[],
   parents: ReadonlyMap<string, number> = new Map(),
+  held: HeldResources = new Map(),
 ): readonly BusyWorker[] {
   return workers.flatMap(({ workerId, record, assigned }) =>
-    record === undefined ? [] : [{ record, assigned, parents: parents.get(workerId) ?? 0 }],
+    record === undefined ? [] : [{ record, assigned, parents: parents.get(workerId) ?? 0, held: held.get(workerId) }],
   );
 }
 

@@ -30,6 +30,7 @@ import {
 import { parseCost } from '../options/cost.ts';
 import { withDebounce } from '../options/debounce.ts';
 import { isFanOut, toFanOutRequest } from '../options/fan-out.ts';
+import { parseNeeds } from '../options/needs.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
 import { quoteValue } from './argument-checks.ts';
@@ -109,13 +110,18 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   // A null value passes this test and is rejected by its parser.
   const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
   const fair = fairnessKey === undefined ? undefined : { fairnessKey: parseFairnessKey(fairnessKey) };
-  const hasLimits = task.cost !== undefined || task.startWithinMs !== undefined || task.deadlineMs !== undefined;
+  const hasLimits =
+    task.cost !== undefined ||
+    task.needs !== undefined ||
+    task.startWithinMs !== undefined ||
+    task.deadlineMs !== undefined;
   if (isPlain && !hasLimits && tags === undefined && notify === undefined && retryOf === undefined) return fair;
   const found = { ...parseTags(tags), ...parseNotify(notify), ...parseRetryOf(task) };
   return Object.assign(
     parseKeys(keys ?? []),
     parseCost(task),
     parseDeadlines(task),
+    parseNeeds(task.needs, work),
     parseUnique(unique, work),
     parseDemands(task),
     found,

@@ -1,6 +1,7 @@
-import { availableParallelism, hostname, totalmem } from 'node:os';
+import { availableParallelism, hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { type Logger, silent } from '@reeve/base';
+import { memoryLimitBytes } from '@reeve/base/platform';
 import type { AuthInfo, ClientTls } from '@reeve/client';
 import { type DeviceIds, parseOffer, type ResourceAmounts, type ResourceOffer } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
@@ -57,7 +58,7 @@ export function completeOptions({ resources, devices, ...options }: AgentOptions
     env: {},
     host: hostname().slice(0, 64),
     labels: {},
-    memoryMb: Math.floor((totalmem() / 1024 / 1024) * WORKERS_SHARE),
+    memoryMb: Math.floor((memoryLimitBytes() / 1024 / 1024) * WORKERS_SHARE),
     listenPort: 0,
     finishOnceMs: FINISH_ONCE_MS,
     sessionTimeoutMs: 10_000,
@@ -69,7 +70,7 @@ export function completeOptions({ resources, devices, ...options }: AgentOptions
     const rule = `Invalid host name "${settings.host.slice(0, 200)}": expected 1 to 64 of A-Z a-z 0-9 . _ -`;
     throw new AgentError({ code: 'agent_options_invalid', option: 'host' }, rule);
   }
-  const defaults = { cpu: availableParallelism(), memory: settings.memoryMb || Math.floor(totalmem() / 1024 / 1024) };
+  const defaults = { cpu: availableParallelism(), memory: settings.memoryMb || Math.floor(memoryLimitBytes() / 1024 / 1024) };
   const counted = Object.entries(defaults).filter(([name]) => devices?.[name] === undefined);
   const offer = parseOffer({ ...Object.fromEntries(counted), ...resources }, devices);
   if ('problem' in offer) throw new AgentError({ code: 'agent_options_invalid', option: 'resources' }, offer.problem);

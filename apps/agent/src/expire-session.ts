@@ -1,3 +1,4 @@
+import { signalGroup } from '@reeve/base/platform';
 import { sleep } from '@reeve/base/timers';
 import { type ClientOptions, endSession, type SessionKey } from '@reeve/client';
 import { identifyProcess, isAlive } from './process-identity.ts';
@@ -35,14 +36,6 @@ async function waitForOrphans(pids: readonly number[]): Promise<boolean> {
     left = left.filter(isAlive);
   }
   // Each runner leads its own process group.
-  for (const pid of pids) killGroup(pid);
+  for (const pid of pids) signalGroup(pid, 'SIGKILL');
   return left.length === 0;
-}
-
-function killGroup(pid: number): void {
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch {
-    // The group is already empty.
-  }
 }

@@ -1,4 +1,5 @@
 import { CodedError, codeOf, withoutPasswords } from '@reeve/base';
+import { requirePosix } from '@reeve/base/platform';
 import { type Command, CommanderError } from 'commander';
 import { buildProgram } from './build-program.ts';
 import { addChrootHint } from './chroot.ts';
@@ -14,6 +15,19 @@ import { isSupervised, sendToParent } from './processes/parent.ts';
 import { errorDetails, formatReport, toReport } from './report-error.ts';
 import { addRoleHint } from './role-hint.ts';
 
+/** The commands that run a server or supervise processes. Their subcommands are clients, except those listed. */
+const POSIX_COMMANDS: ReadonlySet<string> = new Set([
+  'agent',
+  'console',
+  'coordinator',
+  'coordinator restore',
+  'demo',
+  'history',
+  'master',
+  'up',
+  'worker',
+]);
+
 export interface RunOptions {
   readonly version: string;
   /** Aborted on the first stop signal. */
@@ -24,6 +38,8 @@ export interface RunOptions {
 export async function run(argv: readonly string[], { version, stop }: RunOptions): Promise<ExitCode> {
   let exitCode: ExitCode = EXIT_CODES.ok;
   const act: Act = async (command: Command, work: Work) => {
+    const path = formatCommandPath(command);
+    if (POSIX_COMMANDS.has(path)) requirePosix(`"reeve ${path}"`);
     const context = createContext(command.optsWithGlobals(), stop);
     try {
       exitCode = (await work(context)) ?? EXIT_CODES.ok;
@@ -49,6 +65,10 @@ export async function run(argv: readonly string[], { version, stop }: RunOptions
       options,
     );
   }
+}
+
+function formatCommandPath(command: Command): string {
+  return command.parent === null ? '' : `${formatCommandPath(command.parent)} ${command.name()}`.trim();
 }
 
 /** Reports an error to the parent process or on standard error. */

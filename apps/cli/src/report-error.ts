@@ -51,6 +51,7 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
 const PROCESS_CODES: Readonly<Record<string, ExitCode>> = {
   config_invalid: EXIT_CODES.usage,
   config_unreadable: EXIT_CODES.usage,
+  platform_unsupported: EXIT_CODES.usage,
   invalid_option: EXIT_CODES.usage,
   text_unreadable: EXIT_CODES.usage,
   worker_options_invalid: EXIT_CODES.usage,

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { ProcessResources } from '@reeve/agent/expire-session';
 import { messageOf } from '@reeve/base';
+import { signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -86,13 +87,7 @@ export class Child {
 
   /** Kills the child and its process group. */
   kill(): void {
-    const { pid } = this.#process;
-    if (pid === undefined || this.#hasExited) return;
-    try {
-      process.kill(-pid, 'SIGKILL');
-    } catch {
-      // The child has just exited.
-    }
+    if (!this.#hasExited) signalGroup(this.#process.pid, 'SIGKILL');
   }
 
   /** Requests a graceful shutdown, and kills the child after `graceMs`. */

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import { codeOf, programName } from '@reeve/base';
+import { requirePosix } from '@reeve/base/platform';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import { startFailure } from '@reeve/worker/start-failure';
 import { CliError, usageError } from '../cli-error.ts';
@@ -41,6 +42,7 @@ export async function runCommand(
   env: Readonly<Record<string, string | undefined>> = {},
   input?: Uint8Array,
 ): Promise<RunningCommand> {
+  requirePosix('Running a local command');
   const [file = '', ...rest] = line;
   if (file === '') throw usageError('Missing command after "--"');
   // On a terminal the command stays in this process group, so that it can read input and receive Ctrl-C.

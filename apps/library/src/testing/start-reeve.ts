@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
+import { requirePosix } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import type { ProgramWorkerOptions, RunningWorker } from '@reeve/execution/in-process-options';
 import { connect as connectTo, isWorkerDefinition, type Reeve, ReeveError, type WorkerDefinition } from '@reeve/sdk';
@@ -63,6 +64,7 @@ function isList(handlers: object): handlers is readonly string[] {
 }
 
 function startServer(options: TestServerOptions): ChildProcess {
+  requirePosix('startReeve()');
   const program = createRequire(import.meta.url).resolve('#test-server');
   // Detached, so that Ctrl-C reaches only the test. The server exits after the test does.
   const server = spawn(process.execPath, [program, JSON.stringify(options)], {

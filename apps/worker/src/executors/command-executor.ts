@@ -1,3 +1,4 @@
+import { signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import {
   type AbortReason,
@@ -8,7 +9,6 @@ import {
   toRunMessage,
 } from '@reeve/execution';
 import { type FromRunner, toAttemptResult } from '../protocol/messages.ts';
-import { signalGroup } from '../protocol/process-group.ts';
 import type { RunnerExit, RunnerProcess } from './runner-process.ts';
 import type { RunnerSupervisor, SupervisedRunner } from './runner-supervisor.ts';
 

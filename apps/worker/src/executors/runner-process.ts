@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { Logger } from '@reeve/base';
+import { signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import {
   type AbortReason,
@@ -16,7 +17,6 @@ import type { Devices } from '@reeve/tasks';
 import { toDeviceVariables } from '../protocol/device-variables.ts';
 import { LineSplitter } from '../protocol/line-splitter.ts';
 import { DESCRIPTORS, type FromRunner, parseReport, type RunnerSettings, type ToRunner } from '../protocol/messages.ts';
-import { signalGroup } from '../protocol/process-group.ts';
 import { OutputLog } from './output-log.ts';
 import { spawnOptionsFor } from './runner-user.ts';
 

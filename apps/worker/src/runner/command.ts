@@ -1,12 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { StringDecoder } from 'node:string_decoder';
 import { programName } from '@reeve/base';
+import { signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import { type AttemptResult, type RunMessage, timeoutError, toFailure } from '@reeve/execution/runtime';
 import type { TaskError, Work } from '@reeve/tasks';
 import { toDeviceVariables } from '../protocol/device-variables.ts';
 import type { RunnerSettings } from '../protocol/messages.ts';
-import { signalGroup } from '../protocol/process-group.ts';
 import { type Start, startFailure } from '../start-failure.ts';
 import { CommandOutput, KEEP_VARIABLES, type Stream } from './command-output.ts';
 

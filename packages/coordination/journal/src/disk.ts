@@ -1,6 +1,7 @@
 import { close, constants, fdatasync, fsync, ftruncate, open, read, write } from 'node:fs';
 import { readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { isDsyncDurable } from '@reeve/base/platform';
 import { makeDirectory } from './make-directory.ts';
 
 export interface DiskFile {
@@ -43,9 +44,8 @@ const fsyncFile = promisify(fsync);
 const ftruncateFile = promisify(ftruncate);
 
 const created = constants.O_RDWR | constants.O_CREAT | constants.O_EXCL;
-// O_DSYNC combines a write and its sync into one thread pool call. Where it is unavailable (0), `write` syncs
-// explicitly.
-const dataSync = constants.O_DSYNC ?? 0;
+// O_DSYNC combines a write and its sync into one thread pool call. Where it is not durable, `write` syncs explicitly.
+const dataSync = isDsyncDurable() ? constants.O_DSYNC : 0;
 const flags: Record<OpenMode, number> = {
   durable: created | dataSync,
   buffered: created,

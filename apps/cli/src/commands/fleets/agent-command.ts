@@ -45,7 +45,7 @@ export function addAgent(program: Command, act: Act): void {
     .option('--label <name=value>', 'Host label that fleets and tasks can select (repeatable)', addPair)
     .option(
       '--memory <amount>',
-      'Total memory available to workers, such as 8G (default: 75% of system memory)',
+      'Total memory available to workers, such as 8G (default: 75% of the memory of the container or machine)',
       optionValue(parseMemory),
     )
     .option('--data-dir <directory>', 'Directory for releases and logs', './reeve-agent')

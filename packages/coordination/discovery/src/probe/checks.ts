@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { connect } from 'node:net';
 import { codeOf, messageOf, withoutPasswords } from '@reeve/base';
+import { requirePosix, signalGroup } from '@reeve/base/platform';
 import { probeFailed } from '../discovery-error.ts';
 import type { Check } from './probe.ts';
 
@@ -42,12 +43,13 @@ export function tcpCheck({ host, port }: { readonly host: string; readonly port:
 
 /** A health check that passes if the command exits with code 0. On timeout, its process group is killed. */
 export function commandCheck(line: readonly string[]): Check {
+  requirePosix('commandCheck()');
   const [file = '', ...rest] = line;
   return (signal) =>
     new Promise((resolve, reject) => {
       // Use a separate process group, so that the command's children can be killed too.
       const child = spawn(file, rest, { stdio: ['ignore', 'ignore', 'pipe'], detached: true });
-      const kill = () => killGroup(child.pid);
+      const kill = () => signalGroup(child.pid, 'SIGKILL');
       signal.addEventListener('abort', kill, { once: true });
       let stderrTail = '';
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -65,15 +67,6 @@ export function commandCheck(line: readonly string[]): Check {
         reject(probeFailed(`${file}: ${killedBy ?? `exit code ${code}`}${last === '' ? '' : `: ${last}`}`));
       });
     });
-}
-
-function killGroup(pid: number | undefined): void {
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch {
-    // The process group has already exited.
-  }
 }
 
 /** When several addresses fail, the `AggregateError` has a code but no message. */

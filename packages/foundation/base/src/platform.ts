@@ -1,0 +1,60 @@
+/** The differences between operating systems. Functions take the platform as an argument so that tests can vary it. */
+
+import { totalmem } from 'node:os';
+import { CodedError, ignoreCodes } from './errors.ts';
+
+export interface PlatformFacts {
+  readonly code: 'platform_unsupported';
+  readonly advice: string;
+}
+
+/** A feature cannot work on this operating system. */
+export class PlatformError extends CodedError<PlatformFacts> {}
+
+/**
+ * Refuses a feature that needs process groups, Unix sockets or directory syncs. Windows has none of them.
+ *
+ * @throws PlatformError
+ */
+export function requirePosix(feature: string, platform: NodeJS.Platform = process.platform): void {
+  if (platform !== 'win32') return;
+  const advice = 'Run it in WSL or Docker. On Windows, applications can submit tasks and use runWorker().';
+  throw new PlatformError({ code: 'platform_unsupported', advice }, `${feature} is not supported on Windows.`);
+}
+
+/**
+ * Whether a write to a file opened with `O_DSYNC` survives a power failure. On macOS it stays in the drive's cache,
+ * which only `F_FULLFSYNC` flushes; Node's `fdatasync` and `fsync` use that call there.
+ */
+export function isDsyncDurable(platform: NodeJS.Platform = process.platform): boolean {
+  return platform === 'linux';
+}
+
+/**
+ * Sends a signal to the process group that `pid` leads. A group that has exited is not an error.
+ *
+ * @throws PlatformError on Windows, where the signal would reach no process
+ */
+export function signalGroup(
+  pid: number | undefined,
+  signal: NodeJS.Signals,
+  platform: NodeJS.Platform = process.platform,
+): void {
+  requirePosix('Stopping a process group', platform);
+  if (pid === undefined) return;
+  try {
+    process.kill(-pid, signal);
+  } catch (error) {
+    // macOS reports EPERM for a group that has only zombies left.
+    ignoreCodes('ESRCH', 'EPERM')(error);
+  }
+}
+
+/** The memory that this process and its children may use: the container's limit, or else the machine's memory. */
+export function memoryLimitBytes(
+  container: number | undefined = process.constrainedMemory(),
+  machine = totalmem(),
+): number {
+  // Without a limit, Node reports undefined, 0 or the largest 64-bit integer, depending on its version and the cgroup.
+  return Math.min(container || machine, machine);
+}

@@ -16,6 +16,8 @@ const UPGRADE_MEMBER = "The members' versions are incompatible. Upgrade the olde
 /** What an operator should do about each warning and error. A test requires exactly one entry per event. */
 export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   admin_server_unavailable: 'Choose another port with `admin.serverPort` or `--admin-port`, and restart.',
+  own_name_unresolved:
+    'Normal while a container starts. If the coordinator then exits, correct its `server.N` line or the DNS record.',
   agent_not_registered: 'See `reason`. `name_taken` means that another agent has the same `--host`.',
   agent_session_over: 'Fix the cause in `reason` and restart the agent. Its workers keep running.',
   agreement_left: "Check this member's disk. The other members continue without it.",

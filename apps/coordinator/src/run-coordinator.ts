@@ -13,6 +13,7 @@ import { type AuditLog, openAuditLog } from './audit-log.ts';
 import { endpointConfig, type TlsFiles } from './client-endpoint.ts';
 import { CoordinatorError } from './coordinator-error.ts';
 import { type OperatorServices, serveOperators } from './operator-services.ts';
+import { waitForOwnNames } from './wait-for-own-name.ts';
 
 /** Runs a coordinator from a ZooKeeper configuration file. */
 export interface FileOptions {
@@ -64,6 +65,7 @@ export async function runCoordinator(options: RunOptions): Promise<RunningCoordi
   const { logger } = options;
   const config =
     'configFile' in options ? await configOfFile(options.configFile, logger, options) : standaloneConfig(options);
+  await waitForOwnNames(config, { logger });
   const { auditFile } = config;
   const audit = auditFile === undefined ? undefined : await openAuditLog(auditFile, logger);
   try {

@@ -1,6 +1,7 @@
 import type { Logger } from '@reeve/base';
 import type { AdminConfig, CoordinatorReport } from '@reeve/server';
 import { commands, runCommand } from './commands.ts';
+import { answerHealth, HEALTH_PATH } from './health.ts';
 import type { HttpAddress } from './http-error.ts';
 import { type HttpAnswer, type HttpRequest, type HttpService, plain, serveHttp } from './http-service.ts';
 import { jsonText } from './json-text.ts';
@@ -20,6 +21,7 @@ export function serveAdmin(config: AdminConfig, report: () => CoordinatorReport,
 
 async function answer(request: HttpRequest, root: string, report: () => CoordinatorReport): Promise<HttpAnswer> {
   const { path, parameters } = request;
+  if (path === HEALTH_PATH) return answerHealth(report());
   if (path === root || path === `${root}/`)
     return { status: 200, contentType: 'text/html; charset=utf-8', body: list(root) };
   if (!path.startsWith(`${root}/`)) return plain(404, `Not found. Admin commands are at ${root}\n`);

@@ -1,12 +1,13 @@
 import type { Logger } from '@reeve/base';
 import type { CoordinatorReport, MetricsConfig } from '@reeve/server';
+import { answerHealth, HEALTH_PATH } from './health.ts';
 import { type HttpService, plain, serveHttp } from './http-service.ts';
 
 const PATH = '/metrics';
 const IDLE_MS = 30_000;
 
 /**
- * Serves Prometheus metrics at `/metrics`.
+ * Serves Prometheus metrics at `/metrics`, and the health check.
  *
  * @param report returns the coordinator's current state
  * @throws HttpError if the server cannot listen
@@ -23,7 +24,8 @@ export async function serveMetrics(
   return serveHttp(
     { host, port, idleMs: IDLE_MS, settings },
     async (request) => {
-      if (request.path !== PATH) return plain(404, `Not found. Metrics are at ${PATH}\n`);
+      if (request.path === HEALTH_PATH) return answerHealth(report());
+      if (request.path !== PATH) return plain(404, `Not found. Available paths: ${PATH}, ${HEALTH_PATH}\n`);
       return { status: 200, contentType: metrics.contentType, body: await metrics.text() };
     },
     logger,

@@ -14,7 +14,7 @@ export { type Coordinator, type CoordinatorOptions, createServer } from './coord
 export { type MonitorValue, monitorLines } from './monitor-value.ts';
 export type { EnsembleConfig, PeerSecurityConfig, PeerTlsConfig } from './peers/ensemble-config.ts';
 export type { LinkFacts } from './peers/link-traffic.ts';
-export type { MemberAddress } from './peers/member-address.ts';
+export { type MemberAddress, parseMemberAddress } from './peers/member-address.ts';
 export type { MemberInfo, ObserverReport, QuorumReport } from './quorum-report.ts';
 export {
   type ConfigurationReport,

@@ -42,7 +42,11 @@ export function addCoordinator(program: Command, act: Act): void {
     .option('--host <address>', 'Address to listen on; "*" for all interfaces (default: 127.0.0.1)')
     .option('--tick <duration>', 'Tick time; session timeouts range from 2 to 20 ticks (default: 2s)', duration)
     .option('--admin-port <port>', 'HTTP port for admin commands; 0 picks a free one (default: disabled)', port)
-    .option('--metrics-port <port>', 'Port for Prometheus metrics; 0 picks a free one (default: disabled)', port)
+    .option(
+      '--metrics-port <port>',
+      'HTTP port for /metrics and /healthz; 0 picks a free one (default: disabled)',
+      port,
+    )
     .option('--jaas <file>', 'JAAS file with the SASL users in its Server section')
     .option('--tls-cert <file>', 'Serve TLS with this certificate (PEM)')
     .option('--tls-key <file>', 'Private key of the certificate (PEM)')

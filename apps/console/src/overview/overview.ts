@@ -1,5 +1,5 @@
 import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
-import { NOTICE_QUEUE } from '@reeve/tasks';
+import { countSlots, NOTICE_QUEUE } from '@reeve/tasks';
 import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
@@ -39,7 +39,7 @@ export function buildOverview(sources: OverviewSources): Overview {
     masters: masters.length,
     workers: workers.length,
     ...(coordinators && { coordinators: summarizeEnsemble(coordinators) }),
-    slots: workers.reduce((sum, { record }) => sum + (record?.slots ?? 0), 0),
+    slots: countSlots(workers),
     tasks: counts,
     queues,
     reasons: summarizeReasons(waiting),

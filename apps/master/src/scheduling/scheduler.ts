@@ -12,7 +12,7 @@ import type {
 } from '@reeve/scheduler';
 import { surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
-import type { RecordResult, WorkerRecord } from '@reeve/tasks';
+import { countSlots, type RecordResult, type WorkerRecord } from '@reeve/tasks';
 import type { Controller, EventType } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
@@ -127,7 +127,7 @@ export class Scheduler {
     return {
       epoch: this.epoch,
       workers: loads.length,
-      slots: loads.reduce((sum, { record }) => sum + record.slots, 0),
+      slots: countSlots(loads),
       assigned: loads.reduce((sum, { worker }) => sum + worker.tasks.size, 0),
       queues: this.#state.queues,
       unread,

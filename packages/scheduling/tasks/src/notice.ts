@@ -7,6 +7,21 @@ import { newTaskId, TASK_ID_RANDOM_BYTES } from './task-id.ts';
 
 /** The queue of notification tasks. Consoles serve it. */
 export const NOTICE_QUEUE = 'reeve-notify';
+
+/** Whether the worker is a console's webhook sender. Its slots are no capacity for the application's tasks. */
+export function isNoticeWorker({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
+  return queues.length === 1 && queues[0] === NOTICE_QUEUE;
+}
+
+/** The total slots for the application's tasks. */
+export function countSlots(
+  workers: readonly { readonly record?: Pick<WorkerRecord, 'queues' | 'slots'> | undefined }[],
+): number {
+  return workers.reduce(
+    (sum, { record }) => sum + (record === undefined || isNoticeWorker(record) ? 0 : record.slots),
+    0,
+  );
+}
 /** The handler of notification tasks. */
 export const NOTICE_HANDLER = 'reeve.notify';
 

@@ -1,6 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
-import { buckets, type Layout, taskIdTime } from '@reeve/tasks';
+import { buckets, countSlots, type Layout, taskIdTime } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, FINISHED, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
@@ -51,7 +51,7 @@ export class OverviewReader {
       ...(primary === undefined ? {} : { primary }),
       masters: masters.length,
       workers: workers.length,
-      slots: workers.reduce((sum, { record }) => sum + (record?.slots ?? 0), 0),
+      slots: countSlots(workers),
       tasks: toTaskCounts(tally, { sizes, running: running.size, factor: finished.factor }),
       counts: factor === 1 && finished.factor === 1 ? 'exact' : 'estimated',
       queues: toQueueSummaries(tally, factor),

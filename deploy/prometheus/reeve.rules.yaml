@@ -6,18 +6,18 @@ groups:
       # The three cases: masters run but none is primary, no master runs, or only the workers of a namespace remain.
       - alert: ReeveNobodyDecides
         expr: >-
-          max by (namespace) (reeve_primary) == 0
+          max by (reeve_namespace) (reeve_primary) == 0
           or absent(reeve_primary)
-          or (count by (namespace) (reeve_attempts_total) unless count by (namespace) (reeve_primary)) and on () reeve_primary
+          or (count by (reeve_namespace) (reeve_attempts_total) unless count by (reeve_namespace) (reeve_primary)) and on () reeve_primary
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: No primary master{{ with $labels.namespace }} in namespace {{ . }}{{ end }}
+          summary: No primary master{{ with $labels.reeve_namespace }} in namespace {{ . }}{{ end }}
           description: No tasks are being assigned. Start a master, or check "reeve status" and "reeve coordinator status".
 
       - alert: ReeveNobodyCanRunIt
         expr: >-
-          sum by (namespace, queue, reason) (reeve_tasks_blocked{reason=~"no_worker|queue_not_served|handler_not_loaded|commands_not_run|labels_not_offered|memory_not_offered|resources_not_offered"}) > 0
+          sum by (reeve_namespace, queue, reason) (reeve_tasks_blocked{reason=~"no_worker|queue_not_served|handler_not_loaded|commands_not_run|labels_not_offered|memory_not_offered|resources_not_offered"}) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -25,7 +25,7 @@ groups:
           description: Start a worker that can run them. "reeve tasks get ID" shows what a task requires.
 
       - alert: ReeveQueueIsLate
-        expr: max by (namespace, queue) (reeve_queue_oldest_ready_seconds) > 300
+        expr: max by (reeve_namespace, queue) (reeve_queue_oldest_ready_seconds) > 300
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -34,8 +34,8 @@ groups:
 
       - alert: ReeveHandlerFails
         expr: >-
-          sum by (namespace, handler) (rate(reeve_tasks_finished_total{outcome="failed"}[10m]))
-          > 0.1 * sum by (namespace, handler) (rate(reeve_tasks_finished_total[10m]))
+          sum by (reeve_namespace, handler) (rate(reeve_tasks_finished_total{outcome="failed"}[10m]))
+          > 0.1 * sum by (reeve_namespace, handler) (rate(reeve_tasks_finished_total[10m]))
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -45,8 +45,8 @@ groups:
       # increase() misses a series that first appears with the value 1, so the second clause catches new series.
       - alert: ReeveTaskLost
         expr: >-
-          sum by (namespace, handler) (increase(reeve_tasks_finished_total{outcome="lost"}[10m])) > 0
-          or sum by (namespace, handler) (reeve_tasks_finished_total{outcome="lost"} unless reeve_tasks_finished_total{outcome="lost"} offset 10m) > 0
+          sum by (reeve_namespace, handler) (increase(reeve_tasks_finished_total{outcome="lost"}[10m])) > 0
+          or sum by (reeve_namespace, handler) (reeve_tasks_finished_total{outcome="lost"} unless reeve_tasks_finished_total{outcome="lost"} offset 10m) > 0
         labels: { severity: warning }
         annotations:
           summary: An at-most-once {{ $labels.handler }} task was lost with its worker
@@ -55,9 +55,9 @@ groups:
       # Raise the 15 minutes if your tasks run longer. Tasks of paused queues and handlers are excluded.
       - alert: ReeveNothingFinishes
         expr: >-
-          sum by (namespace) (reeve_tasks{state="ready"})
-          - (sum by (namespace) (reeve_tasks_blocked{reason=~"queue_paused|handler_paused"}) or 0 * sum by (namespace) (reeve_tasks{state="ready"})) > 0
-          unless sum by (namespace) (rate(reeve_tasks_finished_total[15m])) > 0
+          sum by (reeve_namespace) (reeve_tasks{state="ready"})
+          - (sum by (reeve_namespace) (reeve_tasks_blocked{reason=~"queue_paused|handler_paused"}) or 0 * sum by (reeve_namespace) (reeve_tasks{state="ready"})) > 0
+          unless sum by (reeve_namespace) (rate(reeve_tasks_finished_total[15m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -66,15 +66,15 @@ groups:
 
       - alert: ReeveTicksSkipped
         expr: >-
-          sum by (namespace, result) (increase(reeve_schedule_ticks_total{result=~"overlap|too_late"}[1h])) > 0
-          or sum by (namespace, result) (reeve_schedule_ticks_total{result=~"overlap|too_late"} unless reeve_schedule_ticks_total{result=~"overlap|too_late"} offset 1h) > 0
+          sum by (reeve_namespace, result) (increase(reeve_schedule_ticks_total{result=~"overlap|too_late"}[1h])) > 0
+          or sum by (reeve_namespace, result) (reeve_schedule_ticks_total{result=~"overlap|too_late"} unless reeve_schedule_ticks_total{result=~"overlap|too_late"} offset 1h) > 0
         labels: { severity: warning }
         annotations:
           summary: "Scheduled runs were skipped: {{ $labels.result }}"
           description: Run "reeve schedules list" to see the affected schedules.
 
       - alert: ReeveFleetNeedsMachines
-        expr: sum by (namespace, fleet) (reeve_fleet_missing_workers) > 0
+        expr: sum by (reeve_namespace, fleet) (reeve_fleet_missing_workers) > 0
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -2,14 +2,14 @@ import { HttpError } from '@reeve/admin';
 import type { Logger } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { WorkerSettings } from '@reeve/execution';
-import { AttemptMetrics, BoundedLabels } from '@reeve/execution/metrics';
+import { AttemptMetrics, BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { Reeve } from '@reeve/sdk';
 import { type ConnectOptions, connect, type TaskChange } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';
 import { type OpenTasks, surveyRows, TaskIndex } from '@reeve/task-index';
 import type { FastifyInstance } from 'fastify';
-import { Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import { ReplayCache } from './api/idempotency/replay-cache.ts';
 import { Audit } from './audit/audit.ts';
@@ -99,7 +99,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const watcher = new TaskWatcher({ reeve, index, logger, onChange, onRewritten: (taskId) => shared.forget(taskId) });
   const tokens = new TokenAuthenticator(reeve, logger);
   const audit = new Audit(reeve, logger);
-  const registry = new Registry();
+  const registry = new ReeveRegistry();
   const { namespace = 'default' } = connection;
   const overview = createOverviewCache({ reeve, index, caches, watcher }, namespace);
   const turnWorkers = createRemoteWorkers(reeve, registry, options);
@@ -131,10 +131,11 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     clearInterval(workerPoll);
     links.stop();
     live.stop();
-    watcher.stop();
+    // Releasing the HTTP workers ends their polls, which the server would otherwise wait for.
+    await Promise.all([app.close(), turnWorkers.stop(), notifier.stop()]);
+    // A request in flight may have registered another worker.
     await turnWorkers.stop();
-    await notifier.stop();
-    await app.close();
+    watcher.stop();
     await audit.stop();
     await reeve.close();
     await following;

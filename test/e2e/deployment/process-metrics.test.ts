@@ -56,9 +56,9 @@ describe('masters and workers', () => {
       'reeve_worker_task_wait_seconds_count{queue="default"}': 2,
       reeve_worker_slots: 3,
       reeve_worker_attempts_running: 0,
-      'reeve_tasks_finished_total{namespace="default",queue="default",handler="(command)",outcome="failed"}': 1,
-      'reeve_attempts_total{namespace="default",queue="default",handler="(command)",error=""}': 1,
-      'reeve_attempts_total{namespace="default",queue="default",handler="(command)",error="command_failed"}': 1,
+      'reeve_tasks_finished_total{reeve_namespace="default",namespace="default",queue="default",handler="(command)",outcome="failed"}': 1,
+      'reeve_attempts_total{reeve_namespace="default",namespace="default",queue="default",handler="(command)",error=""}': 1,
+      'reeve_attempts_total{reeve_namespace="default",namespace="default",queue="default",handler="(command)",error="command_failed"}': 1,
     });
     const waiting = async () => {
       const told = await figures(master);
@@ -71,15 +71,19 @@ describe('masters and workers', () => {
       reeve_master_slots: 3,
       'reeve_master_tasks_waiting{queue="default",state="ready"}': 0,
       'reeve_master_tasks_waiting{queue="nobody",state="ready"}': 1,
-      'reeve_primary{namespace="default"}': 1,
-      'reeve_tasks{namespace="default",queue="nobody",state="ready"}': 1,
-      'reeve_tasks_blocked{namespace="default",queue="nobody",reason="queue_not_served"}': 1,
-      'reeve_workers{namespace="default",fleet="default",state="accepting"}': 1,
-      'reeve_slots{namespace="default",fleet="default",state="free"}': 3,
+      'reeve_primary{reeve_namespace="default",namespace="default"}': 1,
+      'reeve_tasks{reeve_namespace="default",namespace="default",queue="nobody",state="ready"}': 1,
+      'reeve_tasks_blocked{reeve_namespace="default",namespace="default",queue="nobody",reason="queue_not_served"}': 1,
+      'reeve_workers{reeve_namespace="default",namespace="default",fleet="default",state="accepting"}': 1,
+      'reeve_slots{reeve_namespace="default",namespace="default",fleet="default",state="free"}': 3,
     });
-    expect(ofMaster.get('reeve_queue_oldest_ready_seconds{namespace="default",queue="nobody"}')).toBeGreaterThan(0);
+    expect(
+      ofMaster.get('reeve_queue_oldest_ready_seconds{reeve_namespace="default",namespace="default",queue="nobody"}'),
+    ).toBeGreaterThan(0);
     const submitted = async () =>
-      (await figures(master)).get('reeve_tasks_submitted_total{namespace="default",queue="nobody"}') === 2;
+      (await figures(master)).get(
+        'reeve_tasks_submitted_total{reeve_namespace="default",namespace="default",queue="nobody"}',
+      ) === 2;
     await eventually(submitted, { what: 'the submitted tasks are counted' });
   }, 60_000);
 

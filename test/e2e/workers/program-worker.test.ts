@@ -78,7 +78,7 @@ describe('an in-process worker', () => {
     const worker = await work('counted', { handlers: { meet: () => 1 }, concurrency: 7 });
     const task = await reeve.submit('meet', null, { queue: 'counted' });
     await task.result();
-    const labels = 'namespace="default",queue="counted",handler="meet"';
+    const labels = 'reeve_namespace="default",namespace="default",queue="counted",handler="meet"';
     const isCounted = async () => (await worker.metrics()).includes(`reeve_attempts_total{${labels},error=""} 1\n`);
     await eventually(isCounted, { what: 'the attempt is counted', deadlineMs: 20_000 });
     const text = await worker.metrics();
@@ -97,7 +97,8 @@ describe('an in-process worker', () => {
     expect(await slots()).toBe(alone + 5);
     const tasks = Array.from({ length: 40 }, () => reeve.submit('join', null, { queue: 'summed' }));
     await Promise.all(tasks.map(async (task) => (await task).result()));
-    const series = 'reeve_attempt_seconds_count{namespace="default",queue="summed",handler="join"} 40\n';
+    const series =
+      'reeve_attempt_seconds_count{reeve_namespace="default",namespace="default",queue="summed",handler="join"} 40\n';
     const areCounted = async () => (await one.metrics()).includes(series);
     await eventually(areCounted, { what: 'the attempts of both are counted', deadlineMs: 20_000 });
     expect((await other.metrics()).match(/^# TYPE reeve_attempt_seconds /gm)).toHaveLength(1);

@@ -75,7 +75,8 @@ describe('an HTTP worker', () => {
     expect(await turn({ lease: heard.lease, finished })).toMatchObject({ finished: [{ taskId, is: 'written' }] });
     expect((await task.describe()).attempts).toMatchObject([{ code: 'handler_failed' }]);
     const { body } = await first.send('/metrics', { headers: { authorization: `Bearer ${first.key}` } });
-    const labels = 'namespace="default",queue="wordy",handler="double",error="handler_failed"';
+    const labels =
+      'reeve_namespace="default",namespace="default",queue="wordy",handler="double",error="handler_failed"';
     expect(body).toContain(`reeve_attempts_total{${labels}} 1\n`);
   });
 

@@ -1,13 +1,13 @@
 import type { Logger } from '@reeve/base';
-import { BoundedLabels } from '@reeve/execution/metrics';
+import { BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
-import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { Counter, collectDefaultMetrics, Gauge } from 'prom-client';
 import type { Health, ProcessMetrics } from './serve-metrics.ts';
 import { TermMetrics } from './term-metrics.ts';
 
 /** The Prometheus metrics and health of a master. */
 export class MasterMetrics implements ProcessMetrics {
-  readonly registry = new Registry();
+  readonly registry = new ReeveRegistry();
   readonly #finished: Counter<'outcome'>;
   readonly #terms: TermMetrics;
   #master: RunningMaster | undefined;

@@ -19,7 +19,7 @@ export interface RequestContext<Query, Body> {
   /** Fires when the client disconnects. */
   readonly signal: AbortSignal;
   /** Runs a long wait without counting against the caller's concurrency limit. */
-  readonly whileWaiting: <T>(wait: () => Promise<T>) => Promise<T>;
+  readonly whileWaiting: <T>(wait: (stopping: AbortSignal) => Promise<T>) => Promise<T>;
 }
 
 /** A streamed plain-text response. */

@@ -21,6 +21,7 @@ import { addCors } from './cors.ts';
 import { addEvents } from './events-route.ts';
 import { addMetrics } from './metrics-route.ts';
 import { addPages } from './page-routes.ts';
+import { RequestDrain } from './request-drain.ts';
 import { hasJsonLines, limitRequestTime } from './request-timeout.ts';
 import type { ServerOptions } from './server-options.ts';
 import { addSession } from './session-routes.ts';
@@ -30,6 +31,8 @@ const BODY_BYTES_MAX = 1024 * 1024;
 const HEAD_MS_MAX = 5_000;
 /** Interval at which Node.js checks the header timeout. */
 const CHECK_MS = 1_000;
+/** How long a graceful shutdown waits for the requests in flight. */
+const DRAIN_MS_MAX = 8_000;
 const IDLE_MS_MAX = 75_000;
 const CONNECTIONS_MAX = 1_000;
 /** Per API key. */
@@ -54,20 +57,24 @@ export function createServer(options: ServerOptions): FastifyInstance {
   app.server.maxConnections = CONNECTIONS_MAX;
   addBodyParsers(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, options.logger));
+  const drain = new RequestDrain();
+  // Fastify answers new requests with 503 meanwhile, and closes all connections afterwards.
+  app.addHook('preClose', () => drain.drain(DRAIN_MS_MAX));
   addCors(app, options.guard);
   app.addHook('onRequest', async (request, reply) => {
+    drain.track(reply.raw);
     limitRequestTime(request.raw);
     reply.header('cache-control', 'no-store').header('x-content-type-options', 'nosniff');
     if (request.url !== '/healthz') options.guard.checkHost(request);
   });
-  withAllowedMethods(app, () => addRoutes(app, options));
+  withAllowedMethods(app, () => addRoutes(app, options, drain));
   return app;
 }
 
-function addRoutes(app: FastifyInstance, options: ServerOptions): void {
+function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestDrain): void {
   const working = new KeyedLimiter('requests for one API key', REQUESTS_AT_ONCE);
   const waiting = new ConcurrencyLimiter('long polls', WAITING_AT_ONCE);
-  for (const route of ROUTES) addRoute(app, route, { ...options, working, waiting });
+  for (const route of ROUTES) addRoute(app, route, { ...options, working, waiting, drain });
   app.get(
     '/api/v1/openapi.json',
     { onRequest: async (request) => void (await options.guard.admit(request, 'read', Date.now())) },
@@ -112,6 +119,7 @@ function addBodyParsers(app: FastifyInstance): void {
 interface RouteOptions extends ServerOptions {
   readonly working: KeyedLimiter;
   readonly waiting: ConcurrencyLimiter;
+  readonly drain: RequestDrain;
 }
 
 interface Admitted {
@@ -122,7 +130,7 @@ interface Admitted {
 function addRoute(
   app: FastifyInstance,
   route: ApiRoute,
-  { state, guard, working, waiting, logger }: RouteOptions,
+  { state, guard, working, waiting, drain, logger }: RouteOptions,
 ): void {
   const admitted = new WeakMap<FastifyRequest, Admitted>();
   app.route({
@@ -142,7 +150,8 @@ function addRoute(
     handler: async (request, reply) => {
       const isLines = hasJsonLines(request);
       const { caller, slot } = admitted.get(request) as Admitted;
-      const whileWaiting: RequestContext<unknown, unknown>['whileWaiting'] = (wait) => slot.whileWaiting(wait);
+      const whileWaiting: RequestContext<unknown, unknown>['whileWaiting'] = (wait) =>
+        slot.whileWaiting(() => wait(drain.stopSignal(reply.raw)));
       const context = {
         ...buildContext({ request, reply }),
         state,

@@ -30,7 +30,7 @@ interface RawConsole {
   readonly userHeader?: string;
 }
 
-const STOP_MS_MAX = 5_000;
+const STOP_MS_MAX = 13_000;
 /**
  * By default V8 lets the heap grow to four times its live size. The console keeps its task index off-heap, so more
  * frequent collections take only milliseconds and save about 50 MiB while it loads.

@@ -97,7 +97,12 @@ async function* readOutput(
   { attempt: first, from }: { readonly attempt: number; readonly from: number | undefined },
 ): AsyncGenerator<Text, void> {
   const { query: wanted, signal, whileWaiting } = context;
-  const wait = (ms: number) => whileWaiting(() => sleep(ms, { signal }).catch(() => undefined));
+  const wait = (ms: number) =>
+    whileWaiting(async (stopping) => {
+      // A followed log would outlast a graceful shutdown. The client resumes from its offset.
+      stopping.throwIfAborted();
+      await sleep(ms, { signal }).catch(() => undefined);
+    });
   const sources = buildSources(context);
   for (let attempt = first; ; attempt += 1) {
     const start = attempt === first && from !== undefined ? { from } : {};

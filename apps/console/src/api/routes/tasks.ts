@@ -142,7 +142,7 @@ const READ_ROUTES: readonly ApiRoute[] = [
       // Read first, so that an unknown task fails without waiting.
       const report = await readRequestedTask(context);
       if (query.waitMs === 0 || report.status !== undefined) return redactTask(caller, report);
-      await whileWaiting(() => waitFor(context, query.waitMs));
+      await whileWaiting((stopping) => waitFor(context, query.waitMs, stopping));
       return redactTask(caller, await readRequestedTask({ ...context, freshness: 'now' }));
     },
   }),
@@ -268,10 +268,17 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
 export const TASK_ROUTES = [...READ_ROUTES, ...WRITE_ROUTES];
 
 /** Resolves when the task finishes or the timeout expires. */
-async function waitFor(context: RequestContext<unknown, unknown>, timeoutMs: number): Promise<void> {
+async function waitFor(
+  context: RequestContext<unknown, unknown>,
+  timeoutMs: number,
+  stopping: AbortSignal,
+): Promise<void> {
+  const signal = AbortSignal.any([context.signal, stopping]);
   try {
-    await context.state.reeve.task(parseTaskId(context.params.id)).finished({ timeoutMs, signal: context.signal });
+    await context.state.reeve.task(parseTaskId(context.params.id)).finished({ timeoutMs, signal });
   } catch (error) {
+    // During a shutdown, the caller receives the current state and polls again.
+    if (stopping.aborted) return;
     if (!(error instanceof ReeveError) || error.code !== 'deadline_exceeded') throw error;
   }
 }

@@ -1,4 +1,5 @@
-import { AggregatorRegistry, type MetricObject, type Registry } from 'prom-client';
+import { AggregatorRegistry, type Metric, type MetricObject, type Registry } from 'prom-client';
+import { ReeveRegistry } from './reeve-registry.ts';
 
 /** The registries of the running workers in this process. */
 const live = new Set<Registry>();
@@ -22,5 +23,8 @@ export async function processMetrics(): Promise<string> {
   // Captured together with `live`, so that a worker that stops meanwhile is not counted twice.
   const before = retired;
   const metrics = await Promise.all([...live].map((registry) => registry.getMetricsAsJSON()));
-  return AggregatorRegistry.aggregate([before, ...metrics]).metrics();
+  const merged = new ReeveRegistry();
+  for (const metric of AggregatorRegistry.aggregate([before, ...metrics]).getMetricsAsArray())
+    merged.registerMetric(metric as unknown as Metric);
+  return merged.metrics();
 }

@@ -1,12 +1,13 @@
 import type { Logger } from '@reeve/base';
-import { Gauge, Registry } from 'prom-client';
+import { Gauge } from 'prom-client';
 import type { RunningWorker, WorkerReport } from '../worker/running-worker.ts';
 import type { AttemptReport } from '../worker/worker-options.ts';
 import { AttemptMetrics } from './attempt-metrics.ts';
 import { BoundedLabels } from './bounded-labels.ts';
+import { ReeveRegistry } from './reeve-registry.ts';
 
 export class WorkerMetrics {
-  readonly registry = new Registry();
+  readonly registry = new ReeveRegistry();
   protected readonly labels: BoundedLabels;
   readonly #attempts: AttemptMetrics;
 

@@ -1,11 +1,11 @@
-import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { temporaryDirectory } from '@reeve/testkit';
 import { alike, inWordsOf } from '../documentation/output.ts';
 import { examplesIn } from '../documentation/page.ts';
+import { succeedsInNamespaces, Terminal } from '../terminal.ts';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url));
 const page = readFileSync(join(checkout, 'docs/operations/three-machines.md'), 'utf8');
@@ -13,8 +13,6 @@ const examples = examplesIn('three-machines.md', page.replaceAll('10.0.0.', '127
 
 const EXAMPLE_MS_MAX = 150_000;
 
-/** A shell in its own network, PID and mount namespaces, so every port is free and nothing outlives it. */
-const SHELL = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', 'bash'];
 /** Simulates three bare Debian machines. `machines/bin` has stand-ins for the commands that the guide uses. */
 const MACHINES = `ip link set lo up && mount -t tmpfs tmpfs "$WORLD" && mkdir "$WORLD/home" && cd "$WORLD/home" &&
 switch-on a 127.0.0.1 && switch-on b 127.0.0.2 && switch-on c 127.0.0.3`;
@@ -30,34 +28,15 @@ const env = {
   PATH: `${fileURLToPath(new URL('../machines/bin', import.meta.url))}:${process.env.PATH}`,
 };
 
-const [unshare = '', ...options] = SHELL;
-const isPermitted = spawnSync(unshare, [...options, '-c', MACHINES], { env: { ...process.env, ...env } }).status === 0;
+const isPermitted = succeedsInNamespaces(MACHINES, env);
 if (!isPermitted)
   process.stderr.write('SKIPPED: machines of their own need root and Linux, with iproute2 and systemd\n');
-
-/** The single terminal in which the whole guide runs. */
-class Terminal {
-  readonly #directory = temporaryDirectory();
-  readonly #shell = new TestProcess(SHELL, { env, answer: () => undefined });
-  #typed = 0;
-
-  /** Runs shell lines. Their standard error is kept for diagnosis. */
-  async type(lines: string): Promise<{ readonly code: number; readonly printed: string; readonly remarks: string }> {
-    this.#typed += 1;
-    const file = join(this.#directory, `${this.#typed}`);
-    writeFileSync(file, lines);
-    this.#shell.write(`. ${file} </dev/null >${file}.out 2>${file}.err; echo "${this.#typed} ended with $?"`);
-    const [, code] = await this.#shell.line(new RegExp(`^${this.#typed} ended with (\\d+)$`, 'm'), EXAMPLE_MS_MAX);
-    const [printed = '', remarks = ''] = ['out', 'err'].map((end) => readFileSync(`${file}.${end}`, 'utf8'));
-    return { code: Number(code), printed: printed.replace(/[ \t]+$/gm, ''), remarks };
-  }
-}
 
 (isPermitted ? describe : describe.skip)('the page about three machines', () => {
   let terminal: Terminal;
 
   beforeAll(async () => {
-    terminal = new Terminal();
+    terminal = new Terminal(env, EXAMPLE_MS_MAX);
     expect(await terminal.type(MACHINES)).toEqual(NOTHING_SAID);
   }, 60_000);
 

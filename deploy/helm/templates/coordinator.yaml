@@ -1,0 +1,89 @@
+{{- define "reeve.zooCfg" -}}
+dataDir=/data/reeve
+admin.enableServer=false
+4lw.commands.whitelist=srvr,mntr
+maxClientCnxns=0
+metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
+metricsProvider.httpPort=7000
+{{- if .Values.tls.secretName }}
+secureClientPort=2181
+ssl.keyStore.location=/etc/reeve/tls/tls-combined.pem
+ssl.clientAuth=none
+{{- else }}
+clientPort=2181
+{{- end }}
+{{- if gt (int .Values.coordinator.replicas) 1 }}
+quorumListenOnAllIPs=true
+{{- range $index, $host := include "reeve.coordinatorHosts" . | splitList "," }}
+server.{{ add1 $index }}={{ $host }}:2888:3888
+{{- end }}
+{{- if .Values.tls.secretName }}
+sslQuorum=true
+ssl.quorum.keyStore.location=/etc/reeve/tls/tls-combined.pem
+ssl.quorum.trustStore.location=/etc/reeve/tls/ca.crt
+{{- end }}
+{{- end }}
+{{- range $key, $value := .Values.coordinator.config }}
+{{ $key }}={{ kindIs "string" $value | ternary $value (toJson $value) }}
+{{- end }}
+{{- end }}
+
+{{- if not .Values.zookeeper }}
+{{- $pod := dict "root" . "component" "coordinator" "values" .Values.coordinator }}
+{{- $name := printf "%s-coordinator" (include "reeve.name" .) }}
+{{- $zooCfg := include "reeve.zooCfg" . }}
+{{- /* The member id is the pod's ordinal plus one. Kubernetes turns $$ into $. */}}
+{{- $_ := set $pod "command" (list "sh" "-c" "mkdir -p /data/reeve && echo $$((${POD_NAME##*-} + 1)) > /data/reeve/myid && exec reeve \"$@\"" "sh") }}
+{{- $_ = set $pod "args" (list "coordinator" "--config" "/etc/reeve/config/zoo.cfg") }}
+{{- $_ = set $pod "ports" (dict "client" 2181 "peer" 2888 "election" 3888 "metrics" 7000) }}
+{{- $_ = set $pod "health" "metrics" }}
+{{- $_ = set $pod "annotations" (dict "checksum/config" (sha256sum $zooCfg)) }}
+{{- $volumes := list (dict "name" "config" "configMap" (dict "name" $name)) }}
+{{- $mounts := list (dict "name" "data" "mountPath" "/data") (dict "name" "config" "mountPath" "/etc/reeve/config" "readOnly" true) }}
+{{- with .Values.tls.secretName }}
+{{- $volumes = append $volumes (dict "name" "tls" "secret" (dict "secretName" . "defaultMode" 0440)) }}
+{{- $mounts = append $mounts (dict "name" "tls" "mountPath" "/etc/reeve/tls" "readOnly" true) }}
+{{- end }}
+{{- $_ = set $pod "volumes" $volumes }}
+{{- $_ = set $pod "volumeMounts" $mounts }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "reeve.metadata" $pod | nindent 2 }}
+data:
+  zoo.cfg: |
+    {{- $zooCfg | nindent 4 }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "reeve.metadata" $pod | nindent 2 }}
+spec:
+  clusterIP: None
+  # A coordinator is ready only with a quorum, so the members must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "reeve.selector" $pod | nindent 4 }}
+  ports:
+    - { name: client, port: 2181 }
+    - { name: peer, port: 2888 }
+    - { name: election, port: 3888 }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "reeve.metadata" $pod | nindent 2 }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ .Values.coordinator.replicas }}
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      {{- include "reeve.selector" $pod | nindent 6 }}
+  template:
+    {{- include "reeve.pod" $pod | nindent 4 }}
+  volumeClaimTemplates:
+    {{- include "reeve.dataClaim" .Values.coordinator.storage | nindent 4 }}
+---
+{{ include "reeve.disruptionBudget" $pod }}
+{{- end }}

@@ -1,0 +1,48 @@
+{{- range $name, $given := .Values.workers }}
+{{- $values := mergeOverwrite (deepCopy $.Values.workerDefaults) (deepCopy $given) }}
+{{- if not (or $values.handlers $values.commands) }}
+{{- fail (printf "workers.%s has nothing to run. Set handlers, such as [dist/handlers.js], or commands: true." $name) }}
+{{- end }}
+{{- $slots := int ($values.concurrency | default $values.slots) }}
+{{- $args := list "worker" "--fleet" $name (empty $values.concurrency | ternary "--slots" "--concurrency") $slots }}
+{{- $args = concat $args (list "--drain" (printf "%ds" (int $values.drainSeconds)) "--metrics-port" 7000 "--metrics-host" "*" "--queues") $values.queues }}
+{{- with $values.handlers }}{{ $args = concat $args (list "--handlers") . }}{{ end }}
+{{- if $values.commands }}{{ $args = append $args "--commands" }}{{ end }}
+{{- $pod := dict "root" $ "component" (printf "worker-%s" $name) "values" $values "role" "worker" "command" $values.command }}
+{{- $_ := set $pod "args" (concat $args $values.args) }}
+{{- $_ = set $pod "ports" (dict "metrics" 7000) }}
+{{- $_ = set $pod "health" "metrics" }}
+{{- $_ = set $pod "maxUnavailable" "25%" }}
+{{- /* After the drain, the worker aborts the remaining tasks, runs onStop and requeues them. */}}
+{{- $_ = set $pod "graceSeconds" (add $values.drainSeconds 15) }}
+{{- if not $values.autoscaling.enabled }}{{ $_ = set $pod "replicas" $values.replicas }}{{ end }}
+---
+{{ include "reeve.deployment" $pod }}
+{{- if $values.autoscaling.enabled }}
+{{- $namespace := "default" }}
+{{- range concat $.Values.pod.env ($values.env | default list) }}{{ if eq .name "REEVE_NAMESPACE" }}{{ $namespace = .value }}{{ end }}{{ end }}
+{{- $cluster := printf "%s,reeve_namespace=%q" (tpl $.Values.prometheus.selector $) $namespace | trimPrefix "," }}
+{{- $queues := printf "%s,queue=~%q" $cluster (join "|" $values.queues | replace "." "[.]") }}
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata:
+  {{- include "reeve.metadata" $pod | nindent 2 }}
+spec:
+  scaleTargetRef:
+    name: {{ include "reeve.name" $ }}-worker-{{ $name }}
+  minReplicaCount: {{ $values.autoscaling.minReplicas }}
+  maxReplicaCount: {{ $values.autoscaling.maxReplicas }}
+  triggers:
+    - type: prometheus
+      metadata:
+        serverAddress: {{ required "Autoscaling requires prometheus.url, such as http://prometheus.monitoring:9090." $.Values.prometheus.url | quote }}
+        threshold: "{{ $slots }}"
+        # Without a primary there is no result, and KEDA keeps the current replicas.
+        ignoreNullValues: "false"
+        # Running tasks, plus those that wait only for a worker. Paused, limited and delayed tasks need none.
+        query: >-
+          (sum(reeve_tasks{ {{- $queues -}} ,state="running"}) or 0 * max(reeve_primary{ {{- $cluster -}} } == 1))
+          + (sum(reeve_tasks_blocked{ {{- $queues -}} ,reason=~"no_worker|queue_not_served|slots_busy|resources_busy|workers_draining"}) or vector(0))
+{{- end }}
+{{- end }}

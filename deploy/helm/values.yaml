@@ -1,0 +1,100 @@
+# The guide is docs/operations/kubernetes.md. Every component also takes the keys of `pod`, which override them.
+
+# An image built from deploy/docker/Dockerfile. The tag defaults to the chart's version.
+image: { repository: reeve, tag: "", pullPolicy: IfNotPresent }
+imagePullSecrets: []
+clusterDomain: cluster.local
+
+# The addresses of an existing Apache ZooKeeper, such as "zk-0.zk:2181,zk-1.zk:2181". It replaces the coordinators.
+zookeeper: ""
+root: /reeve
+
+tls:
+  # A Secret with the keys ca.crt and tls-combined.pem (private key and certificate). Only coordinators mount the latter.
+  secretName: ""
+
+roles:
+  # A Secret with the keys operator, master, worker and submitter, each "digest:USER:PASSWORD". A Job applies the roles.
+  secretName: ""
+
+pod:
+  annotations: {}
+  env: []
+  envFrom: []
+  volumes: []
+  volumeMounts: []
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  serviceAccountName: ""
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 1000
+    runAsGroup: 1000
+    fsGroup: 1000
+    seccompProfile: { type: RuntimeDefault }
+  readOnlyRootFilesystem: true
+
+coordinator:
+  # 1, 3 or 5. Changing it later requires a reconfiguration of the ensemble.
+  replicas: 3
+  storage: { size: 10Gi, className: "" }
+  # Additional zoo.cfg settings.
+  config: {}
+  resources:
+    requests: { cpu: 250m, memory: 1Gi }
+
+master:
+  replicas: 2
+  # Additional flags of "reeve master", such as [--retain, 1d].
+  args: []
+  resources:
+    requests: { cpu: 250m, memory: 512Mi }
+
+# One Deployment per entry. Each takes the keys of `workerDefaults`:
+#   mail:
+#     image: { repository: registry.example.com/shop, tag: "42" }
+#     command: [node_modules/.bin/reeve]
+#     handlers: [dist/handlers.js]
+#     queues: [mail]
+workers: {}
+
+workerDefaults:
+  # The reeve program in the image.
+  command: [reeve]
+  handlers: []
+  # Whether to run command tasks. Anyone who can submit tasks can then run any program in these pods.
+  commands: false
+  queues: [default]
+  slots: 4
+  # Above 0, it replaces `slots`, and tasks share a few processes.
+  concurrency: 0
+  # Additional flags of "reeve worker".
+  args: []
+  replicas: 2
+  # How long running tasks may take to finish when a pod stops. The pod's grace period follows from it.
+  drainSeconds: 30
+  # Scales on the backlog of `queues`. Requires KEDA and `prometheus.url`.
+  autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10 }
+  resources:
+    requests: { cpu: 250m, memory: 512Mi }
+
+console:
+  enabled: true
+  replicas: 2
+  # The https:// address of your Ingress or Gateway. Without it, the console serves plain HTTP inside the cluster.
+  publicUrl: ""
+  # A Secret whose key "key" holds 64 hexadecimal digits that sign browser sessions. The chart generates one by default.
+  keySecretName: ""
+  # Additional flags of "reeve console".
+  args: []
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+
+prometheus:
+  # Creates a PodMonitor for the Prometheus Operator.
+  podMonitor: { enabled: false, labels: {} }
+  # The server that KEDA queries.
+  url: ""
+  # Label matchers that select this release's series. The default fits the PodMonitor.
+  selector: 'namespace="{{ .Release.Namespace }}",app_kubernetes_io_instance="{{ .Release.Name }}"'

@@ -1,0 +1,162 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { CertificateAuthority, eventually, temporaryDirectory } from '@reeve/testkit';
+import { parse } from 'yaml';
+import { describeWith } from '../foreign-cases.ts';
+import { startApiServer } from './api-server.ts';
+import { CHART, helm, type Manifest, programPath, render } from './chart.ts';
+import { canRunPods, LocalPods } from './local-pods.ts';
+
+jest.setTimeout(240_000);
+
+if (!canRunPods) process.stderr.write('SKIPPED: local pods need root and Linux, with iproute2\n');
+
+const SECURED = {
+  tls: { secretName: 'tls' },
+  roles: { secretName: 'roles' },
+  master: { replicas: 1 },
+  console: { replicas: 1 },
+  workers: { mail: { handlers: ['/app/handlers.ts'], queues: ['mail.out'], replicas: 1, drainSeconds: 120 } },
+};
+const AUTOSCALED = {
+  prometheus: { url: 'http://prometheus:9090' },
+  workers: { mail: { handlers: ['handlers.js'], queues: ['mail.out'], autoscaling: { enabled: true } } },
+};
+const HANDLERS = `
+export const greet = (name: string) => \`hello \${name} from user \${process.getuid()}\`;
+export const parent = async (name: string, { submit }) => (await submit('greet', name, { queue: 'mail.out' })).result();`;
+
+const find = (manifests: readonly Manifest[], kind: string, name: string) =>
+  manifests.find((one) => one.kind === kind && one.metadata.name === name);
+
+describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
+  test('passes helm lint, and has the version of the package', () => {
+    expect(helm(['lint', '--strict', CHART], { ...SECURED, ...AUTOSCALED })).toContain('0 chart(s) failed');
+    const { version } = JSON.parse(readFileSync(join(CHART, '../../package.json'), 'utf8')) as { version: string };
+    expect(parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))).toMatchObject({ version, appVersion: version });
+  });
+
+  test.each([
+    [{ workers: { mail: { handler: ['a.js'] } } }, /handler/],
+    [{ workers: { mail: { replicas: 1 } } }, /workers.mail has nothing to run/],
+    [{ coordinator: { replicas: 2 } }, /coordinator\/replicas/],
+    [{ workers: AUTOSCALED.workers }, /requires prometheus.url/],
+  ])('refuses the values %j', (values, message) => {
+    expect(() => render(values)).toThrow(message);
+  });
+
+  test('replaces the coordinators with an existing ZooKeeper', () => {
+    const manifests = render({ zookeeper: 'zk:2181' });
+    expect(manifests.filter(({ metadata }) => metadata.name.includes('coordinator'))).toEqual([]);
+    const { env } = find(manifests, 'Deployment', 'reeve-master')?.spec?.template?.spec.containers[0] ?? {};
+    expect(env).toContainEqual({ name: 'REEVE_CONNECT', value: 'zk:2181' });
+  });
+
+  test('gives workers a grace period that covers their drain time', () => {
+    const { spec } = find(render(SECURED), 'Deployment', 'reeve-worker-mail')?.spec?.template ?? {};
+    expect(spec?.containers[0].args.join(' ')).toContain('--drain 120s');
+    expect(spec?.terminationGracePeriodSeconds).toBe(135);
+  });
+
+  test('scales on running tasks and those that lack a worker, and has no value without a primary', () => {
+    const manifests = render(AUTOSCALED);
+    expect(find(manifests, 'Deployment', 'reeve-worker-mail')?.spec).not.toHaveProperty('replicas');
+    const expr = find(manifests, 'ScaledObject', 'reeve-worker-mail')?.spec?.triggers?.[0]?.metadata.query;
+    const series = (name: string, labels: string, values: string) => ({
+      series: `${name}{namespace="shop",app_kubernetes_io_instance="reeve",reeve_namespace="default",${labels}}`,
+      values,
+    });
+    const input_series = [
+      series('reeve_primary', '', '1 1 0'),
+      series('reeve_tasks', 'queue="mail.out",state="running"', '_ 4 stale'),
+      series('reeve_tasks', 'queue="mail-out",state="running"', '100 100 stale'),
+      series('reeve_tasks_blocked', 'queue="mail.out",reason="slots_busy"', '_ 7 stale'),
+      series('reeve_tasks_blocked', 'queue="mail.out",reason="key_limited"', '50 50 stale'),
+    ];
+    const promql_expr_test = [[0], [11], []].map((values, minute) => ({
+      expr,
+      eval_time: `${minute}m`,
+      exp_samples: values.map((value) => ({ value })),
+    }));
+    const file = join(temporaryDirectory(), 'query.json');
+    writeFileSync(file, JSON.stringify({ tests: [{ interval: '1m', input_series, promql_expr_test }] }));
+    expect(spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' })).toMatchObject({
+      status: 0,
+      stderr: '',
+    });
+  });
+
+  test('is accepted by a kube-apiserver that enforces the restricted Pod Security Standard', async () => {
+    const kubectl = await startApiServer();
+    const labels = { 'pod-security.kubernetes.io/warn': 'restricted' };
+    const apply = (items: readonly object[]) =>
+      kubectl(['apply', '--validate=strict', '--warnings-as-errors', '-f', '-'], {
+        apiVersion: 'v1',
+        kind: 'List',
+        items,
+      });
+    const manifests = render(SECURED);
+    const applied = await apply([
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
+      ...manifests,
+    ]);
+    expect(applied).toMatchObject({ code: 0 });
+    expect(applied.output.match(/ created$/gm)).toHaveLength(manifests.length + 1);
+    const asRoot = find(render({ pod: { securityContext: { runAsUser: 0 } } }), 'Deployment', 'reeve-master');
+    expect(await apply([asRoot as Manifest])).toMatchObject({
+      code: 1,
+      output: expect.stringContaining('PodSecurity'),
+    });
+  });
+
+  (canRunPods ? describe : describe.skip)('as local processes with TLS and roles', () => {
+    let pods: LocalPods;
+    const submit = (...words: readonly string[]) =>
+      pods.exec('reeve-console-0', 'reeve', 'submit', ...words, '--queue', 'mail.out', '--payload', '"Ada"', '--wait');
+
+    beforeAll(async () => {
+      const authority = new CertificateAuthority();
+      const { both } = authority.issue({
+        subject: '/CN=reeve',
+        hosts: 'DNS:*.reeve-coordinator.shop.svc.cluster.local',
+      });
+      const read = (file: string) => readFileSync(file, 'utf8');
+      const secret = (name: string, stringData: Record<string, string>) => ({
+        kind: 'Secret',
+        metadata: { name },
+        stringData,
+      });
+      const roles = ['operator', 'master', 'worker', 'submitter'].map((role) => [role, `digest:${role}:secret`]);
+      const secrets = [
+        secret('tls', { 'ca.crt': read(authority.cert), 'tls-combined.pem': read(both) }),
+        secret('roles', Object.fromEntries(roles)),
+      ];
+      pods = new LocalPods([...render(SECURED), ...secrets], { 'handlers.ts': HANDLERS });
+      await pods.start();
+      expect(await pods.exec('reeve-roles-0')).toMatchObject({ code: 0 });
+    });
+
+    test('runs a task with a child as a non-root user, and refuses a client without credentials', async () => {
+      expect(await submit('parent')).toMatchObject({ code: 0, printed: '"hello Ada from user 1000"\n' });
+      const anonymous = await pods.exec('reeve-console-0', 'env', '-u', 'REEVE_AUTH', 'reeve', 'submit', 'greet');
+      expect(anonymous.code).toBe(5);
+    });
+
+    test('makes a coordinator without a quorum unready but alive, and recovers from its volumes', async () => {
+      for (const ordinal of [1, 2]) expect(await pods.stopContainer(`reeve-coordinator-${ordinal}`)).toBe(0);
+      const isUnready = async () => (await pods.probe('reeve-coordinator-0', 'readinessProbe')) === 503;
+      await eventually(isUnready, { what: 'the last coordinator is unready', deadlineMs: 60_000 });
+      expect(await pods.probe('reeve-coordinator-0', 'livenessProbe')).toBe(200);
+      for (const ordinal of [1, 2]) await pods.startContainer(`reeve-coordinator-${ordinal}`);
+      for (const ordinal of [0, 1, 2]) await pods.waitUntilReady(`reeve-coordinator-${ordinal}`);
+      expect(await submit('greet')).toMatchObject({ code: 0 });
+    });
+
+    test('stops its clients gracefully on SIGTERM', async () => {
+      for (const name of ['worker-mail', 'console', 'master'])
+        expect(await pods.stopContainer(`reeve-${name}-0`)).toBe(0);
+    });
+  });
+});

@@ -42,7 +42,7 @@ console reports attempts for HTTP workers. Start delays are accurate only if the
 
 const INTRODUCTION = `[Monitoring](../operations/monitoring.md) explains how to scrape these metrics. Servers also export prom-client's
 \`process_*\` and \`nodejs_*\` metrics. To bound cardinality, a process labels the first 100 queues and fleets, 200 handlers and 50 error
-codes by name, and the rest as \`other\`.`;
+codes by name, and the rest as \`other\`. The label \`namespace\` is repeated as \`reeve_namespace\`.`;
 
 /** Metric types, by the name of the class or helper function that defines a metric. */
 const TYPES: readonly (readonly [RegExp, string])[] = [

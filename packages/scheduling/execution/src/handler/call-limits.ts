@@ -15,29 +15,34 @@ interface Stop {
 }
 
 /** Runs `start` with the abort and timeout behaviour of SDK calls. */
-export async function withCallLimits<T>(
+export function withCallLimits<T>(
   start: () => Promise<T>,
   { signal, timeoutMs }: CallLimits = {},
   stop?: Stop,
 ): Promise<T> {
-  requireSignal(signal);
-  if (timeoutMs !== undefined) requireMilliseconds(timeoutMs, 'timeoutMs');
-  const aborted = () => new ReeveError({ code: 'aborted' }, 'The call was aborted');
-  const stopped = stop?.error ?? aborted;
-  if (signal?.aborted === true) throw aborted();
-  if (stop?.signal.aborted === true) throw stopped();
-  const release: (() => void)[] = [];
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      if (signal !== undefined) release.push(onAbort(signal, () => reject(aborted())));
-      if (stop !== undefined) release.push(onAbort(stop.signal, () => reject(stopped())));
-      if (timeoutMs !== undefined && timeoutMs !== Number.POSITIVE_INFINITY)
-        release.push(rejectAfter(timeoutMs, reject));
-      start().then(resolve, reject);
-    });
-  } finally {
-    for (const one of release) one();
-  }
+  return new Promise<T>((resolve, reject) => {
+    requireSignal(signal);
+    if (timeoutMs !== undefined) requireMilliseconds(timeoutMs, 'timeoutMs');
+    if (signal?.aborted === true) throw abortedError();
+    if (stop?.signal.aborted === true) throw stop.error();
+    const release: (() => void)[] = [];
+    const succeed = (value: T) => {
+      for (const one of release.splice(0)) one();
+      resolve(value);
+    };
+    const fail = (error: unknown) => {
+      for (const one of release.splice(0)) one();
+      reject(error);
+    };
+    if (signal !== undefined) release.push(onAbort(signal, () => fail(abortedError())));
+    if (stop !== undefined) release.push(onAbort(stop.signal, () => fail(stop.error())));
+    if (timeoutMs !== undefined && timeoutMs !== Number.POSITIVE_INFINITY) release.push(rejectAfter(timeoutMs, fail));
+    start().then(succeed, fail);
+  });
+}
+
+function abortedError(): ReeveError {
+  return new ReeveError({ code: 'aborted' }, 'The call was aborted');
 }
 
 /** Returns a function that cancels the timer. */

@@ -34,12 +34,17 @@ interface Submission {
 
 type Ask = (call: number, request: ChildRequest) => void;
 
+interface PendingCall {
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: ReeveError) => void;
+}
+
 /** Implements `context.submit` by sending requests to the worker. */
 export class ChildSubmitter implements ChildCalls {
   readonly #attempt: SubmittingAttempt;
   readonly #ask: Ask;
   /** Calls that await a reply. After the attempt has finished, they never settle. */
-  readonly #pending = new Map<number, (answer: ChildAnswer) => void>();
+  readonly #pending = new Map<number, PendingCall>();
   #calls = 0;
   #children = 0;
 
@@ -61,14 +66,16 @@ export class ChildSubmitter implements ChildCalls {
     const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
     const name = typeof handler === 'string' ? handler : await checkedName(handler, payload);
     const options = typeof handler === 'string' ? given : mergeDefaults(handler.defaults, given);
-    const task = {
-      ...(copyAsJson(stringifyNonFinite(options)) as object),
-      handler: name,
-      payload: copyAsJson(payload),
-    };
+    const copied = Object.keys(options).length === 0 ? {} : (copyAsJson(stringifyNonFinite(options)) as object);
+    const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
     const ask = async (trace: TraceContext | undefined) => {
-      const optional = { ...(mark && { mark }), ...(trace && { trace }), ...(attached !== undefined && { attached }) };
-      const request = { do: 'submit', task, ...optional } as const;
+      const request = {
+        do: 'submit',
+        task,
+        ...(mark && { mark }),
+        ...(trace && { trace }),
+        ...(attached !== undefined && { attached }),
+      } as const;
       return [(await this.untilAborted(() => this.ask(request), { signal })) as ChildPlacement];
     };
     const [placement] = await submitTraced({ queues: [options.queue] }, ask);
@@ -83,21 +90,20 @@ export class ChildSubmitter implements ChildCalls {
     return withCallLimits(start, limits, { signal: this.#attempt.signal, error: parentStoppedError });
   }
 
-  async ask(request: ChildRequest): Promise<unknown> {
-    if (this.#attempt.ended) throw parentStoppedError();
-    this.#calls += 1;
-    const call = this.#calls;
-    const answer = await new Promise<ChildAnswer>((resolve) => {
-      this.#pending.set(call, resolve);
-      this.#ask(call, request);
+  ask(request: ChildRequest): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.#attempt.ended) throw parentStoppedError();
+      this.#calls += 1;
+      this.#pending.set(this.#calls, { resolve, reject });
+      this.#ask(this.#calls, request);
     });
-    if (answer.kind === 'done') return answer.value;
-    throw new ReeveError(answer.facts, answer.message);
   }
 
   onReply(call: number, answer: ChildAnswer): void {
-    this.#pending.get(call)?.(answer);
+    const pending = this.#pending.get(call);
     this.#pending.delete(call);
+    if (answer.kind === 'done') pending?.resolve(answer.value);
+    else pending?.reject(new ReeveError(answer.facts, answer.message));
   }
 
   #nextMark(key: string | undefined): ChildMark {

@@ -20,13 +20,19 @@ export interface SubmitBatch {
 }
 
 /** Calls `send` in a producer span, whose context is stored with the tasks. */
-export async function submitTraced<T extends { readonly taskId: string }>(
-  { queues }: SubmitBatch,
+export function submitTraced<T extends { readonly taskId: string }>(
+  batch: SubmitBatch,
   send: (trace: TraceContext | undefined) => Promise<readonly T[]>,
 ): Promise<readonly T[]> {
   const loading = tracing();
-  if (loading === undefined) return send(undefined);
-  const api = await loading;
+  return loading === undefined ? send(undefined) : loading.then((api) => submitInSpan(api, batch, send));
+}
+
+async function submitInSpan<T extends { readonly taskId: string }>(
+  api: Awaited<NonNullable<ReturnType<typeof tracing>>>,
+  { queues }: SubmitBatch,
+  send: (trace: TraceContext | undefined) => Promise<readonly T[]>,
+): Promise<readonly T[]> {
   const names = new Set(queues.map((queue = SPEC_DEFAULTS.queue) => queue));
   const [queue] = names.size === 1 ? names : [];
   const attributes = {

@@ -46,7 +46,7 @@ export default {
       'packages/*/*/test/**/*.test.ts',
       'apps/*/test/**/*.test.ts',
       'tools/test/**/*.test.ts',
-      'test/upgrade/**/*.test.ts',
+      'test/{bench,upgrade}/**/*.test.ts',
     ]),
     defineProject('simulation', ['test/simulation/**/*.test.ts'], [SOAK, REVERTS]),
     defineProject('smoke', SMOKE),

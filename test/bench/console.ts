@@ -3,7 +3,7 @@ import type { Overview, TaskGroups, TaskPage } from '@reeve/console/answers';
 import { connect, type TaskRequest } from '@reeve/sdk';
 import { eventually } from '@reeve/testkit';
 import { Fleet, type ServedConsole } from './fleet.ts';
-import { median } from './peer.ts';
+import { median } from './median.ts';
 
 /** The requests that the pages make, plus filters that scan every task. */
 const PATHS = [

@@ -1,6 +1,6 @@
 import { connect, type Reeve } from '@reeve/sdk';
 import { Fleet } from './fleet.ts';
-import { median } from './peer.ts';
+import { median } from './median.ts';
 import type { Measured } from './processes.ts';
 
 /**

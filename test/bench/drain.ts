@@ -9,7 +9,7 @@ const DRAIN_DEADLINE_MS = 120_000;
 const LOOK_MS = 25;
 
 /** The result of submitting a backlog and draining it with one worker. */
-export interface Drained {
+interface Drained {
   readonly submittedPerS: number;
   /** From the first finished task to the last. */
   readonly finishedPerS: number;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Ensemble, endTest, eventually, RawClient, startEnsemble } from '@reeve/testkit';
 import { apacheZooKeeper, type EngineKind, reeve } from './engine.ts';
-import { median } from './peer.ts';
+import { median } from './median.ts';
 
 const ATTEMPT_MS_MAX = 2_000;
 const ATTEMPT_PAUSE_MS = 5;

@@ -7,7 +7,7 @@ import { Layout, namespaceRoot } from '@reeve/tasks';
 import { temporaryDirectory } from '@reeve/testkit';
 import { countIn } from './child-counts.ts';
 import { Fleet } from './fleet.ts';
-import { median } from './peer.ts';
+import { median } from './median.ts';
 
 const SIZE = { masters: 1, slots: 1 };
 const BUSY = 'busy';

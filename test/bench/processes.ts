@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const cli = fileURLToPath(new URL('../../../bin/reeve.js', import.meta.url));
-/** Linux counts CPU time in hundredths of a second (USER_HZ). */
 const LOG_CHARACTERS_MAX = 16 * 1024;
+/** Linux counts CPU time in hundredths of a second (USER_HZ). */
 const TICK_S = 0.01;
 
 /** A benchmark process, with the CPU time and memory of its process tree. */
@@ -117,7 +117,8 @@ function readMemory(pid: number): { readonly ownMb: number; readonly sharedMb: n
   }
 }
 
-function cpuOf(pid: number): number {
+/** Returns the CPU seconds that a process has used, without its children. */
+export function cpuOf(pid: number): number {
   const fields = readStat(pid);
   return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) * TICK_S;
 }

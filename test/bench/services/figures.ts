@@ -1,4 +1,4 @@
-import { median } from '../peer.ts';
+import { median } from '../median.ts';
 
 const P99 = 0.99;
 

@@ -1,0 +1,113 @@
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { accepts, freePort } from '@reeve/testkit';
+import type { ProcessGroup } from './process-group.ts';
+import { type BenchTask, PAYLOAD, type Producer, RETRY_BACKOFF_MS, type System, type WorkerOptions } from './system.ts';
+
+/** The versions behind the published figures. */
+export const BULLMQ_PACKAGES = 'bullmq@6.7.0 ioredis@6.0.0';
+
+const QUEUE = 'bench';
+/** The default retention of a Reeve master. */
+const FINISHED_TASKS_KEPT = 100_000;
+
+/** The part of BullMQ that the benchmark uses. BullMQ is an optional install, so its own types are not available. */
+interface BullMq {
+  readonly Queue: new (name: string, options: object) => Queue;
+  readonly FlowProducer: new (options: object) => { add(flow: Flow): Promise<unknown>; close(): Promise<void> };
+  readonly Worker: new (name: string, run: (job: Job) => Promise<unknown>, options: object) => Startable;
+}
+
+interface Startable {
+  on(event: 'error', listener: () => void): this;
+  waitUntilReady(): Promise<unknown>;
+}
+
+interface Queue extends Startable {
+  add(name: string, data: object, options: object): Promise<unknown>;
+  addBulk(jobs: readonly object[]): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+interface Job {
+  readonly name: BenchTask['handler'];
+  readonly data: never;
+  readonly attemptsMade: number;
+}
+
+interface Flow {
+  readonly name: string;
+  readonly queueName: string;
+  readonly data: object;
+  readonly children: readonly Flow[] | undefined;
+}
+
+export function isBullMqInstalled(directory: string): boolean {
+  return existsSync(join(directory, 'node_modules/bullmq'));
+}
+
+/** BullMQ on a Redis that syncs every write before it replies, as Reeve does. */
+export class BullMqSystem implements System {
+  readonly #directory: string;
+
+  /** @param directory where BullMQ is installed */
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  async serve(group: ProcessGroup): Promise<string> {
+    const port = await freePort();
+    const durability = ['--dir', group.directory, '--appendonly', 'yes', '--appendfsync', 'always'];
+    group.spawn('server', ['redis-server', '--port', String(port), '--bind', '127.0.0.1', ...durability]);
+    await group.until('Redis', () => accepts(port));
+    return String(port);
+  }
+
+  async connect(port: string): Promise<Producer> {
+    const { Queue, FlowProducer } = this.#load();
+    const connection = toConnection(port);
+    const [queue, flows] = [new Queue(QUEUE, { connection }), new FlowProducer({ connection })];
+    await queue.waitUntilReady();
+    return {
+      add: (task) => queue.add(task.handler, task.payload, toOptions(task)),
+      addAll: (tasks) =>
+        queue.addBulk(tasks.map((task) => ({ name: task.handler, data: task.payload, opts: toOptions(task) }))),
+      fanOut: (count) => flows.add(toFlow(Array.from({ length: count }, () => toFlow()))),
+      chain: (length) => flows.add(Array.from({ length: length - 1 }).reduce<Flow>((last) => toFlow([last]), toFlow())),
+      close: () => Promise.all([queue.close(), flows.close()]),
+    };
+  }
+
+  async loadWorker({ address, concurrency, handlers }: WorkerOptions): Promise<() => Promise<unknown>> {
+    const { Worker } = this.#load();
+    const run = async ({ name, data, attemptsMade }: Job) =>
+      name === 'flaky' ? handlers.flaky(attemptsMade + 1) : handlers[name](data);
+    const options = {
+      connection: toConnection(address),
+      concurrency,
+      removeOnComplete: { count: FINISHED_TASKS_KEPT },
+    };
+    return () => new Worker(QUEUE, run, options).on('error', () => {}).waitUntilReady();
+  }
+
+  #load(): BullMq {
+    return createRequire(join(this.#directory, 'package.json'))('bullmq') as BullMq;
+  }
+}
+
+function toConnection(port: string): object {
+  return { host: '127.0.0.1', port: Number(port) };
+}
+
+function toFlow(children?: readonly Flow[]): Flow {
+  return { name: 'noop', queueName: QUEUE, data: PAYLOAD, children };
+}
+
+function toOptions({ isUrgent, hasRetry, unique, delayMs }: BenchTask): object {
+  // BullMQ starts jobs with a priority after all jobs without one.
+  if (isUrgent) return { lifo: true };
+  if (hasRetry) return { attempts: 2, backoff: RETRY_BACKOFF_MS };
+  if (unique !== undefined) return { deduplication: { id: unique } };
+  return delayMs === undefined ? {} : { delay: delayMs };
+}

@@ -1,0 +1,48 @@
+import { median } from '../median.ts';
+
+/** More is better only for a rate. */
+export type Unit = '/s' | 'ms' | 'MiB';
+
+/** The values of one workload, one per repetition. */
+export interface Row {
+  readonly name: string;
+  readonly unit: Unit;
+  /** One list per engine. */
+  readonly reeve: readonly (readonly number[])[];
+  readonly bullmq: readonly number[] | undefined;
+}
+
+/** Formats a Markdown table's header. */
+export function formatHeader(titles: readonly string[]): string {
+  return `${formatCells(titles)}\n|${'---|'.repeat(titles.length)}`;
+}
+
+export function formatCells(cells: readonly string[]): string {
+  return `| ${cells.join(' | ')} |`;
+}
+
+/** Formats BullMQ's median, then the median and the ratio of each engine. */
+export function formatRow({ name, unit, reeve, bullmq }: Row): string {
+  const own = reeve.flatMap((values) => [
+    formatValue(median(values), unit),
+    ...(bullmq === undefined ? [] : [formatRatio(values, bullmq, unit)]),
+  ]);
+  return formatCells([`\`${name}\``, ...(bullmq === undefined ? [] : [formatValue(median(bullmq), unit)]), ...own]);
+}
+
+/** Rounds to three significant digits, which is more than a second run would repeat. */
+export function formatValue(value: number, unit: Unit): string {
+  const digits = value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
+  return unit === '/s' ? `${digits}/s` : `${digits} ${unit}`;
+}
+
+/** The median of the paired ratios, and their range. Above 1 favours Reeve; a loss is bold. */
+function formatRatio(reeve: readonly number[], bullmq: readonly number[], unit: Unit): string {
+  const ratios = reeve.map((own, rep) => {
+    const other = bullmq[rep] ?? Number.NaN;
+    return unit === '/s' ? own / other : other / own;
+  });
+  const ratio = median(ratios).toFixed(2);
+  const range = ratios.length === 1 ? '' : ` (${Math.min(...ratios).toFixed(2)}–${Math.max(...ratios).toFixed(2)})`;
+  return `${Number(ratio) < 1 ? `**${ratio}**` : ratio}${range}`;
+}

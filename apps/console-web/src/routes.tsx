@@ -1,10 +1,12 @@
 import type { FunctionComponent, VNode } from 'preact';
 import type { IconName } from './components/icon.tsx';
+import { lazy } from './components/lazy.tsx';
 import { Empty } from './components/text.tsx';
 import { AccessPage } from './pages/access.tsx';
 import { ApiPage } from './pages/api.tsx';
 import { FailuresPage } from './pages/failures.tsx';
 import { FleetsPage } from './pages/fleets.tsx';
+import { HandlersPage } from './pages/handlers.tsx';
 import { MachinesPage } from './pages/machines.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { ProblemPage } from './pages/problem.tsx';
@@ -13,6 +15,14 @@ import { SchedulesPage } from './pages/schedules.tsx';
 import { TaskPage } from './pages/task.tsx';
 import { TasksPage } from './pages/tasks.tsx';
 import { WorkflowsPage } from './pages/workflows.tsx';
+
+const ChartsPage = lazy(async () => (await import('./pages/charts.tsx')).ChartsPage);
+const FleetPage = lazy(async () => (await import('./pages/fleet.tsx')).FleetPage);
+const HandlerPage = lazy(async () => (await import('./pages/handler.tsx')).HandlerPage);
+const QueuePage = lazy(async () => (await import('./pages/queue.tsx')).QueuePage);
+const SchedulePage = lazy(async () => (await import('./pages/schedule.tsx')).SchedulePage);
+const SubmitPage = lazy(async () => (await import('./pages/submit.tsx')).SubmitPage);
+const WorkerPage = lazy(async () => (await import('./pages/worker.tsx')).WorkerPage);
 
 /** A page in the navigation. */
 interface Section {
@@ -28,7 +38,10 @@ export const SECTIONS: readonly Section[] = [
   { href: '/', name: 'Overview', icon: 'overview', page: OverviewPage },
   { href: '/tasks', name: 'Tasks', icon: 'list', page: TasksPage },
   { href: '/failures', name: 'Failures', icon: 'warning', page: FailuresPage },
+  { href: '/charts', name: 'Charts', icon: 'chart', page: ChartsPage },
+  { href: '/submit', name: 'Submit', icon: 'plus', page: SubmitPage },
   { href: '/queues', name: 'Queues', icon: 'layers', page: QueuesPage, startsGroup: true },
+  { href: '/handlers', name: 'Handlers', icon: 'braces', page: HandlersPage },
   { href: '/schedules', name: 'Schedules', icon: 'delayed', page: SchedulesPage },
   { href: '/workflows', name: 'Workflows', icon: 'graph', page: WorkflowsPage },
   { href: '/machines', name: 'Machines', icon: 'server', page: MachinesPage, startsGroup: true },
@@ -47,6 +60,11 @@ interface DetailRoute {
 
 const DETAIL_ROUTES: readonly DetailRoute[] = [
   { prefix: '/tasks', render: (taskId) => <TaskPage key={taskId} taskId={taskId} /> },
+  { prefix: '/queues', render: (name) => <QueuePage key={name} name={name} /> },
+  { prefix: '/handlers', render: (name) => <HandlerPage key={name} name={name} /> },
+  { prefix: '/schedules', render: (name) => <SchedulePage key={name} name={name} /> },
+  { prefix: '/fleets', render: (name) => <FleetPage key={name} name={name} /> },
+  { prefix: '/workers', section: '/machines', render: (id) => <WorkerPage key={id} workerId={id} /> },
   { prefix: '/problems', section: '/calls', render: (code) => <ProblemPage code={code} /> },
 ];
 

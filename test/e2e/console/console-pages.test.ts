@@ -105,7 +105,7 @@ described('console pages', () => {
     const page = await open('/', { viewport: { width, height: 800 }, colorScheme, bypassCSP: true });
     for (const path of PAGES) {
       await page.goto(new URL(path, it.link).href);
-      await page.waitForSelector('main h1 ~ :is(table, .empty, ul, dl, section)');
+      await page.waitForSelector('main :is(h1, .page-header) ~ :is(table, .empty, ul, dl, section)');
       const findings = await findViolations(page);
       expect({ path, findings, overhang: await page.evaluate<number>(OVERFLOW) }).toEqual({
         path,
@@ -191,6 +191,25 @@ described('console pages', () => {
     const button = page.getByRole('button', { name: 'Retry' });
     expect(await button.getAttribute('aria-disabled')).toBe('true');
     expect(await button.getAttribute('title')).toContain('Requires the "operate" right');
+    await page.context().close();
+  });
+
+  test('give each sparkline a text alternative and a data table', async () => {
+    const page = await open('/failures', { bypassCSP: true });
+    const chart = page.locator('summary', {
+      has: page.getByRole('img', { name: /^\d+ failures, peaking at/ }),
+    });
+    await chart.first().press('Enter');
+    const table = page.getByRole('table', { name: /^\d+ failures/ });
+    await table
+      .getByRole('row', { name: /\d\d:\d\d \d+$/ })
+      .first()
+      .waitFor();
+    await table.getByRole('row', { name: 'Other intervals 0' }).waitFor();
+    expect(await findViolations(page)).toEqual([]);
+    await page.keyboard.press('Escape');
+    await table.waitFor({ state: 'detached' });
+    expect(new URL(page.url()).pathname).toBe('/failures');
     await page.context().close();
   });
 
@@ -292,26 +311,6 @@ described('console pages', () => {
     await page.keyboard.press('Enter');
     await page.getByText('No results for "resize-all"').waitFor();
     expect(new URL(page.url()).pathname).toBe('/queues');
-    await page.context().close();
-  });
-
-  test('give each chart a text alternative and a data table', async () => {
-    const page = await open('/failures', { bypassCSP: true });
-    await page.getByRole('link', { name: 'Overview', exact: true }).click();
-    const chart = page.locator('summary', {
-      has: page.getByRole('img', { name: /^Submitted: \d+ tasks in the last hour/ }),
-    });
-    await chart.press('Enter');
-    const table = page.getByRole('table', { name: /^Submitted: \d+ tasks/ });
-    await table
-      .getByRole('row', { name: /^\d\d:\d\d:\d\d \d+$/ })
-      .first()
-      .waitFor();
-    await table.getByRole('row', { name: 'Other intervals 0' }).waitFor();
-    expect(await findViolations(page)).toEqual([]);
-    await page.keyboard.press('Escape');
-    await table.waitFor({ state: 'detached' });
-    expect(new URL(page.url()).pathname).toBe('/');
     await page.context().close();
   });
 

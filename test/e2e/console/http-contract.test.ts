@@ -201,7 +201,7 @@ describe('fleets', () => {
   const readOnly = () => ({ headers: { authorization: `Bearer ${first.readOnlyKey}` } });
 
   test('scale and roll back by adding one audited revision, even if the request is repeated', async () => {
-    expect(await call('GET /fleets/images')).toMatchObject({ revision: 2, previous: 1, progress: { healthy: 1 } });
+    expect(await call('GET /fleets/images')).toMatchObject({ revision: 2, progress: { healthy: 1 } });
     for (const via of [first, second])
       expect(await call('POST /fleets/images/scale', { workers: { min: 1, max: 3 } }, { via })).toMatchObject({
         revision: 3,

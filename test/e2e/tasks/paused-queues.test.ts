@@ -140,6 +140,7 @@ describe('a paused queue', () => {
     await page.getByText('0 of 7').waitFor();
     await page.getByRole('button', { name: 'Undo' }).click();
     await page.getByText('0 of 7').waitFor({ state: 'detached' });
+    await page.getByRole('link', { name: 'mail', exact: true }).click();
     await page.getByRole('button', { name: 'Set latency threshold: queue mail' }).click();
     await page.getByLabel(/^Duration, such as/).fill('soon');
     await page.keyboard.press('Enter');

@@ -2,18 +2,19 @@ import type { Coordinators as Answer } from '@reeve/console/answers';
 import { useQuery } from '../data/use-query.ts';
 import { countText, numberText, sizeText } from './format.ts';
 import { type Column, Rows } from './rows.tsx';
+import { StatusBadge } from './status.tsx';
 
 const STATUS_LABELS = {
-  whole: '✓ healthy',
-  degraded: '✕ degraded',
-  no_quorum: '✕ no quorum: writes are unavailable',
+  whole: 'healthy',
+  degraded: 'degraded',
+  no_quorum: 'no quorum: no writes',
 } as const;
 
 const COLUMNS: readonly Column<Answer['members'][number]>[] = [
   { head: 'Coordinator', is: 'name', cell: ({ address }) => address },
   {
     head: 'Role',
-    cell: ({ role }) => (role === 'leader' ? '✓ leader' : role === 'standalone' ? '✓ standalone' : (role ?? '–')),
+    cell: ({ role }) => role ?? '–',
   },
   { head: 'Lag', is: 'number', cell: ({ behind }) => (behind === undefined ? '–' : numberText(behind)) },
   {
@@ -33,7 +34,7 @@ export function Coordinators() {
   return (
     <section aria-labelledby="coordinators">
       <h2 id="coordinators">
-        Coordinators <span class="count">{STATUS_LABELS[status]}</span>
+        Coordinators <StatusBadge is={status === 'whole' ? 'succeeded' : 'failed'} word={STATUS_LABELS[status]} />
       </h2>
       <Rows columns={COLUMNS} rows={members} keyOf={({ address }) => address} />
     </section>

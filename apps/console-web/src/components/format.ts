@@ -23,6 +23,7 @@ export function countText(count: number, noun: string): string {
 
 export function rateText(perSecond: number): string {
   if (perSecond === 0) return '0';
+  if (perSecond < 0.05) return '<0.1';
   return perSecond < 10 ? perSecond.toFixed(1) : exact.format(Math.round(perSecond));
 }
 

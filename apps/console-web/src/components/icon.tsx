@@ -14,6 +14,7 @@ const PATHS = {
   expired: 'M3.5 1.75h9M3.5 14.25h9M4.75 1.75v2.75l6.5 7v2.75M11.25 1.75v2.75l-6.5 7v2.75',
   pending: RING,
   skipped: 'M3.5 3.5v9L9.75 8zM12.5 3.5v9',
+  paused: `${RING}M6.5 5.75v4.5M9.5 5.75v4.5`,
   signal: 'M9 1.75L3.25 9h4.25L7 14.25L12.75 7H8.5z',
   warning: 'M8 2l6.5 11.5h-13zM8 6.5v3M8 11.5v.05',
   chevron: 'M6 3.5L10.5 8L6 12.5',

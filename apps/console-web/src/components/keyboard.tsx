@@ -16,7 +16,9 @@ const PAGES: Readonly<Record<string, string>> = {
   n: '/',
   t: '/tasks',
   f: '/failures',
+  c: '/charts',
   q: '/queues',
+  h: '/handlers',
   s: '/schedules',
   w: '/workflows',
   m: '/machines',
@@ -25,7 +27,10 @@ const PAGES: Readonly<Record<string, string>> = {
 const SHORTCUTS = [
   ['/', 'Search'],
   ['Ctrl+V', 'Open the task whose id is on the clipboard'],
-  ['g then o, t, f, q, s, w, m', 'Go to Overview, Tasks, Failures, Queues, Schedules, Workflows, Machines'],
+  [
+    'g then o, t, f, c, q, h, s, w, m',
+    'Go to Overview, Tasks, Failures, Charts, Queues, Handlers, Schedules, Workflows, Machines',
+  ],
   ['j, k', 'Next row, previous row'],
   ['Enter', 'Open the row'],
   ['x', 'Select the row'],

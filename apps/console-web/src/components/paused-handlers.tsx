@@ -1,15 +1,22 @@
 import type { HandlerSummary, TaskGroups } from '@reeve/console/answers';
-import { tasksHref } from '../data/address.ts';
 import { changeHandler } from '../data/handler-changes.ts';
 import { useQuery } from '../data/use-query.ts';
-import { holdText, numberText } from './format.ts';
+import { countText, holdText, numberText } from './format.ts';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
+import { HandlerLink } from './name-links.tsx';
 import { shellWord } from './shell-word.ts';
+import { StatusBadge } from './status.tsx';
 
 interface Props {
   readonly handler: Pick<HandlerSummary, 'handler' | 'paused'>;
   /** Opens the confirmation dialog. */
   readonly onConfirm: () => void;
+}
+
+export function HandlerStatus({ handler: { paused, workers } }: { readonly handler: HandlerSummary }) {
+  if (paused) return <StatusBadge is="paused" word="Paused" />;
+  if (workers === 0) return <StatusBadge is="warning" word="No workers" />;
+  return <StatusBadge is="succeeded" word={countText(workers, 'worker')} />;
 }
 
 /** Pauses or resumes a handler. */
@@ -61,9 +68,7 @@ export function PausedHandlers({ handlers }: { readonly handlers: readonly Handl
           <li key={handler.handler}>
             <header>
               <h3>
-                <a class="row-link" href={tasksHref({ handler: handler.handler, state: ['waiting'] })}>
-                  {handler.handler}
-                </a>
+                <HandlerLink name={handler.handler} isRowLink />
               </h3>
               <span>{handler.paused && holdText('Paused', handler.paused)}</span>
               <div class="row-actions">

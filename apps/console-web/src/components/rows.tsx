@@ -1,4 +1,8 @@
 import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { numberText } from './format.ts';
+
+const ROWS_PER_STEP = 100;
 
 /** A table column. On small screens its heading is shown beside each value. */
 export interface Column<Row> {
@@ -45,5 +49,22 @@ export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
         ))}
       </tbody>
     </table>
+  );
+}
+
+/** A table that shows its rows a hundred at a time. */
+export function LongRows<Row>({ rows, ...rest }: Props<Row>) {
+  const [shown, setShown] = useState(ROWS_PER_STEP);
+  return (
+    <>
+      <Rows {...rest} rows={rows.slice(0, shown)} />
+      {rows.length > shown && (
+        <p class="bar">
+          <button type="button" class="secondary" onClick={() => setShown(shown + ROWS_PER_STEP)}>
+            Show more ({numberText(rows.length - shown)} left)
+          </button>
+        </p>
+      )}
+    </>
   );
 }

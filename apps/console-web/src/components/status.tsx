@@ -2,8 +2,17 @@ import type { TaskSummary } from '@reeve/console/answers';
 import { durationText } from './format.ts';
 import { Icon, type IconName } from './icon.tsx';
 
-/** The status of a task or a step. A waiting task is ready, delayed, retrying or sleeping. */
-export type Status = TaskSummary['state'] | 'ready' | 'delayed' | 'retrying' | 'sleeping' | 'open' | 'skipped';
+/** The status of a task, a step or a resource. A waiting task is ready, delayed, retrying or sleeping. */
+export type Status =
+  | TaskSummary['state']
+  | 'ready'
+  | 'delayed'
+  | 'retrying'
+  | 'sleeping'
+  | 'open'
+  | 'skipped'
+  | 'paused'
+  | 'warning';
 
 function iconOf(status: Status): IconName {
   if (status === 'waiting') return 'ready';

@@ -20,6 +20,14 @@ export function navigate(href: string, how: 'push' | 'replace' = 'push'): void {
   if (how === 'push') scrollTo(0, 0);
 }
 
+/** Changes one parameter of the current URL. An empty value removes it. */
+export function setQueryParameter(name: string, value: string): void {
+  const query = new URLSearchParams(address.value.query);
+  if (value === '') query.delete(name);
+  else query.set(name, value);
+  navigate(`${address.value.path}?${query}`, 'replace');
+}
+
 /** Handles internal links without a page load. */
 export function followLinks(): void {
   addEventListener('popstate', () => address.set(read()));

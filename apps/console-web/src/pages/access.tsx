@@ -4,6 +4,7 @@ import { FormDialog } from '../components/form-dialog.tsx';
 import { GuardedButton } from '../components/guarded-button.tsx';
 import { NewToken } from '../components/new-token.tsx';
 import { type Column, Rows } from '../components/rows.tsx';
+import { StatusIcon } from '../components/status.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../components/text.tsx';
 import { remove } from '../data/api.ts';
 import { authState, missingRight } from '../data/session.ts';
@@ -79,7 +80,7 @@ function renderExpiry({ expiresAt }: TokenSummary) {
   if (expiresAt > Date.now()) return <Time at={expiresAt} />;
   return (
     <span class="danger">
-      ✕ expired <Time at={expiresAt} />
+      <StatusIcon is="expired" /> expired <Time at={expiresAt} />
     </span>
   );
 }

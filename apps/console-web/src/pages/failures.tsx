@@ -134,6 +134,14 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         </p>
         <p class="detail">
           {error.code}
+          {handler !== undefined && (
+            <>
+              {' · '}
+              <a href={`/handlers/${encodeURIComponent(handler)}`} aria-label={`View handler ${handler}`}>
+                View handler
+              </a>
+            </>
+          )}
           {firstAt !== undefined && lastAt !== undefined && (
             <>
               {' · '}

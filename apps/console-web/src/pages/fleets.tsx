@@ -1,34 +1,60 @@
+import { FleetStatus, type FleetSummary, formatRelease, RolloutProgress } from '../components/fleet-status.tsx';
 import { countText } from '../components/format.ts';
-import { Copyable, Empty, Loading, Time } from '../components/text.tsx';
+import { FleetLink } from '../components/name-links.tsx';
+import { Pending } from '../components/pending.tsx';
+import { type Column, LongRows } from '../components/rows.tsx';
+import { Section } from '../components/section.tsx';
+import { StatusBadge } from '../components/status.tsx';
+import { Copyable, Empty, Time } from '../components/text.tsx';
 import { useQuery } from '../data/use-query.ts';
 
-interface Fleets {
-  readonly fleets: readonly Fleet[];
-  readonly hosts: readonly Host[];
-}
-
-interface Fleet {
-  readonly name: string;
-  readonly revision: number;
+interface Fleet extends FleetSummary {
   readonly at: number;
-  readonly good?: number;
-  readonly problem?: string;
-  readonly spec: { readonly release?: string };
 }
 
 interface Host {
   readonly host: string;
-  readonly agent?: { readonly workers?: readonly { readonly fleet: string; readonly phase: string }[] };
+  readonly agent?: { readonly platform: string; readonly node: string; readonly workers: readonly unknown[] };
   readonly drain?: { readonly since: number };
+}
+
+const FLEET_COLUMNS: readonly Column<Fleet>[] = [
+  {
+    head: 'Fleet',
+    is: 'name',
+    cell: ({ name, problem }) => (
+      <>
+        <FleetLink name={name} isRowLink />
+        {problem && <span class="subtext wrapped">{problem.split('\n')[0]}</span>}
+      </>
+    ),
+  },
+  { head: 'Status', cell: (fleet) => <FleetStatus fleet={fleet} /> },
+  { head: 'Workers', cell: ({ progress }) => <RolloutProgress of={progress} /> },
+  { head: 'Release', cell: ({ spec }) => formatRelease(spec) },
+  { head: 'Revision', is: 'number', cell: ({ revision }) => revision },
+  { head: 'Deployed', is: 'number', cell: ({ at }) => <Time at={at} /> },
+];
+
+const HOST_COLUMNS: readonly Column<Host>[] = [
+  { head: 'Host', is: 'name', cell: ({ host }) => host },
+  { head: 'Status', cell: renderHostStatus },
+  { head: 'Platform', cell: ({ agent }) => (agent ? `${agent.platform}, Node.js ${agent.node}` : '–') },
+  { head: 'Workers', is: 'number', cell: ({ agent }) => agent?.workers.length ?? '–' },
+];
+
+function renderHostStatus({ agent, drain }: Host) {
+  if (drain) return <StatusBadge is="paused" word={agent ? 'drained' : 'drained, no agent'} />;
+  return agent ? <StatusBadge is="succeeded" word="online" /> : <StatusBadge is="failed" word="agent offline" />;
 }
 
 /** Fleets, their releases and their hosts. */
 export function FleetsPage() {
-  const { data, loadError } = useQuery<Fleets>('/fleets');
-  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
+  const { data, loadError } = useQuery<{ readonly fleets: readonly Fleet[]; readonly hosts: readonly Host[] }>(
+    '/fleets',
+  );
+  if (data === undefined) return <Pending error={loadError} />;
   const { fleets, hosts } = data;
-  const workersOf = (name: string) =>
-    hosts.flatMap(({ agent }) => agent?.workers ?? []).filter(({ fleet }) => fleet === name);
   return (
     <>
       <h1>{fleets.length === 0 ? 'Fleets' : countText(fleets.length, 'fleet')}</h1>
@@ -38,56 +64,12 @@ export function FleetsPage() {
           <Copyable text="reeve fleet apply fleet.yaml" />
         </Empty>
       ) : (
-        <table class="rows">
-          <thead>
-            <tr>
-              <th scope="col">Fleet</th>
-              <th scope="col" class="number">
-                Workers
-              </th>
-              <th scope="col" class="number">
-                Revision
-              </th>
-              <th scope="col">Release</th>
-              <th scope="col">Deployed</th>
-              <th scope="col">Status</th>
-            </tr>
-          </thead>
-          <tbody>
-            {fleets.map(({ name, revision, at, good, problem, spec }) => (
-              <tr key={name}>
-                <th scope="row">{name}</th>
-                <td class="number" data-name="Workers">
-                  {workersOf(name).length}
-                </td>
-                <td class="number" data-name="Revision">
-                  {revision}
-                </td>
-                <td data-name="Release">{spec.release?.slice(0, 12) ?? 'local files'}</td>
-                <td data-name="Deployed">
-                  <Time at={at} />
-                </td>
-                <td data-name="Status">
-                  {problem === undefined ? (good === revision ? '✓ healthy' : '↻ rolling out') : `✕ ${problem}`}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+        <LongRows columns={FLEET_COLUMNS} rows={fleets} keyOf={({ name }) => name} />
       )}
       {hosts.length > 0 && (
-        <section aria-labelledby="hosts">
-          <h2 id="hosts">Hosts</h2>
-          <ul class="plain-list">
-            {hosts.map(({ host, agent, drain }) => (
-              <li key={host}>
-                <strong>{host}</strong>{' '}
-                {agent === undefined ? 'agent offline' : countText(agent.workers?.length ?? 0, 'worker')}
-                {drain && ', drained'}
-              </li>
-            ))}
-          </ul>
-        </section>
+        <Section title="Hosts">
+          <LongRows columns={HOST_COLUMNS} rows={hosts} keyOf={({ host }) => host} />
+        </Section>
       )}
     </>
   );

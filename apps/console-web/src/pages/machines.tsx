@@ -1,11 +1,14 @@
 import type { HostSettings, TaskGroups } from '@reeve/console/answers';
 import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
+import { NOTICE_QUEUE } from '@reeve/tasks/queue-name';
 import { useState } from 'preact/hooks';
 import { Coordinators } from '../components/coordinators.tsx';
 import { DrainButton, DrainDialog, type Draining } from '../components/drain-button.tsx';
 import { countText, holdText } from '../components/format.ts';
 import { type Column, Rows } from '../components/rows.tsx';
+import { StatusBadge, StatusIcon } from '../components/status.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../components/text.tsx';
+import { useRunningTasks, useWorkers, WorkerTable } from '../components/worker-table.tsx';
 import { tasksHref } from '../data/address.ts';
 import { useQuery } from '../data/use-query.ts';
 
@@ -22,11 +25,11 @@ interface KnownHost extends HostSettings {
 
 /** Hosts with their workers, followed by masters and coordinators. */
 export function MachinesPage() {
-  const { data, loadError } = useQuery<{ readonly workers: readonly WorkerSummary[] }>('/workers');
+  const { data, loadError } = useWorkers();
   const { data: masters } = useQuery<{ readonly masters: readonly MasterSummary[] }>('/masters');
   const { data: fleets } = useQuery<{ readonly hosts: readonly KnownHost[] }>('/fleets');
   const [draining, setDraining] = useState<Draining>();
-  const { data: running } = useQuery<TaskGroups>('/tasks/groups?state=running&by=worker,handler,command');
+  const running = useRunningTasks();
   const { data: failed } = useQuery<TaskGroups>('/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host');
   if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
   const hosts = groupByHost(data.workers, fleets?.hosts ?? []);
@@ -47,14 +50,14 @@ export function MachinesPage() {
           <Copyable text="reeve worker --commands" />
         </Empty>
       )}
-      <DisconnectedWorkers running={running?.groups ?? []} workers={data.workers} />
+      <DisconnectedWorkers running={running} workers={data.workers} />
       <ul class="cards">
         {hosts.map((host) => (
           <HostCard
             key={host.host}
             host={host}
             onDrain={() => confirmDrain(host)}
-            running={running?.groups ?? []}
+            running={running}
             failed={failed?.groups.find((group) => group.host === host.host)?.tasks ?? 0}
           />
         ))}
@@ -78,7 +81,7 @@ function DisconnectedWorkers({
   const tasks = lost.reduce((sum, group) => sum + group.tasks, 0);
   return (
     <p class="error-text">
-      ✕ {names.slice(0, 5).join(', ')} {names.length > 5 && `and ${names.length - 5} others `}
+      <StatusIcon is="failed" /> {names.slice(0, 5).join(', ')} {names.length > 5 && `and ${names.length - 5} others `}
       disconnected. Reassigning {countText(tasks, 'task')}.
     </p>
   );
@@ -94,8 +97,10 @@ function groupByHost(workers: readonly WorkerSummary[], known: readonly KnownHos
   return names.map((host) => {
     const drain = drains.get(host);
     const here = workers.filter(({ record }) => (record?.host ?? UNKNOWN) === host);
-    const slots = here.reduce((sum, { record }) => sum + (record?.slots ?? 0), 0);
-    const busy = here.reduce((sum, { assigned }) => sum + assigned, 0);
+    // A console's notification worker offers no capacity for tasks.
+    const counted = here.filter(({ record }) => record?.queues.some((queue) => queue !== NOTICE_QUEUE) ?? true);
+    const slots = counted.reduce((sum, { record }) => sum + (record?.slots ?? 0), 0);
+    const busy = counted.reduce((sum, { assigned }) => sum + assigned, 0);
     return { host, workers: here, slots, busy, ...(drain && { drain }) };
   });
 }
@@ -129,7 +134,7 @@ function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
         </span>
         {failed > 0 && (
           <a href={tasksHref({ state: ['failed', 'lost'], host, finishedSince: '24h' })} class="danger">
-            ✕ <Count of={failed} /> failed here in 24 hours
+            <StatusIcon is="failed" /> <Count of={failed} /> failed here in 24 hours
           </a>
         )}
         {host !== UNKNOWN && (
@@ -139,58 +144,19 @@ function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
         )}
       </header>
       {drain && <p class="message">{holdText('Drained', drain)}</p>}
-      {workers.length > 0 && (
-        <Rows columns={workerColumns(running)} rows={workers} keyOf={({ workerId }) => workerId} />
-      )}
+      {workers.length > 0 && <WorkerTable workers={workers} running={running} />}
     </li>
-  );
-}
-
-function workerColumns(running: HostProps['running']): readonly Column<WorkerSummary>[] {
-  return [
-    { head: 'Worker', is: 'name', cell: renderName },
-    { head: 'Slots', cell: renderSlots },
-    {
-      head: 'Running',
-      cell: ({ workerId }) =>
-        running
-          .filter(({ worker }) => worker === workerId)
-          .map(({ handler, command, tasks }) => `${handler ?? `$ ${command}`} ${tasks}`)
-          .join(' · ') || '–',
-    },
-    { head: 'Queues', cell: ({ record }) => record?.queues.join(', ') },
-    { head: 'Started', cell: ({ record }) => record && <Time at={record.startedAt} /> },
-  ];
-}
-
-function renderName({ workerId, record, problem, drain }: WorkerSummary) {
-  return (
-    <>
-      <a class="row-link" href={tasksHref({ worker: workerId })}>
-        {workerId}
-      </a>
-      {record?.labels.release && <span class="subtext">release {record.labels.release}</span>}
-      {record?.phase === 'draining' && <span class="subtext">{drain ? 'draining' : 'shutting down'}</span>}
-      {problem && <span class="subtext">{problem}</span>}
-    </>
-  );
-}
-
-function renderSlots({ record, assigned }: WorkerSummary) {
-  const slots = record?.slots ?? 0;
-  const busy = Math.min(assigned, slots);
-  return (
-    <>
-      <meter min={0} max={Math.max(1, slots)} value={busy} aria-label={`${assigned} of ${slots} slots`} /> {busy}/
-      {slots}
-      {assigned > slots && <span class="detail"> +{assigned - slots} queued</span>}
-    </>
   );
 }
 
 const MASTER_COLUMNS: readonly Column<MasterSummary>[] = [
   { head: 'Master', is: 'name', cell: ({ masterId }) => masterId },
-  { head: 'Role', cell: ({ role }) => (role === 'primary' ? '✓ primary' : 'standby') },
+  {
+    head: 'Role',
+    cell: ({ role }) => (
+      <StatusBadge is={role === 'primary' ? 'succeeded' : 'open'} word={role === 'primary' ? 'primary' : 'standby'} />
+    ),
+  },
   { head: 'Host', cell: ({ host }) => host },
   { head: 'Since', cell: ({ since }) => <Time at={since} /> },
 ];

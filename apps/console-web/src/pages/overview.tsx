@@ -1,21 +1,20 @@
 import type { Overview, Problem, QueueSummary } from '@reeve/console/answers';
 import { pendingChange } from '../components/change-dialog.tsx';
-import { Chart } from '../components/chart.tsx';
+import { ChartsSection, useRange, useStatistics } from '../components/charts/statistics.tsx';
 import { Completeness } from '../components/completeness.tsx';
-import { countText, durationText, numberText, rateText } from '../components/format.ts';
+import { countText, numberText, rateText } from '../components/format.ts';
 import { GuardedButton } from '../components/guarded-button.tsx';
 import { Icon } from '../components/icon.tsx';
 import { PauseButton } from '../components/queue-buttons.tsx';
+import { QUEUE_COLUMNS } from '../components/queue-table.tsx';
 import { type Column, Rows } from '../components/rows.tsx';
-import { Copyable, Count, Empty, Loading, Since, Time } from '../components/text.tsx';
+import { Copyable, Count, Empty, Loading, Time } from '../components/text.tsx';
 import { type Filter, tasksHref } from '../data/address.ts';
 import { canDismiss, type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../data/dismissed-problems.ts';
 import { overview } from '../data/live.ts';
 import { persistentStore, useStore } from '../data/store.ts';
 
 const QUEUES_SHOWN = 20;
-const MINUTE_MS = 60_000;
-const TEN_SECONDS_MS = 10_000;
 
 /** Dismissed problems, as JSON because local storage holds only strings. */
 const dismissed = persistentStore<string>('aside', '{}');
@@ -51,7 +50,7 @@ export function OverviewPage() {
           </button>
         </p>
       )}
-      {tasks === 0 ? <FirstSteps /> : <LastHour now={now} />}
+      {tasks === 0 ? <FirstSteps /> : <Activity />}
       <Completeness of={{ completeTo: now.completeTo }} />
       <Queues queues={now.queues} />
     </>
@@ -144,101 +143,35 @@ function ClusterSummary({ now, isHealthy }: { readonly now: Overview; readonly i
   );
 }
 
-/** The chart's minutes are counted back from the end of the current ten-second interval. */
-function startOfHour(at: number): number {
-  return (Math.floor(at / TEN_SECONDS_MS) + 1) * TEN_SECONDS_MS - 60 * MINUTE_MS;
-}
-
-function LastHour({ now }: { readonly now: Overview }) {
-  const { submitted, succeeded, failed } = now.perMinute;
-  const lines = [
-    ['Submitted', submitted, 'plain'],
-    ['Succeeded', succeeded, 'ok'],
-    ['Failed', failed, 'bad'],
-  ] as const;
+function Activity() {
   return (
-    <section aria-labelledby="hour">
-      <h2 id="hour">Last hour</h2>
-      <dl class="hour">
-        {lines.map(([name, values, tone]) => {
-          const sum = values.reduce((all, count) => all + count, 0);
-          return (
-            <div key={name}>
-              <dt>{name}</dt>
-              <dd>
-                <strong>
-                  <Count of={sum} />
-                </strong>
-                <Chart
-                  values={values}
-                  name={name}
-                  from={startOfHour(now.at)}
-                  stepMs={MINUTE_MS}
-                  tone={tone}
-                  text={`${name}: ${countText(sum, 'task')} in the last hour, peaking at ${numberText(Math.max(...values))} per minute`}
-                />
-              </dd>
-            </div>
-          );
-        })}
-      </dl>
-    </section>
+    <ChartsSection statistics={useStatistics({})} show={['throughput', 'failures', 'backlog']}>
+      <a href={`/charts?range=${encodeURIComponent(useRange())}`}>All charts</a>
+    </ChartsSection>
   );
 }
 
-/** Describes a queue's backlog, extrapolating from the rates of the last minute. */
-export function describeBacklog(queue: QueueSummary): string {
-  const { ready, paused, submittedPerSecond, succeededPerSecond, failedPerSecond } = queue;
-  if (paused !== undefined) return 'Paused';
-  if (ready === 0) return '✓ Empty';
-  const gain = succeededPerSecond + failedPerSecond - submittedPerSecond;
-  if (succeededPerSecond + failedPerSecond === 0) return 'Stalled';
-  if (gain <= 0) return gain > -0.1 ? 'Steady' : `Growing by ${rateText(-gain)}/s`;
-  return `Clears in ${durationText((ready / gain) * 1_000)}`;
-}
-
-const QUEUE_COLUMNS: readonly Column<QueueSummary>[] = [
-  {
-    head: 'Queue',
-    is: 'name',
-    cell: ({ queue }) => (
-      <a class="row-link" href={tasksHref({ state: ['waiting', 'running'], queue })}>
-        {queue}
-      </a>
-    ),
-  },
-  { head: 'Ready', is: 'number', cell: ({ ready }) => <Count of={ready} /> },
-  {
-    head: 'Running',
-    is: 'number',
-    cell: ({ running, limit }) => (
-      <>
-        <Count of={running} />
-        {limit !== undefined && ` of ${limit}`}
-      </>
-    ),
-  },
-  {
-    head: 'Oldest',
-    is: 'number',
-    cell: ({ readySince }) => (readySince === undefined ? '–' : <Since at={readySince} />),
-  },
+const COLUMNS: readonly Column<QueueSummary>[] = [
+  ...QUEUE_COLUMNS,
   { head: 'Submitted/s', is: 'number', cell: ({ submittedPerSecond }) => rateText(submittedPerSecond) },
   { head: 'Succeeded/s', is: 'number', cell: ({ succeededPerSecond }) => rateText(succeededPerSecond) },
-  { head: 'Backlog', cell: describeBacklog },
+  { head: 'Failed/s', is: 'number', cell: ({ failedPerSecond }) => rateText(failedPerSecond) },
   { head: 'Actions', is: 'actions', cell: (queue) => <PauseButton queue={queue} /> },
 ];
 
 function Queues({ queues }: { readonly queues: readonly QueueSummary[] }) {
-  const shown = queues.filter(({ waiting, running, paused }) => waiting + running > 0 || paused);
+  const isActive = ({ waiting, running, paused }: QueueSummary) => waiting + running > 0 || paused !== undefined;
+  // Active queues take the available rows first, but keep their order, so that rows do not jump around.
+  const chosen = new Set(queues.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a))).slice(0, QUEUES_SHOWN));
+  const shown = queues.filter((queue) => chosen.has(queue));
   if (shown.length === 0) return null;
   return (
     <section aria-labelledby="queues">
       <h2 id="queues">Queues</h2>
-      <Rows columns={QUEUE_COLUMNS} rows={shown.slice(0, QUEUES_SHOWN)} keyOf={({ queue }) => queue} />
-      {shown.length > QUEUES_SHOWN && (
+      <Rows columns={COLUMNS} rows={shown} keyOf={({ queue }) => queue} />
+      {queues.length > shown.length && (
         <p class="detail">
-          <a href="/queues">{numberText(shown.length - QUEUES_SHOWN)} more</a>
+          <a href="/queues">{numberText(queues.length - shown.length)} more</a>
         </p>
       )}
     </section>
@@ -250,6 +183,11 @@ function FirstSteps() {
     <Empty title="No tasks yet">
       <p>Submit your first task from a terminal:</p>
       <Copyable text="reeve submit -- echo hello" />
+      <p>
+        <a class="button" href="/submit">
+          Submit task
+        </a>
+      </p>
     </Empty>
   );
 }

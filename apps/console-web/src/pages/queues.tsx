@@ -1,39 +1,53 @@
-import type { Overview } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
-import { countText, durationText, holdText, numberText, rateText } from '../components/format.ts';
+import type { Overview, QueueSummary } from '@reeve/console/answers';
+import type { StatisticsSummary } from '@reeve/console/statistics-answers';
+import { RangePicker, useRange, useStatistics } from '../components/charts/statistics.tsx';
+import { buildSummaryColumns, NO_TASKS } from '../components/charts/statistics-table.tsx';
+import { countText } from '../components/format.ts';
 import { LimitedKeys } from '../components/limited-keys.tsx';
-import { LatencyThresholdButton, LimitButton, PauseButton } from '../components/queue-buttons.tsx';
-import { Count, Empty, Loading, Since } from '../components/text.tsx';
-import { tasksHref } from '../data/address.ts';
+import { PageHeader } from '../components/page-header.tsx';
+import { LimitButton, PauseButton } from '../components/queue-buttons.tsx';
+import { QUEUE_COLUMNS } from '../components/queue-table.tsx';
+import { type Column, LongRows } from '../components/rows.tsx';
+import { Section } from '../components/section.tsx';
+import { Count, Empty, Loading } from '../components/text.tsx';
 import { overview } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
-import { describeBacklog } from './overview.tsx';
 
-const SHOWN = 100;
+type Row = QueueSummary & StatisticsSummary;
 
-/** Queues with their backlog, rates and settings. */
+const SUMMARY_HEADS = ['Succeeded', 'Failed', 'Wait p95'];
+
+/** Queues with their backlog and recent outcomes, followed by the limits that span queues. */
 export function QueuesPage() {
   const now = useStore(overview);
-  const [shown, setShown] = useState(SHOWN);
+  const range = useRange();
+  const totals = new Map(useStatistics({ by: 'queue' }).data?.groups.map((group) => [group.queue, group]));
   if (now === undefined) return <Loading />;
+  const rows = now.queues.map((queue): Row => ({ ...(totals.get(queue.queue) ?? NO_TASKS), ...queue }));
+  const columns: readonly Column<Row>[] = [
+    ...QUEUE_COLUMNS,
+    { head: 'Workers', is: 'number', cell: ({ workers }) => <Count of={workers} /> },
+    ...buildSummaryColumns<Row>(range, ({ queue }) => ({ queue })).filter(({ head }) => SUMMARY_HEADS.includes(head)),
+    {
+      head: 'Actions',
+      is: 'actions',
+      cell: (queue) => (
+        <>
+          <LimitButton queue={queue} />
+          <PauseButton queue={queue} />
+        </>
+      ),
+    },
+  ];
   return (
     <>
-      <h1>{countText(now.queues.length, 'queue')}</h1>
-      {now.queues.length === 0 ? (
-        <Empty title="No waiting or running tasks" />
+      <PageHeader title={countText(rows.length, 'queue')}>
+        <RangePicker />
+      </PageHeader>
+      {rows.length === 0 ? (
+        <Empty title="No queues yet">A queue appears once it has a worker, a task or a setting.</Empty>
       ) : (
-        <ul class="cards">
-          {now.queues.slice(0, shown).map((queue) => (
-            <Queue key={queue.queue} queue={queue} />
-          ))}
-        </ul>
-      )}
-      {now.queues.length > shown && (
-        <p>
-          <button type="button" class="secondary" onClick={() => setShown(now.queues.length)}>
-            Show {numberText(now.queues.length - shown)} more
-          </button>
-        </p>
+        <LongRows columns={columns} rows={rows} keyOf={({ queue }) => queue} />
       )}
       <Reasons reasons={now.reasons} />
       <LimitedKeys />
@@ -41,61 +55,17 @@ export function QueuesPage() {
   );
 }
 
-function Queue({ queue }: { readonly queue: Overview['queues'][number] }) {
-  const { queue: name, paused, ready, delayed, running, limit, lateMs, readySince } = queue;
-  const facts = [
-    ['Ready', <Count key="r" of={ready} />],
-    ['Delayed', <Count key="l" of={delayed} />],
-    ['Running', limit === undefined ? <Count key="n" of={running} /> : `${running} of ${limit}`],
-    ['Oldest', readySince === undefined ? '–' : <Since key="s" at={readySince} />],
-    ['Submitted', `${rateText(queue.submittedPerSecond)}/s`],
-    ['Succeeded', `${rateText(queue.succeededPerSecond)}/s`],
-    ['Failed', `${rateText(queue.failedPerSecond)}/s`],
-    ['Backlog', describeBacklog(queue)],
-    ...(lateMs === undefined ? [] : [['Latency threshold', durationText(lateMs)] as const]),
-  ] as const;
-  return (
-    <li>
-      <header>
-        <h2>
-          <a class="row-link" href={tasksHref({ queue: name, state: ['waiting', 'running'] })}>
-            {name}
-          </a>
-        </h2>
-        <div class="row-actions">
-          <LimitButton queue={queue} />
-          <LatencyThresholdButton queue={queue} />
-          <PauseButton queue={queue} />
-        </div>
-      </header>
-      {paused && <p class="message">{holdText('Paused', paused)}</p>}
-      <dl class="facts">
-        {facts.map(([fact, value]) => (
-          <div key={fact}>
-            <dt>{fact}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-      </dl>
-    </li>
-  );
-}
-
 function Reasons({ reasons }: Pick<Overview, 'reasons'>) {
   if (reasons.length === 0) return null;
   return (
-    <section aria-labelledby="reasons">
-      <h2 id="reasons">Why tasks are waiting</h2>
-      <ul class="plain-list">
+    <Section title="Why tasks are waiting">
+      <ul class="plain-list card message">
         {reasons.map(({ message, tasks }) => (
           <li key={message}>
-            <strong>
-              <Count of={tasks} />
-            </strong>{' '}
-            {message}
+            <strong>{countText(tasks, 'task')}:</strong> {message}
           </li>
         ))}
       </ul>
-    </section>
+    </Section>
   );
 }

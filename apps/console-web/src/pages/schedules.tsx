@@ -1,12 +1,12 @@
 import type { ScheduleReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { BackfillDialog } from '../components/backfill-dialog.tsx';
-import { clockText, countText, durationText, zone } from '../components/format.ts';
-import { GuardedButton } from '../components/guarded-button.tsx';
+import { clockText, countText, zone } from '../components/format.ts';
+import { ScheduleLink } from '../components/name-links.tsx';
 import { type Column, Rows } from '../components/rows.tsx';
+import { formatRule, ScheduleActions, ScheduleStatus } from '../components/schedule-parts.tsx';
+import { StatusBadge } from '../components/status.tsx';
 import { Copyable, Empty, Loading, Time } from '../components/text.tsx';
-import { tasksHref } from '../data/address.ts';
-import { post } from '../data/api.ts';
 import { useStore } from '../data/store.ts';
 import { useQuery } from '../data/use-query.ts';
 
@@ -41,13 +41,12 @@ function buildColumns(
       is: 'name',
       cell: ({ name, reason }) => (
         <>
-          <a class="row-link" href={tasksHref({ schedule: name })}>
-            {name}
-          </a>
-          <span class="subtext">{reason?.message}</span>
+          <ScheduleLink name={name} isRowLink />
+          <span class="subtext wrapped">{reason?.message}</span>
         </>
       ),
     },
+    { head: 'Status', cell: (schedule) => <ScheduleStatus schedule={schedule} /> },
     { head: 'Runs', cell: formatRule },
     { head: 'Next run', cell: (schedule) => <NextRun schedule={schedule} /> },
     { head: 'Last run', cell: renderLastRun },
@@ -57,10 +56,6 @@ function buildColumns(
       cell: (schedule) => <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />,
     },
   ];
-}
-
-function formatRule({ cron, everyMs, timeZone }: ScheduleReport): string {
-  return everyMs > 0 ? `every ${durationText(everyMs)}` : `${cron.join(' and ')} ${timeZone}`;
 }
 
 /** Shows the next run in the viewer's time zone and, where it differs, in the schedule's. */
@@ -86,44 +81,7 @@ function renderLastRun({ last }: ScheduleReport) {
   if (last === undefined) return '–';
   return (
     <a href={`/tasks/${last.taskId}`}>
-      {last.state} {last.finishedAt !== undefined && <Time at={last.finishedAt} />}
+      <StatusBadge is={last.state} /> {last.finishedAt !== undefined && <Time at={last.finishedAt} />}
     </a>
-  );
-}
-
-interface ScheduleActionsProps {
-  readonly schedule: ScheduleReport;
-  readonly reload: () => void;
-  readonly onBackfill: () => void;
-}
-
-function ScheduleActions({ schedule, reload, onBackfill }: ScheduleActionsProps) {
-  const { name, paused } = schedule;
-  const [notice, setNotice] = useState('');
-  const perform = async (what: 'run' | 'pause' | 'resume') => {
-    try {
-      await post(`/schedules/${encodeURIComponent(name)}/${what}`);
-      setNotice({ run: 'Submitted', pause: 'Paused', resume: 'Resumed' }[what]);
-    } catch (error) {
-      setNotice((error as Error).message);
-    }
-    reload();
-  };
-  return (
-    <>
-      <GuardedButton onClick={() => void perform('run')} label={`Run now: ${name}`}>
-        Run now
-      </GuardedButton>
-      <GuardedButton
-        onClick={() => void perform(paused ? 'resume' : 'pause')}
-        label={paused ? `Resume: ${name}` : `Pause: ${name}`}
-      >
-        {paused ? 'Resume' : 'Pause'}
-      </GuardedButton>
-      <GuardedButton onClick={onBackfill} label={`Backfill: ${name}`}>
-        Backfill…
-      </GuardedButton>
-      <span role="status">{notice}</span>
-    </>
   );
 }

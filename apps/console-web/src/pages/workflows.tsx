@@ -1,6 +1,7 @@
 import type { Workflows } from '@reeve/console/answers';
 import { Completeness } from '../components/completeness.tsx';
 import { countText, durationText } from '../components/format.ts';
+import { PageHeader } from '../components/page-header.tsx';
 import { type Column, Rows } from '../components/rows.tsx';
 import { StateCounts } from '../components/state-counts.tsx';
 import { State } from '../components/status.tsx';
@@ -16,7 +17,11 @@ export function WorkflowsPage() {
   const { workflows } = data;
   return (
     <>
-      <h1>{workflows.length === 0 ? 'Workflows' : countText(workflows.length, 'workflow')}</h1>
+      <PageHeader title={workflows.length === 0 ? 'Workflows' : countText(workflows.length, 'workflow')}>
+        <a class="button" href="/submit?workflow=">
+          Submit workflow
+        </a>
+      </PageHeader>
       <Completeness of={data} />
       {workflows.length === 0 ? (
         <Empty title="No workflow runs yet">
@@ -39,7 +44,7 @@ const COLUMNS: readonly Column<Runs>[] = [
         <a class="row-link" href={`/tasks/${taskId}`}>
           {name}
         </a>
-        {error && <span class="subtext">{error.message}</span>}
+        {error && <span class="subtext wrapped">{error.message}</span>}
       </>
     ),
   },
@@ -58,4 +63,17 @@ const COLUMNS: readonly Column<Runs>[] = [
       startedAt !== undefined && finishedAt !== undefined ? durationText(finishedAt - startedAt) : '–',
   },
   { head: 'All runs', cell: ({ name, runs }) => <StateCounts of={runs} filter={{ handler: `workflow:${name}` }} /> },
+  {
+    head: 'Actions',
+    is: 'actions',
+    cell: ({ name }) => (
+      <a
+        class="button"
+        href={`/handlers/${encodeURIComponent(`workflow:${name}`)}`}
+        aria-label={`View charts: ${name}`}
+      >
+        View charts
+      </a>
+    ),
+  },
 ];

@@ -2,11 +2,9 @@ import type { TransactionPart } from '@reeve/client';
 import { encodeSpec } from './codec.ts';
 import type { Layout } from './layout.ts';
 import { programName } from './program-name.ts';
+import { NOTICE_QUEUE } from './queue-name.ts';
 import { type NewTask, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus, type WorkerRecord } from './task.ts';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from './task-id.ts';
-
-/** The queue of notification tasks. Consoles serve it. */
-export const NOTICE_QUEUE = 'reeve-notify';
 
 /** Whether the worker is a console's webhook sender. Its slots are no capacity for the application's tasks. */
 export function isNoticeWorker({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
@@ -22,6 +20,7 @@ export function countSlots(
     0,
   );
 }
+
 /** The handler of notification tasks. */
 export const NOTICE_HANDLER = 'reeve.notify';
 

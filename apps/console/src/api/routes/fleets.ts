@@ -5,7 +5,6 @@ import {
   type FleetRecord,
   type FleetSpec,
   findRevision,
-  findRollbackTarget,
   latestRevision,
   rolloutProgress,
   withRevision,
@@ -77,10 +76,8 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { caller } = context;
       const { fleet, hosts } = await findFleet(context);
-      const previous = findRollbackTarget(fleet.record)?.revision;
       return {
         ...summarizeFleet(caller, fleet, hosts),
-        ...(previous !== undefined && { previous }),
         revisions: fleet.record.revisions.map((one) => ({ ...one, spec: redactFleetSpec(caller, one.spec) })),
         workers: hosts
           .flatMap(({ host, agent }) => (agent?.workers ?? []).map((worker) => ({ ...worker, host })))

@@ -3,6 +3,7 @@ import { findSubmitOnlyOption, listOptions } from '@reeve/sdk/options';
 import * as z from 'zod';
 import { requireRight } from '../../auth/caller.ts';
 import { redactSchedule } from '../../auth/redaction.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/responses.ts';
@@ -107,9 +108,13 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
       count: z.coerce.number().int().min(1).max(TICKS_MAX).default(10).describe('Number of run times to return.'),
     }),
     response: responses.nextTicks,
-    run: async ({ state, params, query: { count }, signal }) => {
-      const name = scheduleName(params);
-      return { name, next: await state.reeve.schedules.next(name, { count, signal }) };
+    headers: SHARED_HEADER,
+    run: async (context) => {
+      const [name, { count }] = [scheduleName(context.params), context.query];
+      const next = await readShared(context, `next ${count} runs of ${name}`, (options) =>
+        context.state.reeve.schedules.next(name, { count, ...options }),
+      );
+      return { name, next };
     },
   }),
   route({

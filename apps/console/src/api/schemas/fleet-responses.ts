@@ -46,7 +46,6 @@ export const fleet = z
     good: count.optional().describe('The last revision whose workers were all healthy.'),
     failed: z.object({ revision: count, reason: z.string() }).optional().describe('The last failed revision.'),
     problem: z.string().optional().describe('Why the fleet has not reached its desired state.'),
-    previous: count.optional().describe('The newest revision whose workers differ from the current ones.'),
     revisions: z.array(revision).describe('Oldest first.'),
     workers: z.array(worker),
   })

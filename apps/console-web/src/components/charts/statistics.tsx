@@ -1,0 +1,75 @@
+import type { Statistics } from '@reeve/console/statistics-answers';
+import type { ComponentChildren } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { address, type Filter, setQueryParameter, toQuery } from '../../data/address.ts';
+import { useStore } from '../../data/store.ts';
+import { type Answer, useQuery } from '../../data/use-query.ts';
+import { Completeness } from '../completeness.tsx';
+import { Pending } from '../pending.tsx';
+import { Section } from '../section.tsx';
+import { Time } from '../text.tsx';
+import { ChartCard } from './chart-card.tsx';
+import { buildCharts, type ChartName } from './chart-data.ts';
+
+const RANGES = ['15m', '1h', '6h', '24h', '7d', '30d'] as const;
+const ALL_CHARTS: readonly ChartName[] = ['throughput', 'failures', 'backlog', 'wait', 'run'];
+
+/** Returns the time range in the URL. */
+export function useRange(): string {
+  return useStore(address).query.get('range') ?? '1h';
+}
+
+/** Fetches the statistics for the time range in the URL. */
+export function useStatistics(query: Filter): Answer<Statistics> {
+  return useQuery<Statistics>(`/statistics?${toQuery({ ...query, range: useRange() })}`);
+}
+
+export function RangePicker() {
+  const current = useRange();
+  return (
+    <fieldset class="segments" aria-label="Time range">
+      {RANGES.map((range) => (
+        <button
+          key={range}
+          type="button"
+          aria-pressed={range === current}
+          onClick={() => setQueryParameter('range', range)}
+        >
+          {range}
+        </button>
+      ))}
+    </fieldset>
+  );
+}
+
+interface Props {
+  readonly statistics: Answer<Statistics>;
+  /** Default: all charts. */
+  readonly show?: readonly ChartName[];
+  /** Controls before the time range. */
+  readonly children?: ComponentChildren;
+}
+
+/** Charts with a shared time range. */
+export function ChartsSection({ statistics: { data, loadError }, show = ALL_CHARTS, children }: Props) {
+  const charts = useMemo(() => data && buildCharts(data), [data]);
+  const controls = (
+    <>
+      {children}
+      <RangePicker />
+    </>
+  );
+  return (
+    <Section title="Activity" actions={controls}>
+      {data && <Completeness of={data} />}
+      <div class="chart-grid">
+        {charts ? show.map((name) => <ChartCard key={name} data={charts[name]} />) : <Pending error={loadError} />}
+      </div>
+      {data?.completeSince !== undefined && (
+        <p class="detail below">
+          Tasks that finished before <Time at={data.completeSince} /> may be missing from the charts.
+        </p>
+      )}
+    </Section>
+  );
+}

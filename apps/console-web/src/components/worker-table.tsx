@@ -1,0 +1,79 @@
+import type { TaskGroups } from '@reeve/console/answers';
+import type { WorkerSummary } from '@reeve/sdk';
+import { useQuery } from '../data/use-query.ts';
+import { NameLinks, QueueLink, WorkerLink } from './name-links.tsx';
+import { type Column, LongRows } from './rows.tsx';
+import { Section } from './section.tsx';
+import { Empty, Time } from './text.tsx';
+
+export function useWorkers() {
+  return useQuery<{ readonly workers: readonly WorkerSummary[] }>('/workers');
+}
+
+/** Counts the running tasks by worker and handler. */
+export function useRunningTasks(): TaskGroups['groups'] {
+  return useQuery<TaskGroups>('/tasks/groups?state=running&by=worker,handler,command').data?.groups ?? [];
+}
+
+interface TableProps {
+  readonly workers: readonly WorkerSummary[];
+  readonly running: TaskGroups['groups'];
+}
+
+export function WorkerTable({ workers, running }: TableProps) {
+  const columns: readonly Column<WorkerSummary>[] = [
+    { head: 'Worker', is: 'name', cell: renderName },
+    { head: 'Slots', cell: (worker) => <SlotUsage worker={worker} /> },
+    {
+      head: 'Running',
+      cell: ({ workerId }) =>
+        running
+          .filter(({ worker }) => worker === workerId)
+          .map(({ handler, command, tasks }) => `${handler ?? `$ ${command}`} × ${tasks}`)
+          .join(', ') || '–',
+    },
+    { head: 'Queues', cell: ({ record }) => <NameLinks names={record?.queues ?? []} link={QueueLink} most={4} /> },
+    { head: 'Started', is: 'number', cell: ({ record }) => record && <Time at={record.startedAt} /> },
+  ];
+  return <LongRows columns={columns} rows={workers} keyOf={({ workerId }) => workerId} />;
+}
+
+/** The workers of a queue or a handler. @param emptyText shown when there are none */
+export function WorkersSection({
+  workers,
+  emptyText,
+}: {
+  readonly workers: readonly WorkerSummary[] | undefined;
+  readonly emptyText: string;
+}) {
+  const running = useRunningTasks();
+  if (workers === undefined) return null;
+  return (
+    <Section title="Workers">
+      {workers.length === 0 ? <Empty title={emptyText} /> : <WorkerTable workers={workers} running={running} />}
+    </Section>
+  );
+}
+
+function renderName({ workerId, record, problem, drain }: WorkerSummary) {
+  return (
+    <>
+      <WorkerLink name={workerId} isRowLink />
+      {record?.labels.release && <span class="subtext wrapped">release {record.labels.release}</span>}
+      {record?.phase === 'draining' && <span class="subtext">{drain ? 'draining' : 'shutting down'}</span>}
+      {problem && <span class="subtext wrapped">{problem}</span>}
+    </>
+  );
+}
+
+export function SlotUsage({ worker: { record, assigned } }: { readonly worker: WorkerSummary }) {
+  const slots = record?.slots ?? 0;
+  const busy = Math.min(assigned, slots);
+  return (
+    <>
+      <meter min={0} max={Math.max(1, slots)} value={busy} aria-label={`${assigned} of ${slots} slots`} /> {busy}/
+      {slots}
+      {assigned > slots && <span class="detail"> +{assigned - slots} queued</span>}
+    </>
+  );
+}

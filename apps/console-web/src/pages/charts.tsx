@@ -1,0 +1,53 @@
+import type { HandlerSummary } from '@reeve/console/answers';
+import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
+import { StatisticsTable } from '../components/charts/statistics-table.tsx';
+import { PageHeader } from '../components/page-header.tsx';
+import { address, setQueryParameter } from '../data/address.ts';
+import { overview } from '../data/live.ts';
+import { useStore } from '../data/store.ts';
+import { useQuery } from '../data/use-query.ts';
+
+/** All charts, for any queue and handler. */
+export function ChartsPage() {
+  const { query } = useStore(address);
+  const [queue, handler] = [query.get('queue') ?? '', query.get('handler') ?? ''];
+  const filter = { ...(queue && { queue }), ...(handler && { handler }) };
+  const [byHandler, byQueue] = [useStatistics({ ...filter, by: 'handler' }), useStatistics({ ...filter, by: 'queue' })];
+  const queues = useStore(overview)?.queues.map((one) => one.queue) ?? [];
+  const offered = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers').data?.handlers ?? [];
+  const handlers = [...offered, ...(byHandler.data?.groups ?? [])].flatMap((one) => one.handler ?? []);
+  return (
+    <>
+      <PageHeader title="Charts" />
+      <ChartsSection statistics={byHandler}>
+        <NameFilter name="queue" value={queue} names={queues} />
+        <NameFilter name="handler" value={handler} names={handlers} />
+      </ChartsSection>
+      <StatisticsTable by="handler" groups={byHandler.data?.groups} filter={filter} />
+      <StatisticsTable by="queue" groups={byQueue.data?.groups} filter={filter} />
+    </>
+  );
+}
+
+interface FilterProps {
+  readonly name: 'queue' | 'handler';
+  readonly value: string;
+  readonly names: readonly string[];
+}
+
+function NameFilter({ name, value, names }: FilterProps) {
+  return (
+    <select
+      class="name-filter"
+      aria-label={`Filter by ${name}`}
+      value={value}
+      onChange={({ currentTarget }) => setQueryParameter(name, currentTarget.value)}
+    >
+      {[...new Set(['', value, ...names])].sort().map((one) => (
+        <option key={one} value={one}>
+          {one || `All ${name}s`}
+        </option>
+      ))}
+    </select>
+  );
+}

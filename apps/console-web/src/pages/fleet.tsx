@@ -1,0 +1,200 @@
+import type { FleetLog, FleetReport } from '@reeve/console/fleet-answers';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { Facts } from '../components/facts.tsx';
+import { RollbackDialog, ScaleDialog } from '../components/fleet-dialogs.tsx';
+import { FleetStatus, formatRelease, formatSize, RolloutProgress } from '../components/fleet-status.tsx';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import { NameLinks, QueueLink, WorkerLink } from '../components/name-links.tsx';
+import { PageHeader } from '../components/page-header.tsx';
+import { Pending } from '../components/pending.tsx';
+import { type Column, LongRows, Rows } from '../components/rows.tsx';
+import { Section } from '../components/section.tsx';
+import { StatusBadge } from '../components/status.tsx';
+import { Empty, TerminalText, Time } from '../components/text.tsx';
+import { useWorkers } from '../components/worker-table.tsx';
+import { toQuery } from '../data/address.ts';
+import { authState, missingRight } from '../data/session.ts';
+import { useStore } from '../data/store.ts';
+import { useQuery } from '../data/use-query.ts';
+
+type Revision = FleetReport['revisions'][number];
+type Worker = FleetReport['workers'][number];
+
+const PARENTS = [['/fleets', 'Fleets']] as const;
+const PHASE_STATUSES = { starting: 'ready', healthy: 'succeeded', failing: 'failed', stopping: 'paused' } as const;
+
+/** One fleet: its rollout, workers, revisions and logs. */
+export function FleetPage({ name }: { readonly name: string }) {
+  const { data: fleet, loadError, reload } = useQuery<FleetReport>(`/fleets/${encodeURIComponent(name)}`);
+  const [dialog, setDialog] = useState<'scale' | Revision>();
+  if (loadError?.problem.code === 'not_found') {
+    return (
+      <>
+        <PageHeader title={name} parents={PARENTS} />
+        <Empty title="No fleet has this name" />
+      </>
+    );
+  }
+  if (fleet === undefined) return <Pending error={loadError} />;
+  const { spec, revision, revisions, progress, problem } = fleet;
+  const closeDialog = () => {
+    setDialog(undefined);
+    reload();
+  };
+  return (
+    <>
+      <PageHeader title={name} parents={PARENTS} status={<FleetStatus fleet={fleet} />}>
+        <GuardedButton onClick={() => setDialog('scale')}>Scale…</GuardedButton>
+      </PageHeader>
+      {problem && <p class="error-text message">{problem}</p>}
+      <div class="card">
+        <Facts
+          of={[
+            ['Rollout', <RolloutProgress key="" of={progress} />, 'wide'],
+            ['Revision', revision],
+            ['Release', formatRelease(spec)],
+            ['Workers', formatSize(spec)],
+            ['Slots per worker', spec.slots],
+            ['Queues', <NameLinks key="" names={spec.queues} link={QueueLink} />],
+          ]}
+        />
+      </div>
+      <Workers fleet={fleet} />
+      <Section title="Revisions">
+        <Rows
+          columns={buildRevisionColumns(fleet, setDialog)}
+          rows={revisions.toReversed()}
+          keyOf={(one) => String(one.revision)}
+        />
+      </Section>
+      {fleet.workers.length > 0 && <Logs fleet={fleet} />}
+      {dialog === 'scale' && <ScaleDialog fleet={fleet} onClose={closeDialog} />}
+      {typeof dialog === 'object' && <RollbackDialog fleet={fleet} to={dialog} onClose={closeDialog} />}
+    </>
+  );
+}
+
+function Workers({ fleet }: { readonly fleet: FleetReport }) {
+  const connected = useWorkers().data?.workers ?? [];
+  // A worker's id is the name of its process, followed by its session.
+  const findId = ({ name }: Worker) =>
+    connected.find(({ workerId, record }) => record?.fleet === fleet.name && workerId.startsWith(`${name}-`))?.workerId;
+  const columns: readonly Column<Worker>[] = [
+    {
+      head: 'Worker',
+      is: 'name',
+      cell: (worker) => {
+        const workerId = findId(worker);
+        return (
+          <>
+            {workerId === undefined ? worker.name : <WorkerLink name={workerId} isRowLink />}
+            {worker.reason && <span class="subtext wrapped">{worker.reason.split('\n')[0]}</span>}
+          </>
+        );
+      },
+    },
+    { head: 'Status', cell: ({ phase }) => <StatusBadge is={PHASE_STATUSES[phase]} word={phase} /> },
+    { head: 'Host', cell: ({ host }) => host },
+    { head: 'Revision', is: 'number', cell: ({ revision }) => revision },
+    { head: 'Unexpected exits', is: 'number', cell: ({ exits }) => exits },
+  ];
+  return (
+    <Section title="Workers">
+      {fleet.workers.length === 0 ? (
+        <Empty title="No workers are running" />
+      ) : (
+        <LongRows columns={columns} rows={fleet.workers} keyOf={({ name }) => name} />
+      )}
+    </Section>
+  );
+}
+
+function buildRevisionColumns(fleet: FleetReport, onRollBack: (to: Revision) => void): readonly Column<Revision>[] {
+  // Without the "payloads" right, specs that look equal may differ in their environment.
+  const isCurrentSpec = (spec: Revision['spec']) =>
+    !spec.omitted && JSON.stringify(spec) === JSON.stringify(fleet.spec);
+  const renderStatus = ({ revision, spec }: Revision) => {
+    if (revision === fleet.failed?.revision) return <StatusBadge is="failed" />;
+    if (revision === fleet.revision) return <StatusBadge is="running" word="current" />;
+    if (isCurrentSpec(spec)) return 'same as current';
+    return revision === fleet.good ? <StatusBadge is="succeeded" word="last healthy" /> : '–';
+  };
+  return [
+    {
+      head: 'Revision',
+      is: 'name',
+      cell: ({ revision, comment }) => (
+        <>
+          Revision {revision}
+          {revision === fleet.failed?.revision && (
+            <span class="subtext wrapped">{fleet.failed.reason.split('\n')[0]}</span>
+          )}
+          {comment && <span class="subtext wrapped">{comment.split('\n')[0]}</span>}
+        </>
+      ),
+    },
+    { head: 'Status', cell: renderStatus },
+    { head: 'Release', cell: ({ spec }) => formatRelease(spec) },
+    { head: 'Workers', cell: ({ spec }) => formatSize(spec) },
+    { head: 'Author', cell: ({ author }) => author },
+    { head: 'Created', is: 'number', cell: ({ at }) => <Time at={at} /> },
+    {
+      head: 'Actions',
+      is: 'actions',
+      cell: (one) =>
+        one.revision !== fleet.revision &&
+        !isCurrentSpec(one.spec) && (
+          <GuardedButton label={`Roll back to revision ${one.revision}`} onClick={() => onRollBack(one)}>
+            Roll back…
+          </GuardedButton>
+        ),
+    },
+  ];
+}
+
+/** The end of one worker's log. Starts with a failing worker, if there is one. */
+function Logs({ fleet: { name, workers } }: { readonly fleet: FleetReport }) {
+  const [chosen, setChosen] = useState<string>();
+  const disabledReason = missingRight(useStore(authState), 'payloads');
+  const fallback = workers.find(({ phase }) => phase === 'failing') ?? workers[0];
+  const worker = (workers.find((one) => one.name === chosen) ?? fallback)?.name ?? '';
+  const path = `/fleets/${encodeURIComponent(name)}/logs?${toQuery({ worker })}`;
+  const { data, loadError } = useQuery<FleetLog>(disabledReason === undefined ? path : undefined);
+  const picker = (
+    <select
+      class="name-filter"
+      aria-label="Worker"
+      value={worker}
+      onChange={({ currentTarget }) => setChosen(currentTarget.value)}
+    >
+      {workers.map((one) => (
+        <option key={one.name}>{one.name}</option>
+      ))}
+    </select>
+  );
+  return (
+    <Section title="Logs" note="last 200 lines" actions={disabledReason === undefined && picker}>
+      {disabledReason && <Empty title={disabledReason} />}
+      {!disabledReason && (loadError || data === undefined) && <Pending error={loadError} />}
+      {data && <LogTail key={worker} text={data.text || 'No output yet.'} />}
+    </Section>
+  );
+}
+
+/** Stays scrolled to the end unless the user has scrolled up. */
+function LogTail({ text }: { readonly text: string }) {
+  const block = useRef<HTMLPreElement>(null);
+  const isAtEnd = useRef(true);
+  useLayoutEffect(() => {
+    if (isAtEnd.current) block.current?.scrollTo(0, block.current.scrollHeight);
+  }, [text]);
+  const onScroll = ({ currentTarget }: { readonly currentTarget: HTMLElement }) => {
+    isAtEnd.current = currentTarget.scrollHeight - currentTarget.scrollTop - currentTarget.clientHeight < 8;
+  };
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
+    <pre ref={block} tabIndex={0} onScroll={onScroll}>
+      <TerminalText text={text} />
+    </pre>
+  );
+}

@@ -1,0 +1,54 @@
+import type { HandlerSummary } from '@reeve/console/answers';
+import { useState } from 'preact/hooks';
+import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
+import { StatisticsTable } from '../components/charts/statistics-table.tsx';
+import { useUnfinishedFacts } from '../components/count-facts.tsx';
+import { Facts } from '../components/facts.tsx';
+import { holdText, workflowName } from '../components/format.ts';
+import { PageHeader } from '../components/page-header.tsx';
+import { HandlerStatus, PauseHandlerButton, PauseHandlerDialog } from '../components/paused-handlers.tsx';
+import { Pending } from '../components/pending.tsx';
+import { RecentTasks } from '../components/recent-tasks.tsx';
+import { useWorkers, WorkersSection } from '../components/worker-table.tsx';
+import { toQuery } from '../data/address.ts';
+import { useQuery } from '../data/use-query.ts';
+
+/** One handler or workflow: its unfinished tasks, charts and workers. */
+export function HandlerPage({ name }: { readonly name: string }) {
+  const filter = { handler: name };
+  const { data, loadError, reload } = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
+  const unfinished = useUnfinishedFacts(filter);
+  const statistics = useStatistics({ ...filter, by: 'queue' });
+  const workers = useWorkers().data?.workers.filter(({ record }) => record?.handlers.includes(name));
+  const [isPausing, setPausing] = useState(false);
+  if (data === undefined) return <Pending error={loadError} />;
+  const handler: HandlerSummary = data.handlers.find((one) => one.handler === name) ?? { handler: name, workers: 0 };
+  const workflow = workflowName(name);
+  const closeDialog = () => {
+    setPausing(false);
+    reload();
+  };
+  return (
+    <>
+      <PageHeader
+        title={workflow ?? name}
+        parents={[workflow === undefined ? ['/handlers', 'Handlers'] : ['/workflows', 'Workflows']]}
+        status={(workflow === undefined || handler.paused) && <HandlerStatus handler={handler} />}
+      >
+        <a class="button" href={`/submit?${toQuery(workflow === undefined ? filter : { workflow })}`}>
+          Submit {workflow === undefined ? 'task' : 'workflow'}
+        </a>
+        <PauseHandlerButton handler={handler} onConfirm={() => setPausing(true)} />
+      </PageHeader>
+      {handler.paused && <p class="message">{holdText('Paused', handler.paused)}</p>}
+      <div class="card">
+        <Facts of={unfinished} />
+      </div>
+      <ChartsSection statistics={statistics} />
+      <StatisticsTable by="queue" groups={statistics.data?.groups} filter={filter} />
+      {workflow === undefined && <WorkersSection workers={workers} emptyText="No worker offers this handler" />}
+      <RecentTasks filter={filter} />
+      {isPausing && <PauseHandlerDialog handler={name} onClose={closeDialog} />}
+    </>
+  );
+}

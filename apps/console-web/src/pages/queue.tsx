@@ -1,0 +1,86 @@
+import type { QueueSummary } from '@reeve/console/answers';
+import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
+import { StatisticsTable } from '../components/charts/statistics-table.tsx';
+import { useUnfinishedFacts } from '../components/count-facts.tsx';
+import { Facts } from '../components/facts.tsx';
+import { countText, durationText, holdText, rateText } from '../components/format.ts';
+import { PageHeader } from '../components/page-header.tsx';
+import { LatencyThresholdButton, LimitButton, PauseButton } from '../components/queue-buttons.tsx';
+import { QueueStatus } from '../components/queue-table.tsx';
+import { RecentTasks } from '../components/recent-tasks.tsx';
+import { Limits } from '../components/settings.tsx';
+import { Loading, Since } from '../components/text.tsx';
+import { useWorkers, WorkersSection } from '../components/worker-table.tsx';
+import { toQuery } from '../data/address.ts';
+import { overview } from '../data/live.ts';
+import { useStore } from '../data/store.ts';
+
+/** Queues need no declaration, so an unknown name is an empty queue. */
+const EMPTY = {
+  waiting: 0,
+  running: 0,
+  ready: 0,
+  delayed: 0,
+  workers: 0,
+  submittedPerSecond: 0,
+  succeededPerSecond: 0,
+  failedPerSecond: 0,
+};
+
+/** One queue: its backlog, limits, charts and workers. */
+export function QueuePage({ name }: { readonly name: string }) {
+  const now = useStore(overview);
+  const filter = { queue: name };
+  const statistics = useStatistics({ ...filter, by: 'handler' });
+  const workers = useWorkers().data?.workers.filter(({ record }) => record?.queues.includes(name));
+  if (now === undefined) return <Loading />;
+  const queue: QueueSummary = now.queues.find((one) => one.queue === name) ?? { ...EMPTY, queue: name };
+  const { paused, limit, lateMs } = queue;
+  return (
+    <>
+      <PageHeader title={name} parents={[['/queues', 'Queues']]} status={<QueueStatus queue={queue} />}>
+        <a class="button" href={`/submit?${toQuery(filter)}`}>
+          Submit task
+        </a>
+        <PauseButton queue={queue} />
+      </PageHeader>
+      {paused && <p class="message">{holdText('Paused', paused)}</p>}
+      <QueueFacts queue={queue} />
+      <Limits
+        of={[
+          [
+            'Concurrency limit',
+            limit === undefined ? 'None' : countText(limit, 'task'),
+            <LimitButton key="" queue={queue} />,
+          ],
+          [
+            'Latency threshold',
+            lateMs === undefined ? '5 min (default)' : durationText(lateMs),
+            <LatencyThresholdButton key="" queue={queue} />,
+          ],
+        ]}
+      />
+      <ChartsSection statistics={statistics} />
+      <StatisticsTable by="handler" groups={statistics.data?.groups} filter={filter} />
+      <WorkersSection workers={workers} emptyText="No worker serves this queue" />
+      <RecentTasks filter={filter} />
+    </>
+  );
+}
+
+function QueueFacts({ queue }: { readonly queue: QueueSummary }) {
+  const { queue: name, readySince } = queue;
+  const unfinished = useUnfinishedFacts({ queue: name });
+  return (
+    <div class="card">
+      <Facts
+        of={[
+          ...unfinished,
+          ['Oldest ready task', readySince === undefined ? '–' : <Since key="" at={readySince} />],
+          ['Submitted', `${rateText(queue.submittedPerSecond)}/s`],
+          ['Succeeded', `${rateText(queue.succeededPerSecond)}/s`],
+        ]}
+      />
+    </div>
+  );
+}

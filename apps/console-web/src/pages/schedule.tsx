@@ -1,0 +1,139 @@
+import type { ScheduleReport } from '@reeve/sdk';
+import { useState } from 'preact/hooks';
+import { BackfillDialog } from '../components/backfill-dialog.tsx';
+import { Facts } from '../components/facts.tsx';
+import { clockText, countText, durationText, numberText, zone } from '../components/format.ts';
+import { HandlerLink, QueueLink } from '../components/name-links.tsx';
+import { PageHeader } from '../components/page-header.tsx';
+import { Pending } from '../components/pending.tsx';
+import { RecentTasks } from '../components/recent-tasks.tsx';
+import { type Column, Rows } from '../components/rows.tsx';
+import { formatRule, ScheduleActions, ScheduleStatus } from '../components/schedule-parts.tsx';
+import { Section } from '../components/section.tsx';
+import { Empty, TextBlock, Time } from '../components/text.tsx';
+import { useStore } from '../data/store.ts';
+import { useQuery } from '../data/use-query.ts';
+
+const PARENTS = [['/schedules', 'Schedules']] as const;
+const OVERLAP_TEXTS = {
+  skip: 'Skip the run',
+  wait: 'Wait',
+  replace: 'Replace the old run',
+  allow: 'Run both',
+} as const;
+const SKIP_TEXTS = {
+  overlap: 'An earlier run was unfinished',
+  too_late: 'The run was too late',
+  paused: 'The schedule was paused',
+} as const;
+
+/** One schedule: its rule, its next runs and its past runs. */
+export function SchedulePage({ name }: { readonly name: string }) {
+  // The list is cached by the server, so open tabs cause no further coordinator reads.
+  const { data, loadError, reload } = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
+  const [isBackfilling, setBackfilling] = useState(false);
+  if (data === undefined) return <Pending error={loadError} />;
+  const schedule = data.schedules.find((one) => one.name === name);
+  if (schedule === undefined) {
+    return (
+      <>
+        <PageHeader title={name} parents={PARENTS} />
+        <Empty title="No schedule has this name" />
+      </>
+    );
+  }
+  const { reason, warnings = [], task } = schedule;
+  return (
+    <>
+      <PageHeader title={name} parents={PARENTS} status={<ScheduleStatus schedule={schedule} />}>
+        <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => setBackfilling(true)} />
+      </PageHeader>
+      {[...(reason ? [reason.message] : []), ...warnings].map((text) => (
+        <p key={text} class="message">
+          {text}
+        </p>
+      ))}
+      <ScheduleFacts schedule={schedule} />
+      <NextRuns schedule={schedule} />
+      <RecentTasks title="Past runs" filter={{ schedule: name }} />
+      <SkippedRuns schedule={schedule} />
+      {task.work.kind === 'handler' && task.work.payload !== undefined && task.work.payload !== null && (
+        <Section title="Payload">
+          <TextBlock text={JSON.stringify(task.work.payload, null, 2)} />
+        </Section>
+      )}
+      {isBackfilling && <BackfillDialog schedule={schedule} onClose={() => setBackfilling(false)} />}
+    </>
+  );
+}
+
+function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
+  const { task, overlap, missed, counts, from, until, times, except, spreadMs, lateMs, pauseAfterFailures } = schedule;
+  const { work, queue } = task;
+  return (
+    <div class="card">
+      <Facts
+        of={[
+          ['Runs', <code key="">{formatRule(schedule)}</code>, 'wide'],
+          work.kind === 'handler'
+            ? ['Handler', <HandlerLink key="" name={work.handler} />]
+            : ['Command', <code key="">{work.shell ?? work.argv.join(' ')}</code>, 'wide'],
+          ['Queue', <QueueLink key="" name={queue} />],
+          ['On overlap', OVERLAP_TEXTS[overlap]],
+          ['Missed runs', missed === 'all' ? 'Submit all' : 'Submit the latest'],
+          ['Submitted', `${numberText(counts.submitted)}${times === undefined ? '' : ` of ${numberText(times)}`}`],
+          ['Skipped', numberText(counts.missed + counts.overlap + counts.tooLate + counts.paused)],
+          ['From', from === undefined ? undefined : <Time key="" at={from} />],
+          ['Until', until === undefined ? undefined : <Time key="" at={until} />],
+          ['Except', except?.join(', '), 'wide'],
+          ['Spread', spreadMs === 0 ? undefined : durationText(spreadMs)],
+          ['Skip if later than', lateMs === undefined ? undefined : durationText(lateMs)],
+          ['Pause after', pauseAfterFailures === undefined ? undefined : countText(pauseAfterFailures, 'failure')],
+        ]}
+      />
+    </div>
+  );
+}
+
+/** Shows the times in the viewer's time zone and, where it differs, in the schedule's. */
+function NextRuns({ schedule: { name, timeZone, cron } }: { readonly schedule: ScheduleReport }) {
+  const own = useStore(zone) === 'utc' ? 'UTC' : undefined;
+  const path = `/schedules/${encodeURIComponent(name)}/next?count=5`;
+  const next = useQuery<{ readonly next: readonly number[] }>(path).data?.next ?? [];
+  if (next.length === 0) return null;
+  const differs = cron.length > 0 && next.some((at) => clockText(at, timeZone) !== clockText(at, own));
+  const columns: readonly Column<number>[] = [
+    { head: own ?? 'Your time', is: 'name', cell: (at) => clockText(at, own) },
+    ...(differs ? [{ head: timeZone, cell: (at: number) => clockText(at, timeZone) }] : []),
+    { head: 'Starts in', is: 'number', cell: (at) => (at > Date.now() ? durationText(at - Date.now()) : 'now') },
+  ];
+  return (
+    <Section title="Next runs">
+      <Rows columns={columns} rows={next} keyOf={String} />
+    </Section>
+  );
+}
+
+type Tick = ScheduleReport['recent'][number];
+
+const SKIPPED_COLUMNS: readonly Column<Tick>[] = [
+  { head: 'Scheduled for', is: 'name', cell: ({ at }) => <Time at={at} /> },
+  {
+    head: 'Reason',
+    cell: ({ skipped, because }) => {
+      const text = skipped === undefined ? 'Earlier runs were merged into this one' : SKIP_TEXTS[skipped];
+      return because === undefined ? text : <a href={`/tasks/${because}`}>{text}</a>;
+    },
+  },
+  { head: 'Runs skipped', is: 'number', cell: ({ missed, skipped }) => numberText(missed + (skipped ? 1 : 0)) },
+];
+
+function SkippedRuns({ schedule }: { readonly schedule: ScheduleReport }) {
+  const ticks = schedule.recent.filter(({ skipped, missed }) => skipped !== undefined || missed > 0);
+  if (ticks.length === 0) return null;
+  return (
+    <Section title="Skipped runs">
+      <Rows columns={SKIPPED_COLUMNS} rows={ticks} keyOf={({ at }) => String(at)} />
+    </Section>
+  );
+}

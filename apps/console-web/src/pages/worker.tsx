@@ -1,0 +1,86 @@
+import type { WorkerSummary } from '@reeve/sdk';
+import { Facts } from '../components/facts.tsx';
+import { holdText, sizeText } from '../components/format.ts';
+import { FleetLink, HandlerLink, NameLinks, QueueLink } from '../components/name-links.tsx';
+import { PageHeader } from '../components/page-header.tsx';
+import { Pending } from '../components/pending.tsx';
+import { RecentTasks } from '../components/recent-tasks.tsx';
+import { Section } from '../components/section.tsx';
+import { StatusBadge } from '../components/status.tsx';
+import { Since, Time } from '../components/text.tsx';
+import { SlotUsage, useWorkers } from '../components/worker-table.tsx';
+import { useQuery } from '../data/use-query.ts';
+
+const MIB = 1024 * 1024;
+
+/** One worker: what it offers, and its tasks. The tasks remain after it has disconnected. */
+export function WorkerPage({ workerId }: { readonly workerId: string }) {
+  const { data, loadError } = useWorkers();
+  if (data === undefined) return <Pending error={loadError} />;
+  const worker = data.workers.find((one) => one.workerId === workerId);
+  return (
+    <>
+      <PageHeader title={workerId} parents={[['/machines', 'Machines']]} status={<WorkerStatus worker={worker} />} />
+      {worker === undefined && (
+        <p class="note">No worker with this id is connected. A worker gets a new id when it restarts.</p>
+      )}
+      {worker?.problem && <p class="error-text">{worker.problem}</p>}
+      {worker?.drain && <p class="message">{holdText('Host drained', worker.drain)}</p>}
+      {worker && <WorkerFacts worker={worker} />}
+      {worker && <RecentTasks title="Running tasks" filter={{ state: 'running', worker: workerId }} />}
+      <RecentTasks filter={{ worker: workerId }} />
+    </>
+  );
+}
+
+function WorkerStatus({ worker }: { readonly worker: WorkerSummary | undefined }) {
+  if (worker === undefined) return <StatusBadge is="cancelled" word="Not connected" />;
+  if (worker.record === undefined) return <StatusBadge is="warning" word="Unreadable registration" />;
+  if (worker.record.phase === 'accepting') return <StatusBadge is="succeeded" word="Accepting tasks" />;
+  return <StatusBadge is="paused" word={worker.drain ? 'Draining' : 'Shutting down'} />;
+}
+
+function WorkerFacts({ worker }: { readonly worker: WorkerSummary }) {
+  const fleets = useQuery<{ readonly fleets: readonly { readonly name: string }[] }>('/fleets').data?.fleets ?? [];
+  if (worker.record === undefined) return null;
+  const { host, pid, startedAt, fleet, memoryMb, labels, queues, handlers, runs, workflows } = worker.record;
+  const labelTexts = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
+  const all = Number.POSITIVE_INFINITY;
+  return (
+    <>
+      <div class="card">
+        <Facts
+          of={[
+            ['Host', host],
+            ['Process id', pid],
+            ['Started', <Time key="" at={startedAt} />],
+            ['Uptime', <Since key="" at={startedAt} />],
+            ['Fleet', fleets.some(({ name }) => name === fleet) ? <FleetLink key="" name={fleet} /> : undefined],
+            ['Runs', [...runs, ...(workflows ? ['workflows'] : [])].join(', '), 'wide'],
+          ]}
+        />
+      </div>
+      <Section title="Capacity">
+        <div class="card">
+          <Facts
+            of={[
+              ['Slots', <SlotUsage key="" worker={worker} />, 'wide'],
+              ['Memory per task', memoryMb === undefined ? undefined : sizeText(memoryMb * MIB)],
+            ]}
+          />
+        </div>
+      </Section>
+      <Section title="Routing">
+        <div class="card stacked">
+          <Facts
+            of={[
+              ['Queues', <NameLinks key="" names={queues} link={QueueLink} most={all} />],
+              ['Handlers', <NameLinks key="" names={handlers} link={HandlerLink} most={all} />],
+              ['Labels', labelTexts.join(', ') || '–'],
+            ]}
+          />
+        </div>
+      </Section>
+    </>
+  );
+}

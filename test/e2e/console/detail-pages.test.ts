@@ -1,0 +1,150 @@
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { TaskPage } from '@reeve/console/answers';
+import { startReeve, type TestReeve } from '@reeve/library/testing';
+import { atTestEnd } from '@reeve/testkit';
+import type { Page } from 'playwright-core';
+import { browserPath, startBrowser } from '../browser.ts';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+import { addFleet } from './fleet-fixture.ts';
+
+jest.setTimeout(120_000);
+
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const HOSTILE = '<img src=x onerror="document.title=1">';
+/** Needs escaping in both URLs and HTML, and is too long for a phone's line. */
+const ODD_HANDLER = `<b>a/b?c=%#${'h'.repeat(100)}`;
+const RUN_AXE = 'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => [id, nodes[0].html]))';
+const OVERFLOW = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
+
+let cluster: TestReeve;
+let it: TestConsole;
+/** Runs under the content security policy. */
+let page: Page;
+let browserErrors: string[] = [];
+
+async function open(path: string): Promise<void> {
+  await page.goto(new URL(path, it.link).href);
+}
+
+async function press(name: string): Promise<void> {
+  await page.getByRole('button', { name, exact: true }).press('Enter');
+}
+
+async function readOpenedTask() {
+  await page.waitForURL(/\/tasks\/[0-9a-f-]{36}$/);
+  return it.ask(`${new URL(page.url()).pathname}?waitMs=30000`);
+}
+
+(browserPath === undefined ? describe.skip : describe)('detail pages', () => {
+  beforeAll(async () => {
+    cluster = await startReeve({ handlers: { echo: (payload: unknown) => payload } });
+    atTestEnd(cluster.stop);
+    await addFleet(cluster.connect, `${HOSTILE}\n`);
+    it = await startConsole(cluster.connect);
+    await (await cluster.reeve.submit('echo', { first: true })).result();
+    await it.ask('/tasks', { handler: ODD_HANDLER, fairnessKey: HOSTILE });
+    await cluster.reeve.schedules.put('yearly', { cron: '0 0 1 1 *', task: { handler: 'echo', payload: HOSTILE } });
+    page = await (await startBrowser()).newPage();
+    // A rejected request is logged too, but the page reports those itself.
+    page.on('console', (message) => {
+      if (message.type() === 'error' && !message.text().includes('status of 400')) browserErrors.push(message.text());
+    });
+    page.on('pageerror', (error) => browserErrors.push(error.message));
+    await page.goto(it.link);
+    await page.waitForSelector('main h1');
+  }, 120_000);
+
+  afterEach(() => {
+    expect(browserErrors).toEqual([]);
+    browserErrors = [];
+  });
+
+  test('link to each other, and pass accessibility checks on a phone and in both themes', async () => {
+    const steps = [
+      ['Queues', 'Wait p95'],
+      ['default', 'Run p95'],
+      [ODD_HANDLER, 'No worker offers this handler'],
+      ['Handlers', 'echo'],
+      ['echo', 'Started'],
+      [
+        (await cluster.reeve.workers()).find(({ record }) => record?.handlers.includes('echo'))?.workerId ?? '',
+        'Duration',
+      ],
+      ['Charts', 'By queue'],
+      ['Schedules', 'yearly'],
+      ['yearly', 'Starts in'],
+      ['Fleets', 'images'],
+      ['images', HOSTILE],
+      ['Submit', 'More options'],
+    ] as const;
+    await page.setViewportSize({ width: 360, height: 800 });
+    await page.evaluate(axe);
+    for (const [index, [name, text]] of steps.entries()) {
+      await page.emulateMedia({ colorScheme: index % 2 === 0 ? 'light' : 'dark' });
+      await page.getByRole('link', { name, exact: true }).first().press('Enter');
+      await page.getByText(text).first().waitFor({ state: 'attached' });
+      expect([name, await page.evaluate(RUN_AXE), await page.evaluate(OVERFLOW)]).toEqual([name, [], 0]);
+    }
+    await page.setViewportSize({ width: 1_440, height: 900 });
+  });
+
+  test('draw charts with a tooltip and a data table, and keep the time range in the URL', async () => {
+    await open('/handlers/echo');
+    await press('6h');
+    const chart = page.getByRole('img', { name: /^Throughput, tasks per 5 min: 1 succeeded/ });
+    await chart.locator('.u-over').hover();
+    await chart.getByText(/Succeeded \d$/).waitFor();
+    await page.getByLabel('Data table: Throughput').press('Enter');
+    const table = page.getByRole('table', { name: 'Throughput' });
+    await table.getByRole('row', { name: 'Other intervals 0 0' }).waitFor();
+    await page.keyboard.press('Escape');
+    await table.waitFor({ state: 'detached' });
+    expect(new URL(page.url()).search).toBe('?range=6h');
+  });
+
+  test('scale a fleet and roll it back', async () => {
+    await open('/fleets/images');
+    await press('Scale…');
+    await page.getByRole('spinbutton', { name: 'Workers' }).fill('3');
+    await page.getByText('reeve fleet scale images 3').waitFor();
+    await press('Scale');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await press('Roll back to revision 1');
+    await press('Roll back');
+    await page.getByText('Revision 4').waitFor();
+    expect(await it.ask('/fleets/images')).toMatchObject({
+      revisions: [{}, {}, { spec: { count: 3 } }, { spec: { count: 1, release: '1'.repeat(64) } }],
+    });
+  });
+
+  test('submit a task once, after reporting invalid input', async () => {
+    await open('/submit');
+    await page.getByRole('combobox', { name: 'Handler' }).selectOption('echo');
+    await press('Copy from the latest task');
+    await page.waitForFunction("document.querySelector('textarea').value.includes('first')");
+    await page.getByLabel('Tags').fill('via=form');
+    await page.getByLabel('Timeout', { exact: true }).fill('soon');
+    await press('Submit task');
+    await page.getByRole('alert').getByText('soon').waitFor();
+    await page.getByLabel('Timeout', { exact: true }).fill('90s');
+    await page.evaluate(
+      "((form) => { form.requestSubmit(); form.requestSubmit(); })(document.querySelector('main form'))",
+    );
+    expect(await readOpenedTask()).toMatchObject({ spec: { timeoutMs: 90_000 }, status: { result: { first: true } } });
+    expect((await it.ask<TaskPage>('/tasks?tag.via=form')).tasks).toHaveLength(1);
+  });
+
+  test('submit a workflow with its input', async () => {
+    const workflow = {
+      steps: { a: { task: { handler: 'echo', payload: { $from: 'input' } } } },
+      result: { $from: 'a' },
+    };
+    await open('/submit?workflow=greet');
+    await page.getByLabel('Definition').fill(JSON.stringify(workflow));
+    await page.getByLabel('Input').fill('"hello"');
+    await press('Submit workflow');
+    expect(await readOpenedTask()).toMatchObject({ status: { result: 'hello' } });
+  });
+});

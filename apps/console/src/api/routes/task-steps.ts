@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
 import { redactSteps } from '../../auth/redaction.ts';
+import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
-import { openRequestedTask } from '../tasks/requested-task.ts';
+import { openRequestedTask, readRequestedSteps } from '../tasks/requested-task.ts';
 
 export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
   route({
@@ -16,10 +17,10 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     operationId: 'listTaskSteps',
     summary: 'List the recorded steps and pending signals of a durable task',
     description: 'Both lists are empty for a plain task.',
+    headers: SHARED_HEADER,
     response: taskSteps,
     run: async (context) => {
-      const task = await openRequestedTask(context);
-      return redactSteps(context.caller, await task.steps({ signal: context.signal }));
+      return redactSteps(context.caller, await readRequestedSteps(context));
     },
   }),
   route({

@@ -15,7 +15,7 @@ import { type ApiRoute, route } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskOptions } from '../schemas/task-request.ts';
-import { openRequestedTask, readRequestedTask } from '../tasks/requested-task.ts';
+import { openRequestedTask, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitByKey } from '../tasks/submit-task.ts';
 import { toTaskSummary } from '../tasks/task-summary.ts';
 
@@ -89,7 +89,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
       const task = await readRequestedTask(context);
       const report = await buildWorkflowReport(task, {
         listChildren: (parent) => listWorkflowTasks(state.index, { task, parent }, signal),
-        readSteps: () => state.reeve.task(task.taskId).steps({ signal }),
+        readSteps: () => readRequestedSteps(context),
       });
       return { ...report, task: redactTask(caller, task), ...describeLoading(state) };
     },

@@ -1,4 +1,4 @@
-import { type DurableTaskHandle, type TaskId, type TaskReport, taskIdOf } from '@reeve/sdk';
+import { type DurableTaskHandle, type TaskId, type TaskReport, type TaskSteps, taskIdOf } from '@reeve/sdk';
 import { requireQueue } from '../../auth/caller.ts';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
@@ -20,4 +20,10 @@ export async function readRequestedTask(context: RequestContext<unknown, unknown
 export async function openRequestedTask(context: RequestContext<unknown, unknown>): Promise<DurableTaskHandle> {
   if (context.caller.queues !== undefined) await readRequestedTask(context);
   return context.state.reeve.task(parseTaskId(context.params.id));
+}
+
+/** Reads the steps of the task named in the path, if the caller may access its queue. */
+export async function readRequestedSteps(context: RequestContext<unknown, unknown>): Promise<TaskSteps> {
+  const task = await openRequestedTask(context);
+  return readShared(context, `steps ${task.taskId}`, (options) => task.steps(options));
 }

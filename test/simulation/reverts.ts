@@ -86,7 +86,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'cancelled-workflow-without-worker': {
     bug: 'a workflow that is cancelled while it has no worker ends without its clean-up step',
-    patches: [remove('&& !isBegunWorkflow;')],
+    patches: [remove('&& !needsCleanUp(view)')],
     profile: 'restarts',
     rules: ['workflow'],
   },

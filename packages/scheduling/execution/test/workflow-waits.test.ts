@@ -149,7 +149,9 @@ describe('a workflow with sleep and signal steps', () => {
     expect(await stored.suspend()).toEqual({ hours: 48 });
     expect(stored.states).toEqual(['open', 'succeeded', 'waiting', 'open', 'open']);
     stored.now = 2 * DAY + HOUR;
-    expect(await stored.attempt()).toMatchObject({ kind: 'succeeded', result: { name: 'approve', payload: 7 } });
+    const ended = await stored.attempt();
+    expect(ended).toMatchObject({ kind: 'succeeded', result: { name: 'approve', payload: 7 } });
+    expect(toHours(Date.now() - (ended.startedAt ?? 0))).toBe(49);
     expect([...stored.tasks.values()]).toMatchObject([{ key: 'build' }, { key: 'ship', payload: 7 }]);
   });
 

@@ -67,9 +67,10 @@ export class DurableSteps {
     const { entries, journal, attemptSignal } = this.#replay;
     const { name, kind, startedAt, failures } = entry;
     const isCancelled = () => step.isCancellable && journal.cancellation.aborted;
+    const { run } = step;
     let result: unknown;
     try {
-      result = await this.#replay.runAsStep(name, () => step.run(this.#createContext(step, entry)));
+      result = await this.#replay.runAsStep(name, () => run(this.#createContext(step, entry)));
     } catch (thrown) {
       if (thrown instanceof MisuseError) throw thrown;
       return attemptSignal.aborted || isCancelled() ? entry : this.#recordFailure(entry, thrown, step.policy);

@@ -154,10 +154,9 @@ export class Replay {
   }
 
   runAsStep(name: string, run: () => unknown): Promise<unknown> {
-    const running = new Promise((resolve, abandon) => {
-      // Some query builders start only when they are awaited, which has to happen inside the step.
-      currentStep.run({ replay: this, name, abandon }, async () => run()).then(resolve, abandon);
-    });
+    const { promise: running, resolve, reject: abandon } = deferred<unknown>();
+    // Some query builders start only when they are awaited, which has to happen inside the step.
+    currentStep.run({ replay: this, name, abandon }, async () => run()).then(resolve, abandon);
     const forget = () => this.#runningSteps.delete(running);
     this.#runningSteps.add(running);
     running.then(forget, forget);

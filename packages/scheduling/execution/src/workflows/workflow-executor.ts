@@ -16,10 +16,11 @@ import { clampFraction, toProgressNote } from '../handler/progress-reporter.ts';
 import { JournalClient } from '../journal/journal-client.ts';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
 import type { WorkflowAttempt, WorkflowAttemptOptions } from './workflow-attempt.ts';
-import { WorkflowTimeout } from './workflow-timeout.ts';
+import { WorkflowTimer } from './workflow-timer.ts';
 
 interface RunningWorkflow {
-  readonly startedAt: number;
+  /** When the attempt started or, once the workflow has finished, its run. */
+  startedAt: number;
   /** Aborted when this worker stops driving the workflow. */
   readonly controller: AbortController;
   /** Missing until the workflow code is loaded. */
@@ -95,7 +96,7 @@ export class WorkflowExecutor implements Executor {
     const suspender = new Suspender({ journal, onSuspend });
     running.suspender = suspender;
     const saved = checkpoint?.state;
-    const timeout = new WorkflowTimeout({
+    const timer = new WorkflowTimer({
       journal,
       suspender,
       timeoutMs,
@@ -116,7 +117,7 @@ export class WorkflowExecutor implements Executor {
         journal,
         suspender,
       };
-      const { save } = timeout;
+      const { save } = timer;
       const kind = parseFanOutKind(handler);
       const resultBytesMax = this.#resultBytesMax;
       // A fan-out stays on its worker, which reports the progress of its parts.
@@ -129,10 +130,11 @@ export class WorkflowExecutor implements Executor {
       return failed('payload_invalid', `Invalid workflow: ${messageOf(error)}`, 'never');
     }
     const { attempt } = running;
-    await timeout.start(() => attempt.cancel(timeoutError(timeoutMs)), signal);
+    await timer.start(() => attempt.cancel(timeoutError(timeoutMs)), signal);
     signal.throwIfAborted();
     if (running.isCancelled) attempt.cancel();
     const result = await attempt.run();
+    running.startedAt = Date.now() - timer.elapsedMs;
     if (result.kind === 'failed') return result;
     const encoded = encodeValue(result.result, { bytesMax: this.#resultBytesMax, what: 'result' });
     return encoded.kind === 'failed' ? encoded : result;

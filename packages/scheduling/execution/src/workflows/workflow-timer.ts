@@ -3,12 +3,12 @@ import type { SaveAnswer } from '../attempt/messages.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import type { Journal } from '../journal/journal.ts';
 
-export interface WorkflowTimeoutOptions {
+export interface WorkflowTimerOptions {
   readonly journal: Pick<Journal, 'now' | 'wait'>;
   readonly suspender: Suspender;
   /** 0 means no timeout. */
   readonly timeoutMs: number;
-  /** The run number. A manual retry starts the timeout again. */
+  /** The run number. A manual retry starts the timer again. */
   readonly redriven: number;
   readonly saved: unknown;
   readonly save: (state: object) => Promise<SaveAnswer>;
@@ -17,19 +17,23 @@ export interface WorkflowTimeoutOptions {
 interface Timer {
   readonly run: number;
   /** On the coordinators' clock. */
-  readonly at: number;
+  readonly startedAt: number;
 }
 
 /**
- * The timeout of a workflow run, which spans its suspensions and workers. The end is kept in the checkpoint, which unlike a
- * journal also works under a master of an earlier release.
+ * Measures a workflow run across its suspensions and workers, and enforces its timeout. The start is kept in the checkpoint,
+ * which unlike a journal also works under a master of an earlier release.
  */
-export class WorkflowTimeout {
-  readonly #options: WorkflowTimeoutOptions;
+export class WorkflowTimer {
+  readonly #options: WorkflowTimerOptions;
   #timer: Timer | undefined;
 
-  constructor(options: WorkflowTimeoutOptions) {
+  constructor(options: WorkflowTimerOptions) {
     this.#options = options;
+  }
+
+  get elapsedMs(): number {
+    return this.#timer === undefined ? 0 : this.#options.journal.now() - this.#timer.startedAt;
   }
 
   /** Saves a checkpoint without losing the timer. */
@@ -41,12 +45,12 @@ export class WorkflowTimeout {
   /** Resolves when the timer is recorded. If it is already due, `onTimeout` has been called by then. */
   async start(onTimeout: () => void, signal: AbortSignal): Promise<void> {
     const { journal, suspender, timeoutMs, redriven, saved } = this.#options;
-    if (timeoutMs === 0) return;
     const checkpoint = isRecord(saved) ? saved : {};
     const recorded = checkpoint.timer as Timer | undefined;
-    this.#timer = recorded?.run === redriven ? recorded : { run: redriven, at: journal.now() + timeoutMs };
+    this.#timer = recorded?.run === redriven ? recorded : { run: redriven, startedAt: journal.now() };
     if (this.#timer !== recorded) await this.save(checkpoint);
-    const due = { until: this.#timer.at };
+    if (timeoutMs === 0) return;
+    const due = { until: this.#timer.startedAt + timeoutMs };
     if (due.until <= journal.now()) return onTimeout();
     void suspender.wait(due, journal.wait(due, signal)).then(() => signal.aborted || onTimeout());
   }

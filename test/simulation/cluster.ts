@@ -7,7 +7,7 @@ import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
 import { SeededRandom, type World } from '@reeve/simulator';
 import { SHARED } from './checkers/fairness.ts';
-import { LIMITS } from './history.ts';
+import { LIMITS, OFFER } from './history.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
 import type { Setup } from './setup.ts';
@@ -124,7 +124,16 @@ export class Cluster {
     } else if (name.startsWith('w')) {
       const queues = ['default', 'other', SHARED.queue, LIMITS.queue];
       const handlers = this.handlers.bind(process);
-      node.shutdown = await runWorker({ ...member, handlers, queues, concurrency: slots, drainMs: 500, signals: [] });
+      node.shutdown = await runWorker({
+        ...member,
+        ...OFFER,
+        labels: { 'reeve.host': name },
+        handlers,
+        queues,
+        concurrency: slots,
+        drainMs: 500,
+        signals: [],
+      });
     } else {
       const reeve = await connect({ ...common, connectTimeoutMs: SESSION_TIMEOUT_MS, timeoutMs: CLIENT_TIMEOUT_MS });
       node.client = new Client({ reeve, process, recorder: this.#recorder, handlers: this.handlers });

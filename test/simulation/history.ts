@@ -29,6 +29,8 @@ export interface Attempt {
   readonly start: Moment;
   /** The fence of the attempt whose checkpoint this one received. */
   readonly restoredFence?: number | undefined;
+  readonly gpus?: readonly string[] | undefined;
+  readonly shard?: number | undefined;
   /** When `save()` resolved. */
   saved?: Moment;
   /** When the handler returned or threw, or its process was killed. */
@@ -89,3 +91,6 @@ export interface Payload {
 
 /** The concurrency limits that every run configures. */
 export const LIMITS = { keyFamily: 'pair', perKey: 2, queue: 'limited', perQueue: 2 } as const;
+
+/** What every worker offers. */
+export const OFFER = { resources: { cpu: 16 }, devices: { gpu: ['0', '1'] } } as const;

@@ -25,6 +25,7 @@ interface Profile {
 const ALL_STORIES = {
   ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])),
   burst: 0.2,
+  starvation: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -128,6 +129,24 @@ export const PROFILES = {
       { everyMs: 400, weights: { ...EXITS, disconnect: 3 }, on: /^(w1|primary)/, choices: { downMs: [10], ms: [1] } },
       { everyMs: 400, weights: { 'lose-reply': 1, slow: 2 } },
       { everyMs: 50, untilMs: 600, weights: { plain: 1 }, choices: { ms: [3, 100], delayMs: [0] } },
+    ],
+  },
+  /** Deadlines pass while the primary lags, loses replies and is replaced. */
+  deadlines: {
+    durationMs: 1_200,
+    streams: [
+      { everyMs: 80, weights: { expiry: 1, deadline: 1 } },
+      { everyMs: 200, weights: { slow: 2, 'lose-reply': 2, disconnect: 1 }, on: /^primary/ },
+      { everyMs: 600, weights: EXITS, on: /^(w|primary)/, choices: { downMs: [10] } },
+    ],
+  },
+  /** New primaries inherit tasks with resources and shards, while workers exit. */
+  resources: {
+    durationMs: 1_200,
+    streams: [
+      { everyMs: 100, untilMs: 700, weights: { resources: 1, 'fan-out': 1 } },
+      { everyMs: 250, weights: { disconnect: 2, slow: 1, 'lose-reply': 1 }, on: /^primary/, choices: { ms: [1, 300] } },
+      { everyMs: 400, weights: EXITS, on: /^(w|primary)/, choices: { downMs: [10] } },
     ],
   },
   retention: {

@@ -32,6 +32,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'retry-storm',
     rules: ['progress', 'overlap', 'fence'],
   },
+  'assignments-in-flight-hold-nothing': {
+    bug: 'the primary hands out resources again while their assignment is being written',
+    patches: [remove('this.#ledger.add(task);')],
+    profile: 'resources',
+    rules: ['oversubscribed'],
+  },
   'oldest-tenant-first': {
     bug: 'a tenant with a backlog takes every slot',
     patches: [{ find: 'if (a.standing === b.standing || ', replace: 'if (true || ' }],

@@ -1,4 +1,5 @@
 import type { Call, Moment, Violation } from '../history.ts';
+import { hasExceededDeadline } from './deadlines.ts';
 import type { Run, Task } from './task.ts';
 
 type Finding = [rule: string, message: string];
@@ -59,7 +60,7 @@ function* checkCauses({ runs, spec }: Task, calls: readonly Call[]): Generator<F
     // A workflow cancels its steps, and a unique task may replace another.
     if (run.status?.outcome !== 'cancelled' || run.status.error?.code === 'replaced' || spec.parent !== undefined)
       continue;
-    if (!cancels.some((call) => overlaps(call, run.start, run.end)))
+    if (!hasExceededDeadline(run) && !cancels.some((call) => overlaps(call, run.start, run.end)))
       yield ['cancel', 'a run was cancelled without a cancel() during it'];
   }
 }

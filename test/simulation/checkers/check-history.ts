@@ -1,9 +1,12 @@
 import type { History, Violation } from '../history.ts';
 import { checkAttempts } from './attempts.ts';
 import { checkCalls } from './calls.ts';
+import { checkDeadlines } from './deadlines.ts';
 import { checkDebounce } from './debounce.ts';
+import { checkFanOuts } from './fan-out.ts';
 import { checkGroups, groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
+import { checkDevices } from './resources.ts';
 
 /** The checks at the end of a run, after the faults have stopped and the cluster has had time to recover. */
 export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
@@ -14,6 +17,9 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
     yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);
   }
   yield* checkGroups(ledger.tasks);
+  for (const task of ledger.tasks.values()) yield* checkDeadlines(task, attempts.get(task.id) ?? []);
+  yield* checkDevices(ledger.tasks, history.attempts);
+  yield* checkFanOuts(ledger.tasks, attempts);
   yield* checkDebounce(ledger.tasks.values(), attempts);
   for (const { id, claims } of ledger.unfinished) {
     yield { rule: 'progress', taskId: id, message: `is still ${claims.size > 0 ? 'assigned' : 'waiting'}` };

@@ -1,6 +1,7 @@
 import type { TaskStatus } from '@reeve/sdk';
 import type { Change, Commit, Violation } from '../history.ts';
 import { checkAssigned, checkUnique } from './exclusion.ts';
+import { checkResources } from './resources.ts';
 import { Sessions } from './sessions.ts';
 import { isUnfinished, type StoredSpec, type Task } from './task.ts';
 
@@ -41,6 +42,7 @@ export class Ledger {
       if (change.op !== 'check' && name !== undefined) this.#applyWrite({ ...change, commit, folder, group, name });
     }
     for (const task of this.#assigned) violations.push(...checkAssigned(task, this.unfinished));
+    for (const task of this.#assigned) violations.push(...checkResources(task, this.unfinished));
     for (const task of this.#opened) violations.push(...checkUnique(task, this.unfinished));
     for (const violation of violations) this.#report(violation);
     this.#assigned.clear();

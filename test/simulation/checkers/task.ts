@@ -39,3 +39,8 @@ export function readPayload({ spec: { work } }: Task): Payload {
 export function isUnfinished(task: Task): boolean {
   return !task.isDeleted && task.runs.at(-1)?.end === undefined;
 }
+
+/** Whether the task is the workflow of shards or of a broadcast. */
+export function isFanOut({ spec: { work } }: Task): boolean {
+  return work?.kind === 'handler' && /^workflow:(shards|hosts):/.test(work.handler);
+}

@@ -41,6 +41,7 @@ export class Handlers {
     const { taskId, fence, saved, signal } = context;
     const restoredFence = saved as number | undefined;
     const attempt: Attempt = { taskId, process: process.name, fence, restoredFence, start: this.#recorder.now() };
+    Object.assign(attempt, { gpus: context.devices?.gpu, shard: context.shard?.index });
     this.#recorder.history.attempts.push(attempt);
     this.#recorder.trace(process.name, `handler started ${taskId} fence ${fence}`);
     this.#running.set(attempt, process);

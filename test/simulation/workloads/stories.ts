@@ -3,7 +3,10 @@ import { newTaskId, type SubmitHandlerOptions } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import { LIMITS, type Payload } from '../history.ts';
 import type { Client } from './client.ts';
+import { deadlineStory, expiryStory } from './deadlines.ts';
 import { debounceStory } from './debounce.ts';
+import { fanOutStory } from './fan-out.ts';
+import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
@@ -146,6 +149,11 @@ export const STORIES = {
   }),
 
   debounce: debounceStory,
+  expiry: expiryStory,
+  deadline: deadlineStory,
+  resources: resourcesStory,
+  starvation: starvationStory,
+  'fan-out': fanOutStory,
 
   tenants: tenantsStory,
 

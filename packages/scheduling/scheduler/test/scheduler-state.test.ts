@@ -267,6 +267,16 @@ describe('reading specs', () => {
     expect(tree.state.counts.unread).toBe(20);
   });
 
+  test('a task is read at once behind a bulk submit that outran the reads', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    for (let n = 1; n <= 10_010; n += 1) tree.submit(idOf(n));
+    const batches = [take(tree, 2, 1), take(tree, 2, 1)];
+    expect(batches).toEqual([[10_009, 10_010].map((n) => idOf(n)), [1, 2].map((n) => idOf(n))]);
+    tree.read();
+    expect(tree.state.counts).toMatchObject({ unread: 0, ready: 10_006 });
+  });
+
   test('inherited tasks yield once enough tasks are ready for the current workers', () => {
     const tree = afterFailover();
     expect(take(tree, 2, 9)).toEqual([]);

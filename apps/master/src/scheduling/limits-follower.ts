@@ -148,7 +148,7 @@ export class LimitsFollower {
   }
 
   #applyWeights(settings: Readonly<Record<string, unknown>>): void {
-    const { weights } = parseWeights(settings);
+    const weights = parseWeights(settings);
     const { logger } = this.#options;
     logger.info({ event: 'weights_applied', weights: Object.fromEntries(weights) }, 'fairness weights applied');
     this.#apply({ ...this.#limits, weights });

@@ -34,7 +34,7 @@ export type {
   StepSummary,
   TaskWorkflow as Workflow,
 } from '@reeve/workflows';
-export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
+export type { ChangedWeight, TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';

@@ -35,20 +35,15 @@ export function toWeightSetting(key: string): string {
   return `${WEIGHTS}/${encodeConfigName(key)}`;
 }
 
-/** Decodes the subtree. `ignored` lists the config keys whose value is not a weight. */
-export function parseWeights(settings: Readonly<Record<string, unknown>>): {
-  readonly weights: Weights;
-  readonly ignored: readonly string[];
-} {
+/** Decodes the subtree, without the values that are not weights. */
+export function parseWeights(settings: Readonly<Record<string, unknown>>): Weights {
   const weights = new Map<string, number>();
-  const ignored: string[] = [];
   for (const [name, weight] of Object.entries(settings)) {
     const decoded = decodeConfigName(name);
     // A name such as `_internal` may have been typed as it is.
     if (isWeight(weight)) weights.set(encodeConfigName(decoded) === name ? decoded : name, weight);
-    else ignored.push(`${WEIGHTS}/${name}`);
   }
-  return { weights, ignored };
+  return weights;
 }
 
 /** How the running tasks of a queue are divided between one fairness key and the others. */

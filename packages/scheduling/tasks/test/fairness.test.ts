@@ -7,7 +7,7 @@ test.each(['acme', '42', 'ann@example.com', 'org/team', 'Müller GmbH', '..', '_
   (key) => {
     const [, name = '', ...rest] = toWeightSetting(key).split('/');
     expect([isFairnessKey(key), rest]).toEqual([true, []]);
-    expect([...parseWeights({ [name]: 3 }).weights]).toEqual([[key, 3]]);
+    expect([...parseWeights({ [name]: 3 })]).toEqual([[key, 3]]);
   },
 );
 
@@ -15,10 +15,9 @@ test.each(['', ' acme', 'acme ', 'a\nb', '\ud800', 'x'.repeat(129), 42, null])('
   expect(isFairnessKey(key)).toBe(false);
 });
 
-test('parseWeights() keeps the valid weights and reports the others', () => {
-  const { weights, ignored } = parseWeights({ a: 0.5, _internal: 2, b: 0, c: '3', d: { e: 1 } });
+test('parseWeights() keeps the valid weights only', () => {
+  const weights = parseWeights({ a: 0.5, _internal: 2, b: 0, c: '3', d: { e: 1 } });
   expect(Object.fromEntries(weights)).toEqual({ a: 0.5, _internal: 2 });
-  expect(ignored).toEqual(['weights/b', 'weights/c', 'weights/d']);
 });
 
 test.each([

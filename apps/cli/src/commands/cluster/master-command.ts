@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import type { Logger } from '@reeve/base';
 import type { MasterCount } from '@reeve/master';
 import type { Command } from 'commander';
@@ -33,6 +34,8 @@ interface RawMaster extends RawMetrics {
 const MEBIBYTE = 1024 * 1024;
 
 /** On shutdown a master only waits for its in-flight writes. */
+/** By default V8 lets the heap grow to four times its live size, which for a master is mostly the backlog. */
+const HEAP_GROWTH = '--heap-growing-percent=20';
 const STOP_MS_MAX = 5_000;
 
 export function addMaster(program: Command, act: Act): void {
@@ -83,6 +86,7 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   const { connect, root, auth, tls, logLevel } = context.settings;
   await checkNamespace(context);
   await ensureChroot(context);
+  setFlagsFromString(HEAP_GROWTH);
   const { runMaster } = await import('@reeve/master');
   const logger = await createLogger({ name: raw.name ?? 'master', level: logLevel });
   const options = {

@@ -39,13 +39,15 @@ export const WEIGHT_ROUTES: readonly ApiRoute[] = [
         .union([z.number().min(WEIGHT_MIN, RULE).max(WEIGHT_MAX, RULE), z.literal(false)], RULE)
         .meta({ description: 'The weight of the fairness key. false restores the default of 1.' }),
     }),
-    response: tenantWeight,
+    response: tenantWeight
+      .extend({ warnings: z.array(z.string()).describe('Reasons why the weight may have no effect.') })
+      .meta({ id: 'ChangedWeight' }),
     about: ({ params: { name }, body }) => ({ fairnessKey: name, ...body }),
     run: async ({ state, caller, params: { name: fairnessKey = '' }, body: { weight }, signal }) => {
       const options = { by: formatAuthor(caller), signal };
-      if (weight === false) await state.reeve.weights.remove(fairnessKey, options);
-      else await state.reeve.weights.set(fairnessKey, weight, options);
-      return { fairnessKey, weight: weight === false ? 1 : weight };
+      if (weight !== false) return state.reeve.weights.set(fairnessKey, weight, options);
+      await state.reeve.weights.remove(fairnessKey, options);
+      return { fairnessKey, weight: 1, warnings: [] };
     },
   }),
   route({

@@ -80,8 +80,6 @@ const NO_DETAILS: Readonly<Details> = new Details();
  */
 export class PendingTask {
   readonly taskId: TaskId;
-  /** The submission time from its id. Breaks ties between equal priorities. */
-  readonly time: number;
   stage: Stage = 'away';
   /** Its worker requirements, shared by all tasks of a ready queue. Undefined until its spec is read. */
   requirements: TaskRequirements | undefined = undefined;
@@ -96,7 +94,11 @@ export class PendingTask {
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;
-    this.time = taskIdTime(taskId);
+  }
+
+  /** The submission time from its id, which breaks ties between equal priorities. Storing it would take 24 bytes. */
+  get time(): number {
+    return taskIdTime(this.taskId);
   }
 
   /** Returns the task's own details, for writing. It is static because a private method costs a field per instance. */
@@ -134,10 +136,13 @@ export class PendingTask {
   }
 
   set notBefore(time: number) {
+    if (time === 0) {
+      this.#dueAfterMs = undefined;
+      return;
+    }
     const afterMs = time - this.time;
     const asInt32 = afterMs | 0;
-    if (time === 0) this.#dueAfterMs = undefined;
-    else this.#dueAfterMs = asInt32 === afterMs ? asInt32 : afterMs;
+    this.#dueAfterMs = asInt32 === afterMs ? asInt32 : afterMs;
   }
 
   /** Its concurrency keys. */
@@ -273,7 +278,8 @@ export class PendingTask {
  */
 export function goesFirst(a: PendingTask, b: PendingTask): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
-  return a.time === b.time ? a.attempts > b.attempts : a.time < b.time;
+  const laterByMs = a.time - b.time;
+  return laterByMs === 0 ? a.attempts > b.attempts : laterByMs < 0;
 }
 
 /** Whether `a` was submitted before `b`. */

@@ -13,16 +13,22 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { warnAboutOldMasters } from '../query/old-masters.ts';
 import { type SlotShare, SlotShares } from '../query/slot-shares.ts';
 import { scanAssignments } from '../query/task-scan.ts';
-import { ReeveError } from '../reeve-error.ts';
-import { quoteValue } from '../submit/argument-checks.ts';
+import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { removeSetting, setSetting } from './queue-changes.ts';
 
 /** The weight of a tenant. */
 export interface TenantWeight {
   readonly fairnessKey: string;
   readonly weight: number;
+}
+
+/** The result of `set`. */
+export interface ChangedWeight extends TenantWeight {
+  /** Reasons why the weight may have no effect, such as a master of an earlier release. */
+  readonly warnings: readonly string[];
 }
 
 /** Options for changing a weight. */
@@ -52,14 +58,18 @@ export class TenantWeights {
   }
 
   /** Sets the weight of a tenant, from 0.01 to 10000. It applies to the next free slot. */
-  async set(fairnessKey: string, weight: number, { by = 'sdk', ...options }: WeightOptions = {}): Promise<void> {
+  async set(
+    fairnessKey: string,
+    weight: number,
+    { by = 'sdk', ...options }: WeightOptions = {},
+  ): Promise<ChangedWeight> {
     const key = requireSetting(fairnessKey);
-    if (!isWeight(weight))
-      throw new ReeveError({ code: 'invalid_argument' }, `Invalid weight ${quoteValue(weight)}. Use ${WEIGHT_RULE}.`);
-    await this.#connection.run(
-      (client, request) => setSetting(client, this.#layout, { key, value: weight, by, ...request }),
-      options,
-    );
+    if (!isWeight(weight)) throw invalidArgument(`Invalid weight ${quoteValue(weight)}. Use ${WEIGHT_RULE}.`);
+    const warnings = await this.#connection.run(async (client, request) => {
+      await setSetting(client, this.#layout, { key, value: weight, by, ...request });
+      return warnAboutOldMasters(client, this.#layout, { feature: 'fairness', subject: 'weights', ...request });
+    }, options);
+    return { fairnessKey, weight, warnings };
   }
 
   /** Restores the default weight of a tenant, and returns whether it had another. */
@@ -95,13 +105,12 @@ export class TenantWeights {
       found.map(({ key, value }) => [key, value] as const),
       WEIGHTS,
     );
-    return parseWeights({ ...(document as object) }).weights;
+    return parseWeights({ ...(document as object) });
   }
 }
 
 /** @throws ReeveError `invalid_argument` */
 function requireSetting(fairnessKey: string): string {
   if (isFairnessKey(fairnessKey)) return toWeightSetting(fairnessKey);
-  const message = `Invalid fairness key ${quoteValue(fairnessKey)}. Use ${FAIRNESS_KEY_RULE}.`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(`Invalid fairness key ${quoteValue(fairnessKey)}. Use ${FAIRNESS_KEY_RULE}.`);
 }

@@ -92,7 +92,7 @@ export async function readKeyLimits(client: Coordination, layout: Layout, reques
 
 /** Reads the weights of fairness keys. */
 export async function readWeights(client: Coordination, layout: Layout, request: RequestOptions): Promise<Weights> {
-  return parseWeights(await read(client, { layout, tree: WEIGHTS, reader: weightSettings, request })).weights;
+  return parseWeights(await read(client, { layout, tree: WEIGHTS, reader: weightSettings, request }));
 }
 
 interface SettingsQuery<T> {

@@ -91,6 +91,8 @@ export type AttemptResult = (
 export interface CompletionContext {
   /** Milliseconds since the epoch. */
   readonly now: number;
+  /** How far `now` may be behind the coordinators' clock. A delay that a handler asked for is that much longer, never shorter. */
+  readonly lagMs?: number;
   readonly random: Random;
   readonly policy: RetryPolicy;
 }
@@ -189,7 +191,8 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   const isDeferral = requested.retry === 'later';
   const backoff = { baseMs: policy.backoffMs, factor: 2, ceilingMs: policy.backoffMaxMs, jitter: RETRY_JITTER };
   const delayMs = result.tryAfterMs ?? backoffMs(backoff, isDeferral ? deferrals + 1 : ownFailures(assignment), random);
-  const notBefore = now + (isDeferral ? Math.min(delayMs, DEFERRAL_MS_MAX) : delayMs);
+  const from = result.tryAfterMs ? now + (context.lagMs ?? 0) : now;
+  const notBefore = from + (isDeferral ? Math.min(delayMs, DEFERRAL_MS_MAX) : delayMs);
   const fields = { notBefore, lastError: error, history: historyWith(ended, error, now) };
   const completion =
     retry === 'later'
@@ -199,7 +202,7 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
         : buildFinal(ended, 'failed', { error, now });
   if (holdKey === undefined) return completion;
   // The hold also applies if this task fails for good: the service that it called is still overloaded.
-  const until = Math.ceil(Math.min(notBefore, now + DEFERRAL_MS_MAX));
+  const until = Math.ceil(Math.min(notBefore, from + DEFERRAL_MS_MAX));
   return { ...completion, holds: findNamedKeys(holdKey, keys).map((key) => ({ key, until })) };
 }
 

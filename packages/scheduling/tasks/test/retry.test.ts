@@ -194,6 +194,12 @@ describe('a deferred attempt', () => {
     expect(completion).toMatchObject({ record: { notBefore, deferrals: deferrals + 1 } });
   });
 
+  test("never ends early because the worker's clock lags", () => {
+    const result = { ...later, tryAfterMs: 500, holdKey: 'api' };
+    const completion = completeAttempt({ ...attemptOf(1), keys: ['api:a'] }, result, { ...moment, lagMs: 230 });
+    expect(completion).toMatchObject({ record: { notBefore: 1_730 }, holds: [{ until: 1_730 }] });
+  });
+
   test.each([
     [{ ...attemptOf(1_001, 1_000), deferrals: 1_000 }, 'deferred_too_often'],
     [attemptOf(1, 0, 'once'), 'handler_failed'],

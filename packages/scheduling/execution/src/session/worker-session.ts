@@ -104,6 +104,8 @@ export class WorkerSession {
   #isRegistrationStale = false;
   /** The coordinator's clock once the worker is registered, because the local one may be wrong by hours. */
   #clock: Clock = monotonicClock;
+  /** How far that clock may be behind: the duration of the write that set it. */
+  #lagMs = 0;
   #lease: Lease;
   #ticker: NodeJS.Timeout | undefined;
   #pace: 'idle' | 'busy' | undefined;
@@ -183,8 +185,10 @@ export class WorkerSession {
     await this.#watcher.open();
     await this.#live.start();
     this.#isRegistrationStale = false;
+    const sentMs = monotonicClock.now();
     await (remote === undefined ? this.#register() : store.update(this.#record()));
     const ownMs = monotonicClock.now();
+    this.#lagMs = Math.ceil(ownMs - sentMs);
     const theirMs = await store.announcedAt();
     if (theirMs !== undefined) this.#clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
     // A session that is lost during `begin` reports that by this rejection only, not by `onLost`.
@@ -436,7 +440,12 @@ export class WorkerSession {
     const now = this.#clock.now();
     const started = startedAt === undefined ? undefined : now - Math.max(0, Date.now() - startedAt);
     const attempt = toAttempt(active, result, { workerId: this.workerId, origin: this.#origin, startedAt: started });
-    const completion = completeAttempt(attempt, result, { now, random: Math.random, policy: active.retry });
+    const completion = completeAttempt(attempt, result, {
+      now,
+      lagMs: this.#lagMs,
+      random: Math.random,
+      policy: active.retry,
+    });
     active.phase = 'ending';
     this.#durable.release(active);
     active.report = toAttemptReport(active, { attempt, result, completion }, now);

@@ -7,6 +7,7 @@ import { drain } from './drain.ts';
 import { compareFailover } from './failover.ts';
 import { benchFairness } from './fairness.ts';
 import { Fleet, WORKER_KINDS } from './fleet.ts';
+import { benchRates } from './rates.ts';
 import { benchSchedules } from './schedules.ts';
 import { benchServices, chapterNames } from './services/services.ts';
 import { type SideName, sideKinds } from './services/side.ts';
@@ -24,6 +25,7 @@ npm run bench -- crash [--rounds 9]
 npm run bench -- fairness [--tasks 50000]
 npm run bench -- backlog [--tasks 1000000]
 npm run bench -- tenants [--tasks 1000000]
+npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
@@ -46,6 +48,8 @@ crash kills primaries and workers and measures the time until tasks run again.
 backlog measures an idle worker, then the memory use and drain rate of a large backlog.
 
 tenants measures priorities and fair scheduling behind a large backlog, before and after a failover.
+
+rates measures an idle primary with that many rate-limited keys, before and after a failover.
 
 console measures the web console's memory use, response times, and recovery after a coordinator stall.
 
@@ -95,6 +99,7 @@ else if (what === 'failover') {
 else if (what === 'crash') await benchCrash(Number(options.rounds), say);
 else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
 else if (what === 'tenants') await benchTenants(Number(options.tasks), say);
+else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
 else if (what === 'tabs') await benchTabs(say);
 else if (what === 'fairness') await benchFairness(Number(options.tasks), say);

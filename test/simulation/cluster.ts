@@ -13,6 +13,7 @@ import { SimProcess } from './runtime/process.ts';
 import type { Setup } from './setup.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
+import { RATE_SETTINGS, RATES } from './workloads/rates.ts';
 
 const SESSION_TIMEOUT_MS = 2_000;
 const CLIENT_TIMEOUT_MS = 120_000;
@@ -72,6 +73,7 @@ export class Cluster {
       const client = await openSession({ servers: this.#servers, auth: AUTH });
       const set = {
         [`limits/${LIMITS.keyFamily}/atOnce`]: LIMITS.perKey,
+        ...RATE_SETTINGS,
         [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
         [`queues/${SHARED.queue}/limit`]: SHARED.limit,
         ...Object.fromEntries(Object.entries(SHARED.weights).map(([tenant, weight]) => [`weights/${tenant}`, weight])),
@@ -122,7 +124,7 @@ export class Cluster {
       const master = await runMaster({ ...member, retainFinishedMax: retainMax });
       node.shutdown = { drain: () => master.stop(), stop: () => master.stop() };
     } else if (name.startsWith('w')) {
-      const queues = ['default', 'other', SHARED.queue, LIMITS.queue];
+      const queues = ['default', 'other', SHARED.queue, LIMITS.queue, RATES.queue.name];
       const handlers = this.handlers.bind(process);
       node.shutdown = await runWorker({
         ...member,

@@ -72,6 +72,10 @@ export interface Payload {
   /** The number of initial attempts that throw. */
   readonly failures?: number;
   readonly saves?: boolean;
+  /** How often the task throws `RetryAfter`, with which delay, and the key that it holds. */
+  readonly deferrals?: number;
+  readonly deferMs?: number;
+  readonly holds?: string;
   /** The attempt runs until it is aborted, unless its story has released the task. */
   readonly hangs?: boolean;
   /** For a parent: how many children it submits, and their serial key. */

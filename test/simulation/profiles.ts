@@ -26,6 +26,7 @@ const ALL_STORIES = {
   ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])),
   burst: 0.2,
   starvation: 0,
+  rated: 0.3,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -164,6 +165,15 @@ export const PROFILES = {
       { everyMs: 150, weights: ALL_STORIES },
       { everyMs: 1_200, weights: { crash: 2, freeze: 1, congest: 1 } },
       { everyMs: 400, weights: LINKS },
+    ],
+  },
+  /** Rate-limited and deferred tasks while primaries change and writes stall. */
+  rates: {
+    durationMs: 3_000,
+    streams: [
+      { everyMs: 120, untilMs: 1_500, weights: { rated: 2, deferred: 1 } },
+      { everyMs: 900, weights: { ...EXITS, disconnect: 5 }, on: /^primary/, choices: { downMs: [10], ms: [1] } },
+      { everyMs: 500, weights: { ...LINKS, stop: 1, kill: 1, congest: 2 } },
     ],
   },
 } as const satisfies Record<string, Profile>;

@@ -44,6 +44,24 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'tenants',
     rules: ['fair-share'],
   },
+  'usage-forgotten': {
+    bug: 'a new primary ignores the stored usage of a rate limit',
+    patches: [remove('if (usage !== undefined) gate.restore(id, usage, now);')],
+    profile: 'rates',
+    rules: ['rate-limit'],
+  },
+  'holds-forgotten': {
+    bug: 'a new primary ignores the holds of keys',
+    patches: [remove('for (const hold of found) holds.add(hold);')],
+    profile: 'rates',
+    rules: ['hold'],
+  },
+  'deferrals-lost': {
+    bug: 'the count of deferrals starts again after a lost worker',
+    patches: [remove(', deferrals: retry?.deferrals')],
+    profile: 'rates',
+    rules: ['deferral'],
+  },
   'priority-ignored': {
     bug: 'an urgent task waits behind the backlog',
     patches: [remove('this.priority = spec.priority;')],

@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { World } from '@reeve/simulator';
 import { checkHistory } from './checkers/check-history.ts';
 import { checkFairness } from './checkers/fairness.ts';
+import { checkRates } from './checkers/rates.ts';
 import { Cluster } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, LINK_FAULTS } from './faults.ts';
 import type { Violation } from './history.ts';
@@ -41,7 +42,8 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const { rule, message } of world.violations) recorder.report({ rule, message });
   for (const violation of checkHistory(recorder.ledger, recorder.history)) recorder.report(violation);
   for (const violation of checkFairness(recorder.history.commits)) recorder.report(violation);
-  const { violations, ledger } = recorder;
+  const { violations, ledger, history } = recorder;
+  for (const violation of checkRates(ledger.tasks, history)) recorder.report(violation);
   return { violations, fingerprint: recorder.fingerprint(), tasks: ledger.tasks.size, virtualMs: world.timeline.nowMs };
 }
 

@@ -8,7 +8,7 @@ export function* checkAssigned(task: Task, unfinished: ReadonlySet<Task>): Gener
     [...unfinished].filter(({ spec, claims }) => claims.size > 0 && matches(spec)).length;
   const { keys = [], queue } = task.spec;
   if (task.claims.size > 1) yield fail('one-assignment', `is held by ${[...task.claims.keys()].join(' and ')}`);
-  for (const key of keys) {
+  for (const key of keys.filter((key) => key.startsWith('serial:') || key.startsWith(`${LIMITS.keyFamily}:`))) {
     const assigned = countAssigned((spec) => spec.keys?.includes(key));
     const limit = key.startsWith('serial:') ? 1 : LIMITS.perKey;
     if (assigned > limit) yield fail('key-limit', `${assigned} tasks with the key ${key} are assigned`);

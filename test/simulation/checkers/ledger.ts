@@ -6,7 +6,15 @@ import { Sessions } from './sessions.ts';
 import { isUnfinished, type StoredSpec, type Task } from './task.ts';
 
 /** These must be empty once all tasks have finished. */
-const TRANSIENT_FOLDERS = new Set(['retries', 'cancels', 'checkpoints', 'assignments', 'batches']);
+const TRANSIENT_FOLDERS = new Set([
+  'retries',
+  'cancels',
+  'checkpoints',
+  'assignments',
+  'batches',
+  'holds',
+  'throttles',
+]);
 
 /** A change of `/reeve/<folder>/<group>/<name>`. The group is a bucket or a worker id. */
 interface Write extends Change {

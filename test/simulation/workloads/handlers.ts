@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import type { AttemptContext } from '@reeve/sdk';
+import { type AttemptContext, RetryAfter } from '@reeve/sdk';
 import type { Attempt, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
@@ -64,6 +64,8 @@ export class Handlers {
       await context.save(fence);
       attempt.saved = this.#recorder.now();
     }
+    if ((context.deferrals ?? 0) < (payload.deferrals ?? 0))
+      throw new RetryAfter(payload.deferMs, { key: payload.holds, message: `fence ${fence}` });
     const fails = context.attempt <= (payload.failures ?? 0);
     if (payload.children !== undefined) await runChildren(payload, context);
     else if (payload.hangs === true && !fails && !this.released.has(taskId)) await rejectOnAbort(signal);

@@ -6,6 +6,7 @@ import type { Client } from './client.ts';
 import { deadlineStory, expiryStory } from './deadlines.ts';
 import { debounceStory } from './debounce.ts';
 import { fanOutStory } from './fan-out.ts';
+import { deferredStory, ratedStory } from './rates.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
 
@@ -154,6 +155,10 @@ export const STORIES = {
   resources: resourcesStory,
   starvation: starvationStory,
   'fan-out': fanOutStory,
+
+  rated: ratedStory,
+
+  deferred: deferredStory,
 
   tenants: tenantsStory,
 

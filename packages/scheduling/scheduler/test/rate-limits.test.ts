@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { NO_RATE_LIMITS, parseRate, type Rate, type RateTarget, type TaskSpec } from '@reeve/tasks';
+import { seededRandom, TEST_SEED } from '@reeve/testkit';
 import { idOf, workerOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -161,6 +162,27 @@ describe('the rate limit of a key', () => {
     const { buckets } = stage.state.rates;
     expect([59_999, 60_000].map((ms) => buckets.forgetFull(START + ms))).toEqual([[], ['key:api:a']]);
   });
+});
+
+test('with random rates and costs, each task starts exactly when a reference token bucket allows it', () => {
+  const random = seededRandom(TEST_SEED);
+  const upTo = (max: number) => 1 + Math.floor(random() * max);
+  for (let round = 0; round < 50; round += 1) {
+    const [msPerToken, burst] = [upTo(500), upTo(10)];
+    const stage = new Stage([['key', 'llm', { limit: 1, periodMs: msPerToken, burst }]]);
+    const expected: number[] = [];
+    let [arrival, fullAt] = [0, 0];
+    for (let count = 0; count < 15; count += 1) {
+      const cost = upTo(12);
+      arrival += upTo(8 * msPerToken);
+      stage.run(arrival);
+      stage.add(1, { keys: ['llm:a'], cost: { llm: cost } });
+      const start = Math.max(arrival, fullAt - Math.max(0, burst - cost) * msPerToken);
+      fullAt = Math.max(fullAt, start) + cost * msPerToken;
+      expected.push(start);
+    }
+    expect(stage.run(fullAt)).toEqual(expected);
+  }
 });
 
 test('tasks wait for limits that are being read, but not for ever', () => {

@@ -1,0 +1,110 @@
+import type { Attempt, Commit, History, Violation } from '../history.ts';
+import { RATES } from '../workloads/rates.ts';
+import { groupBy } from './groups.ts';
+import { readPayload, type Task } from './task.ts';
+
+/** An assignment may be committed this much later than the time at which it counts. */
+const WRITE_SLACK_MS = 50;
+/** Processes round their clocks to milliseconds. */
+const ROUNDING_MS = 2;
+
+interface Rate {
+  readonly limit: number;
+  readonly periodMs: number;
+  readonly burst: number;
+}
+
+interface Start {
+  readonly task: Task;
+  readonly commit: Commit;
+  /** The transaction since which the task had been waiting. */
+  readonly waitingSince: number;
+}
+
+interface Sources {
+  readonly tasks: ReadonlyMap<string, Task>;
+  readonly commits: readonly Commit[];
+  readonly attempts: ReadonlyMap<string, readonly Attempt[]>;
+}
+
+/** Checks rate limits, holds and deferrals against the commit log, whichever primary wrote it. */
+export function* checkRates(tasks: Sources['tasks'], { commits, attempts }: History): Generator<Violation> {
+  const sources = { tasks, commits, attempts: groupBy(attempts, ({ taskId }) => taskId) };
+  const starts = listStarts(sources);
+  const payments = starts.flatMap((start) => listBuckets(start.task).map((bucket) => ({ ...start, ...bucket })));
+  for (const paid of groupBy(payments, ({ name }) => name).values()) yield* checkWindows(paid);
+  yield* checkHolds(sources, starts);
+  for (const task of sources.tasks.values()) {
+    const { deferrals } = readPayload(task);
+    const status = task.runs[0]?.status;
+    if (deferrals === undefined || status === undefined || status.outcome === 'lost') continue;
+    if (status.outcome !== 'succeeded' || status.deferrals !== deferrals) {
+      const message = `ended as ${status.outcome} with ${status.deferrals ?? 0} of its ${deferrals} deferrals`;
+      yield { rule: 'deferral', taskId: task.id, message };
+    }
+  }
+}
+
+function listStarts({ tasks, commits }: Sources): readonly Start[] {
+  const starts: Start[] = [];
+  const waitingSince = new Map<string, number>();
+  for (const commit of commits) {
+    for (const { op, path, data } of commit.changes) {
+      const [, , folder, , name = ''] = path.split('/');
+      const { batch, taskIds = [name] } = (data ?? {}) as { batch?: string; taskIds?: string[] };
+      if (folder === 'tasks' || (folder === 'assignments' && op === 'delete')) waitingSince.set(name, commit.zxid);
+      // An assignment that replaces a batch continues its attempt.
+      if (op !== 'create' || batch !== undefined || (folder !== 'assignments' && folder !== 'batches')) continue;
+      for (const task of taskIds.flatMap((id) => tasks.get(id) ?? []))
+        starts.push({ task, commit, waitingSince: waitingSince.get(task.id) ?? 0 });
+    }
+  }
+  return starts;
+}
+
+function listBuckets({ spec }: Task): readonly { name: string; rate: Rate; cost: number }[] {
+  const ofKeys = Object.entries(RATES.families).flatMap(([family, rate]) =>
+    (spec.keys ?? [])
+      .filter((key) => key.startsWith(`${family}:`))
+      .map((name) => ({ name, rate, cost: spec.cost?.[family] ?? 1 })),
+  );
+  return spec.queue === RATES.queue.name ? [...ofKeys, { name: spec.queue, rate: RATES.queue, cost: 1 }] : ofKeys;
+}
+
+/** The reference model: in every window, the assigned cost is at most max(burst, largest cost) + rate × window. */
+function* checkWindows(paid: readonly (Start & { name: string; rate: Rate; cost: number })[]): Generator<Violation> {
+  for (const [first, { commit: from, name, rate }] of paid.entries()) {
+    let [total, largest] = [0, 0];
+    for (const { commit, cost, task } of paid.slice(first)) {
+      [total, largest] = [total + cost, Math.max(largest, cost)];
+      const windowMs = commit.atMs - from.atMs;
+      const refilled = (rate.limit * (windowMs + WRITE_SLACK_MS + ROUNDING_MS)) / rate.periodMs;
+      if (total <= Math.max(rate.burst, largest) + refilled) continue;
+      yield {
+        rule: 'rate-limit',
+        taskId: task.id,
+        message: `${name} was charged ${total} in ${Math.round(windowMs)} ms`,
+      };
+      return;
+    }
+  }
+}
+
+/** A task that began to wait after a hold was written is not assigned before the hold ends. */
+function* checkHolds({ tasks, commits, attempts }: Sources, starts: readonly Start[]): Generator<Violation> {
+  for (const { changes, zxid, position } of commits) {
+    for (const { path } of changes.filter(({ op, path }) => op === 'create' && path.startsWith('/reeve/holds/'))) {
+      const [key = '', , holderId = ''] = path.slice(path.lastIndexOf('/') + 1).split('~');
+      const holder = tasks.get(holderId);
+      const thrown = attempts.get(holderId)?.findLast(({ end }) => end !== undefined && end.position < position)?.end;
+      if (holder === undefined || thrown === undefined) continue;
+      const untilMs = thrown.atMs + (readPayload(holder).deferMs ?? 0) - ROUNDING_MS;
+      const early = starts.find(
+        ({ task, commit, waitingSince }) =>
+          waitingSince > zxid && commit.atMs < untilMs && task.spec.keys?.includes(key),
+      );
+      if (early !== undefined)
+        yield { rule: 'hold', taskId: early.task.id, message: `was assigned while ${key} was held` };
+    }
+  }
+}

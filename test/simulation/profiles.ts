@@ -172,7 +172,12 @@ export const PROFILES = {
     durationMs: 3_000,
     streams: [
       { everyMs: 120, untilMs: 1_500, weights: { rated: 2, deferred: 1 } },
-      { everyMs: 900, weights: { ...EXITS, disconnect: 5 }, on: /^primary/, choices: { downMs: [10], ms: [1] } },
+      {
+        everyMs: 600,
+        weights: { kill: 1, stop: 1, disconnect: 10 },
+        on: /^primary/,
+        choices: { downMs: [10], ms: [1] },
+      },
       { everyMs: 500, weights: { ...LINKS, stop: 1, kill: 1, congest: 2 } },
     ],
   },

@@ -56,9 +56,9 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'rates',
     rules: ['hold'],
   },
-  'deferrals-lost': {
-    bug: 'the count of deferrals starts again after a lost worker',
-    patches: [remove(', deferrals: retry?.deferrals')],
+  'deferral-uses-retry': {
+    bug: 'a deferral counts as a failure',
+    patches: [{ find: 'return request.useRetry ? delayed : toDeferral(delayed);', replace: 'return delayed;' }],
     profile: 'rates',
     rules: ['deferral'],
   },

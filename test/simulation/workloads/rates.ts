@@ -7,7 +7,7 @@ import type { Client } from './client.ts';
 export const RATES = {
   queue: { name: 'rated', limit: 20, periodMs: 1_000, burst: 2 },
   families: {
-    slow: { limit: 1, periodMs: 1_500, burst: 1 },
+    slow: { limit: 1, periodMs: 2_500, burst: 1 },
     tokens: { limit: 10, periodMs: 1_000, burst: 15 },
   },
 } as const;

@@ -52,11 +52,11 @@ groups:
           summary: An at-most-once {{ $labels.handler }} task was lost with its worker
           description: Its outcome is unknown. Check its side effects before you run "reeve tasks retry".
 
-      # Raise the 15 minutes if your tasks run longer. Tasks of paused queues and handlers are excluded.
+      # Raise the 15 minutes if your tasks run longer. Tasks of paused or rate-limited queues and handlers are excluded.
       - alert: ReeveNothingFinishes
         expr: >-
           sum by (reeve_namespace) (reeve_tasks{state="ready"})
-          - (sum by (reeve_namespace) (reeve_tasks_blocked{reason=~"queue_paused|handler_paused"}) or 0 * sum by (reeve_namespace) (reeve_tasks{state="ready"})) > 0
+          - (sum by (reeve_namespace) (reeve_tasks_blocked{reason=~"queue_paused|handler_paused|queue_rate_limited|handler_rate_limited"}) or 0 * sum by (reeve_namespace) (reeve_tasks{state="ready"})) > 0
           unless sum by (reeve_namespace) (rate(reeve_tasks_finished_total[15m])) > 0
         for: 15m
         labels: { severity: warning }

@@ -179,7 +179,9 @@ export class TaskIndex {
     const { columns } = this.rows;
     columns.attempts[row] = Math.min(record.attempts, ATTEMPTS_MAX);
     columns.suspended[row] = Number(record.suspended !== undefined);
-    if (record.lastError !== undefined) this.rows.change(row, { cause: this.rows.causeOf(record.lastError) });
+    const { lastError } = record;
+    if (lastError !== undefined && lastError.code !== 'deferred')
+      this.rows.change(row, { cause: this.rows.causeOf(lastError) });
     if (this.rows.stateAt(row) !== STATE_NUMBERS.waiting) return;
     columns.at[row] = record.notBefore;
     const last = record.history?.at(-1);

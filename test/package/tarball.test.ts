@@ -159,7 +159,7 @@ describe('examples/saas, with the tarball installed into a copy,', () => {
 
   test('passes its type check and its own tests', async () => {
     await project.succeed('node', 'node_modules/typescript/bin/tsc');
-    expect(await project.succeed('npm', 'test')).toMatch(/pass 4\n.*pass 3\n/s);
+    expect(await project.succeed('npm', 'test')).toMatch(/pass 5\n.*pass 3\n/s);
   });
 
   test('imports a CSV file, runs the nightly schedule and shuts down gracefully', async () => {

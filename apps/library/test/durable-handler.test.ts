@@ -332,6 +332,7 @@ describe('misuse fails the task at once and names the step', () => {
     ['an unknown option', 'step_invalid', ({ step }) => step('x', () => 1, { retry: 3 } as object)],
     ['a promise instead of a function', 'step_invalid', ({ step }) => step('x', Promise.resolve() as never)],
     ['an invalid signal name', 'step_invalid', ({ waitForSignal }) => waitForSignal('x', { signals: ['a b'] })],
+    ['a foreign handle in all()', 'step_invalid', ({ all }) => all([{ taskId: 'x', result: () => 1 } as never])],
     ['a child without a key', 'step_invalid', ({ submit }) => submit('x', 1, undefined as never)],
   ])('%s', async (_, code, flow) => {
     const ended = await run((context) => flow(context).catch(() => 'caught'), { retries: 3 });

@@ -24,11 +24,25 @@ const refund = durableHandler({
   },
 });
 
+/** Replays once after its child has finished. */
+const joiner = durableHandler({
+  name: 'joiner',
+  defaults: { retries: 1, backoff: 0 },
+  run: async (_: null, { submit }) => {
+    const child = await submit('echo', 'own', { childKey: 'child', unique: 'shared' });
+    const result = await child.result();
+    const isReplay = executed.includes('joiner');
+    executed.push('joiner');
+    if (!isReplay) throw new TypeError('first pass');
+    return result;
+  },
+});
+
 let cluster: TestReeve;
 let api: TestConsole;
 
 beforeAll(async () => {
-  cluster = await startReeve({ handlers: { refund, echo: (payload: unknown) => payload } });
+  cluster = await startReeve({ handlers: { refund, joiner, echo: (payload: unknown) => payload } });
   atTestEnd(cluster.stop);
   api = await startConsole(cluster.connect);
 }, 90_000);
@@ -49,6 +63,15 @@ async function submitRefund(order: string): Promise<DurableTaskHandle> {
   await untilWaiting(task);
   return task;
 }
+
+test('a replay gets the result of a unique task that it had joined, and does not submit a new one', async () => {
+  const holder = await cluster.reeve.submit('echo', 'joined', { unique: 'shared', delay: '1h' });
+  const task = await cluster.reeve.submit(joiner, null);
+  await eventually(async () => (await task.steps()).entries.length > 0, { what: 'the task joins the other' });
+  await holder.start();
+  expect(await task.result()).toBe('joined');
+  expect(executed.filter((step) => step === 'joiner')).toHaveLength(2);
+});
 
 describe('the CLI', () => {
   test('shows the steps of a durable task, signals it with an audit entry, and retries it afresh', async () => {

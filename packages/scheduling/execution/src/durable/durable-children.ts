@@ -62,8 +62,9 @@ export class DurableChildren {
     const group = {};
     const toResult = async (item: unknown) => {
       const value = await item;
-      if (!(value instanceof DurableChild)) return value;
-      return unwrapResult(value.taskId, await replay.call(() => value.awaitStatus(group)));
+      if (value instanceof DurableChild)
+        return unwrapResult(value.taskId, await replay.call(() => value.awaitStatus(group)));
+      return replay.call(async () => checkItem(value));
     };
     // Which item fails first may differ between replays, but the order of the list does not.
     const outcomes = await Promise.allSettled(items.map(toResult));
@@ -173,6 +174,19 @@ class DurableChild extends ChildTask<unknown> {
       }
     });
   }
+}
+
+/** Rejects items that `all()` would otherwise return without waiting for anything. @throws MisuseError */
+function checkItem(value: unknown): unknown {
+  if (typeof value === 'function') {
+    throw misuse(
+      'step_invalid',
+      "all() was given a function. Pass a step instead, as in all([step('charge', charge)]).",
+    );
+  }
+  const { taskId, result } = (value ?? {}) as { readonly taskId?: unknown; readonly result?: unknown };
+  if (typeof result !== 'function') return value;
+  throw misuse('step_invalid', `all() cannot wait for task ${quoteValue(taskId)}. Submit it with context.submit().`);
 }
 
 /** @throws MisuseError */

@@ -1,4 +1,4 @@
-import type { Duration } from '../options/submit-options.ts';
+import type { Duration, HostResults } from '../options/submit-options.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { AsJson } from './as-json.ts';
 import type { ChildOptions, HandlerContext, NamedHandler } from './handler.ts';
@@ -65,6 +65,16 @@ export interface DurableChildOptions extends ChildOptions {
 
 /** Submits a child task of a durable handler, by handler reference or name. */
 export interface SubmitDurableChild {
+  <Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    payload: Input,
+    options: DurableChildOptions & { readonly shards: number },
+  ): Promise<TaskHandle<readonly Result[]>>;
+  <Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    payload: Input,
+    options: DurableChildOptions & { readonly eachHost: true },
+  ): Promise<TaskHandle<HostResults<Result>>>;
   <Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,

@@ -67,6 +67,10 @@ export interface Plan {
 export function plan(input: PlacementInput, limits: PlanLimits, now: number): Plan {
   const room = totalRoom(input.workers, limits, now);
   const readyQueues = [...input.readyQueues];
+  // Most passes of a lightly loaded primary end here.
+  if (readyQueues.every(({ ready }) => ready === 0)) {
+    return { decisions: [], parked: [], throttled: 0, room: Math.min(room, limits.decisionsMax) > 0 ? 'left' : 'none' };
+  }
   const needSlots = readyQueues.every(({ ready, requirements }) => ready === 0 || requirements.prefetch !== 'no_slot');
   if (room === 0 && needSlots) return { decisions: [], parked: [], throttled: 0, room: 'none' };
   const rooms = new Map(input.rooms);

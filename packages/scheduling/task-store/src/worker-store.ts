@@ -77,6 +77,7 @@ export class WorkerStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
   readonly workerId: string;
+  #lastUpdate: { readonly data: Buffer; readonly written: Promise<unknown> } | undefined;
 
   constructor(client: Coordination, workerId: string, layout: Layout = new Layout()) {
     this.#client = client;
@@ -129,9 +130,22 @@ export class WorkerStore {
     }
   }
 
-  /** Updates the worker's record, for example to `phase: 'draining'`. */
+  /**
+   * Updates the worker's record, for example to `phase: 'draining'`. Repeating the last update costs no write, which
+   * matters when a parent frees and retakes its slot for each of its children.
+   */
   async update(record: WorkerRecord, options?: RequestOptions): Promise<void> {
-    await this.#client.setData(this.#layout.worker(this.workerId), encodeWorker(record), options);
+    const data = encodeWorker(record);
+    const update = this.#lastUpdate?.data.equals(data)
+      ? this.#lastUpdate
+      : { data, written: this.#client.setData(this.#layout.worker(this.workerId), data, options) };
+    this.#lastUpdate = update;
+    try {
+      await update.written;
+    } catch (error) {
+      if (this.#lastUpdate === update) this.#lastUpdate = undefined;
+      throw error;
+    }
   }
 
   /** Lists the ids of this worker's single assignments. */

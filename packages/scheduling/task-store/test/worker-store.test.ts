@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { ClientError, type ClientErrorCode, type Coordination, type TransactionPart } from '@reeve/client';
 import { WorkerStore } from '@reeve/task-store';
-import { type Completion, Layout, type TaskId } from '@reeve/tasks';
-import { idOf } from '../../tasks/test/fixtures.ts';
+import { type Completion, decodeWorker, Layout, type TaskId } from '@reeve/tasks';
+import { idOf, workerOf } from '../../tasks/test/fixtures.ts';
 
 const layout = new Layout();
 
@@ -125,4 +125,21 @@ describe('WorkerStore.finish()', () => {
     await expect(worker.finish([final(a)])).rejects.toMatchObject({ facts: { code: 'no_auth' } });
     expect(names.all).toContain(layout.assignment('w', a));
   });
+});
+
+test('update() skips a repeated record, unless its write failed', async () => {
+  const written: number[] = [];
+  let isConnected = true;
+  const setData = async (_path: string, data: Buffer) => {
+    if (!isConnected) throw new ClientError({ code: 'connection_loss', outcome: 'unknown' }, 'lost');
+    written.push(decodeWorker(data).slots);
+  };
+  const store = new WorkerStore({ setData } as unknown as Coordination, 'w');
+  for (const slots of [1, 1, 2, 1]) await store.update(workerOf({ slots }));
+  isConnected = false;
+  const failed = await Promise.allSettled([3, 3].map((slots) => store.update(workerOf({ slots }))));
+  expect(failed.map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+  isConnected = true;
+  await store.update(workerOf({ slots: 3 }));
+  expect(written).toEqual([1, 2, 1, 3]);
 });

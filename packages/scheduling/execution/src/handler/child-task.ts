@@ -71,11 +71,16 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   #awaitFinish(): Promise<unknown> {
-    const { taskId, joined } = this;
-    const how = joined ? 'joined' : 'submitted';
-    this.#finishing ??= this.#worker.ask({ do: 'finished', taskId, how }).finally(() => {
+    if (this.#finishing !== undefined) return this.#finishing;
+    const forget = () => {
       this.#finishing = undefined;
+    };
+    this.#finishing = this.#worker.ask({
+      do: 'finished',
+      taskId: this.taskId,
+      how: this.joined ? 'joined' : 'submitted',
     });
+    this.#finishing.then(forget, forget);
     return this.#finishing;
   }
 }

@@ -9,16 +9,26 @@ export class ChildService {
   /** Aborts the pending requests of each attempt. */
   readonly #waits = new Map<AttemptSpec, AbortController>();
   #tasks: Promise<ChildTasks> | undefined;
+  /** Set once no request waits for `#tasks`, so that a later request cannot pass an earlier one. */
+  #loaded: ChildTasks | undefined;
+  #loading = 0;
 
   constructor(options: ChildTasksOptions) {
     this.#options = options;
   }
 
   /** Never rejects. @param run the run from which the ids of children derive */
-  async answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
+  answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
     const wait = this.#waits.get(spec) ?? new AbortController();
     this.#waits.set(spec, wait);
-    return (await this.#open()).answer({ taskId: spec.taskId, redriven: run }, request, wait.signal);
+    const parent = { taskId: spec.taskId, redriven: run };
+    if (this.#loaded !== undefined) return this.#loaded.answer(parent, request, wait.signal);
+    this.#loading += 1;
+    return this.#open().then((tasks) => {
+      this.#loading -= 1;
+      if (this.#loading === 0) this.#loaded = tasks;
+      return tasks.answer(parent, request, wait.signal);
+    });
   }
 
   /** Resolves when the child has finished or cannot be awaited, or when `signal` is aborted. */

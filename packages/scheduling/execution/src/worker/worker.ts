@@ -78,8 +78,8 @@ class Worker implements RunningWorker {
         this.#session?.slotsChanged();
       },
       requests: {
-        child: async (spec, request) =>
-          (await this.#children?.answer(spec, request, this.#session?.findChildRun(spec))) ?? SESSION_LOST,
+        child: (spec, request) =>
+          this.#children?.answer(spec, request, this.#session?.findChildRun(spec)) ?? Promise.resolve(SESSION_LOST),
         journal: async (spec, request) => (await this.#session?.journal(spec, request)) ?? { kind: 'taken' },
         save: async (spec, state) => (await this.#session?.save(spec, state)) ?? 'taken',
         output: (spec, pieces) => {

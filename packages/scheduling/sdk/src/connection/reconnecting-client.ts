@@ -1,4 +1,5 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
 import type { Coordination, RequestOptions, SessionState } from '@reeve/client';
 import { type GuardedOptions, RunGuard } from '@reeve/task-store';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
@@ -47,6 +48,8 @@ export class ReconnectingClient {
   constructor(options: ReconnectingClientOptions) {
     this.#options = options;
     this.#client = options.client;
+    // Keeps the signal's event listener in place. Each of a series of calls would otherwise add and remove it.
+    onAbort(this.#closing.signal, () => {});
   }
 
   /** Opens the first client without retrying, so that a wrong address fails fast. */

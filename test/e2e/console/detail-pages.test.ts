@@ -70,7 +70,7 @@ async function readOpenedTask() {
       ['echo', 'Started'],
       [
         (await cluster.reeve.workers()).find(({ record }) => record?.handlers.includes('echo'))?.workerId ?? '',
-        'Duration',
+        'Run time',
       ],
       ['Charts', 'By queue'],
       ['Schedules', 'yearly'],

@@ -67,7 +67,7 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
     const page = await open('/workflows', { viewport: { width, height: 800 }, colorScheme, bypassCSP: true });
     for (const path of ['/workflows', `/tasks/${taskId}`]) {
       await page.goto(new URL(path, it.link).href);
-      await page.waitForSelector('main table');
+      await page.waitForSelector(path === '/workflows' ? 'main table' : '.graph .node');
       await page.evaluate(axe);
       const findings = await page.evaluate(async () => {
         const { violations } = await (globalThis as unknown as { axe: Axe }).axe.run();
@@ -93,15 +93,19 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
     await page.getByRole('heading', { name: '1 workflow' }).waitFor();
     await press('j', 'Enter');
     const row = (name: string) =>
-      page.getByRole('row').filter({ has: page.getByRole('rowheader', { name: new RegExp(`^${name}`) }) });
+      page.getByRole('row').filter({ has: page.locator('.timeline-title', { hasText: new RegExp(`^${name}`) }) });
     await row('index').getByText('no space left on disk').waitFor();
     await row('tell').getByText('it needs index, which has not succeeded').waitFor();
-    await row('shrink').getByRole('link', { name: '3 succeeded' }).waitFor();
+    await row('shrink').getByText('3 tasks').waitFor();
+    const node = (name: string) => page.locator('.graph .node').filter({ has: page.getByText(name, { exact: true }) });
+    await node('tell').getByText('skipped').waitFor();
+    expect(await page.locator('.graph .edge').count()).toBe(4);
     isBroken = false;
     await press('r');
     expect(await page.evaluate<string>('document.activeElement?.textContent')).toBe('Retry');
     await press('Enter');
-    await page.locator('.stand').getByText('succeeded').waitFor();
+    await page.locator('.page-header').getByText('succeeded').waitFor();
+    await node('tell').getByText('succeeded').waitFor();
     await row('tell').getByText('succeeded', { exact: true }).waitFor();
 
     // Retrying from a step asks for confirmation.
@@ -112,7 +116,10 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
     await dialog.getByRole('button', { name: 'Retry' }).press('Enter');
     await dialog.waitFor({ state: 'detached' });
     await row('index').getByText('in an earlier run').waitFor();
-    await row('shrink').getByRole('link', { name: '3 succeeded' }).press('Enter');
+    await page.getByRole('button', { name: 'Details of shrink' }).focus();
+    await press('e');
+    await page.getByRole('rowheader').getByText('"b.png"').waitFor();
+    await page.getByRole('link', { name: 'View in task list' }).press('Enter');
     await page.locator('tr[data-handler=shrink]').nth(2).waitFor();
     expect(await page.locator('tr[data-task]').count()).toBe(3);
     await page.context().close();

@@ -7,6 +7,8 @@ interface Props {
   readonly title: string;
   /** Label of the submit button. */
   readonly verb: string;
+  /** Label of the button that closes the dialog. Default: Cancel. */
+  readonly dismiss?: string;
   /** Equivalent CLI command. */
   readonly command?: string;
   /** `false` disables the submit button. */
@@ -18,7 +20,16 @@ interface Props {
 }
 
 /** A dialog with a form, which shows submission errors inline. */
-export function FormDialog({ title, verb, command, isReady = true, onSubmit, onClose, children }: Props) {
+export function FormDialog({
+  title,
+  verb,
+  dismiss = 'Cancel',
+  command,
+  isReady = true,
+  onSubmit,
+  onClose,
+  children,
+}: Props) {
   const [errorText, setErrorText] = useState('');
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
@@ -41,7 +52,7 @@ export function FormDialog({ title, verb, command, isReady = true, onSubmit, onC
         )}
         <div class="actions">
           <button type="button" class="secondary" onClick={onClose}>
-            Cancel
+            {dismiss}
           </button>
           <button type="submit" class="primary" disabled={!isReady}>
             {verb}

@@ -34,6 +34,7 @@ const SHORTCUTS = [
   ['j, k', 'Next row, previous row'],
   ['Enter', 'Open the row'],
   ['x', 'Select the row'],
+  ['e', 'Expand or collapse a timeline row'],
   ['f', "Filter by the row's handler"],
   ['r, c', 'Retry, cancel (confirm with Enter)'],
   ['s', 'Run a delayed task now'],

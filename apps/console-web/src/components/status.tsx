@@ -1,20 +1,9 @@
-import type { TaskSummary } from '@reeve/console/answers';
+import { useNow } from '../data/clock.ts';
+import { type Status, type StatusFields, statusOf } from '../data/task-status.ts';
 import { durationText } from './format.ts';
 import { Icon, type IconName } from './icon.tsx';
 
-/** The status of a task, a step or a resource. A waiting task is ready, delayed, retrying or sleeping. */
-export type Status =
-  | TaskSummary['state']
-  | 'ready'
-  | 'delayed'
-  | 'retrying'
-  | 'sleeping'
-  | 'open'
-  | 'skipped'
-  | 'paused'
-  | 'warning';
-
-function iconOf(status: Status): IconName {
+export function iconOf(status: Status): IconName {
   if (status === 'waiting') return 'ready';
   return status === 'open' ? 'pending' : status;
 }
@@ -25,20 +14,30 @@ export function StatusIcon({ is }: { readonly is: Status }) {
 }
 
 /** Shows a status as icon, word and colour, so that it never depends on colour alone. */
-export function StatusBadge({ is, word = is }: { readonly is: Status; readonly word?: string }) {
+export function StatusBadge({ is, word }: { readonly is: Status; readonly word?: string | undefined }) {
   return (
     <span class="badge" data-status={is}>
-      <StatusIcon is={is} /> {word}
+      <StatusIcon is={is} /> {word ?? (is === 'open' ? 'pending' : is)}
     </span>
   );
 }
 
-/** A task's status, including a pending retry or delay. */
-export function State({ task }: { readonly task: Pick<TaskSummary, 'state' | 'notBefore' | 'attempts'> }) {
-  const { state, notBefore = 0, attempts } = task;
-  if (state !== 'waiting') return <StatusBadge is={state} />;
-  const inMs = notBefore - Date.now();
-  const later = inMs > 0 ? ` in ${durationText(inMs)}` : '';
-  if (attempts > 0) return <StatusBadge is="retrying" word={`retrying${later}`} />;
-  return inMs > 0 ? <StatusBadge is="delayed" word={`starts${later}`} /> : <StatusBadge is="ready" />;
+/** A task's status, with the time until a delayed or retrying task starts. */
+export function State({ task }: { readonly task: StatusFields }) {
+  const { notBefore = 0 } = task;
+  const now = useNow({ isTicking: task.state === 'waiting' && notBefore > Date.now() });
+  const status = statusOf(task, now);
+  const isCountingDown = (status === 'delayed' || status === 'retrying') && notBefore > now;
+  return (
+    <>
+      <StatusBadge is={status} />
+      {isCountingDown && <span class="countdown"> in {roughDuration(notBefore - now)}</span>}
+    </>
+  );
+}
+
+/** Rounds to one unit, which keeps the column narrow. */
+function roughDuration(ms: number): string {
+  const unit = [86_400_000, 3_600_000, 60_000].find((one) => ms >= one) ?? 1_000;
+  return durationText(Math.max(1, Math.round(ms / unit)) * unit);
 }

@@ -1,117 +1,156 @@
 import type { TaskSummary } from '@reeve/console/answers';
-import type { ComponentChildren } from 'preact';
 import type { Filter } from '../data/address.ts';
-import { durationText, workflowName } from './format.ts';
+import { usePreviews } from '../data/use-previews.ts';
+import { durationText } from './format.ts';
+import { QueueLink } from './name-links.tsx';
 import { State } from './status.tsx';
 import { Tags } from './tags.tsx';
-import { Time } from './text.tsx';
-
-/** Returns the handler, workflow or command name of a task. */
-function taskName({ spec }: Pick<TaskSummary, 'spec'>): string {
-  if (spec === undefined) return '…';
-  if (spec.work.kind === 'command') return `$ ${spec.work.argv[0] ?? ''}`;
-  return workflowName(spec.work.handler) ?? spec.work.handler;
-}
+import { isWorkflow, shortId, taskName, trimPreview } from './task-name.ts';
+import { Since, TerminalText, Time } from './text.tsx';
 
 /** Maximum number of tags per row. */
-const TAGS_SHOWN = 3;
+const TAGS_SHOWN = 2;
+
+/** The selected tasks of a list. */
+export interface Selection {
+  readonly selected: ReadonlySet<string>;
+  readonly select: (taskIds: readonly string[], how: 'add' | 'remove') => void;
+}
 
 interface Props {
   readonly tasks: readonly TaskSummary[];
   /** The current filter, which tag links extend. */
   readonly filter: Filter;
-  readonly selected: ReadonlySet<string>;
-  readonly onSelect: (taskId: string) => void;
+  /** Adds a checkbox to each row. */
+  readonly selection?: Selection | undefined;
 }
 
-/** The task list. On small screens each row takes two lines. */
-export function TaskTable({ tasks, filter, selected, onSelect }: Props) {
+/** A table of tasks. On small screens each row becomes a block. */
+export function TaskTable({ tasks, filter, selection }: Props) {
+  const taskIds = tasks.map(({ taskId }) => taskId);
+  const previewOf = usePreviews(taskIds);
   const haveTags = tasks.some(({ spec }) => spec?.tags !== undefined);
   return (
     <table class="rows tasks">
       <thead>
         <tr>
-          <th scope="col">
-            <span class="visually-hidden">Selected</span>
+          {selection && (
+            <th scope="col" class="mark">
+              <span class="visually-hidden">Selected</span>
+              <Checkbox taskIds={taskIds} selection={selection} label="Select all tasks on this page" />
+            </th>
+          )}
+          <th scope="col" class="id">
+            Id
           </th>
-          <th scope="col">Submitted</th>
-          <th scope="col">Handler</th>
-          <th scope="col">Queue</th>
-          <th scope="col">Status</th>
-          <th scope="col" class="number">
+          <th scope="col">Task</th>
+          {haveTags && (
+            <th scope="col" class="tagged">
+              Tags
+            </th>
+          )}
+          <th scope="col" class="status">
+            Status
+          </th>
+          <th scope="col" class="queue">
+            Queue
+          </th>
+          <th scope="col" class="number attempts">
             Attempts
           </th>
           <th scope="col" class="number">
-            Duration
+            Run time
           </th>
-          <th scope="col" class="worker">
-            Worker
+          <th scope="col" class="number">
+            Submitted
           </th>
-          {haveTags && <th scope="col">Tags</th>}
         </tr>
       </thead>
       <tbody>
         {tasks.map((task) => (
-          <Row key={task.taskId} task={task} isSelected={selected.has(task.taskId)} onSelect={onSelect}>
-            {haveTags && (
-              <td class="tagged" data-name="Tags">
-                {task.spec?.tags && <Tags tags={task.spec.tags} filter={filter} most={TAGS_SHOWN} />}
-              </td>
-            )}
-          </Row>
+          <Row
+            key={task.taskId}
+            task={task}
+            preview={trimPreview(task, previewOf(task.taskId))}
+            filter={filter}
+            selection={selection}
+            haveTags={haveTags}
+          />
         ))}
       </tbody>
     </table>
   );
 }
 
-interface RowProps extends Pick<Props, 'onSelect'> {
-  readonly task: TaskSummary;
-  readonly isSelected: boolean;
-  readonly children: ComponentChildren;
+interface CheckboxProps {
+  readonly taskIds: readonly string[];
+  readonly selection: Selection;
+  readonly label: string;
 }
 
-function Row({ task, isSelected, onSelect, children }: RowProps) {
-  const { taskId, spec, submittedAt, startedAt, finishedAt, workerId, attempts, error } = task;
+function Checkbox({ taskIds, selection: { selected, select }, label }: CheckboxProps) {
+  const isChecked = taskIds.every((taskId) => selected.has(taskId));
+  return (
+    <input
+      type="checkbox"
+      checked={isChecked}
+      onChange={() => select(taskIds, isChecked ? 'remove' : 'add')}
+      aria-label={label}
+    />
+  );
+}
+
+interface RowProps extends Omit<Props, 'tasks'> {
+  readonly task: TaskSummary;
+  readonly preview: string;
+  /** Whether the table has a column for tags. */
+  readonly haveTags: boolean;
+}
+
+function Row({ task, preview, filter, selection, haveTags }: RowProps) {
+  const { taskId, spec, submittedAt, startedAt, finishedAt, attempts, error } = task;
   const name = taskName(task);
-  const isWorkflow = spec?.work.kind === 'handler' && workflowName(spec.work.handler) !== undefined;
-  const took = startedAt !== undefined && finishedAt !== undefined ? durationText(finishedAt - startedAt) : '';
   return (
     <tr data-task={taskId} data-handler={spec?.work.kind === 'handler' ? spec.work.handler : undefined}>
-      <td class="mark">
-        <input
-          type="checkbox"
-          checked={isSelected}
-          onChange={() => onSelect(taskId)}
-          aria-label={`Select ${name} ${taskId}`}
-        />
-      </td>
-      <td class="when">
-        <Time at={submittedAt} />
+      {selection && (
+        <td class="mark">
+          <Checkbox taskIds={[taskId]} selection={selection} label={`Select ${name} ${taskId}`} />
+        </td>
+      )}
+      <td class="id">
+        <code title={taskId}>{shortId(taskId)}</code>
       </td>
       <th scope="row">
-        <a class="row-link" href={`/tasks/${taskId}`}>
-          {name}
-        </a>
-        {isWorkflow && <span class="count"> workflow</span>}
-        {error && <span class="subtext">{error.message}</span>}
+        <div class="task-line">
+          <a class="row-link" href={`/tasks/${taskId}`}>
+            {name}
+          </a>
+          {isWorkflow(spec?.work) && <span class="count"> workflow</span>}{' '}
+          {preview && (
+            <code class="preview" title={preview}>
+              <TerminalText text={preview} />
+            </code>
+          )}
+        </div>
+        {error && <span class="subtext danger">{error.message}</span>}
       </th>
-      <td class="queue" data-name="Queue">
-        {spec?.queue ?? '…'}
-      </td>
-      <td class="stands">
+      {haveTags && <td class="tagged">{spec?.tags && <Tags tags={spec.tags} filter={filter} most={TAGS_SHOWN} />}</td>}
+      <td class="status">
         <State task={task} />
       </td>
-      <td class="number" data-name="Attempts">
-        {attempts === 0 ? '' : `${attempts}/${Math.max(attempts, spec?.retry.attemptsMax ?? 1)}`}
+      <td class="queue" data-name="Queue">
+        {spec === undefined ? '…' : <QueueLink name={spec.queue} />}
       </td>
-      <td class="number" data-name="Duration">
-        {took}
+      <td class="number attempts" data-name="Attempts">
+        {attempts > 0 && attempts}
       </td>
-      <td class="worker" data-name="Worker">
-        {workerId}
+      <td class="number" data-name="Run time">
+        {startedAt !== undefined &&
+          (finishedAt === undefined ? <Since at={startedAt} /> : durationText(finishedAt - startedAt))}
       </td>
-      {children}
+      <td class="number" data-name="Submitted">
+        <Time at={submittedAt} />
+      </td>
     </tr>
   );
 }

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { useNow } from '../data/clock.ts';
 import { useStore } from '../data/store.ts';
 import { parseTerminalText } from '../data/terminal-text.ts';
 import { durationText, numberText, shortNumber, timeText, zone } from './format.ts';
@@ -52,12 +53,7 @@ export function Span({ from, to }: SpanProps) {
 
 /** Elapsed time, updated every second. */
 export function Since({ at }: { readonly at: number }) {
-  const [, rerender] = useState({});
-  useEffect(() => {
-    const timer = setInterval(() => rerender({}), 1_000);
-    return () => clearInterval(timer);
-  }, []);
-  const seconds = Math.max(1, Math.floor((Date.now() - at) / 1_000));
+  const seconds = Math.max(1, Math.floor((useNow({ isTicking: true }) - at) / 1_000));
   return <>{durationText(seconds * 1_000)}</>;
 }
 
@@ -85,8 +81,8 @@ export function CopyButton({ text, what }: CopyProps) {
       () => true,
       () => false,
     );
-    // Pages without TLS have no clipboard API, so select the text for manual copying.
-    if (isDone !== true) {
+    if (isDone !== true && !copyByCommand(text)) {
+      // Select the text for manual copying.
       if (shown !== null) getSelection()?.selectAllChildren(shown);
       return;
     }
@@ -103,6 +99,18 @@ export function CopyButton({ text, what }: CopyProps) {
       {isCopied ? 'Copied' : 'Copy'}
     </button>
   );
+}
+
+/** Pages without TLS have no clipboard API, but may still run the copy command. */
+function copyByCommand(text: string): boolean {
+  const fill = (event: ClipboardEvent) => {
+    event.clipboardData?.setData('text/plain', text);
+    event.preventDefault();
+  };
+  document.addEventListener('copy', fill);
+  const isDone = document.execCommand('copy');
+  document.removeEventListener('copy', fill);
+  return isDone;
 }
 
 /** Renders untrusted terminal output as text with its ANSI colours, never as HTML. */

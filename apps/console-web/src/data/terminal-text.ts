@@ -46,6 +46,7 @@ function applyCodes(before: Style, codes: readonly number[]): Style {
   return look;
 }
 
-function escapeControls(text: string): string {
+/** Replaces characters that could move the cursor or reverse the text direction with escapes. */
+export function escapeControls(text: string): string {
   return text.replace(CONTROL_CHARACTERS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

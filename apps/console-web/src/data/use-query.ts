@@ -17,11 +17,14 @@ const REFETCH_INTERVAL_MS = 1_000;
 /** Fetches a path and refetches it on live updates. The previous data stays until the new response arrives. */
 export function useQuery<T>(path: string | undefined, follow: 'news' | 'once' = 'news'): Answer<T> {
   const [, rerender] = useState({});
-  const state = useRef<{ path: string | undefined; loadError?: RequestError | undefined }>({ path });
+  const state = useRef<{ path: string | undefined; data?: T | undefined; loadError?: RequestError | undefined }>({
+    path,
+  });
   const load = useRef(() => {});
   useEffect(() => {
-    state.current = { path };
+    if (state.current.path !== path) state.current = { path };
     if (path === undefined) return;
+    const own = state.current;
     let [isStale, isBusy, isWanted] = [false, false, false];
     /** The first request, and the one after a local change, must not be served from the server's cache. */
     let how: RequestInit = {};
@@ -32,10 +35,13 @@ export function useQuery<T>(path: string | undefined, follow: 'news' | 'once' = 
       const init = how;
       how = BACKGROUND_REFRESH;
       try {
-        remember(path, await request<T>(path, init));
-        state.current.loadError = undefined;
+        const data = await request<T>(path, init);
+        // A late response must not replace that of a newer request.
+        if (isStale) return;
+        remember(path, data);
+        Object.assign(own, { data, loadError: undefined });
       } catch (error) {
-        state.current.loadError = error instanceof RequestError ? error : new RequestError({});
+        own.loadError = error instanceof RequestError ? error : new RequestError({});
       }
       if (isStale) return;
       rerender({});
@@ -55,9 +61,10 @@ export function useQuery<T>(path: string | undefined, follow: 'news' | 'once' = 
       unfollow();
     };
   }, [path, follow]);
-  const loadError = state.current.path === path ? state.current.loadError : undefined;
+  // A page may show more responses than the cache holds, so each query also keeps its own.
+  const { data, loadError } = state.current.path === path ? state.current : {};
   return {
-    data: path === undefined ? undefined : (cache.get(path) as T | undefined),
+    data: path === undefined ? undefined : ((cache.get(path) as T | undefined) ?? data),
     loadError,
     reload: () => load.current(),
   };

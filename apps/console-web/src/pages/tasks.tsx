@@ -1,23 +1,20 @@
-import type { TaskGroups, TaskPage } from '@reeve/console/answers';
+import type { TaskPage } from '@reeve/console/answers';
 import { parseTime } from '@reeve/console/moment';
 import { useRef, useState } from 'preact/hooks';
-import { pendingChange } from '../components/change-dialog.tsx';
 import { Completeness } from '../components/completeness.tsx';
-import { countText } from '../components/format.ts';
 import { GoToTime } from '../components/go-to-time.tsx';
-import { GuardedButton } from '../components/guarded-button.tsx';
-import { TaskTable } from '../components/task-table.tsx';
-import { Copyable, Count, Empty, Loading, Time } from '../components/text.tsx';
-import { normalizeFilterValue } from '../components/typed-time.ts';
-import { address, FILTER_NAMES, type Filter, filterFromQuery, navigate, tasksHref, toQuery } from '../data/address.ts';
-import { post } from '../data/api.ts';
+import { PageHeader } from '../components/page-header.tsx';
+import { type Selection, TaskTable } from '../components/task-table.tsx';
+import { Copyable, Empty, Loading, Time } from '../components/text.tsx';
+import { address, FILTER_NAMES, type Filter, filterFromQuery, tasksHref, toQuery } from '../data/address.ts';
 import { pushedOut, stabilizeRows } from '../data/stable-rows.ts';
 import { useStore } from '../data/store.ts';
 import { useQuery } from '../data/use-query.ts';
+import { BulkActions } from '../task-list/bulk-actions.tsx';
+import { Filters } from '../task-list/filters.tsx';
+import { StatusTabs } from '../task-list/status-tabs.tsx';
 
 const PAGE = 50;
-const TAG = 'tag';
-const STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'];
 
 /** Lists the tasks that match the filter in the URL. */
 export function TasksPage() {
@@ -28,29 +25,25 @@ export function TasksPage() {
   const words = `${toQuery(filter)}`;
   const path = `/tasks?${words}&limit=${PAGE}${before ? `&before=${encodeURIComponent(before)}` : ''}`;
   const { data, loadError, reload } = useQuery<TaskPage>(path);
-  const { data: groups } = useQuery<TaskGroups>(`/tasks/groups?by=state&${words}`);
   const { page, newer, show } = useStableRows(path, data);
-  const { selected, toggle, clearSelection } = useSelection(path);
+  const { selected, select } = useSelection(path);
+  const finish = () => {
+    select([...selected], 'remove');
+    reload();
+  };
   return (
     <>
-      <h1>
-        Tasks{' '}
-        {groups && (
-          <span class="count">
-            <Count of={groups.tasks} />
-          </span>
-        )}
-      </h1>
-      <Filters filter={filter} />
+      <PageHeader title="Tasks">
+        <a class="button" href="/submit">
+          Submit task
+        </a>
+      </PageHeader>
+      <StatusTabs filter={filter} />
+      <div class="list-tools">
+        <Filters filter={filter} />
+        <BulkActions filter={filter} hasTasks={page?.tasks.length !== 0} selected={selected} onDone={finish} />
+      </div>
       {loadError && data === undefined && <p class="error-text">{loadError.message}</p>}
-      <Actions
-        filter={filter}
-        selected={selected}
-        onDone={() => {
-          clearSelection();
-          reload();
-        }}
-      />
       {data && <Completeness of={data} />}
       {page === undefined && !loadError && <Loading />}
       {newer > 0 && before === null && (
@@ -65,9 +58,12 @@ export function TasksPage() {
       )}
       {page?.tasks.length === 0 && (before === null ? <NoTasks filter={filter} /> : <Empty title="No older tasks" />)}
       {page !== undefined && page.tasks.length > 0 && (
-        <TaskTable tasks={page.tasks} filter={filter} selected={selected} onSelect={toggle} />
+        <TaskTable tasks={page.tasks} filter={filter} selection={{ selected, select }} />
       )}
       <nav class="pager" aria-label="Pagination">
+        <a class="button quiet" href={`/api/v1${tasksHref(filter)}`} target="_blank" rel="noreferrer">
+          View as JSON
+        </a>
         {before !== null && (
           <a class="button" href={tasksHref(filter)} data-key="]">
             ← Newest
@@ -87,15 +83,15 @@ export function TasksPage() {
 const NONE: ReadonlySet<string> = new Set();
 
 /** Tracks the selected tasks. The selection is cleared when the list changes. */
-function useSelection(path: string) {
+function useSelection(path: string): Selection {
   const [selection, setSelection] = useState({ path, ids: NONE });
   const on = (now: typeof selection) => (now.path === path ? now.ids : NONE);
-  const toggle = (taskId: string) =>
+  const select: Selection['select'] = (taskIds, how) =>
     setSelection((now) => {
-      const ids = on(now);
-      return { path, ids: ids.has(taskId) ? without(ids, taskId) : new Set([...ids, taskId]) };
+      const others = [...on(now)].filter((taskId) => !taskIds.includes(taskId));
+      return { path, ids: new Set(how === 'add' ? [...others, ...taskIds] : others) };
     });
-  return { selected: on(selection), toggle, clearSelection: () => setSelection({ path, ids: NONE }) };
+  return { selected: on(selection), select };
 }
 
 /** Keeps the displayed rows in place while newer tasks arrive. */
@@ -112,120 +108,6 @@ function useStableRows(path: string, data: TaskPage | undefined) {
     rerender({});
   };
   return { ...still, show };
-}
-
-function Filters({ filter }: { readonly filter: Filter }) {
-  const all = Object.entries(filter).flatMap(([name, values]) =>
-    [values].flat().map((value) => [name, value] as const),
-  );
-  const drop = (name: string, value: string) => {
-    const left = all.filter((one) => one[0] !== name || one[1] !== value);
-    const query = new URLSearchParams(left.map(([key, one]) => [key, one]));
-    return `/tasks?${query}`;
-  };
-  const add = (event: SubmitEvent) => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
-    const query = toQuery(filter);
-    const value = String(form.get('value')).trim();
-    query.append(...toQueryParameter(String(form.get('name')), value));
-    if (value !== '') navigate(`/tasks?${query}`);
-  };
-  return (
-    <div class="filters">
-      {all.length > 0 && (
-        <ul aria-label="Filter">
-          {all.map(([name, value]) => (
-            <li key={`${name} ${value}`}>
-              <a class="chip" href={drop(name, value)} aria-label={`${name}: ${value}. Remove filter`}>
-                <span>{name}</span> {value} <span aria-hidden="true">×</span>
-              </a>
-            </li>
-          ))}
-        </ul>
-      )}
-      {!('state' in filter) && (
-        <ul aria-label="States" class="states">
-          {STATES.map((state) => (
-            <li key={state}>
-              <a href={tasksHref({ ...filter, state })}>{state}</a>
-            </li>
-          ))}
-        </ul>
-      )}
-      <details>
-        <summary>+ Add filter</summary>
-        <form onSubmit={add}>
-          <select name="name" aria-label="Filter field">
-            {[...FILTER_NAMES, TAG].map((name) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
-          <input
-            name="value"
-            aria-label="Filter value, for example 2h for a time or customer=42 for a tag"
-            placeholder="value, 2h, customer=42"
-            autocomplete="off"
-          />
-          <button type="submit" class="secondary">
-            Add
-          </button>
-        </form>
-      </details>
-    </div>
-  );
-}
-
-/** Converts form input to a query parameter. A tag is typed as `customer=42`. */
-function toQueryParameter(name: string, value: string): [string, string] {
-  const at = value.indexOf('=');
-  return name === TAG && at > 0
-    ? [`tag.${value.slice(0, at)}`, value.slice(at + 1)]
-    : [name, normalizeFilterValue(name, value)];
-}
-
-interface ActionsProps {
-  readonly filter: Filter;
-  readonly selected: ReadonlySet<string>;
-  readonly onDone: () => void;
-}
-
-/** Bulk actions on the selected tasks, or on all matching tasks when none is selected. */
-function Actions({ filter, selected, onDone }: ActionsProps) {
-  const [notice, setNotice] = useState('');
-  const each = async (what: 'retry' | 'cancel') => {
-    const results = await Promise.allSettled([...selected].map((taskId) => post(`/tasks/${taskId}/${what}`)));
-    const skipped = results.filter(({ status }) => status === 'rejected').length;
-    const done = results.length - skipped;
-    const summary = `${what === 'retry' ? 'Retried' : 'Cancelled'} ${countText(done, 'task')}.`;
-    const failure = results.find((result) => result.status === 'rejected')?.reason as Error | undefined;
-    setNotice(failure === undefined ? summary : `${summary} ${skipped} skipped: ${failure.message}`);
-    onDone();
-  };
-  const change = (what: 'retry' | 'cancel') =>
-    selected.size > 0 ? void each(what) : pendingChange.set({ do: what, filter });
-  const which = selected.size > 0 ? ` ${selected.size} selected` : ' all…';
-  const acts = selected.size > 0 ? 'immediately' : undefined;
-  return (
-    <div class="bar">
-      <GuardedButton onClick={() => change('retry')} data-key="r" data-acts={acts}>
-        Retry{which}
-      </GuardedButton>
-      <GuardedButton onClick={() => change('cancel')} data-key="c" data-acts={acts}>
-        Cancel{which}
-      </GuardedButton>
-      {selected.size === 0 && (
-        <>
-          <GuardedButton onClick={() => pendingChange.set({ do: 'move', filter })}>Move all…</GuardedButton>
-          <GuardedButton onClick={() => pendingChange.set({ do: 'delete', filter })}>Delete all…</GuardedButton>
-        </>
-      )}
-      <a class="button quiet" href={`/api/v1${tasksHref(filter)}`} target="_blank" rel="noreferrer">
-        JSON
-      </a>
-      <span role="status">{notice}</span>
-    </div>
-  );
 }
 
 function NoTasks({ filter }: { readonly filter: Filter }) {
@@ -247,8 +129,4 @@ function NoTasks({ filter }: { readonly filter: Filter }) {
       </a>
     </Empty>
   );
-}
-
-function without(selected: ReadonlySet<string>, taskId: string): ReadonlySet<string> {
-  return new Set([...selected].filter((one) => one !== taskId));
 }

@@ -1,13 +1,17 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { countText, numberText, sizeText } from '../components/format.ts';
+import { Section } from '../components/section.tsx';
+import { TerminalText } from '../components/text.tsx';
 import { BACKGROUND_REFRESH, fetchLog } from '../data/api.ts';
 import { liveState } from '../data/live.ts';
+import { searchLog } from '../data/log-search.ts';
 import { decodeLog, type LogWindow, withEarlier, withLater } from '../data/log-window.ts';
 import { useStore } from '../data/store.ts';
-import { numberText } from './format.ts';
-import { TerminalText } from './text.tsx';
 
 /** Bytes fetched per request, starting from the end of the log. */
 const WINDOW_BYTES = 64 * 1024;
+/** A search loads earlier output until the page holds this much. */
+const SEARCHED_BYTES = 1024 * 1024;
 const POLL_MS = 1_000;
 
 interface Props {
@@ -16,16 +20,27 @@ interface Props {
   readonly attempts: number;
 }
 
-/** Shows the tail of an attempt's log, follows it, and loads earlier output on request. */
+/** Shows the tail of an attempt's log, follows it, searches it, and loads earlier output on request. */
 export function TaskLog({ taskId, attempts }: Props) {
   const [chosen, choose] = useState<number>();
   const [follows, setFollows] = useState(true);
+  const [wanted, setWanted] = useState('');
   const attempt = chosen ?? attempts;
   const { log, errorText, showEarlier } = useLog({ taskId, attempt, follows });
+  const isSearching = wanted !== '' && log !== undefined;
+  useEffect(() => {
+    if (isSearching) showEarlier(SEARCHED_BYTES - log.bytes.length);
+  }, [isSearching]);
   return (
-    <section aria-labelledby="log">
-      <h2 id="log">Log</h2>
-      <div class="bar">
+    <Section title="Log">
+      <div class="bar log-tools">
+        <input
+          type="search"
+          aria-label="Search the log"
+          placeholder="Search the log"
+          value={wanted}
+          onInput={({ currentTarget }) => setWanted(currentTarget.value)}
+        />
         {attempts > 1 && (
           <label class="choice">
             Attempt
@@ -45,7 +60,7 @@ export function TaskLog({ taskId, attempts }: Props) {
           </label>
         )}
         {log !== undefined && log.from > 0 && (
-          <button type="button" class="secondary" onClick={showEarlier}>
+          <button type="button" class="secondary" onClick={() => showEarlier(WINDOW_BYTES)}>
             Load earlier ({numberText(Math.ceil(log.from / 1024))} KiB remaining)
           </button>
         )}
@@ -59,8 +74,30 @@ export function TaskLog({ taskId, attempts }: Props) {
         </a>
       </div>
       {errorText && <p class="error-text">{errorText}</p>}
-      {log !== undefined && <LogText log={log} />}
-    </section>
+      {log !== undefined && (isSearching ? <LogMatches log={log} wanted={wanted} /> : <LogText log={log} />)}
+    </Section>
+  );
+}
+
+function LogMatches({ log, wanted }: { readonly log: LogWindow; readonly wanted: string }) {
+  const { lines, count } = useMemo(() => searchLog(decodeLog(log), wanted), [log, wanted]);
+  return (
+    <>
+      <p class="detail" role="status">
+        {countText(count, 'matching line')}
+        {log.from > 0 && ` in the last ${sizeText(log.bytes.length)}`}.
+        {count > lines.length && ` Showing the last ${numberText(lines.length)}.`}
+      </p>
+      {count > 0 && (
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
+        <pre class="log" tabIndex={0}>
+          {lines.map((parts) => [
+            ...parts.map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>)),
+            '\n',
+          ])}
+        </pre>
+      )}
+    </>
   );
 }
 
@@ -78,7 +115,7 @@ function LogText({ log }: { readonly log: LogWindow }) {
   }) => {
     isAtEnd.current = scrollHeight - scrollTop - clientHeight < 8;
   };
-  if (text === '') return <p class="detail">{log.state === 'over' ? 'No output.' : 'No output yet.'}</p>;
+  if (text === '') return <p class="card detail">{log.state === 'over' ? 'No output.' : 'No output yet.'}</p>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
     <pre ref={block} class="log" tabIndex={0} onScroll={scrolled}>
@@ -127,15 +164,15 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
       clearTimeout(timer);
     };
   }, [taskId, attempt, follows, isHeld]);
-  const showEarlier = async () => {
+  const showEarlier = async (bytes: number) => {
     const known = shown.current;
-    if (known === undefined) return;
+    if (known === undefined || known.from === 0 || bytes <= 0) return;
     try {
-      const earlier = await fetchLog(taskId, { attempt, from: Math.max(0, known.from - WINDOW_BYTES), to: known.from });
-      if (shown.current !== undefined) show(withEarlier(shown.current, earlier));
+      const earlier = await fetchLog(taskId, { attempt, from: Math.max(0, known.from - bytes), to: known.from });
+      if (shown.current?.attempt === attempt) show(withEarlier(shown.current, earlier));
     } catch (error) {
       setErrorText((error as Error).message);
     }
   };
-  return { log, errorText, showEarlier: () => void showEarlier() };
+  return { log, errorText, showEarlier: (bytes: number) => void showEarlier(bytes) };
 }

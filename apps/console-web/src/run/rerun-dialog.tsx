@@ -1,9 +1,9 @@
 import type { TaskReport } from '@reeve/sdk';
 import { toRerunOptions } from '@reeve/sdk/options';
 import { useState } from 'preact/hooks';
+import { Dialog } from '../components/dialog.tsx';
 import { navigate } from '../data/address.ts';
 import { post } from '../data/api.ts';
-import { Dialog } from './dialog.tsx';
 
 /** Submits an edited copy of a task. */
 export function RerunDialog({ task, onClose }: { readonly task: TaskReport; readonly onClose: () => void }) {

@@ -1,0 +1,18 @@
+import type { WorkflowStep } from '@reeve/console/answers';
+import type { Status } from './task-status.ts';
+
+export function countStepTasks({ tasks }: WorkflowStep): number {
+  return Object.values(tasks).reduce((sum, count) => sum + count, 0);
+}
+
+/** Whether a step that has begun is a sleep or a signal wait. */
+export function isWaitStep(step: WorkflowStep): boolean {
+  return step.startedAt !== undefined && countStepTasks(step) === 0;
+}
+
+/** A failed step with one task has that task's exact state, such as lost or expired. */
+export function stepStatus(step: WorkflowStep): Status {
+  if (step.state === 'waiting' && isWaitStep(step)) return 'sleeping';
+  const [only] = Object.keys(step.tasks) as (keyof WorkflowStep['tasks'])[];
+  return step.state === 'failed' && countStepTasks(step) === 1 && only !== undefined ? only : step.state;
+}

@@ -1,0 +1,125 @@
+import type { TaskReport } from '@reeve/sdk';
+import { useState } from 'preact/hooks';
+import { FormDialog } from '../components/form-dialog.tsx';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import { isWorkflow } from '../components/task-name.ts';
+import { post } from '../data/api.ts';
+import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
+import { CancelDialog } from './cancel-dialog.tsx';
+import { RerunDialog } from './rerun-dialog.tsx';
+import { SignalDialog } from './signal-dialog.tsx';
+
+const CONFIRMATIONS = {
+  retry: 'Retry submitted.',
+  cancel: 'Cancellation requested.',
+  start: 'The task will start as soon as a worker is free.',
+};
+
+interface Props {
+  readonly task: TaskReport;
+  readonly journal: Journal | undefined;
+  readonly hasChildren: boolean;
+  /** Called after each action, with its confirmation or its error. */
+  readonly onDone: (notice: string) => void;
+}
+
+/** The actions that apply to a task in its current state. An action with options opens a dialog. */
+export function RunActions({ task, journal, hasChildren, onDone }: Props) {
+  const [dialog, setDialog] = useState<'cancel' | 'fresh' | 'signal' | 'rerun'>();
+  const { taskId, state, status, spec, retry } = task;
+  const close = () => setDialog(undefined);
+  const finish = (notice: string) => {
+    close();
+    onDone(notice);
+  };
+  const change = async (what: keyof typeof CONFIRMATIONS, body?: object) => {
+    await post(`/tasks/${taskId}/${what}`, body);
+    finish(CONFIRMATIONS[what]);
+  };
+  const immediately = (what: keyof typeof CONFIRMATIONS) => ({
+    onClick: () => void change(what).catch((error: unknown) => onDone((error as Error).message)),
+    'data-acts': 'immediately' as const,
+  });
+  const steps = userSteps(journal);
+  const awaited = steps.flatMap((step) => (step.state === 'pending' ? (step.signals ?? []) : []));
+  const isDurable = steps.length > 0 || retry?.suspended !== undefined || isWorkflow(spec.work);
+  const isDelayed = state === 'waiting' && retry?.suspended === undefined && earliestStart(task) > Date.now();
+  const hasCancelOptions = isDurable || hasChildren;
+  return (
+    <>
+      {status && !(isDurable && state === 'succeeded') && (
+        <GuardedButton look={state === 'succeeded' ? 'secondary' : 'primary'} data-key="r" {...immediately('retry')}>
+          Retry
+        </GuardedButton>
+      )}
+      {status && steps.length > 0 && !isWorkflow(spec.work) && (
+        <GuardedButton onClick={() => setDialog('fresh')}>Retry from start…</GuardedButton>
+      )}
+      {isDelayed && (
+        <GuardedButton look="primary" data-key="s" {...immediately('start')}>
+          Run now
+        </GuardedButton>
+      )}
+      {!status && (isWorkflow(spec.work) ? awaited.length > 0 || hasSignalStep(task) : isDurable) && (
+        <GuardedButton
+          look={awaited.length > 0 ? 'primary' : 'secondary'}
+          needs="submit"
+          onClick={() => setDialog('signal')}
+        >
+          Send signal…
+        </GuardedButton>
+      )}
+      {!status && (
+        <GuardedButton
+          data-key="c"
+          {...(hasCancelOptions ? { onClick: () => setDialog('cancel') } : immediately('cancel'))}
+        >
+          Cancel task{hasCancelOptions && '…'}
+        </GuardedButton>
+      )}
+      <GuardedButton needs="submit" onClick={() => setDialog('rerun')}>
+        Edit and rerun…
+      </GuardedButton>
+      {dialog === 'cancel' && (
+        <CancelDialog
+          taskId={taskId}
+          isDurable={isDurable}
+          onSubmit={(body) => change('cancel', body)}
+          onClose={close}
+        />
+      )}
+      {dialog === 'fresh' && (
+        <FreshDialog taskId={taskId} onSubmit={() => change('retry', { fresh: true })} onClose={close} />
+      )}
+      {dialog === 'signal' && <SignalDialog taskId={taskId} awaited={awaited} onSent={finish} onClose={close} />}
+      {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}
+    </>
+  );
+}
+
+/** Whether a workflow's definition waits for a signal. `false` if the viewer may not read it. */
+function hasSignalStep({ spec: { work } }: TaskReport): boolean {
+  const payload = work.kind === 'handler' ? (work.payload as { workflow?: { steps?: object } } | undefined) : undefined;
+  return Object.values(payload?.workflow?.steps ?? {}).some(
+    (step?: { signal?: unknown }) => step?.signal !== undefined,
+  );
+}
+
+interface FreshProps {
+  readonly taskId: string;
+  readonly onSubmit: () => Promise<void>;
+  readonly onClose: () => void;
+}
+
+function FreshDialog({ taskId, ...handlers }: FreshProps) {
+  return (
+    <FormDialog
+      title="Retry from start?"
+      verb="Retry from start"
+      command={`reeve tasks retry ${taskId} --fresh`}
+      {...handlers}
+    >
+      <p>This discards the recorded results. Every step runs again, including those that succeeded.</p>
+    </FormDialog>
+  );
+}

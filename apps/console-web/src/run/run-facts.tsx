@@ -1,0 +1,93 @@
+import type { TaskReport } from '@reeve/sdk';
+import { Facts } from '../components/facts.tsx';
+import { durationText, numberText } from '../components/format.ts';
+import { HandlerLink, ScheduleLink } from '../components/name-links.tsx';
+import { Section } from '../components/section.tsx';
+import { Tags } from '../components/tags.tsx';
+import { isWorkflow } from '../components/task-name.ts';
+import { Time } from '../components/text.tsx';
+import { tasksHref } from '../data/address.ts';
+import { useLinkedTasks } from './linked-tasks.tsx';
+
+/** A task's options, origin and related tasks. */
+export function RunFacts({ task: { taskId, spec, status, retried } }: { readonly task: TaskReport }) {
+  const reruns = useLinkedTasks({ retryOf: taskId });
+  const { work, retry, priority, timeoutMs, repeat, keys, memoryMb, tags, schedule, unique, trace, shard } = spec;
+  const release = status?.release;
+  return (
+    <Section title="Details">
+      <div class="card">
+        <Facts
+          of={[
+            [
+              'Handler',
+              work.kind === 'handler' && !isWorkflow(work) ? <HandlerLink key="h" name={work.handler} /> : undefined,
+            ],
+            ['Retries', retry.attemptsMax === 1 ? undefined : `Up to ${numberText(retry.attemptsMax - 1)}`],
+            ['Timeout', timeoutMs === 0 ? undefined : durationText(timeoutMs)],
+            ['Priority', priority],
+            ['Fairness key', spec.fairnessKey],
+            ['Start within', spec.startWithinMs && durationText(spec.startWithinMs)],
+            ['Deadline', spec.deadlineMs && durationText(spec.deadlineMs)],
+            ['Delivery', repeat === 'once' ? 'At most once' : undefined],
+            ['Tags', tags && <Tags key="g" tags={tags} />, 'wide'],
+            ['Concurrency keys', keys && <Keys key="k" keys={keys} />, 'wide'],
+            ['Rate limit cost', listPairs(spec.cost)],
+            ['Deduplication key', unique?.key],
+            ['Required labels', listPairs(spec.on)],
+            ['Resources', listPairs(spec.needs)],
+            ['Memory', memoryMb && `${numberText(memoryMb)} MiB`],
+            ['Shard', shard && `Index ${shard.index} of ${shard.count}`],
+            ['Schedule', schedule && <ScheduleLink key="s" name={schedule.name} />],
+            ['Submitted by', spec.by],
+            ['Host', status?.host],
+            [
+              'Release',
+              release && (
+                <a key="l" href={tasksHref({ release })}>
+                  {release}
+                </a>
+              ),
+            ],
+            ['Trace', trace?.traceparent.split('-')[1], 'wide'],
+            ['Parent', spec.parent && <TaskLink key="p" taskId={spec.parent} />, 'wide'],
+            ['Rerun of', spec.retryOf && <TaskLink key="o" taskId={spec.retryOf} />, 'wide'],
+            ['Reruns', reruns],
+            ['Retried at', retried && <Time key="r" at={retried.at} />],
+            ['Retried by', retried?.by],
+            ['Cancelled by', status?.cancellation?.by],
+            ['Cancellation reason', status?.cancellation?.reason, 'wide'],
+          ]}
+        />
+      </div>
+    </Section>
+  );
+}
+
+function listPairs(pairs: Readonly<Record<string, string | number>> | undefined): string | undefined {
+  return (
+    pairs &&
+    Object.entries(pairs)
+      .map(([name, value]) => `${name}=${value}`)
+      .join(', ')
+  );
+}
+
+/** Each concurrency key links to the unfinished tasks that share it. */
+function Keys({ keys }: { readonly keys: readonly string[] }) {
+  return (
+    <ul class="tags">
+      {keys.map((key) => (
+        <li key={key}>
+          <a class="tag" href={tasksHref({ state: ['waiting', 'running'], key })}>
+            {key}
+          </a>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function TaskLink({ taskId }: { readonly taskId: string }) {
+  return <a href={`/tasks/${taskId}`}>task {taskId}</a>;
+}

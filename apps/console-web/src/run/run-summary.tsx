@@ -1,0 +1,152 @@
+import type { TaskReport } from '@reeve/sdk';
+import type { WakeConditions } from '@reeve/tasks/journal';
+import type { ComponentChildren } from 'preact';
+import { Facts } from '../components/facts.tsx';
+import { countText, durationText } from '../components/format.ts';
+import { QueueLink, WorkerLink } from '../components/name-links.tsx';
+import { StatusIcon } from '../components/status.tsx';
+import { CopyButton, Since, Time } from '../components/text.tsx';
+import { TextWithTasks } from '../components/text-with-tasks.tsx';
+import { useNow } from '../data/clock.ts';
+import { countAttempts, earliestStart, runStart, toStatusFields } from '../data/run-events.ts';
+import { type Status, statusOf } from '../data/task-status.ts';
+import { ErrorDetails } from './task-error.tsx';
+
+/** The id, duration and main times of a task, followed by its current wait and its error. */
+export function RunSummary({ task }: { readonly task: TaskReport }) {
+  const { taskId, spec, status, assignment, retry } = task;
+  const workerId = assignment?.workerId ?? status?.workerId;
+  const from = runStart(task);
+  const error = status?.error ?? retry?.lastError;
+  const id = (
+    <>
+      <code>{taskId}</code>
+      <CopyButton text={taskId} what="task id" />
+    </>
+  );
+  return (
+    <>
+      <div class="card run-summary">
+        <Facts
+          of={[
+            ['Task id', id],
+            ['Duration', status ? durationText(Math.max(0, status.finishedAt - from)) : <Since key="d" at={from} />],
+            ['Submitted', <Time key="s" at={spec.submittedAt} />],
+            ['Finished', status && <Time key="f" at={status.finishedAt} />],
+            ['Queue', <QueueLink key="q" name={spec.queue} />],
+            ['Worker', workerId && <WorkerLink key="w" name={workerId} />],
+          ]}
+        />
+      </div>
+      <CurrentActivity task={task} />
+      {error && (
+        <Callout
+          status={task.state === 'waiting' || task.state === 'running' ? 'failed' : task.state}
+          title={errorTitle(task)}
+        >
+          <ErrorDetails error={error} />
+        </Callout>
+      )}
+    </>
+  );
+}
+
+function errorTitle({ state, retry }: TaskReport): string {
+  if (state === 'cancelled') return 'Cancelled';
+  if (state !== 'waiting' && state !== 'running') return 'Error';
+  return retry?.lastError?.code === 'deferred' ? 'Deferred by its handler' : 'Error of the last attempt';
+}
+
+interface CalloutProps {
+  readonly status: Status;
+  readonly title: ComponentChildren;
+  readonly children?: ComponentChildren;
+}
+
+function Callout({ status, title, children }: CalloutProps) {
+  return (
+    <section class="callout" data-status={status}>
+      <h2>
+        <StatusIcon is={status} /> {title}
+      </h2>
+      {children}
+    </section>
+  );
+}
+
+/** What an unfinished task is doing or waiting for. */
+function CurrentActivity({ task }: { readonly task: TaskReport }) {
+  const { assignment, progress, reason, retry, cancel } = task;
+  const now = useNow({ isTicking: task.state === 'waiting' });
+  const status = statusOf(toStatusFields(task), now);
+  if (task.status !== undefined) return null;
+  if (cancel !== undefined) return <Callout status="cancelled" title="Cancellation requested" />;
+  if (assignment !== undefined) {
+    return (
+      <Callout
+        status="running"
+        title={
+          <>
+            Attempt {assignment.attempt} has been running for <Since at={assignment.since} />
+          </>
+        }
+      >
+        {progress && (
+          <p class="message">
+            <progress value={progress.fraction} aria-label="Progress" /> {Math.round(progress.fraction * 100)} %{' '}
+            {progress.note}
+          </p>
+        )}
+      </Callout>
+    );
+  }
+  const startsAt = earliestStart(task);
+  if (status === 'sleeping')
+    return <Callout status={status} title={<Suspension of={retry?.suspended ?? {}} now={now} />} />;
+  const isExplained = reason !== undefined && reason.code !== 'not_due';
+  const title =
+    startsAt > now ? (
+      <>
+        Attempt {countAttempts(task) + 1} starts at <Deadline at={startsAt} now={now} />
+      </>
+    ) : (
+      'Waiting to start'
+    );
+  return (
+    <Callout status={status} title={title}>
+      {isExplained && (
+        <p class="message">
+          Reason: <TextWithTasks text={reason.message} />
+        </p>
+      )}
+    </Callout>
+  );
+}
+
+function Suspension({ of, now }: { readonly of: WakeConditions; readonly now: number }) {
+  const { until, signals = [], anyOf = [], allOf = [] } = of;
+  const awaited = [
+    signals.length > 0 && `the signal ${signals.map((name) => `"${name}"`).join(' or ')}`,
+    anyOf.length > 0 && `${anyOf.length > 1 ? 'any of ' : ''}${countText(anyOf.length, 'child task')}`,
+    allOf.length > 0 && countText(allOf.length, 'child task'),
+  ].filter((text) => text !== false);
+  return (
+    <>
+      {awaited.length === 0 ? 'Sleeping' : `Waiting for ${awaited.join(' or ')}`}
+      {until !== undefined && (
+        <>
+          {' '}
+          until <Deadline at={until} now={now} />
+        </>
+      )}
+    </>
+  );
+}
+
+function Deadline({ at, now }: { readonly at: number; readonly now: number }) {
+  return (
+    <>
+      <Time at={at} /> (in {durationText(Math.max(1, Math.ceil((at - now) / 1_000)) * 1_000)})
+    </>
+  );
+}

@@ -1,0 +1,67 @@
+import { useState } from 'preact/hooks';
+import { type PendingChange, pendingChange } from '../components/change-dialog.tsx';
+import { countText } from '../components/format.ts';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import type { Filter } from '../data/address.ts';
+import { post } from '../data/api.ts';
+
+const FINISHED = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'];
+
+/** Each change, with the states that it can apply to. */
+const CHANGES: readonly { do: PendingChange['do']; verb: string; key?: string; states: readonly string[] }[] = [
+  { do: 'retry', verb: 'Retry', key: 'r', states: FINISHED },
+  { do: 'cancel', verb: 'Cancel', key: 'c', states: ['waiting', 'running'] },
+  { do: 'move', verb: 'Move', states: ['waiting'] },
+  { do: 'delete', verb: 'Delete', states: FINISHED },
+];
+
+interface Props {
+  /** Whether any task matches the filter. */
+  readonly hasTasks: boolean;
+  readonly filter: Filter;
+  readonly selected: ReadonlySet<string>;
+  readonly onDone: () => void;
+}
+
+/** Actions on the selected tasks, or on all tasks that match a filter. The unfiltered list offers none. */
+export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
+  const [notice, setNotice] = useState('');
+  const each = async (what: 'retry' | 'cancel') => {
+    const results = await Promise.allSettled([...selected].map((taskId) => post(`/tasks/${taskId}/${what}`)));
+    const skipped = results.filter(({ status }) => status === 'rejected').length;
+    const done = results.length - skipped;
+    const summary = `${what === 'retry' ? 'Retried' : 'Cancelled'} ${countText(done, 'task')}.`;
+    const failure = results.find((result) => result.status === 'rejected')?.reason as Error | undefined;
+    setNotice(failure === undefined ? summary : `${summary} ${skipped} skipped: ${failure.message}`);
+    onDone();
+  };
+  const states = 'phase' in filter ? ['waiting'] : filter.state && [filter.state].flat();
+  const isOffered = selected.size === 0 && hasTasks && Object.keys(filter).length > 0;
+  const offered = CHANGES.filter(
+    (change) => isOffered && (!states || states.some((one) => change.states.includes(one))),
+  );
+  return (
+    <div class="row-actions">
+      <span role="status">{notice}</span>
+      {selected.size > 0 && (
+        <>
+          <GuardedButton onClick={() => void each('retry')} data-key="r" data-acts="immediately">
+            Retry {selected.size} selected
+          </GuardedButton>
+          <GuardedButton onClick={() => void each('cancel')} data-key="c" data-acts="immediately">
+            Cancel {selected.size} selected
+          </GuardedButton>
+        </>
+      )}
+      {offered.map(({ do: what, verb, key }) => (
+        <GuardedButton
+          key={what}
+          onClick={() => pendingChange.set({ do: what, filter })}
+          {...(key && { 'data-key': key })}
+        >
+          {verb} all…
+        </GuardedButton>
+      ))}
+    </div>
+  );
+}

@@ -1,0 +1,69 @@
+import { normalizeFilterValue } from '../components/typed-time.ts';
+import { FILTER_NAMES, type Filter, navigate, toQuery } from '../data/address.ts';
+import { currentTab } from './status-tabs.tsx';
+
+const TAG = 'tag';
+
+/** The filter's conditions as removable chips, and a form that adds one. */
+export function Filters({ filter }: { readonly filter: Filter }) {
+  const all = Object.entries(filter).flatMap(([name, values]) =>
+    [values].flat().map((value) => [name, value] as const),
+  );
+  // The current tab already shows its condition.
+  const chips = all.filter(([name]) => currentTab(filter) === undefined || (name !== 'state' && name !== 'phase'));
+  const drop = (name: string, value: string) => {
+    const left = all.filter((one) => one[0] !== name || one[1] !== value);
+    const query = new URLSearchParams(left.map(([key, one]) => [key, one]));
+    return `/tasks?${query}`;
+  };
+  const add = (event: SubmitEvent) => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    const query = toQuery(filter);
+    const value = String(form.get('value')).trim();
+    query.append(...toQueryParameter(String(form.get('name')), value));
+    if (value !== '') navigate(`/tasks?${query}`);
+  };
+  return (
+    <div class="filters">
+      {chips.length > 0 && (
+        <ul aria-label="Filter">
+          {chips.map(([name, value]) => (
+            <li key={`${name} ${value}`}>
+              <a class="chip" href={drop(name, value)} aria-label={`${name}: ${value}. Remove filter`}>
+                <span>{name}</span> {value} <span aria-hidden="true">×</span>
+              </a>
+            </li>
+          ))}
+        </ul>
+      )}
+      <details>
+        <summary>+ Add filter</summary>
+        <form onSubmit={add}>
+          <select name="name" aria-label="Filter field">
+            {[...FILTER_NAMES, TAG].map((name) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+          <input
+            name="value"
+            aria-label="Filter value, for example 2h for a time or customer=42 for a tag"
+            placeholder="value, 2h, customer=42"
+            autocomplete="off"
+          />
+          <button type="submit" class="secondary">
+            Add
+          </button>
+        </form>
+      </details>
+    </div>
+  );
+}
+
+/** Converts form input to a query parameter. A tag is typed as `customer=42`. */
+function toQueryParameter(name: string, value: string): [string, string] {
+  const at = value.indexOf('=');
+  return name === TAG && at > 0
+    ? [`tag.${value.slice(0, at)}`, value.slice(at + 1)]
+    : [name, normalizeFilterValue(name, value)];
+}

@@ -1,0 +1,82 @@
+import { describe, expect, test } from '@jest/globals';
+import type { TaskReport } from '@reeve/sdk';
+import type { JournalEntry } from '@reeve/tasks/journal';
+import { SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks/task';
+import { type Journal, listEvents, toStepEvent } from '../src/data/run-events.ts';
+
+const NOW = 9_000;
+
+function reportOf(fields: Partial<TaskReport>, spec: Partial<TaskSpec> = {}): TaskReport {
+  const work = { kind: 'handler', handler: 'mail', payload: null } as const;
+  const defaults = { taskId: 'id' as TaskId, state: 'waiting', attempts: [] } as const;
+  return { ...defaults, spec: { ...SPEC_DEFAULTS, work, submittedAt: 1_000, ...spec }, ...fields };
+}
+
+function rowsOf(task: TaskReport, journal?: Journal) {
+  return listEvents(task, journal, NOW).map(({ name, status, from, to }) => [name, status, from, to]);
+}
+
+const failed = { attempt: 1, workerId: 'w', startedAt: 3_000, endedAt: 4_000, code: 'handler_failed' };
+const retry = { attempts: 1, workersLost: 0, notBefore: 20_000 };
+
+describe('listEvents()', () => {
+  test('shows the delay, the queue, the attempt and the backoff of a retrying task', () => {
+    expect(rowsOf(reportOf({ attempts: [failed], retry }, { notBefore: 2_000 }))).toEqual([
+      ['Delay', 'delayed', 1_000, 2_000],
+      ['In queue', 'ready', 2_000, 3_000],
+      ['Attempt 1', 'failed', 3_000, 4_000],
+      ['Backoff', 'retrying', 4_000, undefined],
+    ]);
+  });
+
+  test('shows only the delay of a task that never became due', () => {
+    const spec = { notBefore: 60_000 };
+    expect(rowsOf(reportOf({}, spec))).toEqual([['Delay', 'delayed', 1_000, undefined]]);
+    const status = { outcome: 'cancelled', attempts: 0, finishedAt: 5_000 } as const;
+    expect(rowsOf(reportOf({ state: 'cancelled', status }, spec))).toEqual([['Delay', 'delayed', 1_000, 5_000]]);
+  });
+
+  test('explains gaps in the attempt numbers', () => {
+    const originsOf = (numbers: readonly number[]) => {
+      const attempts = numbers.map((attempt) => ({ ...failed, attempt }));
+      const status = { outcome: 'failed', attempts: 20, finishedAt: 5_000 } as const;
+      return listEvents(reportOf({ state: 'failed', status, attempts }), undefined, NOW).map(({ origin }) => origin);
+    };
+    expect(originsOf([3, 4])).toEqual(['resumed on w', 'on w']);
+    expect(originsOf(Array.from({ length: 10 }, (_, at) => at + 11))[0]).toBe('(oldest on record) on w');
+  });
+
+  test('starts at a manual retry', () => {
+    expect(rowsOf(reportOf({ retried: { at: 7_000 } }, { notBefore: 2_000 }))).toEqual([
+      ['In queue', 'ready', 7_000, undefined],
+    ]);
+  });
+
+  test('shows the steps and buffered signals of a sleeping task, without a backoff or internal entries', () => {
+    const steps: JournalEntry[] = [
+      { name: 'nap', kind: 'sleep', state: 'pending', startedAt: 5_000, wakeAt: 20_000 },
+      { name: 'reeve:timeout', kind: 'sleep', state: 'pending', startedAt: 5_000 },
+    ];
+    const task = reportOf({ attempts: [failed], retry: { ...retry, suspended: { until: 20_000 } } });
+    expect(rowsOf(task, { steps, signals: [{ name: 'approve', sentAt: 6_000 }] }).slice(2)).toEqual([
+      ['nap', 'sleeping', 5_000, undefined],
+      ['approve', 'ready', 6_000, 6_000],
+    ]);
+  });
+});
+
+const error = { code: 'handler_failed', message: 'declined' };
+
+test.each<[Partial<JournalEntry>, number | undefined, object]>([
+  [{ value: 0 }, undefined, { status: 'succeeded', value: 0 }],
+  [{ state: 'failed', error }, undefined, { status: 'failed', error }],
+  [{ state: 'failed', error: { ...error, code: 'aborted' } }, undefined, { status: 'cancelled' }],
+  [{ state: 'pending', error, wakeAt: 8 }, undefined, { status: 'retrying', until: 8, to: undefined }],
+  [{ kind: 'signal' }, undefined, { status: 'expired' }],
+  [{ kind: 'signal', signal: { name: 'approve', payload: 1 } }, undefined, { status: 'succeeded', value: 1 }],
+  [{ kind: 'signal', state: 'pending', wakeAt: 8 }, 5, { status: 'cancelled', to: 5 }],
+  [{ kind: 'sleep', state: 'pending', wakeAt: 3 }, 5, { status: 'succeeded', to: 3 }],
+])('toStepEvent() describes %j in a task that finished at %s', (fields, finishedAt, event) => {
+  const entry: JournalEntry = { name: 'pay', kind: 'step', state: 'succeeded', startedAt: 1, ...fields };
+  expect(toStepEvent(entry, finishedAt)).toMatchObject(event);
+});

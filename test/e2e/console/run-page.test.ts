@@ -1,0 +1,189 @@
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { startReeve, type TestReeve } from '@reeve/library/testing';
+import { durableHandler, handler } from '@reeve/sdk';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { browserPath, startBrowser } from '../browser.ts';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+
+jest.setTimeout(120_000);
+
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const HOSTILE = '<img src=x onerror="document.title=1">';
+const ROWS = 150;
+const FIRST_PAGE_BYTES_MAX = 120_000;
+
+let quotes = 0;
+const handlers = {
+  row: ({ row }: { readonly row: number }) => {
+    if (row === ROWS - 1) throw new RangeError(HOSTILE);
+  },
+  importRows: handler({
+    run: async (_: unknown, { submit, logger }) => {
+      for (const line of ['first', HOSTILE, 'last']) logger.info({}, line);
+      await Promise.all(Array.from({ length: ROWS }, (_, row) => submit('row', { row })));
+    },
+  }),
+  refund: durableHandler({
+    run: async (_: unknown, context) => {
+      await context.step('quote', () => ({ number: ++quotes, note: HOSTILE }));
+      await context.submit('nobody', null, { childKey: 'mail' });
+      return context.waitForSignal('decision', { signals: ['approve', 'reject'], timeout: '3d' });
+    },
+  }),
+};
+
+let cluster: TestReeve;
+let it: TestConsole;
+let browser: Browser;
+let browserErrors: string[] = [];
+
+async function open(path: string, options: BrowserContextOptions = {}): Promise<Page> {
+  const context = await browser.newContext({ viewport: { width: 1_440, height: 900 }, ...options });
+  const page = await context.newPage();
+  page.on('console', (message) => message.type() === 'error' && browserErrors.push(message.text()));
+  page.on('pageerror', (error) => browserErrors.push(error.message));
+  await page.goto(it.link.replace('/#', `${path}#`));
+  await page.waitForSelector('main h1');
+  return page;
+}
+
+/** Checks accessibility, overflow and that no task text became HTML. Injecting axe requires `bypassCSP`. */
+async function expectFlawless(page: Page): Promise<void> {
+  await page.evaluate(axe);
+  const flaws = await page.evaluate(`axe.run().then(({ violations }) => ({
+    violations: violations.map(({ id, nodes }) => [id, ...nodes.map(({ html }) => html)]),
+    overflow: document.documentElement.scrollWidth - document.documentElement.clientWidth,
+    images: document.querySelectorAll('main img').length,
+  }))`);
+  expect(flaws).toEqual({ violations: [], overflow: 0, images: 0 });
+}
+
+(browserPath === undefined ? describe.skip : describe)('run page and task list', () => {
+  beforeAll(async () => {
+    cluster = await startReeve({ handlers, onError: () => {} });
+    atTestEnd(cluster.stop);
+    it = await startConsole(cluster.connect);
+    browser = await startBrowser();
+  }, 120_000);
+
+  afterEach(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+    expect(browserErrors).toEqual([]);
+    browserErrors = [];
+  });
+
+  test('show the failed child first among many, and expand, filter and page the others', async () => {
+    const long = Array.from({ length: 30 }, (_, at) => `item ${at}`);
+    const { taskId } = await cluster.reeve.submit('importRows', { long });
+    const page = await open(`/tasks/${taskId}`, {
+      bypassCSP: true,
+      permissions: ['clipboard-read', 'clipboard-write'],
+    });
+    const succeeded = page.getByRole('button', { name: `${ROWS - 1} succeeded` });
+    await succeeded.waitFor();
+    await page.getByRole('button', { name: '1 failed' }).waitFor();
+    const children = page.getByRole('row').filter({ has: page.getByRole('link', { name: 'row', exact: true }) });
+    await children
+      .first()
+      .getByText(`row: ${ROWS - 1}`)
+      .waitFor();
+    expect(await children.count()).toBe(20);
+    await children.first().getByRole('button').click();
+    await page.getByRole('rowheader', { name: /^Attempt 1.*onerror/ }).waitFor();
+
+    // A long array starts collapsed, but the copy is complete.
+    expect(await page.getByText('"item 29"').count()).toBe(0);
+    await page.getByRole('button', { name: 'Copy payload' }).click();
+    expect(JSON.parse(await page.evaluate<string>('navigator.clipboard.readText()'))).toEqual({ long });
+    await page.getByText('30 items').click();
+    await page.getByText('"item 29"').waitFor();
+
+    await page.getByLabel('Search the log').fill('<IMG');
+    await page.getByText('1 matching line.').waitFor();
+    expect(await page.locator('.log mark').allTextContents()).toEqual(['<img']);
+    await expectFlawless(page);
+
+    await succeeded.click();
+    await page.getByText(`Showing 20 of ${ROWS - 1}`).waitFor();
+    await page.getByRole('button', { name: 'Show more' }).click();
+    await page.getByText(`Showing 120 of ${ROWS - 1}`).waitFor();
+    expect(await children.filter({ hasText: 'failed' }).count()).toBe(0);
+  });
+
+  test('signal a sleeping task, retry it from the start, and cancel it with options', async () => {
+    const task = await cluster.reeve.submit('refund', { order: 7 });
+    const page = await open('/tasks?handler=refund', {
+      bypassCSP: true,
+      viewport: { width: 360, height: 780 },
+      colorScheme: 'dark',
+    });
+    await page.getByRole('link', { name: 'Sleeping 1' }).click();
+    await page
+      .getByRole('row')
+      .filter({ hasText: task.taskId.slice(-8) })
+      .getByText('order: 7')
+      .waitFor();
+    await page.getByRole('link', { name: 'refund', exact: true }).click();
+    const waiting = page.getByRole('heading', { name: /^Waiting for the signal "approve" or "reject" until/ });
+    await waiting.waitFor();
+    expect(await page.getByRole('button', { name: 'Run now' }).count()).toBe(0);
+    await page.getByRole('button', { name: 'Details of quote' }).click();
+    await page.getByText('onerror').waitFor();
+    await expectFlawless(page);
+
+    const dialog = page.getByRole('dialog');
+    await page.getByRole('button', { name: 'Send signal…' }).click();
+    await dialog.getByRole('button', { name: 'reject' }).click();
+    await dialog.getByLabel('Payload').fill('{by: 1}');
+    await dialog.getByRole('button', { name: 'Send signal' }).click();
+    await dialog.getByRole('alert').getByText('not valid JSON').waitFor();
+    await dialog.getByLabel('Payload').fill('{"by": 1}');
+    await dialog.getByRole('button', { name: 'Send signal' }).click();
+    expect(await task.result()).toMatchObject({ name: 'reject', payload: { by: 1 } });
+    await page.getByText('received', { exact: true }).waitFor();
+
+    await page.getByRole('button', { name: 'Retry from start…' }).click();
+    await dialog.getByRole('button', { name: 'Retry from start' }).click();
+    await eventually(async () => quotes === 2, { what: 'the recorded step runs again' });
+    await waiting.waitFor();
+    await page.getByRole('button', { name: 'Cancel task…' }).click();
+    await dialog.getByLabel('Also cancel all descendants').check();
+    await dialog.getByLabel('Reason').fill('duplicate');
+    await dialog.getByRole('button', { name: 'Cancel task' }).click();
+    expect(await task.finished()).toMatchObject({ cancellation: { cascade: true, reason: 'duplicate' } });
+  });
+
+  test('offer only the bulk actions that apply, and only for a filter or a selection', async () => {
+    await cluster.reeve.submit('row', { row: 0 }, { delay: '1h' });
+    const page = await open('/tasks');
+    const actions = () => page.locator('.list-tools .row-actions button').allTextContents();
+    await page.locator('tr[data-task]').first().waitFor();
+    expect(await actions()).toEqual([]);
+    await page.getByRole('link', { name: 'Delayed 1' }).click();
+    await page.getByRole('button', { name: 'Move all…' }).waitFor();
+    expect(await actions()).toEqual(['Cancel all…', 'Move all…']);
+    await page.getByRole('button', { name: 'Cancel all…' }).click();
+    await page.getByRole('heading', { name: 'Cancel 1 task?' }).waitFor();
+    await page.getByText('reeve tasks cancel --phase delayed').waitFor();
+    await page.keyboard.press('Escape');
+    await page.getByLabel('Select all tasks on this page').check();
+    await page.getByRole('button', { name: 'Cancel 1 selected' }).click();
+    await page.getByRole('link', { name: 'Delayed 0' }).waitFor();
+  });
+
+  test('load a first page of less than 120 kB, without the graph library', async () => {
+    const page = await open('/tasks');
+    await page.locator('.tab-count').first().waitFor();
+    const files = await page.evaluate<{ readonly name: string; readonly bytes: number }[]>(`performance
+      .getEntries()
+      .filter(({ name, entryType }) => entryType === 'navigation' || name.includes('/assets/'))
+      .map(({ name, encodedBodySize }) => ({ name, bytes: encodedBodySize }))`);
+    const sizeOf = (pattern: RegExp) =>
+      files.reduce((sum, { name, bytes }) => sum + (pattern.test(name) ? bytes : 0), 0);
+    expect([sizeOf(/main-/) > 0, sizeOf(/graph/)]).toEqual([true, 0]);
+    expect(sizeOf(/./)).toBeLessThan(FIRST_PAGE_BYTES_MAX);
+  });
+});

@@ -20,6 +20,10 @@ const PATHS = [
   '/tasks/groups?by=host&state=failed&state=lost&finishedSince=24h',
   '/queues',
   '/workflows',
+  '/statistics?range=1h&by=handler',
+  '/statistics?range=30d&by=queue',
+  '/queues/later/tenants',
+  '/workers',
 ];
 /** Search results are cached, so each round uses a different text. The last texts occur in every payload. */
 const SEARCHES = {

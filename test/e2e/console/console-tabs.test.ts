@@ -48,15 +48,18 @@ async function requestsSoFar(): Promise<number> {
 }
 
 describe('background refreshes', () => {
-  test.each(['/tasks/ID', '/tasks/ID/logs', '/audit'])('of %s share coordinator reads', async (path) => {
-    const before = await requestsSoFar();
-    for (let round = 0; round < ROUNDS; round += 1) {
-      const answers = await Promise.all(Array.from({ length: TABS }, () => refresh(path.replace('ID', taskId))));
-      expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200]));
-    }
-    // Masters and workers send requests too. Without sharing, each response would need at least one.
-    expect((await requestsSoFar()) - before).toBeLessThan(TABS * ROUNDS);
-  });
+  test.each(['/tasks/ID', '/tasks/ID/logs', '/audit', '/rates', '/weights'])(
+    'of %s share coordinator reads',
+    async (path) => {
+      const before = await requestsSoFar();
+      for (let round = 0; round < ROUNDS; round += 1) {
+        const answers = await Promise.all(Array.from({ length: TABS }, () => refresh(path.replace('ID', taskId))));
+        expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200]));
+      }
+      // Masters and workers send requests too. Without sharing, each response would need at least one.
+      expect((await requestsSoFar()) - before).toBeLessThan(TABS * ROUNDS);
+    },
+  );
 
   test('apply the rights of each caller to shared data', async () => {
     const keyOf = async (token: object) => (await it.ask<{ key: string }>('/tokens', token)).key;

@@ -104,6 +104,41 @@ async function readOpenedTask() {
     expect(new URL(page.url()).search).toBe('?range=6h');
   });
 
+  test("set a queue's rate limit and a tenant's weight, and undo a change", async () => {
+    await open('/queues/default');
+    await press(`Set weight: ${HOSTILE}`);
+    await page.getByRole('spinbutton').fill('2.5');
+    await press('Save');
+    await page.getByRole('cell', { name: '2.5', exact: true }).waitFor();
+    await press('Set rate: queue default');
+    await page.getByLabel(/^Rate, such as/).fill('fast');
+    await press('Save');
+    await page.getByRole('alert').getByText('fast').waitFor();
+    await page.getByLabel(/^Rate, such as/).fill('120/m');
+    await press('Save');
+    await page.getByText('120/m, burst 2').waitFor();
+    await press('Undo');
+    await page.getByText('120/m, burst 2').waitFor({ state: 'detached' });
+    expect(await it.ask('/rates')).toEqual({ rates: [] });
+  });
+
+  test('add and remove the rate limit of a key, and list a queue that has only a rate limit', async () => {
+    await it.ask('/rates/queue/idle', { rate: '1/s' }, 'PUT');
+    await open('/queues');
+    await page.getByRole('button', { name: 'Pause queue idle' }).waitFor();
+    await press('Add rate limit…');
+    await page.getByLabel(/^Name/).fill('api:acme');
+    await page.getByLabel(/^Rate, such as/).fill('5/s');
+    await page.getByText('reeve keys set api:acme --rate 5/s').waitFor();
+    await press('Save');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await press('Set rate: key api:acme');
+    await page.getByLabel(/^Rate, such as/).fill('');
+    await press('Save');
+    await page.getByText('Rate limit for key api:acme removed.').waitFor();
+    expect(await it.ask('/rates')).toMatchObject({ rates: [{ name: 'idle' }] });
+  });
+
   test('scale a fleet and roll it back', async () => {
     await open('/fleets/images');
     await press('Scale…');

@@ -347,6 +347,7 @@ test('every operation has a successful response that matches the OpenAPI documen
     'coordinators',
     'fleets',
     'queues',
+    'queues/default/tenants',
     'keys',
     'weights',
     'shares',

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { Section } from './section.tsx';
 
 /** A setting, its current value and the button that changes it. */
-type Setting = readonly [label: string, value: ComponentChildren, button: ComponentChildren];
+export type Setting = readonly [label: string, value: ComponentChildren, button: ComponentChildren];
 
 /** The limits of a queue or a handler. */
 export function Limits({ of }: { readonly of: readonly Setting[] }) {

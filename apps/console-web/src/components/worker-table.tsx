@@ -6,8 +6,12 @@ import { type Column, LongRows } from './rows.tsx';
 import { Section } from './section.tsx';
 import { Empty, Time } from './text.tsx';
 
+export interface ListedWorker extends WorkerSummary {
+  readonly resourcesInUse?: Readonly<Record<string, number>>;
+}
+
 export function useWorkers() {
-  return useQuery<{ readonly workers: readonly WorkerSummary[] }>('/workers');
+  return useQuery<{ readonly workers: readonly ListedWorker[] }>('/workers');
 }
 
 /** Counts the running tasks by worker and handler. */

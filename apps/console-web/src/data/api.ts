@@ -41,6 +41,11 @@ export function patch<T>(path: string, body: object): Promise<T> {
   return request<T>(path, { ...jsonRequest(body), method: 'PATCH' });
 }
 
+/** @throws RequestError */
+export function put<T>(path: string, body: object): Promise<T> {
+  return request<T>(path, { ...jsonRequest(body), method: 'PUT' });
+}
+
 /** Posts JSON and yields the JSON lines of the response. Aborting `signal` stops the operation. @throws RequestError */
 export async function* postForLines<T>(path: string, body: object, signal: AbortSignal): AsyncGenerator<T> {
   const response = await send(path, { ...jsonRequest(body), signal });

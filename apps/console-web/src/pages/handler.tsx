@@ -8,7 +8,9 @@ import { holdText, workflowName } from '../components/format.ts';
 import { PageHeader } from '../components/page-header.tsx';
 import { HandlerStatus, PauseHandlerButton, PauseHandlerDialog } from '../components/paused-handlers.tsx';
 import { Pending } from '../components/pending.tsx';
+import { useRateSetting } from '../components/rate-limits.tsx';
 import { RecentTasks } from '../components/recent-tasks.tsx';
+import { Limits } from '../components/settings.tsx';
 import { useWorkers, WorkersSection } from '../components/worker-table.tsx';
 import { toQuery } from '../data/address.ts';
 import { useQuery } from '../data/use-query.ts';
@@ -20,6 +22,7 @@ export function HandlerPage({ name }: { readonly name: string }) {
   const unfinished = useUnfinishedFacts(filter);
   const statistics = useStatistics({ ...filter, by: 'queue' });
   const workers = useWorkers().data?.workers.filter(({ record }) => record?.handlers.includes(name));
+  const rate = useRateSetting({ kind: 'handler', name });
   const [isPausing, setPausing] = useState(false);
   if (data === undefined) return <Pending error={loadError} />;
   const handler: HandlerSummary = data.handlers.find((one) => one.handler === name) ?? { handler: name, workers: 0 };
@@ -44,6 +47,7 @@ export function HandlerPage({ name }: { readonly name: string }) {
       <div class="card">
         <Facts of={unfinished} />
       </div>
+      <Limits of={[rate]} />
       <ChartsSection statistics={statistics} />
       <StatisticsTable by="queue" groups={statistics.data?.groups} filter={filter} />
       {workflow === undefined && <WorkersSection workers={workers} emptyText="No worker offers this handler" />}

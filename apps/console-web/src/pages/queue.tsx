@@ -7,8 +7,10 @@ import { countText, durationText, holdText, rateText } from '../components/forma
 import { PageHeader } from '../components/page-header.tsx';
 import { LatencyThresholdButton, LimitButton, PauseButton } from '../components/queue-buttons.tsx';
 import { QueueStatus } from '../components/queue-table.tsx';
+import { useRateSetting } from '../components/rate-limits.tsx';
 import { RecentTasks } from '../components/recent-tasks.tsx';
 import { Limits } from '../components/settings.tsx';
+import { QueueTenants } from '../components/tenants.tsx';
 import { Loading, Since } from '../components/text.tsx';
 import { useWorkers, WorkersSection } from '../components/worker-table.tsx';
 import { toQuery } from '../data/address.ts';
@@ -33,6 +35,7 @@ export function QueuePage({ name }: { readonly name: string }) {
   const filter = { queue: name };
   const statistics = useStatistics({ ...filter, by: 'handler' });
   const workers = useWorkers().data?.workers.filter(({ record }) => record?.queues.includes(name));
+  const rate = useRateSetting({ kind: 'queue', name });
   if (now === undefined) return <Loading />;
   const queue: QueueSummary = now.queues.find((one) => one.queue === name) ?? { ...EMPTY, queue: name };
   const { paused, limit, lateMs } = queue;
@@ -53,6 +56,7 @@ export function QueuePage({ name }: { readonly name: string }) {
             limit === undefined ? 'None' : countText(limit, 'task'),
             <LimitButton key="" queue={queue} />,
           ],
+          rate,
           [
             'Latency threshold',
             lateMs === undefined ? '5 min (default)' : durationText(lateMs),
@@ -61,6 +65,7 @@ export function QueuePage({ name }: { readonly name: string }) {
         ]}
       />
       <ChartsSection statistics={statistics} />
+      <QueueTenants queue={name} />
       <StatisticsTable by="handler" groups={statistics.data?.groups} filter={filter} />
       <WorkersSection workers={workers} emptyText="No worker serves this queue" />
       <RecentTasks filter={filter} />

@@ -7,8 +7,10 @@ import { LimitedKeys } from '../components/limited-keys.tsx';
 import { PageHeader } from '../components/page-header.tsx';
 import { LimitButton, PauseButton } from '../components/queue-buttons.tsx';
 import { QUEUE_COLUMNS } from '../components/queue-table.tsx';
+import { RateLimits } from '../components/rate-limits.tsx';
 import { type Column, LongRows } from '../components/rows.tsx';
 import { Section } from '../components/section.tsx';
+import { TenantWeights } from '../components/tenants.tsx';
 import { Count, Empty, Loading } from '../components/text.tsx';
 import { overview } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
@@ -50,7 +52,9 @@ export function QueuesPage() {
         <LongRows columns={columns} rows={rows} keyOf={({ queue }) => queue} />
       )}
       <Reasons reasons={now.reasons} />
+      <RateLimits />
       <LimitedKeys />
+      <TenantWeights />
     </>
   );
 }

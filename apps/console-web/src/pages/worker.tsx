@@ -1,6 +1,6 @@
 import type { WorkerSummary } from '@reeve/sdk';
-import { Facts } from '../components/facts.tsx';
-import { holdText, sizeText } from '../components/format.ts';
+import { type Fact, Facts } from '../components/facts.tsx';
+import { holdText, numberText, sizeText } from '../components/format.ts';
 import { FleetLink, HandlerLink, NameLinks, QueueLink } from '../components/name-links.tsx';
 import { PageHeader } from '../components/page-header.tsx';
 import { Pending } from '../components/pending.tsx';
@@ -8,7 +8,7 @@ import { RecentTasks } from '../components/recent-tasks.tsx';
 import { Section } from '../components/section.tsx';
 import { StatusBadge } from '../components/status.tsx';
 import { Since, Time } from '../components/text.tsx';
-import { SlotUsage, useWorkers } from '../components/worker-table.tsx';
+import { type ListedWorker, SlotUsage, useWorkers } from '../components/worker-table.tsx';
 import { useQuery } from '../data/use-query.ts';
 
 const MIB = 1024 * 1024;
@@ -40,7 +40,7 @@ function WorkerStatus({ worker }: { readonly worker: WorkerSummary | undefined }
   return <StatusBadge is="paused" word={worker.drain ? 'Draining' : 'Shutting down'} />;
 }
 
-function WorkerFacts({ worker }: { readonly worker: WorkerSummary }) {
+function WorkerFacts({ worker }: { readonly worker: ListedWorker }) {
   const fleets = useQuery<{ readonly fleets: readonly { readonly name: string }[] }>('/fleets').data?.fleets ?? [];
   if (worker.record === undefined) return null;
   const { host, pid, startedAt, fleet, memoryMb, labels, queues, handlers, runs, workflows } = worker.record;
@@ -65,6 +65,7 @@ function WorkerFacts({ worker }: { readonly worker: WorkerSummary }) {
           <Facts
             of={[
               ['Slots', <SlotUsage key="" worker={worker} />, 'wide'],
+              ...listResources(worker),
               ['Memory per task', memoryMb === undefined ? undefined : sizeText(memoryMb * MIB)],
             ]}
           />
@@ -83,4 +84,22 @@ function WorkerFacts({ worker }: { readonly worker: WorkerSummary }) {
       </Section>
     </>
   );
+}
+
+/** Returns how much of each resource is in use, with the ids of devices. */
+function listResources({ record, resourcesInUse = {} }: ListedWorker): readonly Fact[] {
+  const [used, devices] = [new Map(Object.entries(resourcesInUse)), new Map(Object.entries(record?.devices ?? {}))];
+  return Object.entries(record?.resources ?? {}).map(([name, offered]) => {
+    const [amount, ids] = [used.get(name) ?? 0, devices.get(name)];
+    return [
+      name,
+      <>
+        <meter min={0} max={offered} value={amount} aria-label={`${name} in use`} /> {numberText(amount)}/
+        {numberText(offered)}
+        {name === 'memory' && ' MiB'}
+        {ids && <span class="subtext wrapped">Devices: {ids.join(', ')}</span>}
+      </>,
+      'wide',
+    ];
+  });
 }

@@ -58,8 +58,8 @@ function summarizeEnsemble({ status, participants, members }: Ensemble): Overvie
 
 /** Summarizes the queues that have tasks, workers or settings. */
 function summarizeQueues(open: readonly OpenTasks[], { index, survey, cluster, now }: OverviewSources): QueueSummary[] {
-  const { limits, pauses, lateness } = cluster.value;
-  const configured = [...pauses.keys(), ...limits.keys(), ...lateness.keys()];
+  const { limits, pauses, lateness, throttles } = cluster.value;
+  const configured = [...pauses.keys(), ...limits.keys(), ...lateness.keys(), ...throttles.listQueues()];
   const workers = countWorkersByQueue(cluster.value);
   const used = [...new Set(survey.kinds.map(({ queue }) => queue))].slice(-IDLE_QUEUES_MAX);
   // The console itself serves the notification queue, which matters only while it has a backlog.

@@ -30,6 +30,8 @@ const DROPPED_KEYS_MIN = 5_000;
 
 /** Stands in for keys once the key table is full. */
 export const OTHER_KEYS: readonly string[] = ['(others)'];
+/** Stands in for fairness keys once their table is full. No fairness key is empty. */
+export const OTHER_TENANTS = '';
 const OTHER_CAUSE: Cause = { id: 'others', code: 'others', message: 'further causes' };
 
 export interface CellValues {
@@ -52,6 +54,8 @@ export class IndexRows {
   readonly causes = new Interned<Cause>(({ id }) => id, OTHER_CAUSE);
   /** The concurrency keys of unfinished tasks. A task's whole key list is one value. */
   readonly keys = new Interned<readonly string[]>((keys) => keys.join('\n'), OTHER_KEYS);
+  /** The fairness keys of unfinished tasks. */
+  readonly tenants = new Interned<string>((key) => key, OTHER_TENANTS);
   /** Searchable tags and task links. */
   readonly tags = new RowTexts(TEXT_BYTES_MAX);
   /** The searchable start of each payload. */
@@ -115,17 +119,19 @@ export class IndexRows {
     if (!this.payloads.has(row)) this.payloads.add(row, payloadSearchText(spec), time);
   }
 
-  /** Stores an unfinished task's concurrency keys. */
-  learnKeys(row: number, { keys = [] }: Pick<TaskSpec, 'keys'>): void {
-    if (keys.length === 0) return;
-    if (this.keys.isFull && this.#droppedKeys >= DROPPED_KEYS_MIN) this.#compactKeys();
-    this.columns.keys[row] = this.keys.numberOf(keys);
+  /** Stores an unfinished task's concurrency keys and fairness key. */
+  learnKeys(row: number, { keys = [], fairnessKey }: Pick<TaskSpec, 'keys' | 'fairnessKey'>): void {
+    if ((this.keys.isFull || this.tenants.isFull) && this.#droppedKeys >= DROPPED_KEYS_MIN) this.#compactKeys();
+    if (keys.length > 0) this.columns.keys[row] = this.keys.numberOf(keys);
+    if (fairnessKey !== undefined) this.columns.tenant[row] = this.tenants.numberOf(fairnessKey);
   }
 
   /** Drops the keys of a task that has finished or is removed. */
   dropKeys(row: number): void {
-    if (this.columns.keys[row] === 0) return;
-    this.columns.keys[row] = 0;
+    const { keys, tenant } = this.columns;
+    if (keys[row] === 0 && tenant[row] === 0) return;
+    keys[row] = 0;
+    tenant[row] = 0;
     this.#droppedKeys += 1;
   }
 
@@ -244,12 +250,17 @@ export class IndexRows {
   }
 
   #compactKeys(): void {
-    const { keys } = this.columns;
-    const used = new Uint8Array(this.keys.size);
-    const rows = this.#order.length;
-    for (let row = 0; row < rows; row += 1) used[keys[row] as number] = 1;
-    const moved = this.keys.keepOnly(used);
-    for (let row = 0; row < rows; row += 1) keys[row] = moved[keys[row] as number] as number;
+    compactTable(this.keys, this.columns.keys.subarray(0, this.length));
+    compactTable(this.tenants, this.columns.tenant.subarray(0, this.length));
     this.#droppedKeys = 0;
   }
+}
+
+/** Drops the values that a column does not reference, and renumbers the column. */
+function compactTable<T>(table: Interned<T>, column: Uint16Array): void {
+  if (table.size === 1) return;
+  const used = new Uint8Array(table.size);
+  for (let row = 0; row < column.length; row += 1) used[column[row] as number] = 1;
+  const moved = table.keepOnly(used);
+  for (let row = 0; row < column.length; row += 1) column[row] = moved[column[row] as number] as number;
 }

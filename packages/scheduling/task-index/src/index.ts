@@ -1,6 +1,7 @@
 /** A compact in-memory index of all tasks. Answers page, count and group queries without reading the coordinator. */
 export * from './cause.ts';
 export * from './failures.ts';
+export * from './held-resources.ts';
 export * from './index-filter.ts';
 export * from './key-loads.ts';
 export { PHASES, type Phase } from './phases.ts';
@@ -17,4 +18,5 @@ export * from './task-id-list.ts';
 export * from './task-index.ts';
 export type { IndexedState, IndexedTask, TaskKind } from './task-row.ts';
 export * from './task-timeline.ts';
+export * from './tenant-loads.ts';
 export type { UnreadPart, UnreadTask } from './unread-rows.ts';

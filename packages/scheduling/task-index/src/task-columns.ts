@@ -13,6 +13,7 @@ const NUMBER_COLUMNS = [
   'suspended',
   'attempts',
   'keys',
+  'tenant',
   'at',
   'tookMs',
   'dueAfterMs',
@@ -21,7 +22,7 @@ const NUMBER_COLUMNS = [
 
 type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One typed array per task attribute: 48 bytes per task. */
+/** One typed array per task attribute: 50 bytes per task. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
@@ -38,6 +39,8 @@ export class TaskColumns {
   readonly attempts: Uint16Array;
   /** The interned concurrency keys, while the task is unfinished. */
   readonly keys: Uint16Array;
+  /** The interned fairness key, while the task is unfinished. */
+  readonly tenant: Uint16Array;
   /** The due, start or finish time, depending on the state. */
   readonly at: Float64Array;
   /** The duration of the last attempt. Negative if unknown. */
@@ -57,6 +60,7 @@ export class TaskColumns {
     this.suspended = new Uint8Array(capacity);
     this.attempts = new Uint16Array(capacity);
     this.keys = new Uint16Array(capacity);
+    this.tenant = new Uint16Array(capacity);
     this.at = new Float64Array(capacity);
     this.tookMs = new Float32Array(capacity);
     this.dueAfterMs = new Float32Array(capacity);

@@ -1,3 +1,4 @@
+import { sumHeldResources } from '@reeve/task-index';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/responses.ts';
 
@@ -20,7 +21,9 @@ export const CLUSTER_ROUTES: readonly ApiRoute[] = [
     response: responses.workers,
     run: async ({ state }) => {
       const { value, ...when } = await state.caches.membership.get();
-      return { workers: value.workers, ...when };
+      const held = sumHeldResources(state.index.rows);
+      const workers = value.workers.map((worker) => ({ ...worker, resourcesInUse: held.get(worker.workerId) }));
+      return { workers, ...when };
     },
   }),
   route({

@@ -10,11 +10,14 @@ import {
   resumeTasks,
   setQueueLateness,
 } from '@reeve/sdk/following';
+import { countTenants } from '@reeve/task-index';
 import { isQueueName, type Layout, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor, requireQueue } from '../../auth/caller.ts';
+import { describeLoading } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { type ApiRoute, route } from '../route.ts';
 import { limitField } from '../schemas/limit-field.ts';
 import { pausedField } from '../schemas/paused-field.ts';
@@ -53,6 +56,26 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
     run: async ({ state, caller }) => {
       const { queues } = (await state.overview.get()).value;
       return { queues: queues.filter(({ queue }) => caller.queues?.includes(queue) ?? true) };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/queues/{name}/tenants',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'listQueueTenants',
+    summary: 'Count the running and ready tasks of a queue by fairness key',
+    headers: SHARED_HEADER,
+    response: responses.tenants,
+    run: async (context) => {
+      const {
+        state,
+        caller,
+        params: { name: queue = '' },
+      } = context;
+      requireQueue(caller, queue);
+      const count = async () => countTenants(state.index.rows, { queue: [queue] }, Date.now());
+      return { ...(await readShared(context, `tenants of ${queue}`, count)), ...describeLoading(state) };
     },
   }),
   route({

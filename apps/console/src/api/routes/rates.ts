@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { type Caller, formatAuthor, requireQueue } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { type ApiRoute, route } from '../route.ts';
 
 const target = { kind: z.enum(['queue', 'handler', 'key']), name: z.string() };
@@ -27,8 +28,10 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
     operationId: 'listRateLimits',
     summary: 'List the rate limits of queues, handlers and keys',
     response: z.object({ rates: z.array(rateLimit) }),
-    run: async ({ state, caller: { queues }, signal }) => {
-      const all = await state.reeve.rates.list({ signal });
+    headers: SHARED_HEADER,
+    run: async (context) => {
+      const { queues } = context.caller;
+      const all = await readShared(context, 'rates', (options) => context.state.reeve.rates.list(options));
       return {
         rates: all.filter(({ kind, name }) => queues === undefined || (kind === 'queue' && queues.includes(name))),
       };
@@ -68,6 +71,7 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
       });
       state.caches.membership.expire();
       state.overview.expire();
+      state.shared.forget('rates');
       return set;
     },
   }),
@@ -89,6 +93,7 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
       );
       state.caches.membership.expire();
       state.overview.expire();
+      state.shared.forget('rates');
       return { ...change.target, removed };
     },
   }),

@@ -1,6 +1,7 @@
 import { WEIGHT_MAX, WEIGHT_MIN, WEIGHT_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { type ApiRoute, route } from '../route.ts';
 
 const RULE = `must be ${WEIGHT_RULE}, or false`;
@@ -26,7 +27,10 @@ export const WEIGHT_ROUTES: readonly ApiRoute[] = [
     summary: 'List the weights of tenants for fair scheduling',
     description: 'A tenant that is not listed has the weight 1.',
     response: z.object({ weights: z.array(tenantWeight) }).meta({ id: 'TenantWeights' }),
-    run: async ({ state, signal }) => ({ weights: await state.reeve.weights.list({ signal }) }),
+    headers: SHARED_HEADER,
+    run: async (context) => ({
+      weights: await readShared(context, 'weights', (options) => context.state.reeve.weights.list(options)),
+    }),
   }),
   route({
     method: 'PATCH',
@@ -45,9 +49,10 @@ export const WEIGHT_ROUTES: readonly ApiRoute[] = [
     about: ({ params: { name }, body }) => ({ fairnessKey: name, ...body }),
     run: async ({ state, caller, params: { name: fairnessKey = '' }, body: { weight }, signal }) => {
       const options = { by: formatAuthor(caller), signal };
-      if (weight !== false) return state.reeve.weights.set(fairnessKey, weight, options);
-      await state.reeve.weights.remove(fairnessKey, options);
-      return { fairnessKey, weight: 1, warnings: [] };
+      const changed = weight === false ? undefined : await state.reeve.weights.set(fairnessKey, weight, options);
+      if (changed === undefined) await state.reeve.weights.remove(fairnessKey, options);
+      state.shared.forget('weights');
+      return changed ?? { fairnessKey, weight: 1, warnings: [] };
     },
   }),
   route({

@@ -184,6 +184,18 @@ export const queueSettings = queue
   .pick({ queue: true, limit: true, lateMs: true, paused: true })
   .meta({ id: 'QueueSettings' });
 
+const tenantCounts = z.object({ running: count, ready: count.describe('Waiting tasks that are due.') });
+export const tenants = z
+  .object({
+    tenants: z
+      .array(tenantCounts.extend({ fairnessKey: z.string().optional().describe('Absent for the tasks without one.') }))
+      .describe('At most 100, by running tasks and then by ready tasks.'),
+    others: tenantCounts.describe('The tasks of the tenants that are not listed.'),
+    ...loading,
+  })
+  .meta({ id: 'QueueTenants' });
+export type Tenants = z.infer<typeof tenants>;
+
 const keyCounts = {
   running: count,
   ready: count.describe('Waiting tasks that are due.'),
@@ -272,6 +284,10 @@ const worker = z
   .looseObject({
     workerId: z.string(),
     assigned: count.describe('Tasks assigned to the worker, running or queued.'),
+    resourcesInUse: z
+      .record(z.string(), z.number())
+      .optional()
+      .describe('Resources that its tasks hold. Memory is in MiB.'),
     record: z
       .looseObject({
         host: z.string(),

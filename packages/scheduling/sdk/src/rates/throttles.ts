@@ -59,6 +59,11 @@ export class Throttles {
     return throttles;
   }
 
+  /** The queues that have a rate limit. */
+  listQueues(): readonly string[] {
+    return [...this.#limits.queue.keys()];
+  }
+
   /** Returns the rate limit or hold that delays a task the longest, or else its slowest rate limit. */
   find(spec: TaskSpec, now: number): Throttle | undefined {
     const held = (spec.keys ?? []).flatMap((name): Throttle[] => {

@@ -1,3 +1,4 @@
+import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
 import {
@@ -100,7 +101,11 @@ export class TenantWeights {
 
   async #read(client: Coordination, request: RequestOptions): Promise<ReadonlyMap<string, number>> {
     const { ConfigReader, documentAt } = await import('@reeve/configuration');
-    const found = await new ConfigReader(client, { path: configPath(this.#layout.root) }).read(WEIGHTS, request);
+    const reader = new ConfigReader(client, { path: configPath(this.#layout.root) });
+    const found = await reader.read(WEIGHTS, request).catch((error: unknown) => {
+      if (codeOf(error) === 'key_unknown') return [];
+      throw error;
+    });
     const document = documentAt(
       found.map(({ key, value }) => [key, value] as const),
       WEIGHTS,

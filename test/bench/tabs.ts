@@ -20,7 +20,16 @@ export async function benchTabs(say: (line: string) => void): Promise<void> {
     const served = await fleet.addConsole();
     const reeve = await connect({ connect: fleet.connect });
     const { taskId } = await reeve.submit('nap', { ms: HOUR_MS }).finally(() => reeve.close());
-    for (const path of ['/', '/tasks', `/tasks/${taskId}`, '/queues', '/machines', '/access']) {
+    for (const path of [
+      '/',
+      '/tasks',
+      `/tasks/${taskId}`,
+      '/queues',
+      '/queues/default',
+      '/charts',
+      '/machines',
+      '/access',
+    ]) {
       const requestsWith = async (tabs: number) => {
         await open(browser, served, { path, tabs });
         return countRequests(fleet);

@@ -23,15 +23,9 @@ const TENANTS_MAX = 100;
 
 /** Counts the matching running and ready tasks by fairness key, in one scan. */
 export function countTenants(rows: IndexRows, filter: IndexFilter, now: number): TenantLoads {
-  const { tenant, at } = rows.columns;
   const [running, ready] = [new Uint32Array(rows.tenants.size), new Uint32Array(rows.tenants.size)];
-  for (const block of selectRows(rows, { ...filter, state: ['waiting', 'running'] }).oldestFirst()) {
-    for (const row of block) {
-      const number = tenant[row] as number;
-      if (rows.stateAt(row) === STATE_NUMBERS.running) running[number] = (running[number] as number) + 1;
-      else if ((at[row] as number) <= now) ready[number] = (ready[number] as number) + 1;
-    }
-  }
+  const open = selectRows(rows, { ...filter, state: ['waiting', 'running'] });
+  for (const block of open.oldestFirst()) countInto({ running, ready, now }, block, rows);
   const loads = Array.from(running, (count, number) => ({ number, running: count, ready: ready[number] as number }))
     .filter((load) => load.running + load.ready > 0)
     .sort((a, b) => b.running - a.running || b.ready - a.ready);
@@ -47,4 +41,18 @@ export function countTenants(rows: IndexRows, filter: IndexFilter, now: number):
     others.ready += load.ready;
   }
   return { tenants, others };
+}
+
+function countInto(
+  { running, ready, now }: { readonly running: Uint32Array; readonly ready: Uint32Array; readonly now: number },
+  block: Uint32Array,
+  { columns: { cell, tenant, at }, cells: { state } }: IndexRows,
+): void {
+  const { waiting } = STATE_NUMBERS;
+  for (let index = 0; index < block.length; index += 1) {
+    const row = block[index] as number;
+    const number = tenant[row] as number;
+    if (state[cell[row] as number] !== waiting) running[number] = (running[number] as number) + 1;
+    else if ((at[row] as number) <= now) ready[number] = (ready[number] as number) + 1;
+  }
 }

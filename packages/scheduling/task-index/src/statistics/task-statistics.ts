@@ -6,7 +6,7 @@ import { selectRows } from '../row-filter.ts';
 import { STATE_NUMBERS } from '../task-row.ts';
 import { getFirstStartedAt } from './aggregate.ts';
 import { MinuteAggregates } from './minute-aggregates.ts';
-import type { Intervals } from './time-series.ts';
+import { findInterval, type Intervals } from './time-series.ts';
 
 /** Feeds the index's tasks into per-minute aggregates. A run is counted once both its spec and its status are known. */
 export class TaskStatistics {
@@ -39,7 +39,7 @@ export class TaskStatistics {
   countUnfinished(filter: IndexFilter, intervals: Intervals, now: number): readonly number[] {
     const changes = new Int32Array(intervals.length);
     const open = selectRows(this.#rows, { ...filter, state: ['waiting', 'running'] });
-    for (const block of open.oldestFirst()) countChanges(this.#rows, block, { ...intervals, changes, now });
+    for (const block of open.oldestFirst()) countChanges(this.#rows, block, { intervals, changes, now });
     let ready = 0;
     return Array.from(changes, (change) => {
       ready += change;
@@ -68,21 +68,20 @@ export class TaskStatistics {
 function countChanges(
   { columns: { ids, cell, at, attempts, dueAfterMs }, cells: { state } }: IndexRows,
   block: Uint32Array,
-  { from, stepMs, length, changes, now }: Intervals & { readonly changes: Int32Array; readonly now: number },
+  { intervals, changes, now }: { readonly intervals: Intervals; readonly changes: Int32Array; readonly now: number },
 ): void {
-  const add = (time: number, change: number) => {
-    const step = Math.min(length - 1, Math.max(0, Math.floor((time - from) / stepMs)));
-    changes[step] = (changes[step] as number) + change;
-  };
-  for (const row of block) {
+  const { waiting } = STATE_NUMBERS;
+  for (let index = 0; index < block.length; index += 1) {
+    const row = block[index] as number;
     const dueAt = readTimestamp(ids, row * WORDS) + ((dueAfterMs[row] as number) || 0);
     const time = at[row] as number;
-    if (state[cell[row] as number] === STATE_NUMBERS.waiting) {
-      // `time` is later than `dueAt` for a retry.
-      if (time <= now) add(Math.max(dueAt, time), 1);
-    } else if (time > dueAt && attempts[row] === 0) {
-      add(dueAt, 1);
-      add(time, -1);
-    }
+    const isWaiting = state[cell[row] as number] === waiting;
+    if (isWaiting ? time > now : time <= dueAt || attempts[row] !== 0) continue;
+    // A retry becomes ready later than its run became due.
+    const first = findInterval(intervals, isWaiting && time > dueAt ? time : dueAt);
+    changes[first] = (changes[first] as number) + 1;
+    if (isWaiting) continue;
+    const last = findInterval(intervals, time);
+    changes[last] = (changes[last] as number) - 1;
   }
 }

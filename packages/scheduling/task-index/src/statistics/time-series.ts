@@ -51,6 +51,12 @@ export function chooseIntervals(rangeMs: number, now: number): Intervals {
   return { from, stepMs, length: Math.floor((now - from) / stepMs) + 1 };
 }
 
+/** Returns the index of the nearest interval, so that an event from a clock that runs ahead belongs to the present. */
+export function findInterval({ from, stepMs, length }: Intervals, time: number): number {
+  const index = Math.floor((time - from) / stepMs);
+  return index < 0 ? 0 : index < length ? index : length - 1;
+}
+
 /** Builds the series of a chart. The aggregates may have any length that divides the step, and come in any order. */
 export function buildTimeSeries(aggregates: Iterable<Readonly<Aggregate>>, request: SeriesRequest): TimeSeries {
   const { intervals, by, unfinished } = request;
@@ -61,8 +67,7 @@ export function buildTimeSeries(aggregates: Iterable<Readonly<Aggregate>>, reque
   for (const aggregate of aggregates) {
     if (aggregate.at < from || queues?.has(aggregate.queue) === false || handlers?.has(aggregate.handler) === false)
       continue;
-    // Events from a clock that runs ahead belong to the present.
-    mergeTotals(steps[Math.min(length - 1, Math.floor((aggregate.at - from) / stepMs))] as Totals, aggregate);
+    mergeTotals(steps[findInterval(intervals, aggregate.at)] as Totals, aggregate);
     if (by === undefined) continue;
     const group = groups.get(aggregate[by]) ?? createTotals();
     groups.set(aggregate[by], group);

@@ -107,15 +107,17 @@ export class ChildAnswers {
     return child;
   }
 
-  #run({ handler, payload, shards }: Submit['task']): Promise<TaskStatus> | undefined {
+  #run({ handler, payload, shards, eachHost }: Submit['task']): Promise<TaskStatus> | undefined {
     const run = Object.hasOwn(this.#handlers, handler) ? this.#handlers[handler] : undefined;
     if (run === undefined) return undefined;
     const runOne = async () => run(payload as never);
+    const runAll = async () => {
+      if (eachHost === true) return { test: { outcome: 'succeeded', result: await runOne() } };
+      return shards === undefined ? runOne() : Promise.all(Array.from({ length: shards }, runOne));
+    };
     const status = deferred<TaskStatus>();
     this.#running.add(status);
-    void runMock(shards === undefined ? runOne : () => Promise.all(Array.from({ length: shards }, runOne))).then(
-      status.resolve,
-    );
+    void runMock(runAll).then(status.resolve);
     return status.promise.finally(() => {
       this.#running.delete(status);
       if (!this.isBusy) this.onIdle?.();

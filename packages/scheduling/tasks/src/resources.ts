@@ -65,7 +65,9 @@ export function parseOffer(resources: unknown = {}, devices: unknown = {}): Vali
   const all = { ...amounts.value };
   for (const [name, { length }] of Object.entries(ids.value)) {
     if (Object.hasOwn(all, name) && all[name] !== length)
-      return { problem: `Resource ${name} has the amount ${all[name]} but ${length} devices. Remove the amount.` };
+      return {
+        problem: `Resource ${name} has the amount ${all[name]}, but its devices count as ${length}. Remove the amount.`,
+      };
     all[name] = length;
   }
   const hasDevices = Object.keys(ids.value).length > 0;

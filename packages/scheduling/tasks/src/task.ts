@@ -2,7 +2,7 @@ import type { Tags } from './tags.ts';
 import type { TaskId } from './task-id.ts';
 import type { UniqueKey, UniqueRecord } from './unique-key.ts';
 
-export { FAN_OUT_ITEMS_MAX, parseWorkflowName, workflowHandler } from './workflow-handler.ts';
+export { FAN_OUT_ITEMS_MAX, parseFanOutKind, parseWorkflowName, workflowHandler } from './workflow-handler.ts';
 export type { TaskId };
 
 /**

@@ -1,10 +1,11 @@
 import type { BackfilledTick, ScheduleReport, TaskFate, TickOutcome } from '@reeve/sdk';
 import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
-import { ago, count, describeWork, formatRequirements, paintState, tagsText } from '../../output/format.ts';
+import { ago, count, describeWork, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { describeRule, formatExactDuration } from '../../output/rule.ts';
 import type { Column } from '../../output/table.ts';
+import { listDemands } from '../../output/task-settings.ts';
 import { choosePrecision, formatLocalTime, renderTicks } from '../../output/ticks.ts';
 
 const TASK_WIDTH_MAX = 40;
@@ -55,7 +56,9 @@ export function formatSchedule(schedule: ScheduleReport, style: Style): string {
     ['queue', task.queue],
     ['fairness key', task.fairnessKey],
     ['tags', tagsText(task.tags)],
-    ['requires', formatRequirements(task)],
+    ...listDemands(task),
+    ['start within', task.startWithinMs === undefined ? undefined : formatDuration(task.startWithinMs)],
+    ['deadline', task.deadlineMs === undefined ? undefined : formatDuration(task.deadlineMs)],
     ['overlap', schedule.overlap],
     ['missed', formatMissed(schedule)],
     ['auto-pause', formatAutoPause(schedule)],

@@ -1,22 +1,15 @@
 import type { TaskReport, TaskSteps } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { toDeadlineTimes } from '@reeve/tasks/deadlines';
-import { formatResources } from '@reeve/tasks/resources';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
-import {
-  describeState,
-  describeWork,
-  formatRequirements,
-  formatTime,
-  paintState,
-  tagsText,
-} from '../../output/format.ts';
+import { describeState, describeWork, formatTime, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { formatPendingSignals, renderSteps } from '../../output/steps.ts';
+import { listDemands } from '../../output/task-settings.ts';
 
 /** `steps` and `signals` are present only if the task has some. */
 interface TaskDetails extends TaskReport {
@@ -70,8 +63,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
     ['fairness key', spec.fairnessKey],
     ['unique', formatUnique(spec.unique)],
     ['tags', tagsText(spec.tags)],
-    ['requires', formatRequirements(spec)],
-    ['needs', spec.needs && formatResources(spec.needs)],
+    ...listDemands(spec),
     ['shard', spec.shard && `${spec.shard.index} of ${spec.shard.count}, counted from 0`],
     ['submitted', formatTime(spec.submittedAt, now)],
     ['by', spec.by],
@@ -105,11 +97,11 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
 /** Shows the time of each deadline that the task can still miss. */
 function listDeadlines({ spec, state, retry, status }: TaskReport, now: number): readonly Detail[] {
   const { startBy, finishBy } = toDeadlineTimes(spec);
-  const format = (ms: number | undefined, at: number | false) =>
-    ms === undefined ? undefined : `${formatDuration(ms)}${at === false ? '' : `, until ${formatTime(at, now)}`}`;
+  const format = (ms: number | undefined, at: number | undefined) =>
+    ms === undefined ? undefined : `${formatDuration(ms)}${at === undefined ? '' : `, until ${formatTime(at, now)}`}`;
   return [
-    ['start within', format(spec.startWithinMs, state === 'waiting' && !retry?.attempts && startBy)],
-    ['deadline', format(spec.deadlineMs, status === undefined && finishBy)],
+    ['start within', format(spec.startWithinMs, state === 'waiting' && !retry?.attempts ? startBy : undefined)],
+    ['deadline', format(spec.deadlineMs, status === undefined ? finishBy : undefined)],
   ];
 }
 

@@ -21,6 +21,8 @@ export interface RawSubmitWorkflow {
   readonly name?: string;
   readonly queue?: string;
   readonly timeout?: number;
+  readonly startWithin?: number;
+  readonly deadline?: number;
   readonly tag?: Pairs;
   readonly fairnessKey?: string;
   readonly id?: string;
@@ -37,8 +39,8 @@ export async function submitWorkflow(context: Context, file: string, raw: RawSub
   const { signal, output } = context;
   const { name, workflow } = await readWorkflow(file, { name: raw.name, warn: output.warn });
   const input = raw.input === undefined ? undefined : await readPayload(raw.input, process.stdin, '--input');
-  const { queue, timeout: timeoutMs, tag: tags, fairnessKey, id } = raw;
-  const options = { ...defined({ queue, timeoutMs, tags, fairnessKey, id }), signal };
+  const { queue, timeout: timeoutMs, tag: tags, fairnessKey, id, startWithin, deadline } = raw;
+  const options = { ...defined({ queue, timeoutMs, tags, fairnessKey, id, startWithin, deadline }), signal };
   const isWaiting = raw.wait === true || raw.waitTimeout !== undefined;
   return withReeve(
     context,

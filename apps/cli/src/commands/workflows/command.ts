@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
-import { duration } from '../../input/duration.ts';
+import { deadlineDuration, duration } from '../../input/duration.ts';
 import { addTag } from '../../input/pairs.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
@@ -26,6 +26,16 @@ function addSubmit(workflows: Command, act: Act): void {
     .option('--name <name>', 'Workflow name (default: the "name" key, or the file name)')
     .addOption(nameOption('task_queue', '-q, --queue <name>', 'Queue of the workflow task itself (default: "default")'))
     .option('--timeout <duration>', 'Timeout for the whole workflow (default: no limit)', duration)
+    .option(
+      '--start-within <duration>',
+      'End as "expired" unless the workflow starts within this time',
+      deadlineDuration,
+    )
+    .option(
+      '--deadline <duration>',
+      'Cancel the workflow unless it finishes within this time from now',
+      deadlineDuration,
+    )
     .option('--tag <name=value>', 'Tag for the workflow and its tasks, such as customer=42 (repeatable)', addTag)
     .option('--fairness-key <tenant>', 'Tenant of the workflow and its tasks, for fair scheduling')
     .option('--id <id>', 'Task id (UUID version 7), which makes the submission idempotent')

@@ -96,7 +96,7 @@ export class FanOutResults {
     const [name = '', first] = [...this.#outcomes].find(([, { outcome }]) => outcome !== 'succeeded') ?? [];
     const count = `${this.#failures} of ${this.#outcomes.size} ${noun}s did not succeed`;
     const message = `${count}; ${noun} ${describe(name, first as PartOutcome)}`;
-    return { code: 'step_failed', message, steps: { [`${noun}s`]: { state: 'failed', message } } };
+    return { code: 'step_failed', message, steps: { [`${noun}s`]: { state: 'failed' } } };
   }
 }
 

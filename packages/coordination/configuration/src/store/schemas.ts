@@ -42,7 +42,9 @@ export async function checkValues(
     if (found === undefined) continue;
     const validate = await compile(path, schema);
     if (validate(found)) continue;
-    const issues = (validate.errors ?? []).slice(0, ISSUES_MAX).map(toValueIssue);
+    // An `if` error only repeats that the errors before it came from a conditional schema.
+    const errors = (validate.errors ?? []).filter(({ keyword }) => keyword !== 'if');
+    const issues = errors.slice(0, ISSUES_MAX).map(toValueIssue);
     throw configError({
       code: 'value_invalid',
       key: findOffendingKey(changed, path, issues) ?? key,

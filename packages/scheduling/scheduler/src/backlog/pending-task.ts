@@ -201,8 +201,8 @@ export class PendingTask {
     return this.#details.holdsSlot;
   }
 
-  set holdsSlot(holdsSlot: boolean) {
-    PendingTask.#edit(this).holdsSlot = holdsSlot;
+  setSlot(state: 'taken' | 'free'): void {
+    PendingTask.#edit(this).holdsSlot = state === 'taken';
   }
 
   /** Whether the spec of a child task was read. */
@@ -210,8 +210,8 @@ export class PendingTask {
     return this.#details.isParent;
   }
 
-  set isParent(isParent: boolean) {
-    PendingTask.#edit(this).isParent = isParent;
+  markParent(): void {
+    PendingTask.#edit(this).isParent = true;
   }
 
   /** Releases the worker reservation, after the assignment was written or abandoned. */

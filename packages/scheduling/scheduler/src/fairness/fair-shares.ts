@@ -99,7 +99,7 @@ export class FairShares {
     const { tenant } = task;
     const holdsSlot = state === 'taken' && !task.isParent && task.requirements?.prefetch !== 'no_slot';
     if (tenant === undefined || holdsSlot === task.holdsSlot) return;
-    task.holdsSlot = holdsSlot;
+    task.setSlot(holdsSlot ? 'taken' : 'free');
     const change = holdsSlot ? 1 : -1;
     tenant.assigned += change;
     if (this.#hasSeenKeys) tenant.account.pool.addAssigned(tenant.account, change);
@@ -108,7 +108,7 @@ export class FairShares {
   /** Stops counting a task that has submitted a child. */
   markParent(task: PendingTask | undefined): void {
     if (task === undefined || task.isParent) return;
-    task.isParent = true;
+    task.markParent();
     this.#count(task, 'free');
   }
 

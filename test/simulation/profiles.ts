@@ -26,6 +26,7 @@ const ALL_STORIES = {
   ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])),
   burst: 0.2,
   starvation: 0,
+  'workflow-waits': 0,
   rated: 0.3,
   tenants: 0.1,
   schedule: 0.3,
@@ -112,6 +113,15 @@ export const PROFILES = {
       },
       { everyMs: 500, weights: EXITS, on: /^(w|primary)/ },
       { everyMs: 400, weights: LINKS },
+    ],
+  },
+  /** Workflows are suspended and woken while workers and primaries exit. */
+  'workflow-waits': {
+    durationMs: 5_000,
+    streams: [
+      { everyMs: 120, untilMs: 800, weights: { 'workflow-waits': 1 } },
+      { everyMs: 400, weights: LINKS },
+      { everyMs: 1_000, weights: EXITS, on: /^(w|primary)/ },
     ],
   },
   /** Workers leave in every phase of a workflow, also during its clean-up. */

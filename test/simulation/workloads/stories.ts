@@ -9,6 +9,7 @@ import { fanOutStory } from './fan-out.ts';
 import { deferredStory, ratedStory } from './rates.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
+import { workflowWaitsStory } from './workflow-waits.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
@@ -194,6 +195,8 @@ export const STORIES = {
   ),
 
   /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */
+  'workflow-waits': workflowWaitsStory,
+
   workflow: story(
     { ms: [20, 100, 400], fails: FLAG, cancelMs: [0, 0, 10, 150, 600] },
     async (client, { ms, fails, cancelMs }) => {

@@ -93,6 +93,13 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'config/followers': { master: 'cd', worker: 'cd' },
     'config/followers/*': { master: 'w', worker: 'w' },
     'services/**': { worker: 'cdw' },
+    // History processes run with the master role. Only operators request erasures.
+    history: { master: 'c' },
+    'history/cursor': { master: 'w' },
+    'history/gaps': { master: 'w' },
+    'history/servers': { master: 'cd' },
+    'history/archivers': { master: 'cd' },
+    'history/erasures': { master: 'd' },
     'notify/**': {},
     ...Object.fromEntries(
       ['queues', 'locks', 'semaphores', 'barriers', 'elections'].map((folder) => [

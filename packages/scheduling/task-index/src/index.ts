@@ -2,6 +2,7 @@
 export * from './cause.ts';
 export * from './failures.ts';
 export * from './held-resources.ts';
+export type * from './history-api.ts';
 export * from './index-filter.ts';
 export * from './key-loads.ts';
 export { PHASES, type Phase } from './phases.ts';

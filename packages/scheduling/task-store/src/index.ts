@@ -3,6 +3,7 @@ export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions }
 export { readCancellation } from './cancel-requests.ts';
 export { type CancelledTask, CascadeStore } from './cascade-store.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
+export * from './history-store.ts';
 export * from './initialise.ts';
 export { planJournalDeletes } from './journal-folders.ts';
 export { JournalStore, readJournal } from './journal-store.ts';

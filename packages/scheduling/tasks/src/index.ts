@@ -11,6 +11,7 @@ export * from './fairness.ts';
 export * from './features.ts';
 export * from './handler-defaults.ts';
 export * from './handler-pauses.ts';
+export * from './history.ts';
 export * from './ignored-settings.ts';
 export * from './journal.ts';
 export * from './key-holds.ts';

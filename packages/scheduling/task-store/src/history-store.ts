@@ -1,0 +1,107 @@
+import { chunk, codeOf, ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions, Znode } from '@reeve/client';
+import {
+  decodeHistoryRecord,
+  encodeHistoryRecord,
+  type HistoryErasure,
+  type HistoryGap,
+  HistoryLayout,
+  type HistoryServerRecord,
+} from '@reeve/tasks';
+import { readAll } from './read-records.ts';
+
+const ERASED_PER_REQUEST = 1_000;
+/** Bounds the tree while the archiver is down. */
+const ERASURES_MAX = 1_000;
+
+/** What the tree knows about the history of a namespace. */
+export interface HistoryState {
+  /** The running history processes. */
+  readonly servers: readonly HistoryServerRecord[];
+  /** Absent until a history process has registered. */
+  readonly token: string | undefined;
+  /** Why the archiver cannot write. */
+  readonly problem: string | undefined;
+  /** Oldest first. */
+  readonly gaps: readonly HistoryGap[];
+}
+
+/** `requested` lists the znodes that disappear when the rows are erased. `full`: too many requests are pending. */
+export type ErasureResult =
+  | { readonly kind: 'requested'; readonly paths: readonly string[] }
+  | { readonly kind: 'no_history' | 'full' };
+
+/** The history znodes of one namespace, for clients. */
+export class HistoryStore {
+  readonly #client: Coordination;
+  readonly #layout: HistoryLayout;
+
+  /** @param root the root of the namespace */
+  constructor(client: Coordination, root: string) {
+    this.#client = client;
+    this.#layout = new HistoryLayout(root);
+  }
+
+  /** Returns undefined if the namespace has no history. With history but no `servers`, history is unreachable. */
+  async read(options?: RequestOptions): Promise<HistoryState | undefined> {
+    const { servers, token, cursor, gaps } = this.#layout;
+    const names = await this.#client.getChildren(servers, options).catch(ignoreCodes('no_node'));
+    if (names === undefined) return undefined;
+    const paths = [token, cursor, gaps, ...names.map((name) => `${servers}/${name}`)];
+    const results = await readAll(this.#client, paths, options);
+    const [tokenData, cursorData = null, gapsData = null, ...records] = results.map((result) =>
+      'data' in result ? result.data : null,
+    );
+    return {
+      servers: records.flatMap((data) => decodeHistoryRecord('server', data) ?? []),
+      token: tokenData?.toString(),
+      problem: decodeHistoryRecord('cursor', cursorData)?.problem,
+      gaps: decodeHistoryRecord('gaps', gapsData)?.gaps ?? [],
+    };
+  }
+
+  /**
+   * Requests an erasure, which survives an outage of history. Call it after deleting the tasks from the tree, or after
+   * marking the namespace as `deleting`, so that they are not archived again. Requires the operator role.
+   */
+  async requestErasure(erasure: HistoryErasure, options?: RequestOptions): Promise<ErasureResult> {
+    const { erasures } = this.#layout;
+    const stat = await this.#client.exists(erasures, options);
+    if (stat === undefined) return { kind: 'no_history' };
+    if (stat.numChildren >= ERASURES_MAX) return { kind: 'full' };
+    const requests =
+      'taskIds' in erasure ? chunk(erasure.taskIds, ERASED_PER_REQUEST).map((taskIds) => ({ taskIds })) : [erasure];
+    const paths: string[] = [];
+    for (const request of requests) {
+      const data = encodeHistoryRecord(request);
+      const created = await this.#client.create(`${erasures}/erase-`, data, {
+        ...options,
+        mode: 'persistent_sequential',
+      });
+      paths.push(created);
+    }
+    return { kind: 'requested', paths };
+  }
+
+  /** Removes the history znodes, so that retention stops waiting for an archiver. The database is left unchanged. */
+  async disable(options?: RequestOptions): Promise<'disabled' | 'running'> {
+    const { folder, servers, token, cursor, gaps, erasures, archivers } = this.#layout;
+    const remove = (path: string) => this.#client.delete(path, options).catch(ignoreCodes('no_node'));
+    try {
+      await remove(servers);
+    } catch (error) {
+      if (codeOf(error) === 'not_empty') return 'running';
+      throw error;
+    }
+    const requests = (await this.#client.getChildren(erasures, options).catch(ignoreCodes('no_node'))) ?? [];
+    for (const name of requests) await remove(`${erasures}/${name}`);
+    for (const path of [cursor, token, gaps, erasures, archivers, folder]) await remove(path);
+    return 'disabled';
+  }
+}
+
+/** Returns the zxid up to which statuses are archived. A cursor that was copied from another tree counts as 0. */
+export function toArchivedZxid({ data, stat }: Znode): number {
+  const cursor = decodeHistoryRecord('cursor', data);
+  return cursor?.origin === stat.czxid && cursor.zxid < stat.mzxid ? cursor.zxid : 0;
+}

@@ -10,7 +10,7 @@ export interface Period {
 }
 
 /** A signal that the task has not consumed yet. */
-export interface PendingSignal {
+interface PendingSignal {
   readonly name: string;
   readonly payload?: unknown;
   readonly by?: string | undefined;

@@ -1,7 +1,7 @@
 import type { TaskSummary } from '@reeve/console/answers';
 import type { TaskCounts } from '@reeve/console/run-answers';
 
-export type Phase = keyof TaskCounts['phases'];
+type Phase = keyof TaskCounts['phases'];
 /** A task's state, with `waiting` replaced by its phase. */
 export type TaskStatus = Exclude<TaskSummary['state'], 'waiting'> | Phase;
 /** The status of a task, a workflow step or a resource. */
@@ -31,7 +31,7 @@ export function statusOf({ state, notBefore = 0, attempts, suspended }: StatusFi
   return isDue ? 'ready' : 'delayed';
 }
 
-export function isPhase(status: string): status is Phase {
+function isPhase(status: string): status is Phase {
   return PHASES.some((phase) => phase === status);
 }
 

@@ -10,9 +10,13 @@ describe('completionReply()', () => {
   test.each([
     ['reeve ta', 'words', ['tasks']],
     ['reeve console ', 'words', ['link']],
-    ['reeve tasks ', 'words', ['list', 'get', 'logs', 'watch', 'cancel', 'start', 'retry', 'move', 'delete', 'help']],
+    [
+      'reeve tasks ',
+      'words',
+      ['list', 'get', 'logs', 'watch', 'cancel', 'start', 'signal', 'retry', 'move', 'delete', 'help'],
+    ],
     ['reeve queues ', 'words', ['list', 'pause', 'resume', 'set', 'help']],
-    ['reeve handlers ', 'words', ['list', 'pause', 'resume', 'help']],
+    ['reeve handlers ', 'words', ['list', 'pause', 'resume', 'set', 'help']],
     ['reeve help ma', 'words', ['master', 'masters']],
     ['reeve --json config sc', 'words', ['schema']],
     ['reeve config schema l', 'words', ['list']],

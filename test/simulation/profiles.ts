@@ -25,6 +25,7 @@ interface Profile {
 const ALL_STORIES = {
   ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])),
   burst: 0.2,
+  'unique-burst': 0,
   starvation: 0,
   'workflow-waits': 0,
   rated: 0.3,
@@ -101,6 +102,13 @@ export const PROFILES = {
     streams: [
       { everyMs: 400, weights: { burst: 1 } },
       { everyMs: 100, weights: { ...LINKS, stop: 0.5, kill: 0.5 }, on: /^(w|primary)/ },
+    ],
+  },
+  'unique-batches': {
+    durationMs: 2_000,
+    streams: [
+      { everyMs: 300, weights: { 'unique-burst': 1 } },
+      { everyMs: 200, weights: { ...LINKS, stop: 0.5, kill: 0.5 } },
     ],
   },
   /** Workers and masters exit while long tasks, parents and workflows run. */

@@ -74,6 +74,17 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'batches',
     rules: ['finished-once'],
   },
+  'batch-keeps-markers': {
+    bug: 'a batch leaves the never-assigned markers, so a running unique task is replaced',
+    patches: [
+      {
+        find: "if (unstarted !== undefined) parts.push({ op: 'delete'",
+        replace: "if (false) parts.push({ op: 'delete'",
+      },
+    ],
+    profile: 'unique-batches',
+    rules: ['finished-once'],
+  },
   'short-connections': {
     bug: 'a worker whose connections keep breaking never gets a write of several completions through',
     patches: [

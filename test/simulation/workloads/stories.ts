@@ -9,6 +9,7 @@ import { fanOutStory } from './fan-out.ts';
 import { deferredStory, ratedStory } from './rates.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
+import { uniqueBurstStory } from './unique-burst.ts';
 import { workflowWaitsStory } from './workflow-waits.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
@@ -57,6 +58,8 @@ export const STORIES = {
         await client.finished(beforeLast).then(() => client.call('retry', beforeLast));
     },
   ),
+
+  'unique-burst': uniqueBurstStory,
 
   /** A task that hangs until its timeout, twice. */
   timeout: story({ timeoutMs: [50, 400] }, async (client, { timeoutMs }) =>

@@ -195,6 +195,18 @@ describe('prefetch', () => {
     expect(tree.plan(1_000).w).toHaveLength(21);
   });
 
+  test.each([
+    [200, 1_150, 100],
+    [200, 1_450, 40],
+    [200, 1_950, 20],
+    [50, 1_150, 5],
+  ])('after %i tasks finished since 1000 ms, queues at %i ms %i more', (count, now, ahead) => {
+    const tree = busyTable(count);
+    tree.plan(1_000);
+    for (let n = 1_001; n <= 1_200; n += 1) tree.submit(idOf(n));
+    expect(tree.plan(now).w).toHaveLength(ahead + 1);
+  });
+
   test('is off for long tasks', () => {
     const tree = busyTable(4);
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));

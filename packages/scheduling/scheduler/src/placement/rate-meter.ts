@@ -1,5 +1,7 @@
 const CELL_MS = 100;
 const CELLS = 10;
+/** Fewer events say too little about a rate. */
+const EXTRAPOLATED_COUNT_MIN = 100;
 
 /** Counts events over a sliding window of one second. */
 export class RateMeter {
@@ -18,6 +20,16 @@ export class RateMeter {
   perSecond(now: number): number {
     this.#advance(now);
     return this.#total;
+  }
+
+  /** Like `perSecond`, but leaves out the idle time before the first event, which understates a run that has just begun. */
+  recentPerSecond(now: number): number {
+    const total = this.perSecond(now);
+    if (total < EXTRAPOLATED_COUNT_MIN) return total;
+    let cells = CELLS;
+    while (this.#cells[(this.#newest + CELLS - cells + 1) % CELLS] === 0) cells -= 1;
+    // The events of a single cell may be one burst.
+    return cells === 1 ? total : (total * CELLS) / cells;
   }
 
   /** Drops counts older than a second. If the clock moves backwards, the newest cell stays. */

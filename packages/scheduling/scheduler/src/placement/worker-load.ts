@@ -62,12 +62,12 @@ export class WorkerLoad {
     this.lastGiven = this.#order.given;
   }
 
-  /** Sets `prefetch` to the number of tasks it finishes within the horizon, at the rate of the last second. */
+  /** Sets `prefetch` to the number of tasks it finishes within the horizon, at its recent rate. */
   updatePrefetch(now: number, limits: PrefetchLimits): void {
     this.#meter.add(now, this.ended - this.#seen);
     this.#seen = this.ended;
-    const rate = this.#meter.perSecond(now);
-    const isShort = rate * SHORT_TASK_MS >= this.record.slots * 1000;
+    const isShort = this.#meter.perSecond(now) * SHORT_TASK_MS >= this.record.slots * 1000;
+    const rate = this.#meter.recentPerSecond(now);
     const ahead = isShort ? Math.min(limits.tasksMax, Math.floor((rate * limits.horizonMs) / 1000)) : 0;
     const isAboveRefillMark = ahead >= CHUNKED_REFILL_MIN && this.tasks > this.record.slots + ahead / 2;
     this.prefetch = isAboveRefillMark ? 0 : ahead;

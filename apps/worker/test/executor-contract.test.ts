@@ -154,7 +154,7 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
 
   test.each([
     ['cancelled', 'cancelled'],
-    ['draining', 'worker_lost'],
+    ['draining', 'worker_stopped'],
     ['session_lost', 'worker_lost'],
   ] as const)('abort(%s) fails a running attempt with %s', async (reason, code) => {
     const held = await hold();

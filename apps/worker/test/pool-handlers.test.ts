@@ -105,6 +105,6 @@ test('stop() leaves no process behind', async () => {
   const pid = (await harness.result(harness.handle('act', { does: 'pid' }))) as number;
   const blocked = await harness.block('stopped');
   await pool.stop();
-  expect(harness.endsOf(blocked)).toMatchObject([{ kind: 'failed', error: { code: 'worker_lost' } }]);
+  expect(harness.endsOf(blocked)).toMatchObject([{ kind: 'failed', error: { code: 'worker_stopped' } }]);
   expect(isAlive(pid)).toBe(false);
 });

@@ -61,7 +61,7 @@ describe('takeWaiting()', () => {
     expect(pool.takeWaiting(second.queuedMs - 1)).toEqual([]);
     expect(pool.takeWaiting(second.queuedMs)).toEqual([second]);
     await pool.abortAll('draining');
-    expect(harness.endsOf(first)).toMatchObject([{ kind: 'failed', error: { code: 'worker_lost' } }]);
+    expect(harness.endsOf(first)).toMatchObject([{ kind: 'failed', error: { code: 'worker_stopped' } }]);
     expect(harness.endsOf(second)).toEqual([]);
   });
 
@@ -76,6 +76,6 @@ describe('takeWaiting()', () => {
     expect(roomy.pool.takeWaiting(performance.now())).toEqual([]);
     await roomy.result(second);
     await roomy.pool.abortAll('draining');
-    expect(roomy.endsOf(first)).toMatchObject([{ kind: 'failed', error: { code: 'worker_lost' } }]);
+    expect(roomy.endsOf(first)).toMatchObject([{ kind: 'failed', error: { code: 'worker_stopped' } }]);
   });
 });

@@ -37,8 +37,9 @@ export class WorkerStatusFile {
 
   count({ result, error }: AttemptReport): void {
     if (result === 'succeeded') this.#attempts.succeeded += 1;
-    // A deferral or suspension says nothing about the health of a release.
-    else if (result === 'failed' && error !== 'deferred' && error !== 'suspended') this.#attempts.failed += 1;
+    // A deferral, suspension or shutdown says nothing about the health of a release.
+    else if (result === 'failed' && error !== 'deferred' && error !== 'suspended' && error !== 'worker_stopped')
+      this.#attempts.failed += 1;
     this.#writing ??= setTimeout(() => this.#write(), WRITE_INTERVAL_MS).unref();
   }
 

@@ -6,7 +6,14 @@ import { DEFERRAL_MS_MAX } from '@reeve/tasks';
 import type { ReportedFinished } from './turn-schemas.ts';
 
 /** Error codes that only Reeve itself may set. */
-const RESERVED_CODES: ReadonlySet<string> = new Set(['worker_lost', 'cancelled', 'timed_out', 'deferred', 'suspended']);
+const RESERVED_CODES: ReadonlySet<string> = new Set([
+  'worker_lost',
+  'worker_stopped',
+  'cancelled',
+  'timed_out',
+  'deferred',
+  'suspended',
+]);
 
 const NO_REASON: NonNullable<ReportedFinished['error']> = { message: 'The handler asked to run again later' };
 

@@ -115,6 +115,8 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, context
       if (result.retry === 'reassign' && attempt.assignment.repeat === 'repeatable') {
         return buildReassignment(attempt, context.now);
       }
+      if (result.error.code === 'worker_stopped' && result.retry === 'never')
+        return buildInterrupted(attempt, context.now);
       return completeFailure(attempt, result, context);
     default:
       return unreachable(result);
@@ -123,8 +125,14 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, context
 
 /** A graceful stop always retries the task, because a long task may outlive many workers. */
 function buildReassignment(ended: Attempt, now: number): Completion {
-  const lastError = { code: 'worker_lost', message: `worker ${ended.workerId} was stopped` };
+  const lastError = { code: 'worker_stopped', message: `worker ${ended.workerId} was stopped` };
   return buildRequeue(ended, { notBefore: 0, lastError, history: historyWith(ended, lastError, now) });
+}
+
+/** An at-most-once task whose worker was stopped has an unknown outcome, as if that worker had crashed. */
+function buildInterrupted(ended: Attempt, now: number): Completion {
+  const message = `worker ${ended.workerId} was stopped while running this at-most-once task; check its side effects, then retry or delete it`;
+  return buildFinal(ended, 'lost', { error: { code: 'worker_stopped', message }, now });
 }
 
 /** Without a timer, `notBefore` is far ahead, because a master of an earlier release sees only that. */

@@ -149,7 +149,7 @@ export interface TaskSpec {
 export interface TaskError {
   /**
    * `handler_failed` (it threw), `handler_exited` (process.exit, a crash, out of memory), `handler_unknown`,
-   * `command_failed` (exit code or signal), `timed_out`, `worker_lost`, `cancelled`, `payload_invalid`,
+   * `command_failed` (exit code or signal), `timed_out`, `worker_lost`, `worker_stopped`, `cancelled`, `payload_invalid`,
    * `result_invalid`, `deferred` (it threw `RetryAfter`), `deferred_too_often`, or `spec_invalid` (the primary could not read the spec).
    */
   readonly code: string;

@@ -72,6 +72,35 @@ test('a successful attempt stores its result, and a cancelled one its outcome', 
   expect(cancelled).toMatchObject({ kind: 'final', status: { outcome: 'cancelled' } });
 });
 
+describe('an attempt whose worker is stopped', () => {
+  const stopped: AttemptResult = { ...failed, error: { code: 'worker_stopped', message: '' } };
+
+  test('is requeued with the code worker_stopped', () => {
+    const code = 'worker_stopped';
+    expect(completeAttempt(attemptOf(1), { ...stopped, retry: 'reassign' }, moment)).toMatchObject({
+      record: { lastError: { code }, history: [{ code }] },
+    });
+  });
+
+  test('is lost if it is at-most-once', () => {
+    expect(completeAttempt(attemptOf(1, 0, 'once'), { ...stopped, retry: 'never' }, moment)).toMatchObject({
+      status: { outcome: 'lost', error: { code: 'worker_stopped' } },
+    });
+  });
+});
+
+test('a suspension records no error, uses no retry, and forgives lost workers', () => {
+  const wake = { signals: ['approve'], until: 5_000.5 };
+  const completion = completeAttempt(attemptOf(4, 3), { ...failed, retry: 'resume', wake }, moment);
+  expect(completion.kind === 'retry' && completion.record).toEqual({
+    attempts: 4,
+    workersLost: 4,
+    workersStopped: 4,
+    notBefore: 5_001,
+    suspended: wake,
+  });
+});
+
 test("a child's status names its parent", () => {
   const child = completeAttempt({ ...attemptOf(1), parent: idOf(2) }, { kind: 'succeeded', result: 1 }, moment);
   expect(child).toMatchObject({ kind: 'final', status: { outcome: 'succeeded', parent: idOf(2) } });

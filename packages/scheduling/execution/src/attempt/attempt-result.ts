@@ -103,7 +103,7 @@ export function abortError(reason: AbortReason): TaskError {
     case 'session_lost':
       return { code: 'worker_lost', message: 'The worker lost its session' };
     case 'draining':
-      return { code: 'worker_lost', message: 'The worker was stopped before the attempt finished' };
+      return { code: 'worker_stopped', message: 'The worker was stopped before the attempt finished' };
   }
 }
 

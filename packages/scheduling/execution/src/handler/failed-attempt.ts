@@ -15,9 +15,9 @@ export class AttemptError extends CodedError<{ readonly code: string }> {
   }
 }
 
-/** Describes a failure for `onError`. Returns undefined if the attempt was cancelled, deferred or suspended, or lost its worker. */
+/** Describes a failure for `onError`. Returns undefined if the attempt was cancelled, deferred or suspended, or its worker was stopped or lost. */
 export function toFailedAttempt(message: RunMessage, failure: Failure): FailedAttempt | undefined {
-  if (failure.wake !== undefined) return undefined;
+  if (failure.wake !== undefined || failure.error.code === 'worker_stopped') return undefined;
   const { taskId, queue, attempt, work, tags = {}, retriesLeft, deferrals = 0 } = message;
   const repeat = retriesLeft === undefined ? 'once' : 'repeatable';
   const { error, retry } = limitDeferral(failure, { repeat, deferrals });

@@ -1,6 +1,7 @@
-import { CodedError, type Logger, silent } from '@reeve/base';
+import { CodedError, type Logger, messageOf, silent } from '@reeve/base';
 import { ReeveError, resolveNamespace, resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
 import type { Handler, HandlerFunction, WorkerDefinition } from '@reeve/sdk/handlers';
+import { abortError } from '../attempt/attempt-result.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
@@ -111,13 +112,18 @@ function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnEr
         return await one.run(payload, context);
       } catch (error) {
         const { taskId, attempt } = context;
-        onError(error, { event: 'handler_failed', taskId, handler: name, attempt });
+        if (!isAbortedByShutdown(context.signal))
+          onError(error, { event: 'handler_failed', taskId, handler: name, attempt });
         throw error;
       }
     };
     return [name, { ...one, run }] as const;
   });
   return new Map(wrapped);
+}
+
+function isAbortedByShutdown({ aborted, reason }: AbortSignal): boolean {
+  return aborted && messageOf(reason) === abortError('draining').message;
 }
 
 /** Wraps a logger so that `onError` receives its warnings and errors, except for those of handlers. */

@@ -40,6 +40,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   #isDispatchScheduled = false;
   #isStarted = false;
   #isStopped = false;
+  #requeuesWaiting = false;
 
   constructor({ slots, devices, events, createExecutors }: AttemptPoolOptions) {
     this.#slots = slots;
@@ -122,6 +123,11 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     return this.#dequeue(Number.POSITIVE_INFINITY);
   }
 
+  requeueWaiting(): void {
+    this.#requeuesWaiting = true;
+    this.wake();
+  }
+
   async abortAll(reason: AbortReason): Promise<void> {
     // First, because `takeUnstarted` would stop these with the reason `draining`.
     for (const spec of [...this.#slotless]) this.abort(spec, reason);
@@ -182,10 +188,18 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     this.#isDispatchScheduled = true;
     setImmediate(() => {
       this.#isDispatchScheduled = false;
+      if (this.#requeuesWaiting) this.#abortBlocked();
       // If this process was paused beyond its lease, another worker may own the tasks by now.
       if (!this.#isStopped && monotonicMs() < this.#leaseMs) this.#dispatch();
       for (const resolve of this.#idleWaiters.splice(0)) resolve();
     });
+  }
+
+  /** A durable handler is left to suspend itself, because it may be running a step as well. */
+  #abortBlocked(): void {
+    for (const spec of [...this.#blocked]) {
+      if (spec.repeat === 'repeatable' && !this.handlers.isDurable(spec)) this.abort(spec, 'draining');
+    }
   }
 
   #dispatch(): void {

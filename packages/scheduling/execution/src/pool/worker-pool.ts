@@ -35,6 +35,8 @@ export interface WorkerPool {
   takeWaiting(queuedMs: number): readonly AttemptSpec[];
   /** Removes and returns all attempts that have not started. */
   takeUnstarted(): readonly AttemptSpec[];
+  /** From now on, aborts each repeatable attempt as soon as it waits for another task, which may take days. */
+  requeueWaiting?(): void;
   /** Drops the queue and aborts running attempts. Resolves when none is left. */
   abortAll(reason: AbortReason): Promise<void>;
   /** Resolves when no attempt is queued or running. */

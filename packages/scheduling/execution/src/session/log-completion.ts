@@ -12,6 +12,8 @@ export function logCompletion(logger: Logger, { attempt, result, completion }: E
   const facts = { workerId, taskId, attempt: assignment.attempt };
   if (result.kind === 'succeeded') return logger.debug(facts, 'task succeeded');
   if (result.wake !== undefined && completion.kind === 'retry') return logger.debug(facts, 'task suspended');
+  if (result.error.code === 'worker_stopped' && completion.kind === 'retry')
+    return logger.info({ event: 'task_requeued', ...facts }, 'the worker is stopping; requeued a running task');
   if (isCancellation(result.error))
     return logger.info({ event: 'task_cancelled', ...facts, code: result.error.code }, 'task cancelled');
   if (completion.holds?.length === 0) {

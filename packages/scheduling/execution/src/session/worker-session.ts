@@ -290,10 +290,11 @@ export class WorkerSession {
     const end = active && this.#durable.ended(active, result);
     if (active === undefined || end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
+    else if (end.kind === 'failed' && end.error.code === 'worker_stopped') this.#onStopped(active, end);
     else this.#finish(active, end);
   }
 
-  /** Accepts no new tasks, hands back unstarted ones, and waits until all results are recorded. */
+  /** Accepts no new tasks, requeues those that have not started or only wait, and waits until all results are recorded. */
   async drain(): Promise<void> {
     if (this.#phase !== 'accepting') return;
     this.#phase = 'draining';
@@ -302,6 +303,7 @@ export class WorkerSession {
     this.#publish();
     this.#durable.drain();
     this.#handBack(pool.takeUnstarted());
+    pool.requeueWaiting?.();
     await pool.idle();
     await this.#writer.flushed();
   }
@@ -465,6 +467,14 @@ export class WorkerSession {
     this.#assignments.delete(active.taskId);
     this.#durable.release(active);
     if (this.#phase === 'accepting') this.#lose('an attempt was killed because its lease expired');
+  }
+
+  /** Handles an attempt that a shutdown has interrupted. The primary takes back an at-most-once task that never started. */
+  #onStopped(active: ActiveAssignment, end: Failure): void {
+    const isReturned = this.#options.remote !== undefined && end.retry === 'reassign';
+    if (active.assignment.repeat === 'repeatable' || isReturned) this.#finish(active, { ...end, retry: 'reassign' });
+    else if (end.startedAt === undefined) this.#assignments.delete(active.taskId);
+    else this.#finish(active, { ...end, retry: 'never' });
   }
 
   #handBackOne(active: ActiveAssignment): void {

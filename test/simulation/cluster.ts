@@ -85,6 +85,19 @@ export class Cluster {
     });
   }
 
+  /** Calls `act` after the `count`th write from now, before its reply can arrive. */
+  afterWrites(count: number, act: () => void): void {
+    const { writeListeners } = this.#recorder;
+    let left = count;
+    const listener = () => {
+      left -= 1;
+      if (left > 0) return;
+      writeListeners.delete(listener);
+      this.world.timeline.after(0, act);
+    };
+    writeListeners.add(listener);
+  }
+
   /** Kills the node's process and starts a new one `downMs` later. */
   restart(node: Node, downMs: number): void {
     if (node.process.isDead) return;

@@ -20,6 +20,12 @@ function shutDown({ cluster, node }: Target, how: 'drain' | 'stop', downMs: numb
   if (shutdown !== undefined) process.after(0, () => shutdown[how]().then(() => cluster.restart(node, downMs)));
 }
 
+function crashLeader({ world }: Cluster, downMs: number): void {
+  const { leader } = world;
+  leader?.kill();
+  world.timeline.after(downMs, () => leader?.start());
+}
+
 /** Faults of the connections or the scheduling of any process. */
 export const LINK_FAULTS = {
   /** The next transaction arrives, but no reply does; the connection closes `ms` later. */
@@ -73,17 +79,20 @@ export const LINK_FAULTS = {
 /** Faults that end a master or worker. It restarts `downMs` after its exit. */
 export const EXIT_FAULTS = {
   kill: fault({ downMs: DOWN_MS }, ({ cluster, node }, { downMs }) => cluster.restart(node, downMs)),
+  'kill-after': fault({ writes: [1, 2, 3, 5, 8] }, ({ cluster, node }, { writes }) =>
+    cluster.afterWrites(writes, () => cluster.restart(node, 10)),
+  ),
   drain: fault({ downMs: DOWN_MS }, (target, { downMs }) => shutDown(target, 'drain', downMs)),
   stop: fault({ downMs: DOWN_MS }, (target, { downMs }) => shutDown(target, 'stop', downMs)),
 } as const;
 
 /** Faults of the coordinator that leads. */
 export const COORDINATOR_FAULTS = {
-  crash: coordinatorFault({ downMs: DOWN_MS }, ({ world }, { downMs }) => {
-    const { leader } = world;
-    leader?.kill();
-    world.timeline.after(downMs, () => leader?.start());
-  }),
+  crash: coordinatorFault({ downMs: DOWN_MS }, (cluster, { downMs }) => crashLeader(cluster, downMs)),
+
+  'crash-after': coordinatorFault({ writes: [1, 2, 3, 5, 8] }, (cluster, { writes }) =>
+    cluster.afterWrites(writes, () => crashLeader(cluster, 10)),
+  ),
 
   freeze: coordinatorFault({ ms: OUTAGE_MS }, ({ world }, { ms }) => {
     const { leader } = world;

@@ -52,11 +52,37 @@ export interface Call {
   status?: TaskStatus;
 }
 
+/** A step of a durable handler has started, or a step or wait has returned a value to the handler. */
+export interface StepEvent {
+  readonly kind: 'started' | 'returned';
+  readonly taskId: string;
+  readonly name: string;
+  readonly fence: number;
+  readonly value?: unknown;
+  readonly at: Moment;
+}
+
+/** The payload of the durable handler. It does these things in this order. */
+export interface DurablePayload {
+  readonly sleepMs?: number;
+  /** How many children it submits, and their payload. */
+  readonly width?: number;
+  readonly child?: DurablePayload;
+  /** How many signals it waits for, and the timeout of each wait. */
+  readonly signals?: number;
+  readonly timeoutMs?: number;
+  /** Awaits its children one by one, not with `all`. */
+  readonly bare?: boolean;
+  /** Has a step that fails until its story has released the root task. */
+  readonly fragile?: boolean;
+}
+
 /** Everything that the checkers know about a run. */
 export interface History {
   readonly commits: Commit[];
   readonly attempts: Attempt[];
   readonly calls: Call[];
+  readonly steps: StepEvent[];
 }
 
 export interface Violation {

@@ -199,6 +199,25 @@ export const PROFILES = {
       { everyMs: 500, weights: { ...LINKS, stop: 1, kill: 1, congest: 2 } },
     ],
   },
+  /** Durable handlers suspend, are woken, cancelled and retried, while processes exit and lose replies. */
+  durable: {
+    durationMs: 4_000,
+    streams: [
+      {
+        everyMs: 80,
+        untilMs: 1_200,
+        weights: {
+          'durable-signals': 4,
+          'durable-race': 1,
+          'durable-children': 2,
+          'durable-cancel': 1.5,
+          'durable-retry': 1,
+        },
+      },
+      { everyMs: 200, weights: LINKS },
+      { everyMs: 900, weights: { ...EXITS, 'kill-after': 2 }, on: /^(w|primary)/ },
+    ],
+  },
 } as const satisfies Record<string, Profile>;
 
 export type ProfileName = keyof typeof PROFILES;

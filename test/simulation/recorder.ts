@@ -9,9 +9,11 @@ const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
 
 /** Records the history of a run, and feeds each commit to the ledger. */
 export class Recorder {
-  readonly history: History = { commits: [], attempts: [], calls: [] };
+  readonly history: History = { commits: [], attempts: [], calls: [], steps: [] };
   readonly violations: Violation[] = [];
   readonly ledger = new Ledger((violation) => this.report(violation));
+  /** Called after each transaction that changes a znode. */
+  readonly writeListeners = new Set<() => void>();
   readonly #nowMs: () => number;
   readonly #write: ((line: string) => void) | undefined;
   #position = 0;
@@ -60,6 +62,7 @@ export class Recorder {
     }
     this.history.commits.push(commit);
     this.ledger.apply(commit);
+    if (changes.length > 0) for (const listener of this.writeListeners) listener();
   }
 
   /** A hash of the commit log, the attempts and the calls. Equal plans have equal fingerprints. */

@@ -44,6 +44,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkFairness(recorder.history.commits)) recorder.report(violation);
   const { violations, ledger, history } = recorder;
   for (const violation of checkRates(ledger.tasks, history)) recorder.report(violation);
+  for (const violation of ledger.journals.check(ledger.tasks, history.steps)) recorder.report(violation);
   return { violations, fingerprint: recorder.fingerprint(), tasks: ledger.tasks.size, virtualMs: world.timeline.nowMs };
 }
 

@@ -9,6 +9,8 @@ import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simu
 const SEEDS = 36;
 /** A change of the product shifts the timing of a plan, so each is replayed with several seeds. */
 const SEEDS_PER_PLAN = 2;
+/** More than the story `durable-all` makes. */
+const DURABLE_WRITES = 36;
 const PLANS = fileURLToPath(new URL('plans', import.meta.url));
 
 jest.setTimeout(TIMEOUT_MS);
@@ -42,6 +44,24 @@ test('the plans of fixed bugs keep every guarantee', () => {
   const runs = simulate(simulator, [...plans, '--runs', SEEDS_PER_PLAN]);
   expect(describeFailures(runs)).toEqual([]);
   expect(runs).toHaveLength((plans.length / 2) * SEEDS_PER_PLAN);
+});
+
+test.each([
+  ['worker', 'w1 kill-after'],
+  ['primary', 'primary kill-after'],
+  ['coordinator', 'coordinator crash-after'],
+])('a durable handler keeps every guarantee if the %s is killed after any one write', (name, fault) => {
+  const plans = [...Array.from({ length: DURABLE_WRITES }, (_, at) => at + 1), 1_000].flatMap((writes) => {
+    const plan = join(directory, `${name}-${writes}.plan`);
+    writeFileSync(plan, `workers 1\n0 ${fault} writes=${writes}\n1 c1 durable-all\n`);
+    return ['--plan', plan];
+  });
+  const runs = simulate(simulator, plans);
+  expect(describeFailures(runs)).toEqual([]);
+  const [first, last, unharmed] = [0, -2, -1].map((at) => runs.at(at)?.fingerprint);
+  expect(first).not.toBe(unharmed);
+  // The last kill comes too late to happen, so the earlier ones have covered every write.
+  expect(last).toBe(unharmed);
 });
 
 describe('a worker that touches the real file system', () => {

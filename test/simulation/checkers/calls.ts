@@ -54,7 +54,12 @@ function* checkRetry(call: Call, { runs, begun }: { runs: readonly Run[]; begun:
 function* checkCauses({ runs, spec }: Task, calls: readonly Call[]): Generator<Finding> {
   const cancels = calls.filter(({ method }) => method === 'cancel');
   for (const run of runs) {
-    if (run.isRetry && !calls.some((call) => call.method === 'retry' && isDuring(call, run.start))) {
+    // The retry of a durable parent also retries its failed children.
+    if (
+      run.isRetry &&
+      spec.attached !== true &&
+      !calls.some((call) => call.method === 'retry' && isDuring(call, run.start))
+    ) {
       yield ['retry', 'a run began outside any retry() call'];
     }
     // A workflow cancels its steps, and a unique task may replace another.

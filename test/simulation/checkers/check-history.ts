@@ -3,6 +3,7 @@ import { checkAttempts } from './attempts.ts';
 import { checkCalls } from './calls.ts';
 import { checkDeadlines } from './deadlines.ts';
 import { checkDebounce } from './debounce.ts';
+import { isDurable } from './durable.ts';
 import { checkFanOuts } from './fan-out.ts';
 import { checkGroups, groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
@@ -12,7 +13,9 @@ import { checkDevices } from './resources.ts';
 export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
   const attempts = groupBy(history.attempts, ({ taskId }) => taskId);
   const calls = groupBy(history.calls, ({ taskId }) => taskId);
-  for (const task of ledger.tasks.values()) yield* checkAttempts(task, attempts.get(task.id) ?? []);
+  for (const task of ledger.tasks.values()) {
+    if (!isDurable(task.spec)) yield* checkAttempts(task, attempts.get(task.id) ?? []);
+  }
   for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {
     yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);
   }

@@ -1,6 +1,8 @@
 /* Guarantees that span several tasks: serial keys, children, workflows and schedules. */
+
 import type { Violation } from '../history.ts';
 import { findRun } from './attempts.ts';
+import { isDurable } from './durable.ts';
 import { isFanOut, readPayload, type Task } from './task.ts';
 
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K | undefined): Map<K, T[]> {
@@ -26,7 +28,7 @@ export function* checkGroups(tasks: ReadonlyMap<string, Task>): Generator<Violat
   for (const group of groupBy(all, ({ spec }) => spec.schedule?.name).values()) yield* checkSchedule(group);
   for (const [parentId, children] of groupBy(all, ({ spec }) => spec.parent)) {
     const parent = tasks.get(parentId);
-    if (parent === undefined || isFanOut(parent)) continue;
+    if (parent === undefined || isFanOut(parent) || isDurable(parent.spec)) continue;
     yield* readPayload(parent).children === undefined
       ? checkWorkflow(parent, children)
       : checkChildren(parent, children);

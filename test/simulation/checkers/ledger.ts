@@ -1,5 +1,6 @@
 import type { TaskStatus } from '@reeve/sdk';
 import type { Change, Commit, Violation } from '../history.ts';
+import { Journals } from './durable.ts';
 import { checkAssigned, checkUnique } from './exclusion.ts';
 import { checkResources } from './resources.ts';
 import { Sessions } from './sessions.ts';
@@ -27,6 +28,7 @@ interface Write extends Change {
 /** Replays the commit log into the runs of each task, and checks the rules that hold after every transaction. */
 export class Ledger {
   readonly sessions = new Sessions();
+  readonly journals = new Journals();
   readonly tasks = new Map<string, Task>();
   readonly unfinished = new Set<Task>();
   /** Paths that the cluster still has to delete. */
@@ -43,7 +45,7 @@ export class Ledger {
   }
 
   apply(commit: Commit): void {
-    const violations = [...this.sessions.checkFence(commit)];
+    const violations = [...this.sessions.checkFence(commit), ...this.journals.apply(commit, this.tasks, this.sessions)];
     this.sessions.apply(commit);
     for (const change of commit.changes) {
       const [, , folder = '', group = '', name] = change.path.split('/');

@@ -1,5 +1,13 @@
 import { codeOf } from '@reeve/base';
-import { newTaskId, type Reeve, type SubmitHandlerOptions, type TaskHandle, type TaskId } from '@reeve/sdk';
+import {
+  type CancelOptions,
+  newTaskId,
+  type Reeve,
+  type RetryOptions,
+  type SubmitHandlerOptions,
+  type TaskHandle,
+  type TaskId,
+} from '@reeve/sdk';
 import { changeTasks } from '@reeve/sdk/changing';
 import type { Call, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
@@ -54,8 +62,8 @@ export class Client {
     });
   }
 
-  call(method: 'cancel' | 'retry' | 'start', task: TaskHandle): Promise<Call> {
-    return this.#record(method, task, () => task[method]());
+  call(method: 'cancel' | 'retry' | 'start', task: TaskHandle, options?: CancelOptions & RetryOptions): Promise<Call> {
+    return this.#record(method, task, () => task[method](options));
   }
 
   /** Moves the task to another queue, or deletes it, as `reeve tasks move` and `reeve tasks delete` do. */

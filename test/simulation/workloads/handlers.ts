@@ -4,6 +4,7 @@ import type { Attempt, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import { SimulationError } from '../simulation-error.ts';
+import { createDurableHandler } from './durable-handler.ts';
 
 /** The user code of all simulated workers. An outcome names the fence of its attempt, so that checkers can trace it. */
 export class Handlers {
@@ -20,7 +21,10 @@ export class Handlers {
 
   /** The handlers to pass to the worker in `process`. */
   bind(process: SimProcess) {
-    return { work: (payload: Payload, context: AttemptContext) => this.#record(process, payload, context) };
+    return {
+      work: (payload: Payload, context: AttemptContext) => this.#record(process, payload, context),
+      durable: createDurableHandler({ process, recorder: this.#recorder, repaired: this.released }),
+    };
   }
 
   /** Calls `listener` once the task has started for the first time. */

@@ -5,6 +5,7 @@ import { LIMITS, type Payload } from '../history.ts';
 import type { Client } from './client.ts';
 import { deadlineStory, expiryStory } from './deadlines.ts';
 import { debounceStory } from './debounce.ts';
+import { DURABLE_STORIES } from './durable-stories.ts';
 import { fanOutStory } from './fan-out.ts';
 import { deferredStory, ratedStory } from './rates.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
@@ -165,6 +166,7 @@ export const STORIES = {
   deferred: deferredStory,
 
   tenants: tenantsStory,
+  ...DURABLE_STORIES,
 
   /** Tasks under a per-key or per-queue concurrency limit. */
   limited: story(

@@ -4,6 +4,7 @@ import { benchBacklog } from './backlog.ts';
 import { benchConsole } from './console.ts';
 import { benchCrash } from './crash.ts';
 import { drain } from './drain.ts';
+import { benchDurable } from './durable.ts';
 import { compareFailover } from './failover.ts';
 import { benchFairness } from './fairness.ts';
 import { Fleet, WORKER_KINDS } from './fleet.ts';
@@ -27,6 +28,7 @@ npm run bench -- backlog [--tasks 1000000]
 npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
+npm run bench -- durable [--tasks 100000]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
 
@@ -52,6 +54,8 @@ tenants measures priorities and fair scheduling behind a large backlog, before a
 rates measures an idle primary with that many rate-limited keys, before and after a failover.
 
 console measures the web console's memory use, response times, and recovery after a coordinator stall.
+
+durable compares steps with save(), and measures the memory of sleeping tasks, signal latency and the replays of a fan-out.
 
 tabs counts the coordinator requests that one and twenty open console pages cause.
 
@@ -101,6 +105,7 @@ else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
 else if (what === 'tenants') await benchTenants(Number(options.tasks), say);
 else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
+else if (what === 'durable') await benchDurable(Number(options.tasks), say);
 else if (what === 'tabs') await benchTabs(say);
 else if (what === 'fairness') await benchFairness(Number(options.tasks), say);
 else if (what === 'services') await measureServices();

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred, silent } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
 import {
   type AttemptPool,
   type AttemptResult,
@@ -122,7 +123,10 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
         return probe(spec).answer.promise;
       },
       requests: {
-        journal: async () => ({ kind: 'taken' }),
+        journal: async (_, request) => {
+          if (request.do === 'wait') await sleep((request.conditions.until ?? Infinity) - Date.now(), { ref: false });
+          return { kind: 'done', value: Date.now() };
+        },
         save: async () => 'saved',
         child: (spec, request) => probe(spec).child(request),
         output: (spec) => name !== 'workflow' && probe(spec).started.resolve(),

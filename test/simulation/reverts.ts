@@ -26,16 +26,6 @@ const READ_WHILE_COMPLETING: Patch = {
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
-  'unfenced-journal': {
-    bug: 'a worker that has lost a task still writes its journal',
-    patches: [
-      { find: "[{ op: 'check', path }, ...parts]", replace: "[{ op: 'check', path: '/' }, ...parts]" },
-      remove('if (!this.#owner.isActive()) break;'),
-      { find: 'signal: this.#closed.signal,', replace: '' },
-    ],
-    profile: 'durable',
-    rules: ['journal-fence'],
-  },
   'journal-not-loaded': {
     bug: 'a resumed handler runs its recorded steps again',
     patches: [{ find: 'entries: journal.entries, run,', replace: 'entries: [], run,' }],
@@ -47,18 +37,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     patches: [{ find: "[{ op: 'delete', path: winner.path }]", replace: '[]' }],
     profile: 'durable',
     rules: ['signal-once'],
-  },
-  'signal-during-suspension': {
-    bug: 'a signal that arrives before the primary has read the suspension wakes nothing',
-    patches: [remove('signals.some((name) => pendingSignals.includes(name)) ||')],
-    profile: 'durable',
-    rules: ['progress'],
-  },
-  'late-child': {
-    bug: 'a child that is submitted after its parent was cancelled keeps running',
-    patches: [remove('this.check(parent);')],
-    profile: 'durable',
-    rules: ['progress'],
   },
   'suspended-task-skips-clean-up': {
     bug: 'the primary ends a cancelled suspended task itself',

@@ -1,0 +1,67 @@
+import { expect, test } from '@jest/globals';
+import type { Change, Commit, StepEvent } from '../history.ts';
+import { Ledger } from './ledger.ts';
+
+const ID = 'task';
+const ENTRY = `/reeve/steps/00/${ID}/first`;
+const ASSIGNMENT = `/reeve/assignments/w1/${ID}`;
+
+const record = (op: Change['op'], value: number): Change => ({
+  op,
+  path: ENTRY,
+  data: { name: 'first', state: 'succeeded', value },
+});
+
+/** Returns the violated rules after a worker has recorded one step and then made these changes, one per transaction. */
+function findViolations(
+  changes: readonly Change[],
+  events: readonly Pick<StepEvent, 'kind' | 'value'>[] = [],
+): string[] {
+  const rules: string[] = [];
+  const ledger = new Ledger(({ rule }) => rules.push(rule));
+  const all: readonly Change[] = [
+    { op: 'create', path: '/reeve/workers/w1' },
+    {
+      op: 'create',
+      path: `/reeve/tasks/00/${ID}`,
+      data: { work: { kind: 'handler', handler: 'durable', payload: {} } },
+    },
+    { op: 'create', path: ASSIGNMENT, data: {} },
+    record('create', 3),
+    ...changes,
+  ];
+  for (const [at, change] of all.entries()) {
+    const commit: Commit = {
+      atMs: at,
+      position: at,
+      zxid: at + 1,
+      session: 's',
+      changes: [change],
+      closesSession: false,
+    };
+    ledger.apply(commit);
+  }
+  const steps = events.map((event) => ({
+    ...event,
+    taskId: ID,
+    name: 'first',
+    fence: 3,
+    at: { atMs: 99, position: 99 },
+  }));
+  return [...rules, ...[...ledger.journals.check(ledger.tasks, steps)].map(({ rule }) => rule)];
+}
+
+test('a repeated write of the same result is no violation', () => {
+  expect(findViolations([record('set_data', 3)], [{ kind: 'returned', value: 3 }])).toEqual([]);
+});
+
+test.each<[string, Parameters<typeof findViolations>]>([
+  ['journal-fence', [[{ op: 'delete', path: ASSIGNMENT }, record('set_data', 3)]]],
+  ['entry-changed', [[record('set_data', 4)]]],
+  ['step-result', [[], [{ kind: 'returned', value: 4 }]]],
+  ['step-repeated', [[], [{ kind: 'started' }]]],
+  ['durable-failed', [[{ op: 'create', path: `/reeve/statuses/00/${ID}`, data: { outcome: 'failed' } }]]],
+  ['leftover', [[{ op: 'delete', path: `/reeve/tasks/00/${ID}` }]]],
+])('the journal checker reports %s', (rule, history) => {
+  expect(findViolations(...history)).toContain(rule);
+});

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, isIP } from 'node:net';
 import { codeOf, type Logger } from '@reeve/base';
 import { retry } from '@reeve/base/async';
+import { timeoutSignal } from '@reeve/base/timers';
 import { type CoordinatorConfig, parseMemberAddress } from '@reeve/server';
 
 const WAIT_MS_MAX = 60_000;
@@ -25,13 +26,15 @@ export async function waitForOwnNames(
   config: CoordinatorConfig,
   { logger, timeoutMs = WAIT_MS_MAX, probe = listenOnce }: WaitOptions,
 ): Promise<void> {
-  const signal = AbortSignal.timeout(timeoutMs);
+  const signal = timeoutSignal(timeoutMs);
   for (const host of listOwnNames(config)) {
     const onError = (error: unknown, { failures }: { readonly failures: number }) => {
       if (!DNS_CODES.has(codeOf(error))) throw error;
       if (failures > 1) return;
-      const facts = { event: 'own_name_unresolved', host, reason: codeOf(error), timeoutMs };
-      logger.warn(facts, 'the host name of this coordinator does not resolve to this machine; retrying');
+      logger.warn(
+        { event: 'own_name_unresolved', host, reason: codeOf(error), timeoutMs },
+        'the host name of this coordinator does not resolve to this machine; retrying',
+      );
     };
     await retry(() => probe(host), { backoff: BACKOFF, signal, onError }).catch(() => undefined);
   }

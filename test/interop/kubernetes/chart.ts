@@ -11,7 +11,7 @@ export function programPath(name: string): string {
   return join(homedir(), '.cache/reeve-kubernetes/bin', name);
 }
 
-export interface Container {
+interface Container {
   readonly command: readonly string[];
   readonly args: readonly string[];
   readonly env: readonly {

@@ -71,7 +71,7 @@ describe('check()', () => {
   });
 });
 
-test('a hand-built AttemptContext of release 1.0 compiles, and is enough to call a handler function', () => {
+test('a hand-built AttemptContext of release 1.0 compiles, and is enough to call a handler function', async () => {
   const lines: unknown[] = [];
   const context: AttemptContext = {
     taskId: newTaskId(),
@@ -87,8 +87,8 @@ test('a hand-built AttemptContext of release 1.0 compiles, and is enough to call
   };
   const run: HandlerFunction<string> = (text, { log, attempt }) => log(`${text} ${attempt}`);
   const parts: HandlerParts<string, string, unknown> = { run };
-  run('a', context);
-  parts.run('b', context);
-  handler(parts).run('c', context);
+  await run('a', context);
+  await parts.run('b', context);
+  await handler(parts).run('c', context);
   expect(lines).toEqual(['a 2', 'b 2', 'c 2']);
 });

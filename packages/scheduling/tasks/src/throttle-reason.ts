@@ -1,4 +1,3 @@
-import type { WaitingReason } from './explain.ts';
 import { UNSTORED_MS_MAX } from './rate.ts';
 import type { RateTarget } from './rate-limits.ts';
 
@@ -10,7 +9,12 @@ export interface Throttle extends RateTarget {
   readonly nextAt?: number | undefined;
 }
 
-export function describeThrottle({ kind, name, isHold, nextAt }: Throttle, now: number): WaitingReason {
+interface ThrottleReason {
+  readonly code: 'key_held' | `${Throttle['kind']}_rate_limited`;
+  readonly message: string;
+}
+
+export function describeThrottle({ kind, name, isHold, nextAt }: Throttle, now: number): ThrottleReason {
   const next = `next start in ${formatWait((nextAt ?? now) - now)}`;
   if (isHold) return { code: 'key_held', message: `key ${name} is held after a RetryAfter: ${next}` };
   return { code: `${kind}_rate_limited`, message: `rate limit of ${kind} ${name}: ${next}` };

@@ -6,7 +6,7 @@ import {
   type TaskSpec,
   taskIdTime,
 } from '@reeve/tasks';
-import type { Tenant } from '../fairness/tenant.ts';
+import type { Tenant } from '../fairness/pool.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** A waiting task's stage on its way to a worker. */

@@ -1,8 +1,8 @@
 import { Heap } from '@reeve/base';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
-import type { Pool } from './pool.ts';
-import { type Standing, startsBefore } from './standing.ts';
-import type { Tenant } from './tenant.ts';
+import type { Pool, Tenant } from './pool.ts';
+import type { Standing } from './standing.ts';
+import { startsBefore } from './start-order.ts';
 
 /** Waiting tasks of one queue. */
 interface Source {

@@ -1,9 +1,9 @@
 import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
 import { IndexedHeap } from './indexed-heap.ts';
-import type { Account, StandingFollower } from './pool.ts';
-import { type Contender, type Standing, startsBefore } from './standing.ts';
-import type { Tenant } from './tenant.ts';
+import type { Account, StandingFollower, Tenant } from './pool.ts';
+import type { Standing } from './standing.ts';
+import { type Contender, startsBefore } from './start-order.ts';
 
 /** The tasks of one tenant in a `FairQueue`. */
 class Lane implements Contender, StandingFollower {

@@ -3,8 +3,7 @@ import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { TaskView } from '../cluster/task-view.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
-import { Account, namePools, Pool } from './pool.ts';
-import { Tenant } from './tenant.ts';
+import { Account, namePools, Pool, Tenant } from './pool.ts';
 
 const NO_POOLS: ReadonlySet<Pool> = new Set();
 

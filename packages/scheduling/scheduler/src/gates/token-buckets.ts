@@ -14,7 +14,7 @@ import { TimerHeap } from '../backlog/timer-heap.ts';
  * A write that is acknowledged within this time counts from when it was planned, so that ordinary latency does not lower
  * the rate. A slower one counts from its acknowledgement, so that tasks do not bunch up after a stall.
  */
-export const WRITE_SLACK_MS = 50;
+const WRITE_SLACK_MS = 50;
 
 /** The tokens that one assignment takes from one bucket. */
 export interface Charge {

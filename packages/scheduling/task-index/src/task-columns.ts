@@ -47,7 +47,7 @@ export class TaskColumns {
   readonly tookMs: Float32Array;
   /** When the current run became due, relative to the timestamp of the id. NaN until the spec is read. */
   readonly dueAfterMs: Float32Array;
-  /** From the start of the first attempt to the finish. NaN if no attempt started. */
+  /** From the start of the first attempt to the finish. NaN if that start is unknown. */
   readonly spanMs: Float32Array;
 
   constructor(capacity: number = ROWS_MIN) {

@@ -103,6 +103,15 @@ describe('TaskIndex.statistics', () => {
     expect([points[0]?.waitMs?.p50, points[5]?.runMs?.p50, points[5]?.failed]).toEqual([1_069, 134, 1]);
   });
 
+  test.each([START + 9 * MINUTE, undefined])('does not count a sleep as waiting (last start: %s)', (startedAt) => {
+    const index = new TaskIndex();
+    const finishedAt = START + 10 * MINUTE;
+    index.ended(createId(1), { outcome: 'cancelled', attempts: 2, ...(startedAt && { startedAt }), finishedAt });
+    index.learnSpec(createId(1), createSpec('a'));
+    const { points, total } = query(index);
+    expect([total.cancelled, total.waitMs, points.some(({ backlog }) => backlog > 0)]).toEqual([1, undefined, false]);
+  });
+
   test('measures the wait of a manual retry from the retry', () => {
     const index = new TaskIndex();
     const rerunAt = START + 10 * MINUTE;

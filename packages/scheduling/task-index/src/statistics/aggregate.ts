@@ -33,7 +33,8 @@ export interface Aggregate extends AggregateKey, Totals {
 export interface FinishedRun {
   readonly outcome: TaskStatus['outcome'];
   readonly dueAt: number;
-  /** The start of the first attempt. Absent if none started. */
+  readonly attempts: number;
+  /** The start of the first attempt. Absent if none started, or if the time is unknown. */
   readonly firstStartedAt: number | undefined;
   /** The start of the last attempt. */
   readonly startedAt: number | undefined;
@@ -62,7 +63,7 @@ export function getDueAt({ submittedAt, notBefore }: Pick<TaskSpec, 'submittedAt
   return Math.max(submittedAt, notBefore, rerunAt);
 }
 
-/** Returns the start of the earliest attempt that a status still lists. */
-export function getFirstStartedAt({ history, startedAt }: TaskStatus): number | undefined {
-  return history?.find((attempt) => attempt.startedAt !== undefined)?.startedAt ?? startedAt;
+/** Returns the start of the first attempt. A status omits it after many retries, and when the task was suspended. */
+export function getFirstStartedAt({ attempts, history, startedAt }: TaskStatus): number | undefined {
+  return history?.find(({ attempt }) => attempt === 1)?.startedAt ?? (attempts === 1 ? startedAt : undefined);
 }

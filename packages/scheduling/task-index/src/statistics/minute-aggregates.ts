@@ -28,8 +28,10 @@ export class MinuteAggregates {
   }
 
   /** Counts each event of a run in the minute in which it happened. */
-  addFinished(key: AggregateKey, { outcome, dueAt, firstStartedAt, startedAt, finishedAt }: FinishedRun): void {
-    const dequeuedAt = firstStartedAt ?? finishedAt;
+  addFinished(key: AggregateKey, run: FinishedRun): void {
+    const { outcome, attempts, dueAt, firstStartedAt, startedAt, finishedAt } = run;
+    // A run that started at an unknown time adds nothing to the backlog or the wait times.
+    const dequeuedAt = firstStartedAt ?? (attempts === 0 ? finishedAt : Math.min(dueAt, finishedAt));
     // A delayed task can be cancelled before it is due, and clocks can differ.
     const queuedAt = Math.min(dueAt, dequeuedAt);
     this.#ensure(key, queuedAt).due += 1;

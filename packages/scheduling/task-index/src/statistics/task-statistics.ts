@@ -56,6 +56,7 @@ export class TaskStatistics {
     const [spanMs, tookMs] = [columns.spanMs[row] as number, columns.tookMs[row] as number];
     this.aggregates.addFinished(kind, {
       outcome: state,
+      attempts: columns.attempts[row] as number,
       dueAt,
       firstStartedAt: Number.isNaN(spanMs) ? undefined : finishedAt - spanMs,
       startedAt: tookMs < 0 ? undefined : finishedAt - tookMs,

@@ -10,6 +10,8 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren;
   /** `name` is the row header. `actions` holds buttons, and its heading is visually hidden. */
   readonly is?: 'name' | 'number' | 'actions';
+  /** Hides the column where the table is too narrow for all columns. */
+  readonly isOptional?: boolean;
 }
 
 interface Props<Row> {
@@ -24,8 +26,8 @@ export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
     <table class="rows">
       <thead>
         <tr>
-          {columns.map(({ head, is }) => (
-            <th key={head} scope="col" class={is === 'number' ? is : undefined}>
+          {columns.map(({ head, is, isOptional }) => (
+            <th key={head} scope="col" class={is === 'number' ? is : undefined} data-optional={isOptional}>
               {is === 'actions' ? <span class="visually-hidden">{head}</span> : head}
             </th>
           ))}
@@ -34,13 +36,18 @@ export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
       <tbody>
         {rows.map((row) => (
           <tr key={keyOf(row)}>
-            {columns.map(({ head, cell, is }) =>
+            {columns.map(({ head, cell, is, isOptional }) =>
               is === 'name' ? (
                 <th key={head} scope="row">
                   {cell(row)}
                 </th>
               ) : (
-                <td key={head} class={is === 'number' ? is : undefined} data-name={is === 'actions' ? undefined : head}>
+                <td
+                  key={head}
+                  class={is === 'number' ? is : undefined}
+                  data-optional={isOptional}
+                  data-name={is === 'actions' ? undefined : head}
+                >
                   {is === 'actions' ? <div class="row-actions">{cell(row)}</div> : cell(row)}
                 </td>
               ),

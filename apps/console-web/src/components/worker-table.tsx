@@ -1,7 +1,7 @@
 import type { TaskGroups } from '@reeve/console/answers';
 import type { WorkerSummary } from '@reeve/sdk';
 import { useQuery } from '../data/use-query.ts';
-import { NameLinks, QueueLink, WorkerLink } from './name-links.tsx';
+import { HandlerLink, NameLinks, QueueLink, WorkerLink } from './name-links.tsx';
 import { type Column, LongRows } from './rows.tsx';
 import { Section } from './section.tsx';
 import { Empty, Time } from './text.tsx';
@@ -30,11 +30,7 @@ export function WorkerTable({ workers, running }: TableProps) {
     { head: 'Slots', cell: (worker) => <SlotUsage worker={worker} /> },
     {
       head: 'Running',
-      cell: ({ workerId }) =>
-        running
-          .filter(({ worker }) => worker === workerId)
-          .map(({ handler, command, tasks }) => `${handler ?? `$ ${command}`} × ${tasks}`)
-          .join(', ') || '–',
+      cell: ({ workerId }) => <RunningTasks groups={running.filter(({ worker }) => worker === workerId)} />,
     },
     { head: 'Queues', cell: ({ record }) => <NameLinks names={record?.queues ?? []} link={QueueLink} most={4} /> },
     { head: 'Started', is: 'number', cell: ({ record }) => record && <Time at={record.startedAt} /> },
@@ -56,6 +52,20 @@ export function WorkersSection({
     <Section title="Workers">
       {workers.length === 0 ? <Empty title={emptyText} /> : <WorkerTable workers={workers} running={running} />}
     </Section>
+  );
+}
+
+function RunningTasks({ groups }: { readonly groups: TaskGroups['groups'] }) {
+  if (groups.length === 0) return <>–</>;
+  return (
+    <ul class="names">
+      {groups.map(({ handler, command = '…', tasks }) => (
+        <li key={`${handler} ${command}`}>
+          {handler === undefined ? <span>$ {command}</span> : <HandlerLink name={handler} />}{' '}
+          <span class="count">× {tasks}</span>
+        </li>
+      ))}
+    </ul>
   );
 }
 

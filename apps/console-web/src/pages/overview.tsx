@@ -153,8 +153,18 @@ function Activity() {
 
 const COLUMNS: readonly Column<QueueSummary>[] = [
   ...QUEUE_COLUMNS,
-  { head: 'Submitted/s', is: 'number', cell: ({ submittedPerSecond }) => rateText(submittedPerSecond) },
-  { head: 'Succeeded/s', is: 'number', cell: ({ succeededPerSecond }) => rateText(succeededPerSecond) },
+  {
+    head: 'Submitted/s',
+    is: 'number',
+    isOptional: true,
+    cell: ({ submittedPerSecond }) => rateText(submittedPerSecond),
+  },
+  {
+    head: 'Succeeded/s',
+    is: 'number',
+    isOptional: true,
+    cell: ({ succeededPerSecond }) => rateText(succeededPerSecond),
+  },
   { head: 'Failed/s', is: 'number', cell: ({ failedPerSecond }) => rateText(failedPerSecond) },
   { head: 'Actions', is: 'actions', cell: (queue) => <PauseButton queue={queue} /> },
 ];

@@ -28,8 +28,10 @@ export function QueuesPage() {
   const rows = now.queues.map((queue): Row => ({ ...(totals.get(queue.queue) ?? NO_TASKS), ...queue }));
   const columns: readonly Column<Row>[] = [
     ...QUEUE_COLUMNS,
-    { head: 'Workers', is: 'number', cell: ({ workers }) => <Count of={workers} /> },
-    ...buildSummaryColumns<Row>(range, ({ queue }) => ({ queue })).filter(({ head }) => SUMMARY_HEADS.includes(head)),
+    { head: 'Workers', is: 'number', isOptional: true, cell: ({ workers }) => <Count of={workers} /> },
+    ...buildSummaryColumns<Row>(range, ({ queue }) => ({ queue }))
+      .filter(({ head }) => SUMMARY_HEADS.includes(head))
+      .map((column) => ({ ...column, isOptional: column.head !== 'Failed' })),
     {
       head: 'Actions',
       is: 'actions',

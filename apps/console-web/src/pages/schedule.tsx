@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { BackfillDialog } from '../components/backfill-dialog.tsx';
 import { Facts } from '../components/facts.tsx';
 import { clockText, countText, durationText, numberText, zone } from '../components/format.ts';
+import { JsonView } from '../components/json-view.tsx';
 import { HandlerLink, QueueLink } from '../components/name-links.tsx';
 import { PageHeader } from '../components/page-header.tsx';
 import { Pending } from '../components/pending.tsx';
@@ -10,7 +11,8 @@ import { RecentTasks } from '../components/recent-tasks.tsx';
 import { type Column, Rows } from '../components/rows.tsx';
 import { formatRule, ScheduleActions, ScheduleStatus } from '../components/schedule-parts.tsx';
 import { Section } from '../components/section.tsx';
-import { Empty, TextBlock, Time } from '../components/text.tsx';
+import { Empty, Time } from '../components/text.tsx';
+import { TextWithTasks } from '../components/text-with-tasks.tsx';
 import { useStore } from '../data/store.ts';
 import { useQuery } from '../data/use-query.ts';
 
@@ -49,8 +51,8 @@ export function SchedulePage({ name }: { readonly name: string }) {
         <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => setBackfilling(true)} />
       </PageHeader>
       {[...(reason ? [reason.message] : []), ...warnings].map((text) => (
-        <p key={text} class="message">
-          {text}
+        <p key={text} class="message notice">
+          <TextWithTasks text={text} />
         </p>
       ))}
       <ScheduleFacts schedule={schedule} />
@@ -59,7 +61,7 @@ export function SchedulePage({ name }: { readonly name: string }) {
       <SkippedRuns schedule={schedule} />
       {task.work.kind === 'handler' && task.work.payload !== undefined && task.work.payload !== null && (
         <Section title="Payload">
-          <TextBlock text={JSON.stringify(task.work.payload, null, 2)} />
+          <JsonView name="payload" value={task.work.payload} />
         </Section>
       )}
       {isBackfilling && <BackfillDialog schedule={schedule} onClose={() => setBackfilling(false)} />}

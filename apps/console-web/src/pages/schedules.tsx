@@ -47,7 +47,7 @@ function buildColumns(
       ),
     },
     { head: 'Status', cell: (schedule) => <ScheduleStatus schedule={schedule} /> },
-    { head: 'Runs', cell: formatRule },
+    { head: 'Runs', isOptional: true, cell: formatRule },
     { head: 'Next run', cell: (schedule) => <NextRun schedule={schedule} /> },
     { head: 'Last run', cell: renderLastRun },
     {
@@ -69,7 +69,7 @@ function NextRun({ schedule }: { readonly schedule: ScheduleReport }) {
     <>
       <Time at={at} />
       {cron.length > 0 && there !== clockText(at, own) && (
-        <span class="subtext">
+        <span class="subtext wrapped">
           {there} {timeZone}
         </span>
       )}

@@ -75,10 +75,15 @@ function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestD
   const working = new KeyedLimiter('requests for one API key', REQUESTS_AT_ONCE);
   const waiting = new ConcurrencyLimiter('long polls', WAITING_AT_ONCE);
   for (const route of ROUTES) addRoute(app, route, { ...options, working, waiting, drain });
+  // Generating the document takes longer than any other request.
+  let apiDocument: object | undefined;
   app.get(
     '/api/v1/openapi.json',
     { onRequest: async (request) => void (await options.guard.admit(request, 'read', Date.now())) },
-    () => openApi(),
+    () => {
+      apiDocument ??= openApi();
+      return apiDocument;
+    },
   );
   app.get('/healthz', async (_request, reply) => {
     const { away } = await options.state.caches.membership.get().catch(() => ({ away: true }));

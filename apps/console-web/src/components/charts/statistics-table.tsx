@@ -28,7 +28,7 @@ export function buildSummaryColumns<Row extends StatisticsSummary>(
     { head: 'Failed', is: 'number', cell: renderFailed },
     { head: 'Failure rate', is: 'number', cell: formatFailureRate },
     { head: 'Wait p95', is: 'number', cell: ({ waitMs }) => formatValue(waitMs?.p95 ?? null, 'ms') },
-    { head: 'Run p50', is: 'number', cell: ({ runMs }) => formatValue(runMs?.p50 ?? null, 'ms') },
+    { head: 'Run p50', is: 'number', isOptional: true, cell: ({ runMs }) => formatValue(runMs?.p50 ?? null, 'ms') },
     { head: 'Run p95', is: 'number', cell: ({ runMs }) => formatValue(runMs?.p95 ?? null, 'ms') },
   ];
 }

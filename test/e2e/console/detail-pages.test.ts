@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { TaskPage } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { atTestEnd } from '@reeve/testkit';
+import { atTestEnd, eventually } from '@reeve/testkit';
 import type { Page } from 'playwright-core';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
@@ -30,6 +30,12 @@ async function open(path: string): Promise<void> {
 
 async function press(name: string): Promise<void> {
   await page.getByRole('button', { name, exact: true }).press('Enter');
+}
+
+/** Presses a dialog's button, and waits until the page takes input again. */
+async function confirm(name: string): Promise<void> {
+  await press(name);
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
 }
 
 async function readOpenedTask() {
@@ -108,14 +114,14 @@ async function readOpenedTask() {
     await open('/queues/default');
     await press(`Set weight: ${HOSTILE}`);
     await page.getByRole('spinbutton').fill('2.5');
-    await press('Save');
+    await confirm('Save');
     await page.getByRole('cell', { name: '2.5', exact: true }).waitFor();
     await press('Set rate: queue default');
     await page.getByLabel(/^Rate, such as/).fill('fast');
     await press('Save');
     await page.getByRole('alert').getByText('fast').waitFor();
     await page.getByLabel(/^Rate, such as/).fill('120/m');
-    await press('Save');
+    await confirm('Save');
     await page.getByText('120/m, burst 2').waitFor();
     await press('Undo');
     await page.getByText('120/m, burst 2').waitFor({ state: 'detached' });
@@ -130,11 +136,10 @@ async function readOpenedTask() {
     await page.getByLabel(/^Name/).fill('api:acme');
     await page.getByLabel(/^Rate, such as/).fill('5/s');
     await page.getByText('reeve keys set api:acme --rate 5/s').waitFor();
-    await press('Save');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await confirm('Save');
     await press('Set rate: key api:acme');
     await page.getByLabel(/^Rate, such as/).fill('');
-    await press('Save');
+    await confirm('Save');
     await page.getByText('Rate limit for key api:acme removed.').waitFor();
     expect(await it.ask('/rates')).toMatchObject({ rates: [{ name: 'idle' }] });
   });
@@ -144,8 +149,7 @@ async function readOpenedTask() {
     await press('Scale…');
     await page.getByRole('spinbutton', { name: 'Workers' }).fill('3');
     await page.getByText('reeve fleet scale images 3').waitFor();
-    await press('Scale');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await confirm('Scale');
     await press('Roll back to revision 1');
     await press('Roll back');
     await page.getByText('Revision 4').waitFor();
@@ -168,7 +172,9 @@ async function readOpenedTask() {
       "((form) => { form.requestSubmit(); form.requestSubmit(); })(document.querySelector('main form'))",
     );
     expect(await readOpenedTask()).toMatchObject({ spec: { timeoutMs: 90_000 }, status: { result: { first: true } } });
-    expect((await it.ask<TaskPage>('/tasks?tag.via=form')).tasks).toHaveLength(1);
+    const countSubmitted = async () => (await it.ask<TaskPage>('/tasks?tag.via=form')).tasks.length;
+    await eventually(async () => (await countSubmitted()) > 0, { what: 'the task is indexed' });
+    expect(await countSubmitted()).toBe(1);
   });
 
   test('submit a workflow with its input', async () => {

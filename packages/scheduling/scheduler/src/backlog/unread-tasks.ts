@@ -7,7 +7,7 @@ export type ReadPace = 'full' | 'background';
 /** From this many unread new tasks on, reading lags behind submissions. */
 const LAG_MIN = 10_000;
 /** The number of latest arrivals that may be read out of order while reading lags. */
-const LATEST_MAX = 2_000;
+const LATEST_MAX = 500;
 
 /**
  * The waiting tasks whose spec or retry record must be read. New submissions and retries do not queue behind the tasks
@@ -60,6 +60,8 @@ export class UnreadTasks {
   #takeFresh(countMax: number): readonly PendingTask[] {
     this.#end = this.#end === 'oldest' && this.#latest.length > 0 ? 'latest' : 'oldest';
     const latest = this.#end === 'latest' ? this.#takeFrom(this.#latest, countMax) : [];
+    // The rest is read in its turn. The tasks of both ends thus reach their ready queues in order, which is cheapest.
+    if (this.#end === 'latest') this.#latest = [];
     return latest.length > 0 ? latest.toReversed() : this.#takeFrom(this.#fresh, countMax);
   }
 

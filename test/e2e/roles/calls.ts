@@ -62,7 +62,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'weights.list': ['vswmo', ({ session }) => session.weights.list()],
   'weights.shares': ['vswmo', ({ session }) => session.weights.shares()],
   'weights.set': ['o', ({ session }) => session.weights.set('acme', 3)],
-  'weights.remove': ['o', ({ session }) => session.weights.remove('acme')],
+  'weights.remove': ['o', ({ session }) => session.weights.remove('globex')],
   'schedules.put': ['o', ({ session, role }) => session.schedules.put(`of-${role}`, HOURLY)],
   'schedules.names': ['vswmo', ({ session }) => session.schedules.names()],
   'schedules.list': ['vswmo', ({ session }) => session.schedules.list()],

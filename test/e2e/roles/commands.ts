@@ -42,6 +42,7 @@ export const PREPARATIONS: readonly string[] = [
   'queues pause nobody',
   'handlers pause nothing',
   'weights set acme 2',
+  'weights set globex 2',
   'fleet apply {files}/fleet.yaml --no-wait',
   'hosts drain somewhere',
   'namespaces create spare',

@@ -6,6 +6,9 @@ import type { KeySweeper } from './key-sweeper.ts';
 const SWEEP_TASKS_MAX = 500;
 /** Above this multiple of the retention limit, deletion takes priority over scheduling. */
 const SURPLUS_FACTOR = 2;
+/** Tasks wait for history until this multiple of the retention is used. */
+const UNARCHIVED_FACTOR = 2;
+const GAP_WARNING_INTERVAL_MS = 60_000;
 /** The sample for measuring newly finished tasks: this many, or one in fifty if that is more. */
 const MEASURED_MIN = 200;
 const MEASURED_PART = 1 / 50;
@@ -19,10 +22,13 @@ export interface JanitorOptions {
   readonly keys: KeySweeper;
 }
 
-/** Deletes finished tasks past their retention, and the folders of departed workers. */
+/** Deletes finished tasks past their retention once history has archived them, and the folders of departed workers. */
 export class Janitor {
   readonly #options: JanitorOptions;
   #isBusy = false;
+  /** The history cursor that held back the oldest tasks. They are not read again until it moves. */
+  #heldAt: number | undefined;
+  #warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: JanitorOptions) {
     this.#options = options;
@@ -62,22 +68,59 @@ export class Janitor {
     }
   }
 
-  /** Returns the number of tasks examined. */
+  /** Returns the number of tasks examined, without those that wait for history. */
   async #deleteBatch(): Promise<number> {
-    const { state, store, clock, retention } = this.#options;
-    const tasks = state.finishedTasks.take(clock.now(), retention, SWEEP_TASKS_MAX);
+    const { store, retention } = this.#options;
+    let examined = 0;
+    if (this.#heldAt === undefined || this.#heldAt !== (await store.readArchivedZxid())) {
+      this.#heldAt = undefined;
+      examined += await this.#sweep(retention, 'hold');
+    }
+    // A database outage must not exhaust the coordinators' memory.
+    if (this.#heldAt !== undefined) examined += await this.#sweep(toHardLimits(retention), 'delete');
+    return examined;
+  }
+
+  async #sweep(limits: Retention, unarchived: 'hold' | 'delete'): Promise<number> {
+    const { state, store, clock } = this.#options;
+    const tasks = state.finishedTasks.take(clock.now(), limits, SWEEP_TASKS_MAX);
     if (tasks.length === 0) return 0;
     // Without the lock, a task could be retried, finish again, and be deleted for the age of its earlier status.
     const taskIds = tasks.map(({ view }) => view.taskId);
     state.lock(taskIds);
-    const statuses = await store.readStatuses(taskIds);
-    const overdue = tasks.filter((task, i) => {
+    const [statuses, archivedZxid] = await Promise.all([store.readStatuses(taskIds), store.readArchivedZxid()]);
+    const overdue: TaskView[] = [];
+    const gapTimes: number[] = [];
+    let held = 0;
+    for (const [i, task] of tasks.entries()) {
       const status = statuses[i];
-      return status !== undefined && state.finishedTasks.settle(task, status) === 'delete';
-    });
-    await this.#delete(overdue.map(({ view }) => view));
+      if (status === undefined || state.finishedTasks.settle(task, status) === 'keep') continue;
+      const isUnarchived = archivedZxid !== undefined && status.kind === 'found' && status.czxid > archivedZxid;
+      if (isUnarchived && unarchived === 'hold') {
+        state.finishedTasks.putBack(task);
+        this.#heldAt = archivedZxid;
+        held += 1;
+        continue;
+      }
+      if (isUnarchived) gapTimes.push(status.value.finishedAt);
+      overdue.push(task.view);
+    }
+    await this.#recordGap(gapTimes);
+    await this.#delete(overdue);
     state.unlock(taskIds);
-    return tasks.length;
+    return tasks.length - held;
+  }
+
+  /** Runs before the deletion, so that a crash reports a gap twice rather than never. */
+  async #recordGap(finishTimes: readonly number[]): Promise<void> {
+    if (finishTimes.length === 0) return;
+    const { store, clock, logger } = this.#options;
+    const runs = { from: Math.min(...finishTimes), to: Math.max(...finishTimes), count: finishTimes.length };
+    const gap = { reason: 'retention', ...runs, at: clock.now() } as const;
+    await store.recordGap(gap);
+    if (gap.at - this.#warnedAt < GAP_WARNING_INTERVAL_MS) return;
+    this.#warnedAt = gap.at;
+    logger.warn({ event: 'history_gap', ...gap }, 'history is too far behind; deleting tasks that are not archived');
   }
 
   /** Waiting tasks take priority, unless retention is far exceeded. */
@@ -93,4 +136,14 @@ export class Janitor {
     await store.sweep(overdue);
     logger.debug({ count: overdue.length, epoch: store.epoch }, 'finished tasks deleted');
   }
+}
+
+/** Returns the limits above which tasks are deleted even if they are not archived. */
+function toHardLimits(retention: Retention): Retention {
+  return {
+    retainFinishedMs: retention.retainFinishedMs * UNARCHIVED_FACTOR,
+    retainFinishedMax: retention.retainFinishedMax * UNARCHIVED_FACTOR,
+    retainFinishedBytes: retention.retainFinishedBytes * UNARCHIVED_FACTOR,
+    retainFailedMs: retention.retainFailedMs * UNARCHIVED_FACTOR,
+  };
 }

@@ -1,6 +1,7 @@
 import { chunk, codeOf, ignoreCodes } from '@reeve/base';
-import type { Coordination, RequestOptions, Znode } from '@reeve/client';
+import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import {
+  addGap,
   decodeHistoryRecord,
   encodeHistoryRecord,
   type HistoryErasure,
@@ -61,8 +62,8 @@ export class HistoryStore {
   }
 
   /**
-   * Requests an erasure, which survives an outage of history. Call it after deleting the tasks from the tree, or after
-   * marking the namespace as `deleting`, so that they are not archived again. Requires the operator role.
+   * Requests an erasure, which survives an outage of history. Call it after deleting the tasks from the tree, or all tasks
+   * of the namespace, so that they are not archived again. Requires the operator role.
    */
   async requestErasure(erasure: HistoryErasure, options?: RequestOptions): Promise<ErasureResult> {
     const { erasures } = this.#layout;
@@ -104,4 +105,24 @@ export class HistoryStore {
 export function toArchivedZxid({ data, stat }: Znode): number {
   const cursor = decodeHistoryRecord('cursor', data);
   return cursor?.origin === stat.czxid && cursor.zxid < stat.mzxid ? cursor.zxid : 0;
+}
+
+export interface GapWrite {
+  /** The root of the namespace. */
+  readonly root: string;
+  readonly gap: HistoryGap;
+  /** Applies a fenced write. Resolves to true unless the znode has changed since it was read. */
+  readonly write: (part: TransactionPart) => Promise<boolean | undefined>;
+}
+
+/** Adds a gap to a namespace's list. Only the primary and the archiver write it, so a conflict means progress. */
+export async function appendGap(client: Coordination, { root, gap, write }: GapWrite): Promise<void> {
+  const path = new HistoryLayout(root).gaps;
+  for (;;) {
+    const znode = await client.getData(path).catch(ignoreCodes('no_node'));
+    // History has been disabled.
+    if (znode === undefined) return;
+    const data = encodeHistoryRecord({ gaps: addGap(decodeHistoryRecord('gaps', znode.data)?.gaps ?? [], gap) });
+    if (await write({ op: 'setData', path, data, version: znode.stat.version })) return;
+  }
 }

@@ -15,6 +15,8 @@ import {
   encodeCancellation,
   encodePrimary,
   encodeStatus,
+  type HistoryGap,
+  HistoryLayout,
   type Layout,
   type PrimaryRecord,
   type RecordResult,
@@ -26,6 +28,7 @@ import {
   type WorkerRecord,
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
+import { appendGap, toArchivedZxid } from './history-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
@@ -240,6 +243,21 @@ export class PrimaryStore {
       return [...(journals.get(view.taskId) ?? []), ...paths.map((path) => ({ op: 'delete' as const, path }))];
     };
     return this.write({ items: views, toParts }, options);
+  }
+
+  /** Returns the zxid up to which statuses are archived, or undefined if the namespace has no history. */
+  async readArchivedZxid(): Promise<number | undefined> {
+    const [cursor] = await readAll(this.#client, [new HistoryLayout(this.#layout.root).cursor]);
+    return cursor !== undefined && 'data' in cursor ? toArchivedZxid(cursor) : undefined;
+  }
+
+  /** Records runs that are about to be deleted without being archived. */
+  recordGap(gap: HistoryGap): Promise<void> {
+    const write = async (part: TransactionPart) => {
+      const [refusal] = await this.write({ items: [part], toParts: (item) => [item] });
+      return refusal?.code !== 'bad_version';
+    };
+    return appendGap(this.#client, { root: this.#layout.root, gap, write });
   }
 
   /** Deletes the folders of dead workers, unless they are not empty. */

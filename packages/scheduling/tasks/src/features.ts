@@ -5,7 +5,15 @@ import { hasWaitSteps, parseFanOutKind } from './workflow-handler.ts';
 export type Feature = 'deadlines' | 'durable' | 'fairness' | 'history' | 'rates' | 'resources' | 'shards';
 
 /** The features that a master of this release supports. */
-export const MASTER_FEATURES: readonly Feature[] = ['deadlines', 'durable', 'fairness', 'rates', 'resources', 'shards'];
+export const MASTER_FEATURES: readonly Feature[] = [
+  'deadlines',
+  'durable',
+  'fairness',
+  'history',
+  'rates',
+  'resources',
+  'shards',
+];
 
 /** The features that a worker of this release supports. */
 export const WORKER_FEATURES: readonly Feature[] = ['durable', 'shards'];

@@ -37,6 +37,8 @@ export interface HistoryServerRecord {
   readonly pid: number;
   readonly startedAt: number;
   readonly database: 'sqlite' | 'postgres';
+  /** Equal for processes that share a database. */
+  readonly databaseId?: string | undefined;
 }
 
 /** The archiver's progress in one namespace. */
@@ -51,8 +53,11 @@ export interface HistoryCursor {
 
 /** Finished runs that may be missing from history. Times are milliseconds since the epoch. */
 export interface HistoryGap {
-  /** `retention`: the primary deleted them before they were archived. `retried`: a manual retry replaced them first. */
-  readonly reason: 'retention' | 'retried';
+  /**
+   * `retention`: the primary deleted them before they were archived. `retried`: a manual retry replaced them first.
+   * `unreadable`: the archiver cannot decode their records.
+   */
+  readonly reason: 'retention' | 'retried' | 'unreadable';
   /** The runs finished between `from` and `to`, inclusive. */
   readonly from: number;
   readonly to: number;
@@ -95,7 +100,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
   const [text, number] = [z.string(), z.number()];
   const database = z.enum(['sqlite', 'postgres']);
   const gap = z.object({
-    reason: z.enum(['retention', 'retried']),
+    reason: z.enum(['retention', 'retried', 'unreadable']),
     from: number,
     to: number,
     count: number,
@@ -103,7 +108,14 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
   });
   const taskIds = z.array(z.custom<TaskId>((value) => typeof value === 'string'));
   return {
-    server: z.object({ address: text, host: text, pid: number, startedAt: number, database }),
+    server: z.object({
+      address: text,
+      host: text,
+      pid: number,
+      startedAt: number,
+      database,
+      databaseId: text.optional(),
+    }),
     cursor: z.object({ zxid: number, origin: number, problem: text.optional() }),
     gaps: z.object({ gaps: z.array(gap) }),
     erasure: z.union([z.object({ taskIds }), z.object({ namespace: text })]),

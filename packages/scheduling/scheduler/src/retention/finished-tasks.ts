@@ -72,9 +72,12 @@ export class FinishedTasks {
 
   /** Subjects the children of a finished or deleted task to normal retention. */
   release({ taskId }: TaskView): void {
-    for (const task of this.#children.take(taskId)) {
-      (task.outcome === 'failed' ? this.#failures : this.#latest).push(task);
-    }
+    for (const task of this.#children.take(taskId)) this.putBack(task);
+  }
+
+  /** Returns a task to its list, such as a candidate that must not be deleted yet. */
+  putBack(task: RetainedTask): void {
+    (task.outcome === 'failed' ? this.#failures : this.#latest).push(task);
   }
 
   /** Returns the number of tasks deleted since the last call. */

@@ -96,6 +96,12 @@ importers:
       node-forge:
         specifier: 1.4.3
         version: 1.4.3
+      node-sqlite3-wasm:
+        specifier: 0.8.62
+        version: 0.8.62
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
       picocolors:
         specifier: 1.1.1
         version: 1.1.1
@@ -216,6 +222,9 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../../packages/scheduling/fleets
+      '@reeve/history':
+        specifier: workspace:*
+        version: link:../history
       '@reeve/master':
         specifier: workspace:*
         version: link:../master
@@ -386,6 +395,52 @@ importers:
       pino:
         specifier: 10.4.0
         version: 10.4.0
+
+  apps/history:
+    dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/access
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../packages/foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../packages/coordination/client
+      '@reeve/journal':
+        specifier: workspace:*
+        version: link:../../packages/coordination/journal
+      '@reeve/recipes':
+        specifier: workspace:*
+        version: link:../../packages/coordination/recipes
+      '@reeve/task-index':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-index
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
+      node-sqlite3-wasm:
+        specifier: 0.8.62
+        version: 0.8.62
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
+      prom-client:
+        specifier: 15.1.3
+        version: 15.1.3
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testing/testkit
+      '@types/pg':
+        specifier: 8.23.1
+        version: 8.23.1
 
   apps/library:
     dependencies:
@@ -892,6 +947,9 @@ importers:
       '@reeve/discovery':
         specifier: workspace:*
         version: link:../packages/coordination/discovery
+      '@reeve/history':
+        specifier: workspace:*
+        version: link:../apps/history
       '@reeve/library':
         specifier: workspace:*
         version: link:../apps/library
@@ -3151,6 +3209,9 @@ packages:
   node-releases@2.0.65:
     resolution: {integrity: sha512-PfvofsGQ+MiOQIPkX9fU8ELUWmy5zL74CdQaph/ismKszfFkfwXaw0cGiwbwym2hT9k5+mdyl8O5WQ1MD8EHmA==}
     engines: {node: '>=18'}
+
+  node-sqlite3-wasm@0.8.62:
+    resolution: {integrity: sha512-oAJjfAnllhH55zDrT/wtjG+iX/zAROWwAQWlNSYPWbBYVmzLM6cvhG9A2cyIQ66PqjSZKTfl7h7VejERfoXQSg==}
 
   normalize-path@3.0.0:
     resolution: {integrity: sha512-6eZs5Ls3WtCisHWp9S2GUy8dqkpGi4BVSz3GaqiE6ezub0512ESztXUwUB6C6IKbQkY2Pnb/mD4WYojCRwcwLA==}
@@ -5842,6 +5903,8 @@ snapshots:
   node-int64@0.4.0: {}
 
   node-releases@2.0.65: {}
+
+  node-sqlite3-wasm@0.8.62: {}
 
   normalize-path@3.0.0: {}
 

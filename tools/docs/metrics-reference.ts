@@ -38,6 +38,11 @@ for a worker, \`delayed\` when it waits for its time, and \`held\` or \`limited\
 console reports attempts for HTTP workers. Start delays are accurate only if the submitter's and worker's clocks agree.`,
   },
   { title: 'Console', source: /^apps\/console\//, introduction: '' },
+  {
+    title: 'History',
+    source: /^apps\/history\//,
+    introduction: 'Only the elected archiver reports the metrics of namespaces.',
+  },
 ] as const;
 
 const INTRODUCTION = `[Monitoring](../operations/monitoring.md) explains how to scrape these metrics. Servers also export prom-client's

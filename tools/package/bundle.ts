@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
-import { type BuildOptions, build, type Metafile } from 'esbuild';
+import { cpSync, readFileSync } from 'node:fs';
+import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { LIBRARY, OUT, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
 import { PackageError } from './package-error.ts';
 import { PROJECT } from './project.ts';
@@ -13,6 +13,17 @@ const REQUIRE =
 
 /** The CommonJS replacement for `import.meta.url`. */
 const MODULE_URL = "const $moduleUrl = require('node:url').pathToFileURL(__filename).href;";
+
+/** SQLite's loader reads its WebAssembly file from `__dirname`, which an ES module lacks. The file goes beside its chunk. */
+const SQLITE_WASM: Plugin = {
+  name: 'sqlite-wasm',
+  setup({ onLoad }) {
+    onLoad({ filter: /node-sqlite3-wasm\.js$/ }, ({ path }) => {
+      cpSync(path.replace(/\.js$/, '.wasm'), `${OUT}/chunks/node-sqlite3-wasm.wasm`);
+      return { contents: readFileSync(path, 'utf8').replaceAll('__dirname', '$chunkDirectory') };
+    });
+  },
+};
 
 /** Writes the JavaScript bundles and returns their metafiles. */
 export async function bundle(): Promise<readonly Metafile[]> {
@@ -35,6 +46,8 @@ export async function bundle(): Promise<readonly Metafile[]> {
       ...modules,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
+      plugins: [SQLITE_WASM],
+      define: { $chunkDirectory: 'import.meta.dirname' },
       chunkNames: 'chunks/[name]-[hash]',
     }),
     build({ ...modules, entryPoints: { ...RUNNERS } }),

@@ -29,6 +29,7 @@ export const groups: readonly Group[] = [
       { names: ['agent'], load: async () => (await import('./commands/fleets/agent-command.ts')).addAgent },
       { names: ['init'], load: async () => (await import('./commands/coordinator/init-command.ts')).addInit },
       { names: ['console'], load: async () => (await import('./commands/cluster/console-command.ts')).addConsole },
+      { names: ['history'], load: async () => (await import('./commands/cluster/history-command.ts')).addHistory },
       { names: ['migrate'], load: async () => (await import('./commands/coordinator/migrate-command.ts')).addMigrate },
     ],
   },

@@ -17,16 +17,16 @@ export function clientTls(files: TlsFiles | undefined): { readonly tls?: ClientT
   const { ca, cert, key, servername } = files;
   return {
     tls: {
-      ...(ca === undefined ? {} : { ca: pem('--tls-ca', ca) }),
-      ...(cert === undefined ? {} : { cert: pem('--tls-cert', cert) }),
-      ...(key === undefined ? {} : { key: pem('--tls-key', key) }),
+      ...(ca === undefined ? {} : { ca: readPem('--tls-ca', ca) }),
+      ...(cert === undefined ? {} : { cert: readPem('--tls-cert', cert) }),
+      ...(key === undefined ? {} : { key: readPem('--tls-key', key) }),
       ...(servername === undefined ? {} : { servername }),
     },
   };
 }
 
 /** A PEM file can contain comments in any encoding around its blocks. */
-function pem(option: string, file: string): Buffer {
+export function readPem(option: string, file: string): Buffer {
   try {
     return Buffer.from(decodeText(contentsSync(file), { source: file, otherwise: 'Latin-1' }));
   } catch (error) {

@@ -1,0 +1,188 @@
+import { resolve } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
+import { decodeText, messageOf } from '@reeve/base';
+import type { DatabaseOptions } from '@reeve/history';
+import type { Command } from 'commander';
+import { ensureChroot } from '../../chroot.ts';
+import { usageError } from '../../cli-error.ts';
+import type { Context } from '../../context.ts';
+import type { ExitCode } from '../../exit-codes.ts';
+import { contentsSync } from '../../input/contents.ts';
+import { duration, sessionDuration } from '../../input/duration.ts';
+import { memoryWithin } from '../../input/memory.ts';
+import { port } from '../../input/numbers.ts';
+import { clientTls, readPem } from '../../input/tls-files.ts';
+import { createLogger } from '../../logger.ts';
+import { interruptible } from '../../processes/interruptible.ts';
+import { serve } from '../../processes/serve.ts';
+import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+
+interface RawHistory {
+  readonly dataDir?: string;
+  readonly database?: string;
+  readonly databaseFile?: string;
+  readonly host: string;
+  readonly port: number;
+  readonly advertise?: string;
+  readonly certFile?: string;
+  readonly keyFile?: string;
+  readonly plain?: true;
+  readonly retain?: number;
+  readonly retainSize?: number;
+  readonly minFree?: number;
+  readonly sessionTimeout?: number;
+}
+
+const PORT = 7181;
+const DATA_DIR = '.reeve/history';
+const VARIABLE = 'REEVE_HISTORY_DATABASE';
+const MEBIBYTE = 1024 * 1024;
+const SIZE_MAX = 1024 ** 3;
+const STOP_MS_MAX = 10_000;
+/** By default V8 lets the heap grow to four times its live size. */
+const HEAP_GROWTH = '--heap-growing-percent=30';
+const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
+const ALL_INTERFACES = ['*', '0.0.0.0', '::'];
+
+/** `reeve history`: the process, and the commands that manage it. */
+export function addHistory(program: Command, act: Act): void {
+  const command = program
+    .command('history')
+    .summary('Archive finished tasks to SQLite or PostgreSQL')
+    .description('Archive the finished tasks and logs of all namespaces to a database, and answer queries about them.')
+    .option('--data-dir <directory>', `Directory of the SQLite database (default: ${DATA_DIR})`)
+    .option('--database <url>', `PostgreSQL URL, instead of SQLite (env: ${VARIABLE})`)
+    .option('--database-file <file>', 'File that holds the PostgreSQL URL')
+    .option('--host <address>', 'Address to listen on; "*" for all interfaces', '127.0.0.1')
+    .option('--port <port>', 'Port for queries, /healthz and /metrics; 0 picks a free one', port, PORT)
+    .option(
+      '--advertise <host>',
+      'Host name or address that clients connect to (default: --host, or the local address)',
+    )
+    .option('--cert-file <file>', 'Certificate for serving TLS, in PEM format')
+    .option('--key-file <file>', 'Private key of --cert-file')
+    .option('--plain', 'Allow remote access without TLS; tokens and tasks are sent unencrypted')
+    .option('--retain <duration>', 'Retention period of archived tasks (default: 30d)', duration)
+    .option(
+      '--retain-size <amount>',
+      'Maximum size of the database (default: 10G)',
+      memoryWithin({ min: 1, max: SIZE_MAX }),
+    )
+    .option(
+      '--min-free <amount>',
+      'Free disk space below which SQLite stops archiving (default: 1G)',
+      memoryWithin({ min: 0, max: SIZE_MAX }),
+    )
+    .option(
+      '--session-timeout <duration>',
+      'Heartbeat timeout before a standby takes over (default: 10s)',
+      sessionDuration,
+    );
+  withSettings(command)
+    .addHelpText(
+      'after',
+      examples(
+        'reeve history --data-dir /var/lib/reeve-history',
+        'reeve history --database postgres://db/reeve',
+        'reeve history status',
+      ),
+    )
+    .action((raw: RawHistory, self: Command) => act(self, (context) => serveHistory(context, raw)));
+  withSettings(command.command('status').description('Show the size, lag and gaps of task history')).action(
+    (_: unknown, self: Command) =>
+      act(self, async (context) => (await import('./history-status.ts')).showHistoryStatus(context)),
+  );
+  withSettings(
+    command
+      .command('disable')
+      .summary('Stop using task history')
+      .description(
+        'Stop using task history in all namespaces, so that retention does not wait for it. Keeps the database.',
+      ),
+  ).action((_: unknown, self: Command) =>
+    act(self, async (context) => (await import('./history-disable.ts')).disableHistory(context)),
+  );
+}
+
+async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode> {
+  const { connect, place, auth, tls, logLevel } = context.settings;
+  const [database, certificate] = [chooseDatabase(raw), readCertificate(raw)];
+  if (raw.retain === 0) throw usageError('--retain must be longer than 0', 'Example: --retain 90d.');
+  await ensureChroot(context);
+  setFlagsFromString(HEAP_GROWTH);
+  const { runHistory } = await import('@reeve/history');
+  const logger = await createLogger({ name: 'history', level: logLevel });
+  const options = {
+    connect,
+    root: place.root,
+    auth,
+    ...clientTls(tls),
+    database,
+    certificate,
+    host: raw.host,
+    port: raw.port,
+    retainMs: raw.retain,
+    retainBytes: toBytes(raw.retainSize),
+    sessionTimeoutMs: raw.sessionTimeout,
+    logger,
+  };
+  const start = async () => runHistory({ ...options, advertise: await chooseAdvertisedHost(raw, connect) });
+  const running = await interruptible(withConnectionDiagnosis(context.settings, start), context.stop);
+  const facts = { address: running.address, port: running.port, database: database.kind, connect, pid: process.pid };
+  const store = database.kind === 'sqlite' ? `SQLite in ${database.directory}` : 'PostgreSQL';
+  const message = `History started at ${running.address} with ${store}, connected to ${connect}`;
+  return serve(context, { facts, message, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
+}
+
+function toBytes(mebibytes: number | undefined): number | undefined {
+  return mebibytes === undefined ? undefined : mebibytes * MEBIBYTE;
+}
+
+/** An option takes precedence over the environment. No message quotes the URL, which may hold a password. */
+function chooseDatabase({ dataDir, database, databaseFile, minFree }: RawHistory): DatabaseOptions {
+  if ([dataDir, database, databaseFile].filter((value) => value !== undefined).length > 1) {
+    throw usageError('Only one of --data-dir, --database and --database-file can be used');
+  }
+  const inherited = dataDir === undefined ? process.env[VARIABLE]?.trim() || undefined : undefined;
+  const url = (databaseFile === undefined ? (database ?? inherited) : readUrlFile(databaseFile))?.trim();
+  if (url === undefined) {
+    if (dataDir === '') throw usageError('--data-dir is empty', 'Example: --data-dir /var/lib/reeve-history.');
+    return { kind: 'sqlite', directory: resolve(dataDir ?? DATA_DIR), freeBytesMin: toBytes(minFree) };
+  }
+  if (!/^postgres(ql)?:\/\/[^\r\n]*$/.test(url)) {
+    const source = databaseFile ?? (database === undefined ? VARIABLE : '--database');
+    const advice = 'Example: postgres://reeve:PASSWORD@db.example.com/reeve. For SQLite, use --data-dir.';
+    throw usageError(`${source} does not hold a PostgreSQL URL`, advice);
+  }
+  if (minFree !== undefined) throw usageError('--min-free applies only to SQLite', 'Remove the option.');
+  return { kind: 'postgres', url };
+}
+
+function readUrlFile(file: string): string {
+  try {
+    return decodeText(contentsSync(file), { source: file });
+  } catch (error) {
+    throw usageError(`Cannot read --database-file ${file}: ${messageOf(error)}`);
+  }
+}
+
+function readCertificate({ certFile, keyFile, host, plain }: RawHistory) {
+  if (certFile !== undefined && keyFile !== undefined) {
+    if (plain === true) throw usageError('--plain cannot be used with --cert-file');
+    return { cert: readPem('--cert-file', certFile), key: readPem('--key-file', keyFile) };
+  }
+  if (certFile !== undefined || keyFile !== undefined) throw usageError('TLS requires both --cert-file and --key-file');
+  if (LOOPBACK.test(host) || plain === true) return undefined;
+  const advice = 'Pass --cert-file and --key-file, or pass --plain on a trusted network.';
+  throw usageError(`Refusing to listen on ${host} without TLS: tokens and tasks would be sent unencrypted`, advice);
+}
+
+async function chooseAdvertisedHost({ advertise, host }: RawHistory, connect: string): Promise<string> {
+  if (advertise !== undefined && !/^([\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i.test(advertise)) {
+    throw usageError('--advertise takes a host name or address without a port', 'Example: history-1.example.com.');
+  }
+  if (advertise !== undefined || !ALL_INTERFACES.includes(host)) return advertise ?? host;
+  return (await import('@reeve/agent/local-address')).localAddress(connect);
+}

@@ -1,0 +1,20 @@
+import { HistoryStore, NamespaceStore } from '@reeve/task-store';
+import { namespaceRoot } from '@reeve/tasks';
+import { CliError } from '../../cli-error.ts';
+import { type Context, withClient, withoutNamespace } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+
+export async function disableHistory(context: Context): Promise<ExitCode> {
+  const { root } = context.settings.place;
+  const namespaces = await withClient(withoutNamespace(context), async (client) => {
+    const names = await new NamespaceStore(client, root).names();
+    for (const namespace of names) {
+      if ((await new HistoryStore(client, namespaceRoot({ root, namespace })).disable()) === 'disabled') continue;
+      const advice = 'Stop every history process first. "reeve history status" lists them.';
+      throw new CliError({ code: 'refused', exitCode: EXIT_CODES.refused, advice }, 'A history process is running');
+    }
+    return names;
+  });
+  await context.output.show({ namespaces }, () => 'Task history is disabled. Its database is unchanged.');
+  return EXIT_CODES.ok;
+}

@@ -1,0 +1,98 @@
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { json } from 'node:stream/consumers';
+import { messageOf } from '@reeve/base';
+import { timeoutSignal } from '@reeve/base/timers';
+import type { HistoryFailure, HistoryStatus } from '@reeve/task-index';
+import { type HistoryState, HistoryStore } from '@reeve/task-store';
+import type { HistoryGap, HistoryServerRecord } from '@reeve/tasks';
+import { CliError } from '../../cli-error.ts';
+import { type Context, withClient } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { readPem } from '../../input/tls-files.ts';
+import { type Detail, renderDetails } from '../../output/details.ts';
+import { count, formatBytes, formatTime, withThousands } from '../../output/format.ts';
+
+const ANSWER_MS_MAX = 6_000;
+
+const GAP_REASONS: Readonly<Record<HistoryGap['reason'], string>> = {
+  retention: 'deleted before they were archived',
+  retried: 'retried before they were archived',
+  unreadable: 'with records that history cannot read',
+};
+
+type ServerReport = HistoryServerRecord & { readonly status?: HistoryStatus; readonly error?: string };
+
+/** Exits with 1 unless an archiver is running and can write. */
+export async function showHistoryStatus(context: Context): Promise<ExitCode> {
+  const { settings, output } = context;
+  const state = await withClient(context, (client) => new HistoryStore(client, settings.root).read());
+  if (state === undefined) {
+    const advice = 'Start it with "reeve history".';
+    throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound, advice }, 'Task history is not enabled');
+  }
+  const servers = await Promise.all(state.servers.map((server) => queryServer(context, server, state)));
+  context.stop.throwIfAborted();
+  const archiver = servers.find(({ status }) => status?.role === 'archiver')?.status;
+  const { role: _, ...figures } = archiver ?? servers.find(({ status }) => status)?.status ?? { role: undefined };
+  const absence = servers.length === 0 ? 'No history process is running.' : 'No archiver answers.';
+  const problem = (servers.length > 0 ? state.problem : undefined) ?? (archiver === undefined ? absence : undefined);
+  const report = { namespace: settings.place.namespace, healthy: problem === undefined, problem, ...figures };
+  const now = Date.now();
+  await output.show({ ...report, servers, gaps: state.gaps }, () =>
+    renderDetails(
+      [
+        ['Status', problem ?? 'Archiving'],
+        ['Processes', servers.map(describeServer).join('\n') || 'none'],
+        ...('runs' in figures ? describeFigures(figures, now) : []),
+        ['Gaps', state.gaps.map((gap) => describeGap(gap, now)).join('\n') || 'none'],
+      ],
+      output,
+    ),
+  );
+  return problem === undefined ? EXIT_CODES.ok : EXIT_CODES.failed;
+}
+
+async function queryServer(
+  context: Context,
+  server: HistoryServerRecord,
+  { token }: HistoryState,
+): Promise<ServerReport> {
+  const { place, tls } = context.settings;
+  const url = `${server.address}/v1/namespaces/${place.namespace}/status`;
+  const signal = AbortSignal.any([context.stop, timeoutSignal(ANSWER_MS_MAX)]);
+  const options = {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}` },
+    ca: tls?.ca === undefined ? undefined : readPem('--tls-ca', tls.ca),
+    signal,
+  };
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      (url.startsWith('https:') ? httpsRequest : httpRequest)(url, options, resolve).on('error', reject).end('{}');
+    });
+    const body = await json(response);
+    if (response.statusCode === 200) return { ...server, status: body as HistoryStatus };
+    return { ...server, error: (body as HistoryFailure).message };
+  } catch (error) {
+    return { ...server, error: messageOf(error) };
+  }
+}
+
+function describeServer({ address, database, host, pid, status, error }: ServerReport): string {
+  return `${address} (${database === 'sqlite' ? 'SQLite' : 'PostgreSQL'}, ${host}, process ${pid}): ${status?.role ?? error}`;
+}
+
+function describeFigures(figures: Omit<HistoryStatus, 'role'>, now: number): readonly Detail[] {
+  const { runs, bytes, retainBytes, oldestFinishedAt, lag } = figures;
+  return [
+    ['Runs', withThousands(runs)],
+    ['Oldest', oldestFinishedAt === undefined ? undefined : formatTime(oldestFinishedAt, now)],
+    ['Size', `${formatBytes(bytes)}, ${Math.round((100 * bytes) / retainBytes)} % of --retain-size`],
+    ['Lag', lag && (lag.runs === 0 ? 'none' : `${count(lag.runs, 'run')}, ${(lag.ms / 1_000).toFixed(1)} s`)],
+  ];
+}
+
+function describeGap({ reason, from, to, count: runs }: HistoryGap, now: number): string {
+  return `${formatTime(from, now)} to ${formatTime(to, now)}: up to ${count(runs, 'run')} ${GAP_REASONS[reason]}`;
+}

@@ -1,0 +1,67 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
+import { HistoryError } from '../history-error.ts';
+
+const REQUEST_MS_MAX = 30_000;
+const DRAIN_MS_MAX = 2_000;
+const CONNECTIONS_MAX = 1_000;
+
+export interface Reply {
+  readonly status: number;
+  readonly contentType: string;
+  readonly body: string;
+}
+
+export interface ListenOptions {
+  /** `*` means all interfaces. */
+  readonly host: string;
+  readonly port: number;
+  /** The server's certificate chain and private key, in PEM format. */
+  readonly certificate?: { readonly cert: Buffer; readonly key: Buffer } | undefined;
+  readonly logger: Logger;
+}
+
+export interface HttpServer {
+  readonly port: number;
+  /** Lets the requests in flight finish first. */
+  stop(): Promise<void>;
+}
+
+/** @throws HistoryError `listen_failed` */
+export async function listen(
+  { host, port, certificate, logger }: ListenOptions,
+  answer: (request: IncomingMessage, path: string) => Promise<Reply>,
+): Promise<HttpServer> {
+  const listener: RequestListener = (request, response) => {
+    answer(request, request.url?.split('?')[0] ?? '').then(
+      ({ status, contentType, body }) => response.writeHead(status, { 'content-type': contentType }).end(body),
+      (error: unknown) => {
+        logger.debug({ reason: messageOf(error) }, 'history request failed');
+        response.destroy();
+      },
+    );
+  };
+  try {
+    const options = { requestTimeout: REQUEST_MS_MAX, headersTimeout: REQUEST_MS_MAX };
+    const server = certificate
+      ? createTlsServer({ ...options, ...certificate }, listener)
+      : createServer(options, listener);
+    server.maxConnections = CONNECTIONS_MAX;
+    await once(server.listen({ port, ...(host !== '*' && { host }) }), 'listening');
+    const stop = async () => {
+      await withTimeout(new Promise((resolve) => server.close(resolve)), DRAIN_MS_MAX);
+      server.closeAllConnections();
+    };
+    return { port: (server.address() as AddressInfo).port, stop };
+  } catch (cause) {
+    const advice = codeOf(cause)?.startsWith('ERR_')
+      ? 'Check that --cert-file and --key-file hold a matching certificate and unencrypted key in PEM format.'
+      : 'Choose another --port or --host.';
+    const message = `Cannot listen on ${host}:${port}: ${messageOf(cause)}`;
+    throw new HistoryError({ code: 'listen_failed', advice }, message, { cause });
+  }
+}

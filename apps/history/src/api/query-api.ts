@@ -1,0 +1,107 @@
+import { timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { tryParseJson } from '@reeve/base';
+import type { HistoryCalls, HistoryFailure, HistoryStatus } from '@reeve/task-index';
+import type { Driver } from '../database/driver.ts';
+import { HistoryReader } from '../database/history-reader.ts';
+import { describeFailure } from '../database/open-database.ts';
+import type { Reply } from './http-server.ts';
+import { REQUESTS } from './requests.ts';
+
+const BODY_BYTES_MAX = 256 * 1024;
+/** Bounds the memory of replies, and the queue in front of the database. */
+const QUERIES_MAX = 64;
+const PATH = /^\/v1\/namespaces\/([^/]+)\/([a-z]+)$/;
+
+const STATUS_CODES: Readonly<Record<HistoryFailure['code'], number>> = {
+  invalid_request: 400,
+  unauthorized: 401,
+  not_found: 404,
+  database_unavailable: 503,
+};
+
+type Handlers = {
+  readonly [Call in keyof HistoryCalls]: (
+    request: HistoryCalls[Call]['request'],
+  ) => Promise<HistoryCalls[Call]['response']>;
+};
+
+export interface QueryApiOptions {
+  readonly driver: Driver;
+  readonly findToken: (namespace: string) => Promise<string | undefined>;
+  readonly readStatus: (namespace: string) => Promise<HistoryStatus>;
+}
+
+/** Authenticates, validates and answers the calls of `HistoryCalls`. */
+export class QueryApi {
+  readonly #options: QueryApiOptions;
+  #inFlight = 0;
+
+  constructor(options: QueryApiOptions) {
+    this.#options = options;
+  }
+
+  async answer(request: IncomingMessage, path: string): Promise<Reply> {
+    const [, namespace, call = ''] = PATH.exec(path) ?? [];
+    if (namespace === undefined || request.method !== 'POST' || !Object.hasOwn(REQUESTS, call)) {
+      return fail('not_found', 'Not found. Use GET /healthz, GET /metrics or POST /v1/namespaces/<namespace>/<call>.');
+    }
+    const token = await this.#options.findToken(namespace);
+    if (token === undefined || !isEqual(request.headers.authorization ?? '', `Bearer ${token}`)) {
+      return fail('unauthorized', 'Missing or invalid history token for this namespace.');
+    }
+    const body = await readBody(request);
+    if (body === undefined) return fail('invalid_request', `The body is larger than ${BODY_BYTES_MAX} bytes.`);
+    if (this.#inFlight >= QUERIES_MAX) return fail('database_unavailable', 'Too many queries are running. Try again.');
+    this.#inFlight += 1;
+    try {
+      return await this.#call(namespace, call as keyof HistoryCalls, tryParseJson(body));
+    } catch (error) {
+      return fail('database_unavailable', `The history database is unavailable: ${describeFailure(error)}`);
+    } finally {
+      this.#inFlight -= 1;
+    }
+  }
+
+  async #call<Call extends keyof HistoryCalls>(namespace: string, call: Call, body: unknown): Promise<Reply> {
+    const parsed = REQUESTS[call].safeParse(body);
+    if (!parsed.success) {
+      const [issue] = parsed.error.issues;
+      return fail('invalid_request', `Invalid ${issue?.path.join('.') || 'body'}: ${issue?.message}`.slice(0, 300));
+    }
+    const reader = new HistoryReader(this.#options.driver, namespace);
+    const handlers: Handlers = {
+      get: (request) => reader.get(request),
+      runs: (request) => reader.runs(request),
+      list: (request) => reader.list(request),
+      log: (request) => reader.log(request),
+      statistics: (request) => reader.statistics(request),
+      status: () => this.#options.readStatus(namespace),
+    };
+    return toJsonReply(200, await handlers[call](parsed.data));
+  }
+}
+
+function fail(code: HistoryFailure['code'], message: string): Reply {
+  return toJsonReply(STATUS_CODES[code], { code, message });
+}
+
+function toJsonReply(status: number, body: object): Reply {
+  return { status, contentType: 'application/json', body: JSON.stringify(body) };
+}
+
+function isEqual(given: string, wanted: string): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(wanted)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}
+
+/** Returns undefined for a body that is too large. */
+async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes <= BODY_BYTES_MAX) chunks.push(chunk);
+  }
+  return bytes > BODY_BYTES_MAX ? undefined : Buffer.concat(chunks);
+}

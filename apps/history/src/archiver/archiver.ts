@@ -1,0 +1,125 @@
+import { type Backoff, backoffMs } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
+import { NAMESPACE_DEFAULT } from '@reeve/tasks';
+import { describeFailure } from '../database/open-database.ts';
+import { type ArchiverContext, NamespaceArchiver } from './namespace-archiver.ts';
+
+/** The pause between small batches, in which more runs gather for one commit. */
+const LINGER_MS = 50;
+const IDLE_MS = 1_000;
+const PRUNE_INTERVAL_MS = 5_000;
+const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3 };
+
+interface Member {
+  readonly archiver: NamespaceArchiver;
+  /** Changes when the namespace's history znodes are created again. */
+  readonly registration: object;
+  failures: number;
+  retryAt: number;
+}
+
+/** One term of the elected archiver. It serves the namespaces in turn, and a failure in one does not stop the others. */
+export class Archiver {
+  readonly #context: ArchiverContext;
+  readonly #listNamespaces: () => ReadonlyMap<string, object>;
+  readonly #members = new Map<string, Member>();
+  readonly #stopping = new AbortController();
+  readonly #running: Promise<void>;
+  #woken = new AbortController();
+  #hasClaimed = false;
+  #pruneAt = 0;
+
+  constructor(context: ArchiverContext, listNamespaces: () => ReadonlyMap<string, object>) {
+    this.#context = context;
+    this.#listNamespaces = listNamespaces;
+    this.#running = this.#run();
+  }
+
+  getLag(namespace: string): NamespaceArchiver['lag'] | undefined {
+    return this.#members.get(namespace)?.archiver.lag;
+  }
+
+  isFailing(namespace: string): boolean {
+    return (this.#members.get(namespace)?.failures ?? 0) > 0;
+  }
+
+  wake(): void {
+    if (!this.#woken.signal.aborted) this.#woken.abort();
+  }
+
+  /** Resolves after the batch in progress. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    this.wake();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    while (!signal.aborted) {
+      this.#woken = new AbortController();
+      await this.#updateMembers();
+      let hasMore = false;
+      for (const [name, member] of this.#members) {
+        if (!signal.aborted && (await this.#serve(name, member)) === 'more') hasMore = true;
+      }
+      if (hasMore) continue;
+      await sleep(LINGER_MS, { signal }).catch(() => undefined);
+      await sleep(IDLE_MS, { signal: this.#woken.signal }).catch(() => undefined);
+    }
+    await Promise.all([...this.#members.values()].map(({ archiver }) => archiver.stop()));
+  }
+
+  async #updateMembers(): Promise<void> {
+    const wanted = this.#listNamespaces();
+    for (const [name, { archiver, registration }] of this.#members) {
+      if (wanted.get(name) === registration) continue;
+      this.#members.delete(name);
+      await archiver.stop();
+    }
+    for (const [name, registration] of wanted) {
+      if (this.#members.has(name)) continue;
+      const archiver = new NamespaceArchiver(this.#context, name, () => this.wake());
+      this.#members.set(name, { archiver, registration, failures: 0, retryAt: 0 });
+    }
+  }
+
+  async #serve(name: string, member: Member): Promise<'more' | 'done'> {
+    const { client, writer, clock, logger } = this.#context;
+    const { archiver } = member;
+    if (clock.now() < member.retryAt || client.state !== 'connected') return 'done';
+    // The default namespace holds the erasures of whole namespaces.
+    const root = this.#members.get(NAMESPACE_DEFAULT)?.archiver;
+    const isBlocked = () => archiver.mayHaveErasures || (archiver !== root && root?.mayHaveErasures === true);
+    try {
+      if (!this.#hasClaimed || member.failures > 0) await writer.claim();
+      this.#hasClaimed = true;
+      await archiver.erase();
+      const pruned = archiver === root ? await this.#prune() : 'done';
+      const archived = await archiver.archive(isBlocked);
+      await archiver.advance();
+      if (member.failures > 0) logger.info({ event: 'history_resumed', namespace: name }, 'archiving resumed');
+      member.failures = 0;
+      return pruned === 'more' ? pruned : archived;
+    } catch (error) {
+      // After a lost connection the step is repeated, and after a lost session the term ends.
+      if (client.state !== 'connected' || this.#stopping.signal.aborted) return 'done';
+      const reason = describeFailure(error);
+      if (member.failures === 0) {
+        logger.warn({ event: 'history_stalled', namespace: name, reason }, 'cannot archive finished tasks; retrying');
+      }
+      member.failures += 1;
+      member.retryAt = clock.now() + backoffMs(BACKOFF, member.failures, Math.random);
+      await archiver.reportProblem(reason).catch(() => undefined);
+      return 'done';
+    }
+  }
+
+  async #prune(): Promise<'more' | 'done'> {
+    const { writer, retention, clock } = this.#context;
+    if (clock.now() < this.#pruneAt) return 'done';
+    const result = await writer.prune(retention, clock.now());
+    if (result === 'done') this.#pruneAt = clock.now() + PRUNE_INTERVAL_MS;
+    return result;
+  }
+}

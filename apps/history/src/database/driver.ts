@@ -1,0 +1,34 @@
+export type SqlValue = string | number | null;
+
+/** Runs statements with `?` placeholders. */
+export interface Sql {
+  query<Row>(text: string, values?: readonly SqlValue[]): Promise<Row[]>;
+  /** Inserts rows that all have the same keys, which name the columns. */
+  insert(table: string, rows: readonly object[]): Promise<void>;
+}
+
+/** The differences between SQLite and PostgreSQL. */
+export interface Driver extends Sql {
+  readonly kind: 'sqlite' | 'postgres';
+  /** Commits durably when `work` resolves. Write transactions run one at a time, across all processes. */
+  transaction<T>(work: (sql: Sql) => Promise<T>): Promise<T>;
+  /** The bytes in use, or undefined if the database does not report a size that shrinks when rows are deleted. */
+  measure(): Promise<number | undefined>;
+  /** @throws HistoryError `disk_low` */
+  requireSpace(): Promise<void>;
+  /** Returns some unused space to the file system. */
+  compact(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Returns the placeholders of an `IN` list. An empty list matches nothing. */
+export function toList(values: readonly unknown[]): string {
+  return values.length === 0 ? '(NULL)' : `(${values.map(() => '?').join(',')})`;
+}
+
+const UNSTORABLE = /[\0\p{Surrogate}]/gu;
+
+/** Replaces the characters that a text column cannot hold: NUL and unpaired surrogates. */
+export function toStorable(text: string): string {
+  return text.replace(UNSTORABLE, '\uFFFD');
+}

@@ -1,0 +1,72 @@
+import type { ArchivedLog, HistoryCalls } from '@reeve/task-index';
+import { readAggregates } from './aggregates.ts';
+import type { Driver } from './driver.ts';
+import { listRuns, readLatestRuns } from './list-runs.ts';
+import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from './rows.ts';
+
+const RUNS_MAX = 20;
+
+type Request<Call extends keyof HistoryCalls> = HistoryCalls[Call]['request'];
+type Response<Call extends keyof HistoryCalls> = Promise<HistoryCalls[Call]['response']>;
+
+/** The queries about one namespace. `HistoryCalls` describes them. */
+export class HistoryReader {
+  readonly #driver: Driver;
+  readonly #namespace: string;
+
+  constructor(driver: Driver, namespace: string) {
+    this.#driver = driver;
+    this.#namespace = namespace;
+  }
+
+  async get({ taskIds }: Request<'get'>): Response<'get'> {
+    return { runs: await readLatestRuns(this.#driver, this.#namespace, taskIds) };
+  }
+
+  async runs({ taskId }: Request<'runs'>): Response<'runs'> {
+    const rows = await this.#driver.query<StoredRun>(
+      `SELECT ${STORED_RUN_COLUMNS} FROM reeve_runs WHERE namespace = ? AND task_id = ? ORDER BY run DESC LIMIT ${RUNS_MAX}`,
+      [this.#namespace, taskId],
+    );
+    const logs = await this.#driver.query<ArchivedLog & { run: number }>(
+      'SELECT run, attempt, state, bytes FROM reeve_logs WHERE namespace = ? AND task_id = ? AND run >= ? ORDER BY attempt',
+      [this.#namespace, taskId, rows.at(-1)?.run ?? 0],
+    );
+    const listLogs = (run: number) => logs.filter((log) => log.run === run).map(({ run: _, ...log }) => log);
+    return { runs: rows.map((row) => ({ ...toArchivedRun(row), logs: listLogs(row.run) })) };
+  }
+
+  list(request: Request<'list'>): Response<'list'> {
+    return listRuns(this.#driver, this.#namespace, request);
+  }
+
+  async log({ taskId, run, attempt }: Request<'log'>): Response<'log'> {
+    const [log] = await this.#driver.query<ArchivedLog & { text: string }>(
+      'SELECT attempt, state, bytes, text FROM reeve_logs WHERE namespace = ? AND task_id = ? AND run = ? AND attempt = ?',
+      [this.#namespace, taskId, run, attempt],
+    );
+    return log === undefined ? {} : { log };
+  }
+
+  statistics(request: Request<'statistics'>): Response<'statistics'> {
+    return readAggregates(this.#driver, this.#namespace, request);
+  }
+
+  /** Returns the number of runs and the earliest finish time. */
+  async summarize(): Promise<{ readonly runs: number; readonly oldestFinishedAt?: number }> {
+    const [found] = await this.#driver.query<{ runs: number; oldest: number | null }>(
+      `SELECT runs, (SELECT min(finished_at) FROM reeve_runs WHERE namespace = ?) AS oldest
+        FROM reeve_namespaces WHERE namespace = ?`,
+      [this.#namespace, this.#namespace],
+    );
+    return { runs: found?.runs ?? 0, ...(typeof found?.oldest === 'number' && { oldestFinishedAt: found.oldest }) };
+  }
+}
+
+/** Returns the size that retention limits: the pages in use on SQLite, and an estimate from the rows on PostgreSQL. */
+export async function measureDatabase(driver: Driver): Promise<number> {
+  const measured = await driver.measure();
+  if (measured !== undefined) return measured;
+  const [sum] = await driver.query<{ bytes: number | null }>('SELECT sum(bytes) AS bytes FROM reeve_namespaces');
+  return sum?.bytes ?? 0;
+}

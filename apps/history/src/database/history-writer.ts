@@ -1,0 +1,218 @@
+import { randomUUID } from 'node:crypto';
+import type { HistoryCursor, TaskId } from '@reeve/tasks';
+import { HistoryError } from '../history-error.ts';
+import { addToAggregates, SPANS_MS } from './aggregates.ts';
+import { type Driver, type Sql, type SqlValue, toList } from './driver.ts';
+import { measureDatabase } from './history-reader.ts';
+import { addToIdRanges } from './id-ranges.ts';
+import { type NewRun, toLogRows, toRunRow, toTagRows, toTime } from './rows.ts';
+
+const DELETED_PER_STEP = 1_000;
+
+/** How much history to keep. */
+export interface HistoryRetention {
+  readonly retainMs: number;
+  readonly retainBytes: number;
+}
+
+interface RunKey {
+  readonly task_id: TaskId;
+  readonly run: number;
+  readonly finished_at: number;
+  readonly bytes: number;
+}
+
+type Cursor = Pick<HistoryCursor, 'zxid' | 'origin'>;
+
+/** The archiver's writes. Each is one idempotent transaction, which fails once another writer has called `claim`. */
+export class HistoryWriter {
+  readonly #driver: Driver;
+  readonly #id = randomUUID();
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  /** Fences off earlier writers, which could otherwise restore erased rows. */
+  async claim(): Promise<void> {
+    await this.#driver.transaction((sql) => sql.query('UPDATE reeve_database SET archiver = ?', [this.#id]));
+  }
+
+  /** @throws HistoryError `disk_low` */
+  requireSpace(): Promise<void> {
+    return this.#driver.requireSpace();
+  }
+
+  /**
+   * Stores runs of distinct tasks, and returns how many were new. A run is recognized by its finish time, because run
+   * numbers start again when an id is reused or the tree is copied. Such a run gets the task's next number.
+   */
+  insert(namespace: string, runs: readonly NewRun[]): Promise<number> {
+    return this.#write(async (sql) => {
+      const stored = await readKeys(sql, namespace, runs);
+      const added = runs.flatMap((run) => {
+        const earlier = stored.get(run.taskId) ?? [];
+        if (earlier.some(({ finished_at }) => finished_at === toTime(run.status.finishedAt))) return [];
+        return [{ ...run, run: earlier.reduce((next, key) => Math.max(next, key.run + 1), Math.max(0, run.run)) }];
+      });
+      if (added.length === 0) return 0;
+      const rerun = added.map(({ taskId }) => taskId).filter((taskId) => stored.has(taskId));
+      if (rerun.length > 0) {
+        const text = `UPDATE reeve_runs SET is_latest = 0 WHERE namespace = ? AND task_id IN ${toList(rerun)}`;
+        await sql.query(text, [namespace, ...rerun]);
+      }
+      const rows = added.map((run) => toRunRow(namespace, run));
+      const [tags, logs] = [toTagRows, toLogRows].map((toRows) => added.flatMap((run) => toRows(namespace, run)));
+      await sql.insert('reeve_runs', rows);
+      await sql.insert('reeve_tags', tags ?? []);
+      await sql.insert('reeve_logs', logs ?? []);
+      await addToAggregates(sql, namespace, added);
+      await addToIdRanges(sql, namespace, added);
+      await addToTotals(sql, namespace, { runs: rows.length, bytes: sumBytes(rows) });
+      return rows.length;
+    });
+  }
+
+  /** Returns the number of runs that precede each of these and are not stored. */
+  async countSkipped(namespace: string, runs: readonly NewRun[]): Promise<readonly number[]> {
+    const stored = await readKeys(this.#driver, namespace, runs);
+    return runs.map(({ taskId, run }) => {
+      const next = (stored.get(taskId) ?? []).reduce((highest, key) => Math.max(highest, key.run + 1), 0);
+      return Math.max(0, run - next);
+    });
+  }
+
+  async readCursor(namespace: string): Promise<Cursor | undefined> {
+    const text = 'SELECT cursor_zxid AS zxid, cursor_origin AS origin FROM reeve_namespaces WHERE namespace = ?';
+    return (await this.#driver.query<Cursor>(text, [namespace]))[0];
+  }
+
+  async saveCursor(namespace: string, { zxid, origin }: Cursor): Promise<void> {
+    const text = `INSERT INTO reeve_namespaces (namespace, cursor_zxid, cursor_origin) VALUES (?, ?, ?) ON CONFLICT (namespace)
+      DO UPDATE SET cursor_zxid = excluded.cursor_zxid, cursor_origin = excluded.cursor_origin`;
+    await this.#write((sql) => sql.query(text, [namespace, zxid, origin]));
+  }
+
+  /** Deletes all runs of the tasks. They stay counted in the aggregates. */
+  async eraseTasks(namespace: string, taskIds: readonly TaskId[]): Promise<void> {
+    await this.#write((sql) => deleteRuns(sql, namespace, { where: `task_id IN ${toList(taskIds)}`, values: taskIds }));
+  }
+
+  /** Deletes a part of a namespace. Call it again until it returns `done`. */
+  eraseNamespace(namespace: string): Promise<'more' | 'done'> {
+    return this.#write(async (sql) => {
+      const keys = await readOldest(sql, namespace);
+      await deleteKeys(sql, namespace, keys);
+      if (keys.length === DELETED_PER_STEP) return 'more';
+      for (const table of ['reeve_aggregates', 'reeve_id_ranges', 'reeve_namespaces'])
+        await sql.query(`DELETE FROM ${table} WHERE namespace = ?`, [namespace]);
+      return 'done';
+    });
+  }
+
+  /** Deletes some of the oldest runs of all namespaces if a limit is exceeded. Call it again until it returns `done`. */
+  async prune({ retainMs, retainBytes }: HistoryRetention, now: number): Promise<'more' | 'done'> {
+    let surplus = (await measureDatabase(this.#driver)) - retainBytes;
+    const expiry = toTime(now - retainMs);
+    const namespaces = await this.#driver.query<{ namespace: string }>('SELECT namespace FROM reeve_namespaces');
+    const count = await this.#write(async (sql) => {
+      const oldest: (RunKey & { readonly namespace: string })[] = [];
+      for (const { namespace } of namespaces) {
+        const keys = await readOldest(sql, namespace, surplus > 0 ? undefined : expiry);
+        oldest.push(...keys.map((key) => ({ ...key, namespace })));
+      }
+      oldest.sort((a, b) => a.finished_at - b.finished_at);
+      const overdue = oldest.slice(0, DELETED_PER_STEP).filter(({ finished_at, bytes }) => {
+        const isOverdue = finished_at < expiry || surplus > 0;
+        surplus -= bytes;
+        return isOverdue;
+      });
+      const before = Math.max(expiry, overdue.at(-1)?.finished_at ?? 0);
+      for (const { namespace } of namespaces) {
+        const keys = overdue.filter((key) => key.namespace === namespace);
+        await deleteKeys(sql, namespace, keys);
+        await deleteSummaries(sql, namespace, before);
+      }
+      return overdue.length;
+    });
+    await this.#driver.compact();
+    return count > 0 ? 'more' : 'done';
+  }
+
+  #write<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
+    return this.#driver.transaction(async (sql) => {
+      const [claim] = await sql.query<{ archiver: string | null }>('SELECT archiver FROM reeve_database');
+      if (claim?.archiver === this.#id) return work(sql);
+      const message = 'Another history process writes to this database. Each cluster needs its own database.';
+      throw new HistoryError({ code: 'deposed' }, message);
+    });
+  }
+}
+
+async function readKeys(sql: Sql, namespace: string, runs: readonly NewRun[]): Promise<Map<TaskId, RunKey[]>> {
+  const keys = await sql.query<RunKey>(
+    `SELECT task_id, run, finished_at, bytes FROM reeve_runs WHERE namespace = ? AND task_id IN ${toList(runs)}`,
+    [namespace, ...runs.map(({ taskId }) => taskId)],
+  );
+  const byTask = new Map<TaskId, RunKey[]>();
+  for (const key of keys) if (byTask.get(key.task_id)?.push(key) === undefined) byTask.set(key.task_id, [key]);
+  return byTask;
+}
+
+function readOldest(sql: Sql, namespace: string, before = Number.MAX_SAFE_INTEGER + 1): Promise<RunKey[]> {
+  return sql.query<RunKey>(
+    `SELECT task_id, run, finished_at, bytes FROM reeve_runs WHERE namespace = ? AND finished_at < ?
+      ORDER BY finished_at LIMIT ${DELETED_PER_STEP}`,
+    [namespace, before],
+  );
+}
+
+async function deleteKeys(sql: Sql, namespace: string, keys: readonly RunKey[]): Promise<void> {
+  for (const run of new Set(keys.map((key) => key.run))) {
+    const taskIds = keys.filter((key) => key.run === run).map((key) => key.task_id);
+    await deleteRuns(sql, namespace, { where: `task_id IN ${toList(taskIds)} AND run = ?`, values: [...taskIds, run] });
+  }
+}
+
+async function deleteRuns(
+  sql: Sql,
+  namespace: string,
+  { where, values }: { readonly where: string; readonly values: readonly SqlValue[] },
+): Promise<void> {
+  const remove = <Row>(table: string, returning = '') =>
+    sql.query<Row>(`DELETE FROM ${table} WHERE namespace = ? AND ${where} ${returning}`, [namespace, ...values]);
+  await remove('reeve_tags');
+  await remove('reeve_logs');
+  const deleted = await remove<{ bytes: number }>('reeve_runs', 'RETURNING bytes');
+  await addToTotals(sql, namespace, { runs: -deleted.length, bytes: -sumBytes(deleted) });
+}
+
+/** Deletes the aggregates and id ranges that end before a time. */
+async function deleteSummaries(sql: Sql, namespace: string, before: number): Promise<void> {
+  for (const spanMs of SPANS_MS) {
+    const text = 'DELETE FROM reeve_aggregates WHERE namespace = ? AND span_ms = ? AND starts_at <= ?';
+    await sql.query(text, [namespace, spanMs, before - spanMs]);
+  }
+  // A range must outlive its runs, and expired runs are deleted in steps.
+  await sql.query(
+    `DELETE FROM reeve_id_ranges WHERE namespace = ? AND event IN ('submitted', 'finished') AND starts_at < ?
+      AND last_finished_at < (SELECT coalesce(min(finished_at), ?) FROM reeve_runs WHERE namespace = ?)`,
+    [namespace, before, before + 1, namespace],
+  );
+}
+
+async function addToTotals(
+  sql: Sql,
+  namespace: string,
+  { runs, bytes }: { runs: number; bytes: number },
+): Promise<void> {
+  await sql.query(
+    `INSERT INTO reeve_namespaces (namespace, runs, bytes) VALUES (?, ?, ?) ON CONFLICT (namespace)
+      DO UPDATE SET runs = reeve_namespaces.runs + excluded.runs, bytes = reeve_namespaces.bytes + excluded.bytes`,
+    [namespace, runs, bytes],
+  );
+}
+
+function sumBytes(rows: readonly { readonly bytes: number }[]): number {
+  return rows.reduce((sum, { bytes }) => sum + bytes, 0);
+}

@@ -1,0 +1,111 @@
+import { type ArchivedLog, type ArchivedRun, payloadSearchText, toCause } from '@reeve/task-index';
+import { programName, type TaskId } from '@reeve/tasks';
+import { toStorable } from './driver.ts';
+
+/** A finished run as the archiver read it. */
+export interface NewRun extends ArchivedRun {
+  /** When a manual retry started this run. */
+  readonly rerunAt?: number | undefined;
+  readonly logs?: readonly (ArchivedLog & { readonly text: string })[];
+}
+
+/** The columns that hold an `ArchivedRun`. */
+export interface StoredRun {
+  readonly task_id: TaskId;
+  readonly run: number;
+  readonly spec: string;
+  readonly status: string;
+  readonly steps: string | null;
+}
+
+export const STORED_RUN_COLUMNS = 'task_id, run, spec, status, steps';
+
+/** The estimated size of a run's short columns and index entries, and of a tag's. */
+const RUN_BYTES = 800;
+const TAG_BYTES = 250;
+/** PostgreSQL limits an index entry to 2,700 bytes. */
+const INDEXED_LENGTH_MAX = 400;
+
+/** Returns the form of a value in an indexed column. */
+export function toIndexed(text: string): string {
+  return toStorable(text.slice(0, INDEXED_LENGTH_MAX));
+}
+
+function toColumn(text: string | undefined): string | null {
+  return text === undefined ? null : toIndexed(text);
+}
+
+/** Returns the row of `reeve_runs`. JSON escapes the characters that a text column cannot hold. */
+export function toRunRow(namespace: string, { taskId, run, spec, status, steps, logs = [] }: NewRun) {
+  const { work } = spec;
+  const texts = {
+    search_text: toStorable(payloadSearchText(spec)),
+    spec: JSON.stringify(spec),
+    status: JSON.stringify(status),
+    steps: steps === undefined ? null : JSON.stringify(steps),
+  };
+  const stored = [...Object.values(texts), ...logs.map(({ text }) => text)];
+  const overhead = RUN_BYTES + TAG_BYTES * Object.keys(spec.tags ?? {}).length;
+  return {
+    namespace,
+    task_id: taskId,
+    run,
+    is_latest: 1,
+    queue: spec.queue,
+    handler: toColumn(work.kind === 'handler' ? work.handler : undefined),
+    command: toColumn(work.kind === 'command' ? programName(work) : undefined),
+    outcome: status.outcome,
+    error_code: toColumn(status.error?.code),
+    cause: status.error === undefined ? null : toCause(status.error).id,
+    parent: toColumn(spec.parent),
+    retry_of: toColumn(spec.retryOf),
+    schedule: toColumn(spec.schedule?.name),
+    worker_id: toColumn(status.workerId),
+    host: toColumn(status.host),
+    worker_release: toColumn(status.release),
+    repeat_mode: spec.repeat,
+    attempts: Math.min(status.attempts, 2 ** 31 - 1),
+    submitted_at: toTime(spec.submittedAt),
+    started_at: status.startedAt === undefined ? null : toTime(status.startedAt),
+    finished_at: toTime(status.finishedAt),
+    bytes: stored.reduce((sum: number, text) => sum + Buffer.byteLength(text ?? ''), overhead),
+    ...texts,
+  };
+}
+
+/** Fits a time from another process into a `BIGINT` column. A value that the database rejects would block its batch. */
+export function toTime(ms: number): number {
+  return Math.max(0, Math.min(Math.floor(ms), Number.MAX_SAFE_INTEGER));
+}
+
+export function toTagRows(namespace: string, { taskId, run, spec }: NewRun): readonly object[] {
+  return Object.entries(spec.tags ?? {}).map(([name, value]) => ({
+    namespace,
+    task_id: taskId,
+    run,
+    name: toIndexed(name),
+    value: toIndexed(value),
+  }));
+}
+
+export function toLogRows(namespace: string, { taskId, run, logs = [] }: NewRun): readonly object[] {
+  return logs.map(({ attempt, state, bytes, text }) => ({
+    namespace,
+    task_id: taskId,
+    run,
+    attempt,
+    state,
+    bytes,
+    text: toStorable(text),
+  }));
+}
+
+export function toArchivedRun({ task_id, run, spec, status, steps }: StoredRun): ArchivedRun {
+  return {
+    taskId: task_id,
+    run,
+    spec: JSON.parse(spec),
+    status: JSON.parse(status),
+    ...(steps !== null && { steps: JSON.parse(steps) }),
+  };
+}

@@ -1,0 +1,65 @@
+import { randomUUID } from 'node:crypto';
+import type { Driver } from './driver.ts';
+
+/** The columns of `reeve_runs` that most rows leave empty. Each has a partial index. */
+const SPARSE_COLUMNS = ['error_code', 'cause', 'parent', 'retry_of', 'schedule', 'command', 'handler'];
+
+/**
+ * The statements of each schema version. A version may only add tables, indexes and optional columns, because users
+ * query these tables, and an older process keeps running during an upgrade. See docs/reference/history-schema.md.
+ */
+function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
+  // Ids must sort by their bytes, whatever the locale of the database.
+  const key = kind === 'postgres' ? 'TEXT COLLATE "C"' : 'TEXT';
+  const clustered = kind === 'sqlite' ? 'WITHOUT ROWID' : '';
+  const run = `namespace ${key} NOT NULL, task_id ${key} NOT NULL, run INTEGER NOT NULL`;
+  return [
+    [
+      `CREATE TABLE reeve_runs (${run}, is_latest INTEGER NOT NULL, queue ${key} NOT NULL, handler ${key},
+        command ${key}, outcome ${key} NOT NULL, error_code ${key}, cause ${key}, parent ${key}, retry_of ${key},
+        schedule ${key}, worker_id TEXT, host TEXT, worker_release TEXT, repeat_mode TEXT NOT NULL,
+        attempts INTEGER NOT NULL, submitted_at BIGINT NOT NULL, started_at BIGINT, finished_at BIGINT NOT NULL,
+        bytes BIGINT NOT NULL, search_text TEXT NOT NULL, spec TEXT NOT NULL, status TEXT NOT NULL, steps TEXT,
+        PRIMARY KEY (namespace, task_id, run))`,
+      'CREATE INDEX reeve_runs_finished_at ON reeve_runs (namespace, finished_at)',
+      ...['queue', 'outcome'].map(
+        (name) => `CREATE INDEX reeve_runs_${name} ON reeve_runs (namespace, ${name}, task_id)`,
+      ),
+      ...SPARSE_COLUMNS.map(
+        (name) =>
+          `CREATE INDEX reeve_runs_${name} ON reeve_runs (namespace, ${name}, task_id) WHERE ${name} IS NOT NULL`,
+      ),
+      `CREATE TABLE reeve_tags (${run}, name ${key} NOT NULL, value ${key} NOT NULL,
+        PRIMARY KEY (namespace, task_id, run, name)) ${clustered}`,
+      'CREATE INDEX reeve_tags_value ON reeve_tags (namespace, name, value, task_id)',
+      `CREATE TABLE reeve_logs (${run}, attempt INTEGER NOT NULL, state TEXT NOT NULL, bytes BIGINT NOT NULL,
+        text TEXT NOT NULL, PRIMARY KEY (namespace, task_id, run, attempt))`,
+      `CREATE TABLE reeve_aggregates (namespace ${key} NOT NULL, span_ms INTEGER NOT NULL, starts_at BIGINT NOT NULL,
+        queue ${key} NOT NULL, handler ${key} NOT NULL, submitted BIGINT NOT NULL, due BIGINT NOT NULL,
+        dequeued BIGINT NOT NULL, succeeded BIGINT NOT NULL, failed BIGINT NOT NULL, cancelled BIGINT NOT NULL,
+        wait_histogram TEXT NOT NULL, run_histogram TEXT NOT NULL,
+        PRIMARY KEY (namespace, span_ms, starts_at, queue, handler))`,
+      `CREATE TABLE reeve_id_ranges (namespace ${key} NOT NULL, event ${key} NOT NULL, starts_at BIGINT NOT NULL,
+        first_id ${key} NOT NULL, last_id ${key} NOT NULL, last_finished_at BIGINT NOT NULL,
+        PRIMARY KEY (namespace, event, starts_at)) ${clustered}`,
+      `CREATE TABLE reeve_namespaces (namespace ${key} PRIMARY KEY, runs BIGINT NOT NULL DEFAULT 0,
+        bytes BIGINT NOT NULL DEFAULT 0, cursor_zxid BIGINT NOT NULL DEFAULT 0, cursor_origin BIGINT NOT NULL DEFAULT 0)`,
+    ],
+  ];
+}
+
+/** Brings the schema up to date, and returns the id of the database. */
+export function migrateSchema(driver: Driver): Promise<string> {
+  return driver.transaction(async (sql) => {
+    await sql.query(
+      'CREATE TABLE IF NOT EXISTS reeve_database (id TEXT NOT NULL, version INTEGER NOT NULL, archiver TEXT)',
+    );
+    const [stored] = await sql.query<{ id: string; version: number }>('SELECT id, version FROM reeve_database');
+    const { id, version } = stored ?? { id: randomUUID(), version: 0 };
+    if (stored === undefined) await sql.insert('reeve_database', [{ id, version }]);
+    const migrations = listMigrations(driver.kind);
+    for (const statement of migrations.slice(version).flat()) await sql.query(statement);
+    if (version < migrations.length) await sql.query('UPDATE reeve_database SET version = ?', [migrations.length]);
+    return id;
+  });
+}

@@ -1,0 +1,150 @@
+import { AccessRules, withRoleCheck } from '@reeve/access';
+import { type Clock, ignoreCodes, type Logger, messageOf, SingleFlight } from '@reeve/base';
+import { setInterval, setTimeout } from '@reeve/base/timers';
+import { type Client, type ClientOptions, createClient, isFinal } from '@reeve/client';
+import { LeaderElection } from '@reeve/recipes';
+import { initialise, readAll } from '@reeve/task-store';
+import {
+  decodeHistoryRecord,
+  encodeHistoryRecord,
+  HistoryLayout,
+  type HistoryServerRecord,
+  Layout,
+  namespacesFolder,
+} from '@reeve/tasks';
+import { Archiver } from './archiver/archiver.ts';
+import type { Driver } from './database/driver.ts';
+import { type HistoryRetention, HistoryWriter } from './database/history-writer.ts';
+import { HistoryError } from './history-error.ts';
+import { Registrar, type Registration } from './registrar.ts';
+
+/** Finds changes that no watch reports, such as new roles. */
+const RECONCILE_INTERVAL_MS = 5_000;
+/** A new namespace inherits its roles right after it is created. */
+const ROLES_DELAY_MS = 250;
+
+export interface SessionOptions {
+  readonly connection: Omit<ClientOptions, 'aclOf'>;
+  readonly root: string;
+  readonly record: HistoryServerRecord;
+  readonly driver: Driver;
+  readonly retention: HistoryRetention;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly onArchived: (namespace: string, count: number) => void;
+}
+
+/** One coordinator session of a history process: its registrations, its candidacy and, once elected, the archiver. */
+export class HistorySession {
+  readonly client: Client;
+  /** Resolves when the session or its candidacy is lost, or `stop` is called. */
+  readonly ended: Promise<void>;
+  readonly #options: SessionOptions;
+  readonly #access = new AccessRules();
+  readonly #registrar: Registrar;
+  readonly #reconciling = new SingleFlight(() => this.#reconcile());
+  #end: () => void = () => {};
+  #archiver: Archiver | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #reconciled: Promise<void> | undefined;
+  #isStopped = false;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+    this.client = createClient({ ...options.connection, aclOf: this.#access.aclOf });
+    this.#registrar = new Registrar({
+      ...options,
+      client: withRoleCheck(this.client, options.root),
+      access: this.#access,
+    });
+    this.ended = new Promise((resolve) => {
+      this.#end = resolve;
+    });
+    this.client.onSession(({ to }) => isFinal(to) && this.#end());
+  }
+
+  get registrations(): ReadonlyMap<string, Registration> {
+    return this.#registrar.registrations;
+  }
+
+  /** Present while this process is elected. */
+  get archiver(): Archiver | undefined {
+    return this.#archiver;
+  }
+
+  /** A client can find a new registration before this process has read it back, so a miss waits for that. */
+  async findRegistration(namespace: string): Promise<Registration | undefined> {
+    if (!this.registrations.has(namespace)) await this.#reconciled;
+    return this.registrations.get(namespace);
+  }
+
+  async start(): Promise<void> {
+    const { client } = this;
+    const { root, record } = this.#options;
+    const paths = new HistoryLayout(root);
+    await client.connected();
+    await this.#access.follow(client, root);
+    if ((await client.exists(new Layout(root).primary)) === undefined) await initialise(client, new Layout(root));
+    for (const folder of [paths.servers, paths.archivers]) await this.#checkOthers(folder);
+    await client.watch(namespacesFolder(root), 'persistent', () => {
+      this.#reconcileSoon();
+      setTimeout(() => this.#reconcileSoon(), ROLES_DELAY_MS).unref();
+    });
+    await this.#reconciling.run();
+    this.#timer = setInterval(() => this.#reconcileSoon(), RECONCILE_INTERVAL_MS).unref();
+    const election = new LeaderElection(client, { path: paths.archivers, data: encodeHistoryRecord(record) });
+    election.events.subscribe((event) => (event.kind === 'elected' ? this.#lead(event.candidate.path) : this.#end()));
+    await election.start();
+  }
+
+  /** Closing the session ends the candidacy and the registrations. Idempotent. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    clearInterval(this.#timer);
+    const stopped = this.#archiver?.stop();
+    this.#archiver = undefined;
+    await this.client.close();
+    await stopped;
+    this.#end();
+  }
+
+  /** Processes with different databases would each hold and serve only a part of history. */
+  async #checkOthers(folder: string): Promise<void> {
+    const { record } = this.#options;
+    const names = (await this.client.getChildren(folder).catch(ignoreCodes('no_node'))) ?? [];
+    const paths = names.map((name) => `${folder}/${name}`);
+    for (const [at, result] of (await readAll(this.client, paths)).entries()) {
+      const other = decodeHistoryRecord('server', 'data' in result ? result.data : null);
+      if (other === undefined) continue;
+      if (other.databaseId !== record.databaseId) {
+        const advice = 'Stop that process first. To run several, give them the same PostgreSQL database.';
+        const message = `A history process with another database is running on ${other.host} (process ${other.pid})`;
+        throw new HistoryError({ code: 'database_conflict', advice }, message);
+      }
+      // This process holds the lock of the SQLite file, so the other one has crashed. Do not wait for its session.
+      if (record.database === 'sqlite') await this.client.delete(paths[at] as string).catch(ignoreCodes('no_node'));
+    }
+  }
+
+  #lead(candidatePath: string): void {
+    if (this.#isStopped) return;
+    const { driver, logger } = this.#options;
+    const context = { ...this.#options, client: this.client, candidatePath, writer: new HistoryWriter(driver) };
+    this.#archiver = new Archiver(context, () => this.registrations);
+    logger.info({ event: 'history_elected' }, 'this history process is the archiver');
+  }
+
+  #reconcileSoon(): void {
+    if (this.#isStopped) return;
+    this.#reconciling.run().catch((error: unknown) => {
+      this.#options.logger.debug({ reason: messageOf(error) }, 'cannot update the registrations; retrying');
+    });
+  }
+
+  async #reconcile(): Promise<void> {
+    const reconciled = this.#registrar.reconcile();
+    this.#reconciled = reconciled.catch(() => undefined);
+    await reconciled;
+    this.#archiver?.wake();
+  }
+}

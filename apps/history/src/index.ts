@@ -1,0 +1,3 @@
+/** Task history: archives finished tasks to SQLite or PostgreSQL, and answers queries about them. */
+export type { DatabaseOptions } from './database/open-database.ts';
+export { type HistoryOptions, type RunningHistory, runHistory } from './run-history.ts';

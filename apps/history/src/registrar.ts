@@ -1,0 +1,96 @@
+import { randomBytes } from 'node:crypto';
+import type { AccessRules } from '@reeve/access';
+import { codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
+import type { Coordination } from '@reeve/client';
+import { NamespaceStore, readAll } from '@reeve/task-store';
+import {
+  encodeHistoryRecord,
+  HistoryLayout,
+  type HistoryServerRecord,
+  NAMESPACE_DEFAULT,
+  namespaceRoot,
+} from '@reeve/tasks';
+
+/** This process's registration in a namespace. */
+export interface Registration {
+  readonly token: string;
+  /** The czxid of the cursor's znode. */
+  readonly origin: number;
+}
+
+export interface RegistrarOptions {
+  readonly client: Coordination;
+  readonly access: AccessRules;
+  readonly root: string;
+  readonly record: HistoryServerRecord;
+  readonly logger: Logger;
+}
+
+/** Creates the history znodes of every namespace, and registers one session in each. */
+export class Registrar {
+  readonly registrations = new Map<string, Registration>();
+  readonly #options: RegistrarOptions;
+  readonly #refused = new Set<string>();
+
+  constructor(options: RegistrarOptions) {
+    this.#options = options;
+  }
+
+  /** Idempotent. Calls must not overlap. */
+  async reconcile(): Promise<void> {
+    const { client, root, logger } = this.#options;
+    const store = new NamespaceStore(client, root);
+    const names = await store.names();
+    for (const name of this.registrations.keys()) if (!names.includes(name)) this.registrations.delete(name);
+    for (const name of names) {
+      try {
+        const record = (await store.read(name))?.record;
+        // Znodes that are created before the roles are inherited would be open to everyone.
+        if (record?.phase === 'in_use' && record.roles === undefined) await this.#register(name);
+        else this.registrations.delete(name);
+        this.#refused.delete(name);
+      } catch (error) {
+        if (name === NAMESPACE_DEFAULT || client.state !== 'connected') throw error;
+        this.registrations.delete(name);
+        // A missing znode means that the namespace is being deleted.
+        if (this.#refused.has(name) || codeOf(error) === 'no_node') continue;
+        this.#refused.add(name);
+        logger.warn(
+          { event: 'history_namespace_skipped', namespace: name, reason: messageOf(error) },
+          'cannot register in a namespace; its tasks are not archived',
+        );
+      }
+    }
+  }
+
+  async #register(name: string): Promise<void> {
+    const { client, access, record } = this.#options;
+    const root = namespaceRoot({ root: this.#options.root, namespace: name });
+    const paths = new HistoryLayout(root);
+    const own = `${paths.servers}/${client.sessionId}`;
+    const folders = [
+      paths.cursor,
+      paths.gaps,
+      paths.erasures,
+      ...(name === NAMESPACE_DEFAULT ? [paths.archivers] : []),
+    ];
+    const read = () => readAll(client, [paths.token, ...folders, own]);
+    let results = await read();
+    if (results.some(({ ok }) => !ok)) {
+      await access.follow(client, root);
+      const create = (path: string, data: Buffer | null = null) =>
+        client.create(path, data).catch(ignoreCodes('node_exists'));
+      await create(paths.folder);
+      await create(paths.token, Buffer.from(randomBytes(32).toString('hex')));
+      // Readers take `servers` as the sign that the others exist.
+      for (const path of [...folders, paths.servers]) await create(path);
+      await client.create(own, encodeHistoryRecord(record), { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
+      results = await read();
+    }
+    const [token, cursor] = results.map((result) => ('data' in result ? result : undefined));
+    if (!token?.data || cursor === undefined) return void this.registrations.delete(name);
+    const found = { token: token.data.toString(), origin: cursor.stat.czxid };
+    const known = this.registrations.get(name);
+    if (known?.token !== found.token || known.origin !== found.origin) this.registrations.set(name, found);
+  }
+}

@@ -1,0 +1,186 @@
+import type { IncomingMessage } from 'node:http';
+import { hostname } from 'node:os';
+import { type Backoff, bracketIpv6, type Logger, messageOf, silent } from '@reeve/base';
+import { retry, TIMED_OUT, withTimeout } from '@reeve/base/async';
+import type { ClientOptions } from '@reeve/client';
+import type { HistoryStatus } from '@reeve/task-index';
+import { type HttpServer, type ListenOptions, listen, type Reply } from './api/http-server.ts';
+import { QueryApi } from './api/query-api.ts';
+import { HistoryReader, measureDatabase } from './database/history-reader.ts';
+import type { HistoryRetention } from './database/history-writer.ts';
+import { type Database, type DatabaseOptions, openDatabase } from './database/open-database.ts';
+import { HistoryMetrics } from './history-metrics.ts';
+import { HistorySession, type SessionOptions } from './history-session.ts';
+
+const RETAIN_MS = 30 * 86_400_000;
+const RETAIN_BYTES = 10 * 1024 ** 3;
+const SESSION_TIMEOUT_MS = 10_000;
+const PROBE_MS_MAX = 2_000;
+const SESSION_BACKOFF: Backoff = { baseMs: 100, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
+
+export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pick<ListenOptions, 'certificate'> {
+  /** The coordinators: `host:port[,host:port…]`. */
+  readonly connect: string;
+  /** The cluster root. Default: `/reeve`. */
+  readonly root?: string | undefined;
+  readonly database: DatabaseOptions;
+  /** Default: `127.0.0.1`. */
+  readonly host?: string | undefined;
+  /** Default: a free port. */
+  readonly port?: number | undefined;
+  /** The host name or address under which clients reach this process. Default: `host`. */
+  readonly advertise?: string | undefined;
+  /** Default: 30 days. */
+  readonly retainMs?: number | undefined;
+  /** Default: 10 GiB. */
+  readonly retainBytes?: number | undefined;
+  readonly sessionTimeoutMs?: number | undefined;
+  readonly logger?: Logger | undefined;
+}
+
+/** A history process that runs in this process. */
+export interface RunningHistory {
+  /** The registered address of its query API. */
+  readonly address: string;
+  readonly port: number;
+  /** Idempotent. */
+  stop(): Promise<void>;
+}
+
+/**
+ * Opens the database, serves queries and joins the election of the archiver. Resolves once it is registered in every
+ * namespace. From then on it survives outages of the coordinators and of the database.
+ *
+ * @throws HistoryError; ClientError if no coordinator is reachable
+ */
+export async function runHistory(options: HistoryOptions): Promise<RunningHistory> {
+  const history = new History(options, await openDatabase(options.database));
+  try {
+    return await history.start();
+  } catch (error) {
+    await history.stop();
+    throw error;
+  }
+}
+
+class History {
+  readonly #options: HistoryOptions;
+  readonly #database: Database;
+  readonly #root: string;
+  readonly #logger: Logger;
+  readonly #retention: HistoryRetention;
+  readonly #metrics = new HistoryMetrics();
+  readonly #api: QueryApi;
+  readonly #stopping = new AbortController();
+  #server: HttpServer | undefined;
+  #session: HistorySession | undefined;
+  #running: Promise<void> | undefined;
+  #stopped: Promise<void> | undefined;
+
+  constructor(options: HistoryOptions, database: Database) {
+    this.#options = options;
+    this.#database = database;
+    this.#root = options.root ?? '/reeve';
+    this.#logger = options.logger ?? silent;
+    this.#retention = { retainMs: options.retainMs ?? RETAIN_MS, retainBytes: options.retainBytes ?? RETAIN_BYTES };
+    this.#api = new QueryApi({
+      driver: database.driver,
+      findToken: async (namespace) => (await this.#session?.findRegistration(namespace))?.token,
+      readStatus: (namespace) => this.#readStatus(namespace),
+    });
+  }
+
+  async start(): Promise<RunningHistory> {
+    const { connect, auth, tls, certificate, host = '127.0.0.1', port = 0, advertise = host } = this.#options;
+    const { sessionTimeoutMs = SESSION_TIMEOUT_MS } = this.#options;
+    const [{ id: databaseId, driver }, logger] = [this.#database, this.#logger];
+    this.#server = await listen({ host, port, certificate, logger }, (request, path) => this.#answer(request, path));
+    const address = `${certificate ? 'https' : 'http'}://${bracketIpv6(advertise)}:${this.#server.port}`;
+    const options: SessionOptions = {
+      connection: { servers: connect, sessionTimeoutMs, logger, ...(auth && { auth }), ...(tls && { tls }) },
+      record: { address, host: hostname(), pid: process.pid, startedAt: Date.now(), database: driver.kind, databaseId },
+      root: this.#root,
+      retention: this.#retention,
+      clock: Date,
+      driver,
+      logger,
+      onArchived: (namespace, count) => this.#metrics.countArchived(namespace, count),
+    };
+    await this.#openSession(options);
+    // It rejects only with the reason of `#stopping`.
+    this.#running = this.#keepRunning(options).catch(() => undefined);
+    return { address, port: this.#server.port, stop: () => this.stop() };
+  }
+
+  stop(): Promise<void> {
+    this.#stopped ??= (async () => {
+      this.#stopping.abort();
+      await this.#session?.stop();
+      await Promise.all([this.#running, this.#server?.stop()]);
+      await this.#database.driver.close();
+    })();
+    return this.#stopped;
+  }
+
+  async #keepRunning(options: SessionOptions): Promise<void> {
+    const onError = (error: unknown) =>
+      this.#logger.warn(
+        { event: 'history_session_failed', reason: messageOf(error) },
+        'cannot start a session with the coordinator; retrying',
+      );
+    for (;;) {
+      await this.#session?.ended;
+      await this.#session?.stop();
+      await retry(() => this.#openSession(options), {
+        backoff: SESSION_BACKOFF,
+        signal: this.#stopping.signal,
+        onError,
+      });
+    }
+  }
+
+  async #openSession(options: SessionOptions): Promise<void> {
+    const session = new HistorySession(options);
+    // Set first, so that stop() can interrupt the start.
+    this.#session = session;
+    try {
+      await session.start();
+    } catch (error) {
+      await session.stop();
+      throw error;
+    }
+  }
+
+  async #answer(request: IncomingMessage, path: string): Promise<Reply> {
+    if (path !== '/healthz' && path !== '/metrics') return this.#api.answer(request, path);
+    const measured = await withTimeout(
+      measureDatabase(this.#database.driver).catch(() => undefined),
+      PROBE_MS_MAX,
+    );
+    const bytes = measured === TIMED_OUT ? undefined : measured;
+    if (path === '/metrics') {
+      const { registry } = this.#metrics;
+      await this.#metrics.refresh(this.#session, this.#root, bytes);
+      return { status: 200, contentType: registry.contentType, body: await registry.metrics() };
+    }
+    const toReply = (status: number, text: string) => ({ status, contentType: 'text/plain', body: `${text}\n` });
+    if (this.#session?.client.state !== 'connected') return toReply(503, 'not connected to a coordinator');
+    return bytes === undefined ? toReply(503, 'the database is unavailable') : toReply(200, 'ok');
+  }
+
+  async #readStatus(namespace: string): Promise<HistoryStatus> {
+    const { driver } = this.#database;
+    const archiver = this.#session?.archiver;
+    const lag = archiver?.getLag(namespace);
+    const stored = {
+      ...(await new HistoryReader(driver, namespace).summarize()),
+      bytes: await measureDatabase(driver),
+    };
+    return {
+      role: archiver === undefined ? 'standby' : 'archiver',
+      ...stored,
+      ...this.#retention,
+      ...(lag && { lag }),
+    };
+  }
+}

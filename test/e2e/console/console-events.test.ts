@@ -137,7 +137,7 @@ describe('when an API key has reached its limit of event streams', () => {
   tested('its pages go on without one', async () => {
     const page = await (await startBrowser()).newPage();
     await page.goto(it.link);
-    await page.locator('.fresh.live').waitFor();
+    await page.locator('.live-status.live').waitFor();
     await it.ask('/tasks', { handler: 'nobody', queue: 'crowded' });
     await page.getByText('crowded').first().waitFor();
   });

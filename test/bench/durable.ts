@@ -8,8 +8,9 @@ import { Fleet } from './fleet.ts';
 import { median } from './median.ts';
 
 const HANDLERS = fileURLToPath(new URL('../../bench/fixtures/durable.mjs', import.meta.url));
-const STEPS = 900;
-const STEP_ROUNDS = 7;
+/** Short, alternating rounds expose both sides to the same background load. */
+const STEPS = 200;
+const STEP_ROUNDS = 40;
 const LISTENERS = 50;
 const CHILDREN = 10_000;
 /** Time for idle processes to collect garbage and return memory. */

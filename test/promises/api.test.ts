@@ -11,8 +11,8 @@ import { moduleExports } from './module-exports.ts';
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const file = fileURLToPath(new URL('api.txt', import.meta.url));
 
-const WHY = `Programs and scripts rely on what test/promises/api.txt lists, and this is no longer as it was.
-Mend the code and leave the list: what has a new name keeps the old one as well (CONTRIBUTING.md, Promises).`;
+const WHY = `Applications and scripts rely on the names in test/promises/api.txt, and these are missing.
+Fix the code, not the list: a renamed item also keeps its old name (CONTRIBUTING.md, Promises).`;
 
 test('every export, flag, JSON field and route in api.txt still exists', async () => {
   const parts = await Promise.all([commandFlags(), httpRoutes(), jsonOutputs(), consoleRoutes()]);

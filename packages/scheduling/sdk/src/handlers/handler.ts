@@ -65,6 +65,10 @@ export interface SubmitChild {
 
 /** The part of `HandlerContext` that a test can build by hand. It never gains a required member. */
 export interface AttemptContext extends TaskContext {
+  /** Workers always set `handler`, `tags` and `logger`. Use the type `HandlerContext` to rely on them. */
+  readonly handler?: string;
+  readonly tags?: Readonly<Record<string, string>>;
+  readonly logger?: TaskLogger;
   /**
    * Saves a checkpoint for the next attempt: at most 64 KiB of JSON, replacing the previous one. It is durable once the
    * promise resolves. Rejects with `state_invalid`, or with `attempt_over` if this attempt no longer owns the task.

@@ -7,8 +7,8 @@ import { type NewTask, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatu
 import { newTaskId, TASK_ID_RANDOM_BYTES } from './task-id.ts';
 
 /** Whether the worker is a console's webhook sender. Its slots are no capacity for the application's tasks. */
-export function isNoticeWorker({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
-  return queues.length === 1 && queues[0] === NOTICE_QUEUE;
+export function isNotificationWorker({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
+  return queues.every((queue) => queue === NOTICE_QUEUE);
 }
 
 /** The total slots for the application's tasks. */
@@ -16,18 +16,13 @@ export function countSlots(
   workers: readonly { readonly record?: Pick<WorkerRecord, 'queues' | 'slots'> | undefined }[],
 ): number {
   return workers.reduce(
-    (sum, { record }) => sum + (record === undefined || isNoticeWorker(record) ? 0 : record.slots),
+    (sum, { record }) => sum + (record === undefined || isNotificationWorker(record) ? 0 : record.slots),
     0,
   );
 }
 
 /** The handler of notification tasks. */
 export const NOTICE_HANDLER = 'reeve.notify';
-
-/** Whether this is a console's worker, which only sends notifications. */
-export function isNotificationWorker({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
-  return queues.every((queue) => queue === NOTICE_QUEUE);
-}
 
 /** Maximum length of a webhook URL. */
 export const NOTIFY_URL_MAX = 2_000;

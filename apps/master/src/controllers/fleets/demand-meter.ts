@@ -1,6 +1,6 @@
 import { type AgentRecord, type Demand, type FleetSpec, workerOffers } from '@reeve/fleets';
 import type { SchedulerState } from '@reeve/scheduler';
-import { isNoticeWorker, meets, ResourceBudget, type Resources, type TaskRequirements } from '@reeve/tasks';
+import { isNotificationWorker, meets, ResourceBudget, type Resources, type TaskRequirements } from '@reeve/tasks';
 
 /** The assumed task duration until one has finished. */
 const DEFAULT_RUN_MS = 1_000;
@@ -44,7 +44,9 @@ export class DemandMeter {
   }
 
   of({ name, spec, agents }: ScaledFleet, now: number): Demand {
-    const loads = [...this.#state.workerLoads].filter(({ record }) => record.fleet === name && !isNoticeWorker(record));
+    const loads = [...this.#state.workerLoads].filter(
+      ({ record }) => record.fleet === name && !isNotificationWorker(record),
+    );
     const busy = loads.reduce((sum, { record, tasks }) => sum + Math.min(record.slots, tasks), 0);
     const filled = loads.reduce((sum, load) => {
       const held = spec.resources && this.#state.resources.listNeeds(load);

@@ -1,5 +1,5 @@
 import type { SchedulerState } from '@reeve/scheduler';
-import { isNoticeWorker, ResourceBudget } from '@reeve/tasks';
+import { isNotificationWorker, ResourceBudget } from '@reeve/tasks';
 
 /** A fleet's live workers and their slots. */
 export interface FleetSurvey {
@@ -15,7 +15,7 @@ export interface FleetSurvey {
 export function surveyFleets(state: Pick<SchedulerState, 'workerLoads' | 'resources'>): readonly FleetSurvey[] {
   const fleets = new Map<string, FleetSurvey>();
   for (const load of state.workerLoads) {
-    if (isNoticeWorker(load.record)) continue;
+    if (isNotificationWorker(load.record)) continue;
     const { record, worker } = load;
     const { fleet, phase, slots } = record;
     const survey: FleetSurvey = fleets.get(fleet) ?? {

@@ -56,6 +56,20 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
   );
 
   test(
+    'a durable task suspends and consumes a signal with a submitter, master and worker that each have only their own role',
+    async () => {
+      const task = await submitter().submit('approval');
+      await eventually(async () => (await task.describe()).reason?.code === 'awaiting_signal', {
+        what: 'the task suspends',
+        deadlineMs: TEST_MS,
+      });
+      await task.sendSignal('approve', 'ada');
+      expect(await task.result()).toBe('ada');
+    },
+    TEST_MS,
+  );
+
+  test(
     'a task that submits children reports that its worker lacks the role',
     async () => {
       const { error } = await (await submitter().submit('sum', { depth: 1 })).finished();

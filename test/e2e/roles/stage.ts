@@ -11,7 +11,9 @@ export const STRANGER = 'stranger';
 /** Operators come last, because they may delete what the others tried to change. */
 export const EVERYBODY: readonly string[] = [STRANGER, ...ROLES.toReversed()];
 
-const handlers = fileURLToPath(new URL('../fixtures/family-handlers.mjs', import.meta.url));
+const handlers = ['family', 'durable'].map((name) =>
+  fileURLToPath(new URL(`../fixtures/${name}-handlers.mjs`, import.meta.url)),
+);
 
 /** A cluster in which each role has one identity. */
 export interface Stage {
@@ -47,7 +49,7 @@ export async function startStage(address: string): Promise<Stage> {
   for (const role of ROLES) await store.grant(role, [identityOf(role)]);
   await store.apply();
   for (const role of ['master', 'worker'] as const) {
-    const runs = role === 'worker' ? ['--commands', '--handlers', handlers] : [];
+    const runs = role === 'worker' ? ['--commands', '--handlers', ...handlers] : [];
     const member = new Member(role, `a-${role}`, ['--connect', address, '--auth', authOf(role), ...runs]);
     member.start();
     atTestEnd(() => member.stop());

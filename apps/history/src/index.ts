@@ -1,3 +1,4 @@
 /** Task history: archives finished tasks to SQLite or PostgreSQL, and answers queries about them. */
-export type { DatabaseOptions } from './database/open-database.ts';
+export { HistoryWriter } from './database/history-writer.ts';
+export { type DatabaseOptions, openDatabase } from './database/open-database.ts';
 export { type HistoryOptions, type RunningHistory, runHistory } from './run-history.ts';

@@ -118,8 +118,12 @@ export class Archiver {
   async #prune(): Promise<'more' | 'done'> {
     const { writer, retention, clock } = this.#context;
     if (clock.now() < this.#pruneAt) return 'done';
-    const result = await writer.prune(retention, clock.now());
-    if (result === 'done') this.#pruneAt = clock.now() + PRUNE_INTERVAL_MS;
-    return result;
+    // Each namespace adds up to one batch per round, and deletion must keep up.
+    for (let step = 0; step <= this.#members.size; step += 1) {
+      if ((await writer.prune(retention, clock.now())) === 'more') continue;
+      this.#pruneAt = clock.now() + PRUNE_INTERVAL_MS;
+      return 'done';
+    }
+    return 'more';
   }
 }

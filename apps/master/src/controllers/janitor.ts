@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { Retention, SchedulerState, TaskView } from '@reeve/scheduler';
-import type { PrimaryStore } from '@reeve/task-store';
+import { type PrimaryStore, runNumber } from '@reeve/task-store';
+import type { TaskId } from '@reeve/tasks';
 import type { KeySweeper } from './key-sweeper.ts';
 
 const SWEEP_TASKS_MAX = 500;
@@ -90,7 +91,7 @@ export class Janitor {
     state.lock(taskIds);
     const [statuses, archivedZxid] = await Promise.all([store.readStatuses(taskIds), store.readArchivedZxid()]);
     const overdue: TaskView[] = [];
-    const gapTimes: number[] = [];
+    const lost = new Map<TaskId, number>();
     let held = 0;
     for (const [i, task] of tasks.entries()) {
       const status = statuses[i];
@@ -102,20 +103,30 @@ export class Janitor {
         held += 1;
         continue;
       }
-      if (isUnarchived) gapTimes.push(status.value.finishedAt);
+      if (isUnarchived) lost.set(task.view.taskId, status.value.finishedAt);
       overdue.push(task.view);
     }
-    await this.#recordGap(gapTimes);
+    await this.#recordGap(lost);
     await this.#delete(overdue);
     state.unlock(taskIds);
     return tasks.length - held;
   }
 
   /** Runs before the deletion, so that a crash reports a gap twice rather than never. */
-  async #recordGap(finishTimes: readonly number[]): Promise<void> {
-    if (finishTimes.length === 0) return;
+  async #recordGap(finishTimes: ReadonlyMap<TaskId, number>): Promise<void> {
+    if (finishTimes.size === 0) return;
     const { store, clock, logger } = this.#options;
-    const runs = { from: Math.min(...finishTimes), to: Math.max(...finishTimes), count: finishTimes.length };
+    const runs = {
+      from: Math.min(...finishTimes.values()),
+      to: Math.max(...finishTimes.values()),
+      count: finishTimes.size,
+    };
+    // The earlier runs of a retried task may not be archived either.
+    for (const spec of await store.readSpecs([...finishTimes.keys()])) {
+      if (spec.kind !== 'found' || runNumber(spec.version, spec.value) <= 0) continue;
+      runs.count += runNumber(spec.version, spec.value);
+      runs.from = Math.min(runs.from, spec.value.submittedAt);
+    }
     const gap = { reason: 'retention', ...runs, at: clock.now() } as const;
     await store.recordGap(gap);
     if (gap.at - this.#warnedAt < GAP_WARNING_INTERVAL_MS) return;

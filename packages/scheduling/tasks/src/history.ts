@@ -1,6 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
-import type { TaskId } from './task-id.ts';
+import { isNamespaceName } from './namespace-name.ts';
+import { isTaskId, type TaskId } from './task-id.ts';
 
 /** The znodes of task history. Each namespace has its own, so that its roles apply. */
 export class HistoryLayout {
@@ -106,7 +107,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
     count: number,
     at: number,
   });
-  const taskIds = z.array(z.custom<TaskId>((value) => typeof value === 'string'));
+  const taskIds = z.array(z.custom<TaskId>((value) => typeof value === 'string' && isTaskId(value)));
   return {
     server: z.object({
       address: text,
@@ -118,7 +119,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
     }),
     cursor: z.object({ zxid: number, origin: number, problem: text.optional() }),
     gaps: z.object({ gaps: z.array(gap) }),
-    erasure: z.union([z.object({ taskIds }), z.object({ namespace: text })]),
+    erasure: z.union([z.object({ taskIds }), z.object({ namespace: text.refine(isNamespaceName) })]),
   };
 }
 

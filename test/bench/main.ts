@@ -8,6 +8,7 @@ import { benchDurable } from './durable.ts';
 import { compareFailover } from './failover.ts';
 import { benchFairness } from './fairness.ts';
 import { Fleet, WORKER_KINDS } from './fleet.ts';
+import { benchHistory } from './history.ts';
 import { benchRates } from './rates.ts';
 import { benchSchedules } from './schedules.ts';
 import { benchServices, chapterNames } from './services/services.ts';
@@ -29,6 +30,7 @@ npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- durable [--tasks 100000]
+npm run bench -- history [--tasks 50000] [--rows 5000000] [--database postgres://HOST/EMPTY_DATABASE]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
 
@@ -57,6 +59,8 @@ console measures the web console's memory use, response times, and recovery afte
 
 durable compares steps with save(), and measures the memory of sleeping tasks, signal latency and the replays of a fan-out.
 
+history fills a database with --rows runs, then measures archiving, lookups, memory, and scheduling during an outage.
+
 tabs counts the coordinator requests that one and twenty open console pages cause.
 
 fairness measures the latency of a task in one namespace while another namespace is under load.
@@ -84,6 +88,8 @@ const {
     idle: { type: 'string', default: '10000' },
     due: { type: 'string', default: '100000' },
     'at-once': { type: 'string', default: '200,2000' },
+    rows: { type: 'string', default: '5000000' },
+    database: { type: 'string' },
     engines: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
@@ -106,7 +112,9 @@ else if (what === 'tenants') await benchTenants(Number(options.tasks), say);
 else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
 else if (what === 'durable') await benchDurable(Number(options.tasks), say);
-else if (what === 'tabs') await benchTabs(say);
+else if (what === 'history') {
+  await benchHistory({ tasks: Number(options.tasks), rows: Number(options.rows), url: options.database }, say);
+} else if (what === 'tabs') await benchTabs(say);
 else if (what === 'fairness') await benchFairness(Number(options.tasks), say);
 else if (what === 'services') await measureServices();
 else say(USAGE);

@@ -435,6 +435,12 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
     devDependencies:
+      '@reeve/scheduler':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/scheduler
+      '@reeve/server':
+        specifier: workspace:*
+        version: link:../../packages/coordination/server
       '@reeve/testkit':
         specifier: workspace:*
         version: link:../../packages/testing/testkit

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { eventually, TestProcess } from '@reeve/testkit';
+import { eventually, freePort, TestProcess } from '@reeve/testkit';
 import { INSTALL_MS_MAX, Installation, pack, ROOT } from './installation.ts';
 import { importCsv, installExample, readOutbox } from './saas-example.ts';
 
@@ -41,6 +41,13 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
 
   test('runs a command', async () => {
     expect(await user.succeed('npx', 'reeve', 'submit', '--wait', '--', 'echo', 'hello')).toContain('hello');
+  });
+
+  test('opens a SQLite database, which needs the WebAssembly file', async () => {
+    // With no coordinator at this address, the command fails right after it has created the database.
+    const connect = `127.0.0.1:${await freePort()}`;
+    await user.run('npx', 'reeve', 'history', '--data-dir', 'own-history', '--port', '0', '--connect', connect);
+    expect(readFileSync(join(user.directory, 'own-history/history.db'), 'latin1')).toContain('reeve_runs');
   });
 
   test('runs a handler in TypeScript', async () => {

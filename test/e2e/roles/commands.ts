@@ -57,11 +57,21 @@ export const PREPARATIONS: readonly string[] = [
   'config set staged=2 --share 10%',
   'config set halted=2 --share 10%',
   'znode create /reeve/consoles/known {"url":"http://127.0.0.1:1","host":"somewhere"} --parents',
+  'znode create /reeve/history',
   'znode create /reeve/locks/known-{role}',
   'znode create /reeve/locks/tree-{role}/leaf --parents',
 ];
 
+/** These run last, so that no other command finds a history without a process. */
+const HISTORY: readonly CommandRow[] = [
+  ['history status', ALL, '--log-level warn', { exitCode: 3 }],
+  ['history', 'mo', '--data-dir {files}/history-{role} --port 0', { until: /History started/ }],
+  ['history disable', 'o'],
+];
+
 const PROCESSES: readonly CommandRow[] = [
+  // Removes what the master role has left behind.
+  ['history disable', 'o'],
   ['master', 'mo', '--name of-{role}', { until: /started, connected to/ }],
   ['worker', 'wo', '--commands --queues nobody --nice 0 --no-logs', { until: /started, connected to/ }],
   ['agent', 'wo', '--host of-{role} --data-dir {files}/{role} --listen 127.0.0.1', { until: /started, connected to/ }],
@@ -215,4 +225,5 @@ export const COMMANDS: readonly CommandRow[] = [
   ...CONFIGURATION,
   ...DISCOVERY,
   ...ZNODES,
+  ...HISTORY,
 ];

@@ -1,0 +1,198 @@
+import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { type HistoryFilter, toCause } from '@reeve/task-index';
+import type { TaskId } from '@reeve/tasks';
+import { atTestEnd } from '@reeve/testkit';
+import type { Driver } from '../src/database/driver.ts';
+import { HistoryReader, measureDatabase } from '../src/database/history-reader.ts';
+import { HistoryWriter } from '../src/database/history-writer.ts';
+import { type DatabaseOptions, openDatabase } from '../src/database/open-database.ts';
+import type { NewRun } from '../src/database/rows.ts';
+import { migrateSchema } from '../src/database/schema.ts';
+import { idOf, makeRun, range, START } from './runs.ts';
+
+const TABLES = ['runs', 'tags', 'logs', 'aggregates', 'id_ranges', 'namespaces'];
+const HOUR_MS = 3_600_000;
+const FOREVER = { retainMs: START, retainBytes: 2 ** 40 };
+const LOG = { attempt: 1, state: 'complete', bytes: 4, text: 'text' } as const;
+const ERROR = { code: 'timed_out', message: 'took 5 s' };
+
+/** Defines the tests that every kind of database must pass. */
+export function testDatabaseContract(start: () => Promise<DatabaseOptions>): void {
+  let driver: Driver;
+  let id: string;
+  let writer: HistoryWriter;
+  let reader: HistoryReader;
+
+  const countRows = async (table: string) =>
+    (await driver.query<{ n: number }>(`SELECT count(*) AS n FROM reeve_${table}`))[0]?.n;
+  const countAll = async () => Promise.all(TABLES.slice(0, -1).map(countRows));
+  const prune = async (limits: Partial<typeof FOREVER>, now: number) => {
+    while ((await writer.prune({ ...FOREVER, ...limits }, now)) === 'more');
+  };
+  const listAll = async (filter: HistoryFilter, limit = 1_000) => {
+    const taskIds: TaskId[] = [];
+    let before: TaskId | undefined;
+    do {
+      const page = await reader.list({ filter, limit, before });
+      expect(page.runs.length).toBeLessThanOrEqual(limit);
+      taskIds.push(...page.runs.map(({ taskId }) => taskId));
+      before = page.next;
+    } while (before !== undefined);
+    return taskIds;
+  };
+
+  beforeAll(async () => {
+    ({ driver, id } = await openDatabase(await start()));
+    atTestEnd(() => driver.close());
+    reader = new HistoryReader(driver, 'a');
+  });
+
+  beforeEach(async () => {
+    for (const table of TABLES) await driver.query(`DELETE FROM reeve_${table}`);
+    writer = new HistoryWriter(driver);
+    await writer.claim();
+  });
+
+  test('migrateSchema() keeps the id and the rows of an existing database', async () => {
+    await writer.insert('a', [makeRun(1)]);
+    expect(await migrateSchema(driver)).toBe(id);
+    expect(await countRows('runs')).toBe(1);
+  });
+
+  test('a run is returned unchanged, whatever characters and times it has, and only in its namespace', async () => {
+    const text = 'nul \0, surrogate \ud800, \'quotes" ? $1 \\ 🙂';
+    const run = makeRun(1, {
+      spec: { work: { kind: 'command', argv: [text.repeat(200)] }, tags: { note: text } },
+      status: { outcome: 'failed', error: { code: text, message: text }, host: text, finishedAt: START + 0.5 },
+      steps: [{ name: text, kind: 'step', state: 'succeeded', startedAt: 1 }],
+    });
+    await writer.insert('a', [{ ...run, logs: [{ ...LOG, text: 'a\0b' }] }]);
+    expect(await reader.get({ taskIds: [idOf(1), idOf(2)] })).toEqual({ runs: [run] });
+    expect(await listAll({ tag: { note: [text] }, errorCode: [text] })).toEqual([idOf(1)]);
+    expect(await reader.log({ taskId: idOf(1), run: 0, attempt: 1 })).toEqual({ log: { ...LOG, text: 'a\uFFFDb' } });
+    expect(await reader.log({ taskId: idOf(1), run: 0, attempt: 2 })).toEqual({});
+    expect(await new HistoryReader(driver, 'b').get({ taskIds: [idOf(1)] })).toEqual({ runs: [] });
+  });
+
+  test('insert() stores and counts a repeated run once, even under another run number', async () => {
+    expect(await writer.insert('a', [makeRun(1, { run: 2 }), makeRun(2)])).toBe(2);
+    expect(await writer.insert('a', [makeRun(1), makeRun(2), makeRun(3)])).toBe(1);
+    expect(await reader.summarize()).toEqual({ runs: 3, oldestFinishedAt: START + 1_030 });
+    const { aggregates } = await reader.statistics({ from: START, to: START + HOUR_MS, stepMs: HOUR_MS });
+    expect(aggregates).toMatchObject([{ at: START, succeeded: 3 }]);
+  });
+
+  test('a reused id keeps its earlier run, and filters see only the latest', async () => {
+    await writer.insert('a', [makeRun(1, { status: { outcome: 'failed' }, logs: [LOG] })]);
+    await writer.insert('a', [makeRun(1, { status: { finishedAt: START + 9_000 } })]);
+    expect((await reader.runs({ taskId: idOf(1) })).runs).toMatchObject([
+      { run: 1, status: { outcome: 'succeeded' }, logs: [] },
+      { run: 0, status: { outcome: 'failed' }, logs: [{ attempt: 1, state: 'complete', bytes: 4 }] },
+    ]);
+    expect([await listAll({ state: ['failed'] }), await listAll({})]).toEqual([[], [idOf(1)]]);
+    expect(await writer.countSkipped('a', [makeRun(1, { run: 2 }), makeRun(2, { run: 2 })])).toEqual([0, 2]);
+  });
+
+  test('a failed transaction stores nothing', async () => {
+    await expect(writer.insert('a', [makeRun(1, { logs: [LOG, LOG] })])).rejects.toThrow();
+    expect(await countAll()).toEqual([0, 0, 0, 0, 0]);
+  });
+
+  test('a writer is fenced off by the next claim', async () => {
+    await new HistoryWriter(driver).claim();
+    await expect(writer.insert('a', [makeRun(1)])).rejects.toMatchObject({ code: 'deposed' });
+  });
+
+  test('list() pages through exactly the matches of each filter, newest first', async () => {
+    const all = range(1_100);
+    const toRun = (n: number): NewRun =>
+      makeRun(n, {
+        spec: {
+          queue: `q${n % 3}`,
+          tags: { customer: `${n % 2}`, plan: `${n % 5}` },
+          ...(n % 400 === 0 && { parent: idOf(0), retryOf: idOf(1), repeat: 'once' }),
+          ...(n === 7 && { work: { kind: 'command', argv: ['tar', '100%_Done'] } }),
+          // Its id is much older than its submission.
+          ...(n === 3 && { submittedAt: START + 1_050_000 }),
+        },
+        status: n % 7 === 0 ? { outcome: 'failed', error: ERROR, workerId: 'w', host: 'h', release: 'r' } : {},
+      });
+    await writer.insert('a', all.slice(0, 600).map(toRun));
+    await writer.insert('a', all.slice(600).map(toRun));
+    const cases: readonly (readonly [HistoryFilter, (n: number) => boolean])[] = [
+      [{}, () => true],
+      [{ queue: ['q0', 'q2'] }, (n) => n % 3 !== 1],
+      [{ queue: [] }, () => false],
+      [{ tag: { customer: ['0', '1'], plan: ['2'] } }, (n) => n % 5 === 2],
+      [{ state: ['failed', 'lost'], queue: ['q1'] }, (n) => n % 7 === 0 && n % 3 === 1],
+      [{ cause: [toCause(ERROR).id], worker: ['w'], host: ['h'], release: ['r'] }, (n) => n % 7 === 0],
+      [{ parent: [idOf(0)], retryOf: [idOf(1)], repeat: 'once' }, (n) => n % 400 === 0],
+      [{ command: ['tar'], text: ['%_done'] }, (n) => n === 7],
+      [{ text: ['n 1_9'] }, () => false],
+      [{ handler: ['echo'], until: START + 9_000 }, (n) => n < 9 && n !== 7 && n !== 3],
+      [{ since: START + 1_040_000 }, (n) => n >= 1_040 || n === 3],
+      [{ finishedSince: START + 60_030, finishedUntil: START + 62_030 }, (n) => n >= 60 && n <= 62],
+      [{ since: START + HOUR_MS }, () => false],
+    ];
+    for (const [filter, matches] of cases) {
+      expect({ filter, ids: await listAll(filter, 400) }).toEqual({
+        filter,
+        ids: all.filter(matches).reverse().map(idOf),
+      });
+    }
+  });
+
+  test('statistics() gives the same totals from hours as from minutes', async () => {
+    const runs = range(30).map((n) => makeRun(n * 400, { spec: { queue: `q${n % 2}` } }));
+    await writer.insert('a', runs.slice(0, 14));
+    await writer.insert('a', runs.slice(14));
+    const period = { from: START + 600_000, to: START + 3 * HOUR_MS + 300_000, queue: ['q1'], by: 'handler' } as const;
+    for (const stepMs of [60_000, HOUR_MS]) {
+      const { aggregates, since } = await reader.statistics({ ...period, stepMs });
+      expect(since).toBe(START);
+      expect(aggregates.every(({ at, handler }) => at % stepMs === 0 && handler === 'echo')).toBe(true);
+      expect(aggregates.reduce((sum, { succeeded }) => sum + succeeded, 0)).toBe(13);
+      expect(aggregates.flatMap(({ run }) => run.counts).reduce((sum, count) => sum + count)).toBe(13);
+    }
+  });
+
+  test('erasing removes every row of the tasks or of the namespace, and no other', async () => {
+    const runs = range(3).map((n) => makeRun(n, { spec: { tags: { a: 'b' } }, logs: [LOG] }));
+    await writer.insert('a', runs);
+    await writer.eraseTasks('a', [idOf(1)]);
+    const left = await countAll();
+    expect(left.slice(0, 3)).toEqual([2, 2, 2]);
+    await writer.insert('b', runs);
+    expect(await writer.eraseNamespace('b')).toBe('done');
+    expect(await countAll()).toEqual(left);
+    expect(await reader.summarize()).toMatchObject({ runs: 2 });
+  });
+
+  test('prune() drops expired runs, and in the end everything that belongs to them', async () => {
+    await writer.insert(
+      'a',
+      [1, 2, 9_000].map((n) => makeRun(n, { spec: { tags: { a: 'b' } }, logs: [LOG] })),
+    );
+    await prune({ retainMs: HOUR_MS }, START + 3 * HOUR_MS);
+    expect(await listAll({ since: START })).toEqual([idOf(9_000)]);
+    await prune({ retainMs: HOUR_MS }, START + 9 * HOUR_MS);
+    expect(await countAll()).toEqual([0, 0, 0, 0, 0]);
+  });
+
+  test('prune() drops the oldest runs of all namespaces until the database fits', async () => {
+    const logs = [{ ...LOG, text: 'x'.repeat(200_000) }];
+    for (const n of range(6)) await writer.insert(n % 2 === 0 ? 'a' : 'b', [makeRun(n, { logs })]);
+    const retainBytes = (await measureDatabase(driver)) - 500_000;
+    await prune({ retainBytes }, START);
+    expect(await measureDatabase(driver)).toBeLessThanOrEqual(retainBytes);
+    expect([await listAll({}), await countRows('runs')]).toEqual([[idOf(4)], 3]);
+  });
+
+  test('the cursor is stored per namespace', async () => {
+    await writer.saveCursor('a', { zxid: 2 ** 40 + 1, origin: 5 });
+    expect([await writer.readCursor('a'), await writer.readCursor('b')]).toEqual([
+      { zxid: 2 ** 40 + 1, origin: 5 },
+      undefined,
+    ]);
+  });
+}

@@ -1,0 +1,165 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { beforeAll, expect, test } from '@jest/globals';
+import type { Client } from '@reeve/client';
+import { type HistoryOptions, runHistory } from '@reeve/history';
+import { HistoryStore, NamespaceStore } from '@reeve/task-store';
+import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
+import { atTestEnd, eventually, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
+import { finish, startCoordinator } from './cluster.ts';
+import { idOf, makeRun } from './runs.ts';
+
+let client: Client;
+let port: number;
+let roots = 0;
+
+beforeAll(async () => {
+  ({ client, port } = await startCoordinator());
+});
+
+async function start(changes: Partial<HistoryOptions> = {}) {
+  const root = changes.root ?? `/history-${++roots}`;
+  const database = { kind: 'sqlite', directory: temporaryDirectory(), freeBytesMin: 0 } as const;
+  const history = await runHistory({ connect: `127.0.0.1:${port}`, root, database, ...changes });
+  atTestEnd(() => history.stop());
+  const open = (namespace: string) => {
+    const layout = new Layout(namespaceRoot({ root, namespace }));
+    const store = new HistoryStore(client, layout.root);
+    const call = async (name: string, body: unknown, token?: string) => {
+      const headers = { authorization: `Bearer ${token ?? (await store.read())?.token}` };
+      const url = `${history.address}/v1/namespaces/${namespace}/${name}`;
+      const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
+      return { http: response.status, ...((await response.json()) as object) } as Record<string, unknown>;
+    };
+    const holds = (runs: number) =>
+      eventually(async () => (await call('status', {})).runs === runs, { what: `${namespace} has ${runs} runs` });
+    const erase = async (erasure: HistoryErasure) => {
+      await store.requestErasure(erasure);
+      const isDone = async () => (await client.getChildren(`${layout.root}/history/erasures`)).length === 0;
+      await eventually(isDone, { what: 'the erasure is done' });
+    };
+    return { layout, store, call, holds, erase };
+  };
+  return { history, root, open, ...open('default') };
+}
+
+test('each namespace is archived, queried with its own token, and erased only by its own or the root', async () => {
+  const { root, open, layout, call, holds, erase, store } = await start();
+  const namespaces = new NamespaceStore(client, root);
+  await namespaces.create('images');
+  await namespaces.rolesInherited('images');
+  const images = open('images');
+  await finish(client, layout, [makeRun(1), makeRun(2)]);
+  await finish(client, images.layout, [makeRun(3)]);
+  await Promise.all([holds(2), images.holds(1)]);
+  expect(await images.call('list', { limit: 5 })).toMatchObject({ http: 200, runs: [{ taskId: idOf(3) }] });
+  expect(await images.call('list', { limit: 5 }, (await store.read())?.token)).toMatchObject({ http: 401 });
+  await images.erase({ namespace: 'default' });
+  await erase({ taskIds: [idOf(1)] });
+  await erase({ namespace: 'images' });
+  expect(await call('list', { limit: 5 })).toMatchObject({ runs: [{ taskId: idOf(2) }] });
+  await images.holds(0);
+});
+
+test('invalid requests are rejected, and a second database is refused', async () => {
+  const { call, root, store } = await start();
+  for (const body of [
+    { limit: 0 },
+    { limit: 1, filter: { key: ['a'] } },
+    { limit: 1, before: 'x' },
+    'x'.repeat(300_000),
+  ])
+    expect(await call('list', body)).toMatchObject({ http: 400, code: 'invalid_request' });
+  expect(await call('constructor', {})).toMatchObject({ http: 404 });
+  await expect(start({ root })).rejects.toMatchObject({ code: 'database_conflict' });
+  expect(await store.disable()).toBe('running');
+});
+
+test('tasks that finish during a disconnect are archived, and so are all retained ones after a loss of the database', async () => {
+  const proxy = await startFaultProxy(port);
+  const { history, root, layout, holds } = await start({ connect: proxy.address });
+  await finish(client, layout, [makeRun(1)]);
+  await holds(1);
+  await proxy.refuse();
+  await finish(client, layout, [makeRun(2)]);
+  await proxy.accept();
+  await holds(2);
+  await history.stop();
+  await (await start({ root })).holds(2);
+});
+
+test('a low disk pauses archiving and is reported', async () => {
+  const database = { kind: 'sqlite', directory: temporaryDirectory(), freeBytesMin: 2 ** 52 } as const;
+  const { history, layout, store, call } = await start({ database });
+  await finish(client, layout, [makeRun(1)]);
+  expect(await eventually(async () => (await store.read())?.problem, { what: 'a problem' })).toContain('--min-free');
+  expect(await call('status', {})).toMatchObject({ runs: 0, lag: { runs: 1 } });
+  const metrics = await (await fetch(`${history.address}/metrics`)).text();
+  expect(metrics).toContain('reeve_history_stalled{reeve_namespace="default"} 1');
+});
+
+test('an unreadable status is a gap, and does not block the others', async () => {
+  const { layout, holds, store } = await start();
+  await client.multi(
+    [layout.task(idOf(1)), layout.status(idOf(1))].map((path) => ({ op: 'create', path, data: Buffer.from('{') })),
+  );
+  await finish(client, layout, [makeRun(2)]);
+  await holds(1);
+  expect((await store.read())?.gaps).toMatchObject([{ reason: 'unreadable', count: 1 }]);
+});
+
+test('a run is archived with its steps and with the logs that its status does not hold', async () => {
+  const { layout, holds, call } = await start();
+  const logs: Readonly<Record<string, Buffer>> = {
+    1: Buffer.from('first'),
+    3: Buffer.from(`${'x'.repeat(2 ** 20)}end`),
+  };
+  const worker = createServer((request, response) => {
+    const { pathname, searchParams } = new URL(request.url ?? '', 'http://worker');
+    const [log, from] = [logs[pathname.slice(-1)], Number(searchParams.get('from'))];
+    if (log === undefined) response.writeHead(404).end();
+    else
+      response
+        .writeHead(200, { 'x-log-from': from, 'x-log-bytes': log.length })
+        .end(log.subarray(from, from + 600_000));
+  });
+  await once(worker.listen(0, '127.0.0.1'), 'listening');
+  atTestEnd(() => void worker.close().closeAllConnections());
+  const address = `http://127.0.0.1:${(worker.address() as AddressInfo).port}`;
+  const record = {
+    host: 'h',
+    pid: 1,
+    slots: 1,
+    queues: ['default'],
+    handlers: [],
+    labels: {},
+    fleet: 'f',
+    startedAt: 0,
+  };
+  await client.create(
+    layout.worker('w'),
+    encodeWorker({ ...record, runs: ['handlers'], phase: 'accepting', logs: address }),
+  );
+  const step = { name: 'charge', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
+  const journal = layout.stepsOf(idOf(1));
+  for (const path of [layout.steps, journal.slice(0, journal.lastIndexOf('/'))]) await client.create(path, null);
+  await client.create(journal, encodeJournal({ submittedAt: 1, firstRun: 0, run: 0 }));
+  await client.create(`${journal}/a`, encodeStep({ ...step, value: 'large' }));
+  const history = [1, 2].map((attempt) => ({ attempt, workerId: 'w', endedAt: 1, code: 'handler_failed' }));
+  await finish(client, layout, [
+    makeRun(1, { status: { workerId: 'w', attempts: 3, history, log: '…end' } }),
+    makeRun(2, { status: { workerId: 'gone', log: '…end' } }),
+  ]);
+  await holds(2);
+  const found = [
+    { attempt: 1, state: 'complete', bytes: 5 },
+    { attempt: 3, state: 'truncated', bytes: 2 ** 20 + 3 },
+  ];
+  expect((await call('runs', { taskId: idOf(1) })).runs).toEqual([
+    expect.objectContaining({ steps: [step], logs: found }),
+  ]);
+  expect(await call('runs', { taskId: idOf(2) })).toMatchObject({ runs: [{ logs: [{ state: 'unavailable' }] }] });
+  const { log } = await call('log', { taskId: idOf(1), run: 0, attempt: 3 });
+  expect((log as { text: string }).text === `${'x'.repeat(2 ** 20 - 3)}end`).toBe(true);
+});

@@ -1,4 +1,5 @@
 import type { Progress, TaskReport, TaskSpec, TaskStatus, TaskSummary } from '@reeve/sdk';
+import { splitAttempts } from '@reeve/tasks/resumptions';
 import { parseWorkflowName } from '@reeve/tasks/task';
 import { formatDuration } from '../input/duration.ts';
 import type { Colors } from './colors.ts';
@@ -71,7 +72,7 @@ function tookMs({ startedAt, finishedAt }: TaskStatus): number | undefined {
 export function describeState(task: TaskReport): string {
   if (task.status !== undefined) return describeStatus(task.status);
   if (task.assignment !== undefined) {
-    const who = `attempt ${task.assignment.attempt} on ${task.assignment.workerId}`;
+    const who = `attempt ${splitAttempts(task).attempts} on ${task.assignment.workerId}`;
     return task.progress === undefined ? who : `${who}, ${describeProgress(task.progress)}`;
   }
   return task.reason?.message ?? '';
@@ -86,10 +87,11 @@ export function describeProgress({ fraction, note }: Pick<Progress, 'fraction' |
 /** Formats the outcome of a task on one line. */
 export function describeStatus(status: TaskStatus): string {
   const took = tookMs(status);
+  const { attempts } = splitAttempts({ status });
   const parts = [
     status.error === undefined ? undefined : `${status.error.code}: ${inOneLine(status.error.message)}`,
     took === undefined ? undefined : `took ${formatDuration(took)}`,
-    status.attempts > 1 ? `${status.attempts} attempts` : undefined,
+    attempts > 1 ? `${attempts} attempts` : undefined,
   ];
   return parts.filter((part) => part !== undefined).join(', ');
 }

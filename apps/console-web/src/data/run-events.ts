@@ -1,5 +1,6 @@
 import type { TaskReport } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks/journal';
+import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { HISTORY_MAX } from '@reeve/tasks/task';
 import { type Status, type StatusFields, statusOf } from './task-status.ts';
 
@@ -60,6 +61,11 @@ export function runStart({ spec, retried }: TaskReport): number {
   return retried?.at ?? spec.submittedAt;
 }
 
+/** Returns when the running or suspended attempt started. A resumption continues the attempt before it. */
+function attemptStart({ assignment, retry }: TaskReport): number | undefined {
+  return retry?.startedAt ?? assignment?.since;
+}
+
 /** Returns the journal entries that the user's code made. */
 export function userSteps(journal: Journal | undefined): readonly JournalEntry[] {
   return journal?.steps.filter(({ name }) => !name.startsWith('reeve:')) ?? [];
@@ -75,8 +81,11 @@ export function listEvents(task: TaskReport, journal: Journal | undefined, now: 
 
 /** The delay and the time in the queue before the first attempt. */
 function listFirstWaits(task: TaskReport, now: number): readonly RunEvent[] {
-  const { spec, status, assignment, attempts } = task;
-  const first = assignment?.attempt === 1 ? assignment.since : attempts.find(({ attempt }) => attempt === 1)?.startedAt;
+  const { spec, status, attempts } = task;
+  const first =
+    splitAttempts(task).attempts === 1 && attempts.length === 0
+      ? attemptStart(task)
+      : attempts.find((one) => numberAttempt(task, one.attempt) === 1)?.startedAt;
   const hasStarted = countAttempts(task) > 0;
   const end = hasStarted ? first : status?.finishedAt;
   const from = runStart(task);
@@ -93,7 +102,7 @@ function listFirstWaits(task: TaskReport, now: number): readonly RunEvent[] {
     });
   const isDelayed = !hasStarted && dueAt > (end ?? now);
   if (dueAt > from) add('Delay', 'delayed', { from, to: isDelayed ? end : Math.min(dueAt, end ?? dueAt) });
-  // The start of the first attempt is unknown if that attempt was suspended, lost, or dropped from the history.
+  // The start of the first attempt is unknown if that attempt was lost, or dropped from the history.
   if (!isDelayed && (!hasStarted || first !== undefined))
     add('In queue', 'ready', { from: Math.min(dueAt, end ?? dueAt), to: end });
   return waits;
@@ -107,7 +116,8 @@ const ATTEMPT_STATUSES: ReadonlyMap<string, Status> = new Map([
   ['deferred', 'delayed'],
 ]);
 
-function listAttempts({ attempts, assignment }: TaskReport): readonly RunEvent[] {
+function listAttempts(task: TaskReport): readonly RunEvent[] {
+  const { attempts, assignment } = task;
   // The history omits attempts that ended in a suspension, and drops the oldest when it is full.
   const explainGap = (attempt: number) => {
     if (attempt === 1 || attempts.some((one) => one.attempt === attempt - 1)) return '';
@@ -116,7 +126,7 @@ function listAttempts({ attempts, assignment }: TaskReport): readonly RunEvent[]
   const named = (attempt: number, workerId: string) => ({
     key: `attempt ${attempt}`,
     kind: 'attempt' as const,
-    name: `Attempt ${attempt}`,
+    name: `Attempt ${numberAttempt(task, attempt)}`,
     origin: `${explainGap(attempt)}on ${workerId}`,
   });
   const finished = attempts.map(({ attempt, workerId, startedAt, endedAt, code, message }) => ({
@@ -129,7 +139,7 @@ function listAttempts({ attempts, assignment }: TaskReport): readonly RunEvent[]
   }));
   if (assignment === undefined) return finished;
   const { attempt, since, workerId } = assignment;
-  return [...finished, { ...named(attempt, workerId), status: 'running', from: since }];
+  return [...finished, { ...named(attempt, workerId), status: 'running', from: attemptStart(task) ?? since }];
 }
 
 function listRetryWait(task: TaskReport, now: number): readonly RunEvent[] {

@@ -1,5 +1,6 @@
 import type { TaskReport } from '@reeve/sdk';
 import type { WakeConditions } from '@reeve/tasks/journal';
+import { splitAttempts } from '@reeve/tasks/resumptions';
 import type { ComponentChildren } from 'preact';
 import { Facts } from '../components/facts.tsx';
 import { countText, durationText } from '../components/format.ts';
@@ -8,7 +9,7 @@ import { StatusIcon } from '../components/status.tsx';
 import { CopyButton, Since, Time } from '../components/text.tsx';
 import { TextWithTasks } from '../components/text-with-tasks.tsx';
 import { useNow } from '../data/clock.ts';
-import { countAttempts, earliestStart, runStart, toStatusFields } from '../data/run-events.ts';
+import { earliestStart, runStart, toStatusFields } from '../data/run-events.ts';
 import { type Status, statusOf } from '../data/task-status.ts';
 import { ErrorDetails } from './task-error.tsx';
 
@@ -87,7 +88,7 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
         status="running"
         title={
           <>
-            Attempt {assignment.attempt} has been running for <Since at={assignment.since} />
+            Attempt {splitAttempts(task).attempts} has been running for <Since at={assignment.since} />
           </>
         }
       >
@@ -107,7 +108,7 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
   const title =
     startsAt > now ? (
       <>
-        Attempt {countAttempts(task) + 1} starts at <Deadline at={startsAt} now={now} />
+        Attempt {splitAttempts(task).attempts + 1} starts at <Deadline at={startsAt} now={now} />
       </>
     ) : (
       'Waiting to start'

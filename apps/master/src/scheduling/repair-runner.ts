@@ -21,6 +21,7 @@ import {
   type TaskId,
   type TaskSpec,
   toDeadlineTimes,
+  toResumed,
 } from '@reeve/tasks';
 import { type CountedTask, type PrimaryCount, toCountedTask } from '../election/master-count.ts';
 import type { Assigner } from './assigner.ts';
@@ -123,8 +124,14 @@ export class RepairRunner {
         return { taskId: view.taskId, status, hasCancelRequest: true };
       }
       const error = { code: 'cancelled', message: `cancelled while it waited${describeCanceller(cancellation ?? {})}` };
-      const { history, attempts = 0 } = retries.get(view.taskId) ?? {};
-      const known = { ...cancellationField(cancellation), ...(history && { history }) };
+      const { history, attempts = 0, deferrals, resumptions, startedAt } = retries.get(view.taskId) ?? {};
+      const known = {
+        ...cancellationField(cancellation),
+        ...(history && { history }),
+        ...(deferrals && { deferrals }),
+        ...(resumptions && { resumptions }),
+        ...(startedAt && { startedAt }),
+      };
       return {
         taskId: view.taskId,
         status: { outcome: 'cancelled', error, attempts, finishedAt, ...known },
@@ -279,7 +286,7 @@ function toCompletion(
 ): OwnedCompletion[] {
   if (found === undefined || found.kind === 'missing') return [];
   const assignment = found.kind === 'found' ? found.value : unreadable;
-  const earlier = { history: retry?.history, deferrals: retry?.deferrals };
+  const earlier = { history: retry?.history, deferrals: retry?.deferrals, resumed: toResumed(retry) };
   const completion: Completion = completeLostAttempt({ taskId, workerId, ...place, assignment, ...earlier }, now);
   return [{ completion, workerId }];
 }

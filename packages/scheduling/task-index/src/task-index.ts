@@ -128,12 +128,12 @@ export class TaskIndex {
     const row = this.#touchRow(taskId);
     const { columns } = this.rows;
     const isNew = !this.#hasEnded(row);
-    const { outcome, startedAt, finishedAt, attempts, error } = status;
+    const { outcome, startedAt, finishedAt, attempts, resumptions = 0, error } = status;
     const cause = error === undefined ? 0 : this.rows.causeOf(error);
     this.rows.change(row, { state: STATE_NUMBERS[outcome], worker: this.rows.workerOf(status), cause });
     columns.at[row] = finishedAt;
     columns.tookMs[row] = startedAt === undefined ? -1 : Math.max(0, finishedAt - startedAt);
-    columns.attempts[row] = Math.min(attempts, ATTEMPTS_MAX);
+    columns.attempts[row] = Math.min(attempts - resumptions, ATTEMPTS_MAX);
     this.rows.dropKeys(row);
     this.#unread.keepOnly(row, 'spec');
     if (!isNew) return;
@@ -177,7 +177,7 @@ export class TaskIndex {
     if (row < 0 || !this.#unread.isTaken(row) || record === undefined || this.#hasEnded(row)) return;
     this.version += 1;
     const { columns } = this.rows;
-    columns.attempts[row] = Math.min(record.attempts, ATTEMPTS_MAX);
+    columns.attempts[row] = Math.min(record.attempts - (record.resumptions ?? 0), ATTEMPTS_MAX);
     columns.suspended[row] = Number(record.suspended !== undefined);
     const { lastError } = record;
     if (lastError !== undefined && lastError.code !== 'deferred')

@@ -40,7 +40,7 @@ export interface IndexedTask {
   readonly tags?: Tags;
   /** Its current or last worker. */
   readonly worker?: WorkerPlace;
-  /** Number of attempts known to have started. */
+  /** Number of attempts known to have started, without resumptions. */
   readonly attempts: number;
   /** The earliest start time of a waiting task. */
   readonly notBefore?: number;

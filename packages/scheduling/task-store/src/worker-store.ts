@@ -17,9 +17,11 @@ import {
   type ProgressRecord,
   type RecordResult,
   type Refusal,
+  type Resumed,
   type RetryRecord,
   type TaskId,
   type TaskSpec,
+  toResumed,
   type WorkerRecord,
 } from '@reeve/tasks';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
@@ -41,6 +43,7 @@ export interface AssignedTask {
   readonly history?: readonly PastAttempt[];
   /** Number of earlier attempts that were deferred. */
   readonly deferrals?: number;
+  readonly resumed?: Resumed;
   /** The batch that assigned it. */
   readonly batch?: string;
   /** The attempt already finished in the batch that this assignment came from. */
@@ -225,13 +228,16 @@ export class WorkerStore {
       later.map((task, i): [AssignedTask, Partial<AssignedTask>] => {
         const checkpoint = toRecordResult('checkpoint', results[2 * i], decodeCheckpoint);
         const retry = toRecordResult('retry', results[2 * i + 1], decodeRetry);
-        const { history, deferrals }: Partial<RetryRecord> = retry.kind === 'found' ? retry.value : {};
+        const record = retry.kind === 'found' ? retry.value : undefined;
+        const { history, deferrals }: Partial<RetryRecord> = record ?? {};
+        const resumed = toResumed(record);
         return [
           task,
           {
             ...(checkpoint.kind === 'found' && { checkpoint: checkpoint.value }),
             ...(history && { history }),
             ...(deferrals && { deferrals }),
+            ...(resumed && { resumed }),
           },
         ];
       }),

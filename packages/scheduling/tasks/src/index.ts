@@ -27,6 +27,7 @@ export * from './rate.ts';
 export * from './rate-limits.ts';
 export type { RecordResult, Refusal } from './record-result.ts';
 export * from './resources.ts';
+export * from './resumptions.ts';
 export { decodeRetried, type Retried, withRetried } from './retried.ts';
 export * from './retry.ts';
 export * from './tags.ts';

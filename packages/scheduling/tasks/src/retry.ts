@@ -2,6 +2,7 @@ import { backoffMs, type Random, unreachable } from '@reeve/base';
 import { describeCanceller, historyWith } from './attempt-history.ts';
 import { WAIT_MS_MAX } from './journal.ts';
 import { findNamedKeys, type KeyHold } from './key-holds.ts';
+import type { Resumed } from './resumptions.ts';
 import type {
   Assignment,
   Cancellation,
@@ -57,6 +58,7 @@ export interface Attempt {
   readonly parent?: TaskId | undefined;
   /** Number of earlier attempts that were deferred. */
   readonly deferrals?: number | undefined;
+  readonly resumed?: Resumed | undefined;
   /** The task's keys. */
   readonly keys?: readonly string[] | undefined;
 }
@@ -103,7 +105,8 @@ export function isCancellation({ code }: TaskError): boolean {
 }
 
 /** Builds the record that a worker writes when an attempt finishes. */
-export function completeAttempt(attempt: Attempt, result: AttemptResult, context: CompletionContext): Completion {
+export function completeAttempt(ended: Attempt, result: AttemptResult, context: CompletionContext): Completion {
+  const attempt = includeSuspensions(ended);
   switch (result.kind) {
     case 'succeeded':
       return buildFinal(attempt, 'succeeded', { result: result.result, now: context.now });
@@ -123,6 +126,12 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, context
   }
 }
 
+/** Moves the start of a resumption back to that of the attempt that it continues. */
+function includeSuspensions(attempt: Attempt): Attempt {
+  const first = attempt.resumed?.startedAt;
+  return first === undefined ? attempt : { ...attempt, startedAt: Math.min(first, attempt.startedAt ?? first) };
+}
+
 /** A graceful stop always retries the task, because a long task may outlive many workers. */
 function buildReassignment(ended: Attempt, now: number): Completion {
   const lastError = { code: 'worker_stopped', message: `worker ${ended.workerId} was stopped` };
@@ -137,11 +146,16 @@ function buildInterrupted(ended: Attempt, now: number): Completion {
 
 /** Without a timer, `notBefore` is far ahead, because a master of an earlier release sees only that. */
 function buildSuspension(ended: Attempt, suspended: WakeConditions, now: number): Completion {
-  const { assignment, history } = ended;
+  const { assignment, history, startedAt } = ended;
   // The task has reached a wait, so it is not what crashed its earlier workers.
   const excused = { ...ended, assignment: { ...assignment, workersStopped: assignment.workersLost } };
   const notBefore = Math.max(0, Math.ceil(suspended.until ?? now + WAIT_MS_MAX));
-  return buildRequeue(excused, { notBefore, suspended, ...(history && { history }) });
+  return buildRequeue(excused, {
+    notBefore,
+    suspended,
+    ...(startedAt !== undefined && { startedAt }),
+    ...(history && { history }),
+  });
 }
 
 /**
@@ -154,7 +168,7 @@ function buildRequeue(
 ): Completion {
   const { attempt, workersLost, workersStopped = 0 } = ended.assignment;
   const counts = { attempts: attempt, workersLost: workersLost + 1, workersStopped: workersStopped + 1 };
-  const record = { ...counts, ...deferralsField(ended), ...logField(ended), ...fields };
+  const record = { ...counts, ...countFields(ended), ...logField(ended), ...fields };
   return { kind: 'retry', taskId: ended.taskId, record, batch: ended.batch };
 }
 
@@ -181,7 +195,7 @@ export function completeLostAttempt(attempt: Attempt, now: number): Completion {
       attempts: assignment.attempt,
       workersLost,
       ...stopped,
-      ...deferralsField(attempt),
+      ...countFields(attempt),
       notBefore: 0,
       lastError,
       history: historyWith(attempt, lastError, now),
@@ -248,7 +262,7 @@ function buildRetry(ended: Attempt, fields: Pick<RetryRecord, 'notBefore' | 'las
   const { taskId, assignment } = ended;
   const { attempt, workersLost, workersStopped } = assignment;
   const counts = { attempts: attempt, workersLost, ...(workersStopped !== undefined && { workersStopped }) };
-  const record = { ...counts, ...deferralsField(ended), ...logField(ended), ...fields };
+  const record = { ...counts, ...countFields(ended), ...logField(ended), ...fields };
   return { kind: 'retry', taskId, record, batch: ended.batch };
 }
 
@@ -263,8 +277,8 @@ function logField({ log }: Attempt): { readonly log?: string } {
   return log === undefined ? {} : { log };
 }
 
-function deferralsField({ deferrals = 0 }: Attempt): { readonly deferrals?: number } {
-  return deferrals === 0 ? {} : { deferrals };
+function countFields({ deferrals = 0, resumed }: Attempt): Pick<RetryRecord, 'deferrals' | 'resumptions'> {
+  return { ...(deferrals > 0 && { deferrals }), ...(resumed && { resumptions: resumed.resumptions }) };
 }
 
 type Final = {
@@ -290,5 +304,6 @@ function buildFinal(attempt: Attempt, outcome: Outcome, { now, result, error, ca
   if (cancellation !== undefined) status.cancellation = cancellation;
   if (parent !== undefined) status.parent = parent;
   if (attempt.deferrals) status.deferrals = attempt.deferrals;
+  if (attempt.resumed !== undefined) status.resumptions = attempt.resumed.resumptions;
   return { kind: 'final', taskId, status, batch };
 }

@@ -202,12 +202,15 @@ export interface TaskStatus {
   readonly attempts: number;
   /** How many of those were deferred with `RetryAfter`. Absent if none was. */
   readonly deferrals?: number;
+  /** How many of those only resumed the task after a suspension. Absent if none did. */
+  readonly resumptions?: number;
   /** The worker of the last attempt. */
   readonly workerId?: string;
   /** That worker's host. */
   readonly host?: string;
   /** That worker's `release` label. */
   readonly release?: string;
+  /** When the last attempt started or, if it was a resumption, the attempt that it continued. */
   readonly startedAt?: number;
   readonly finishedAt: number;
   /** The tail of the last attempt's handler output: at most `LOG_BYTES_MAX`, and less on success. */
@@ -266,10 +269,14 @@ export interface RetryRecord {
   readonly workersStopped?: number;
   /** How many of those were deferred with `RetryAfter`. */
   readonly deferrals?: number;
+  /** Number of attempts that only resumed the task after a suspension. */
+  readonly resumptions?: number;
   /** The earliest start of the next attempt, on the coordinators' clock. */
   readonly notBefore: number;
   /** Present if the task is suspended. It may then resume before `notBefore`. */
   readonly suspended?: WakeConditions;
+  /** With `suspended`: the start of the attempt that the next one continues. */
+  readonly startedAt?: number;
   readonly lastError?: TaskError;
   /** The tail of the last attempt's handler output, at most `LOG_BYTES_MAX`. */
   readonly log?: string;

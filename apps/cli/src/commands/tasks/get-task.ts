@@ -1,6 +1,7 @@
 import type { TaskReport, TaskSteps } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { toDeadlineTimes } from '@reeve/tasks/deadlines';
+import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -128,12 +129,13 @@ function retriedText({ retried }: TaskReport, now: number): string | undefined {
 }
 
 /** One line per finished attempt. Omitted if the final status already describes the only attempt. */
-function formatHistory({ attempts, status }: TaskReport, now: number): string | undefined {
+function formatHistory(task: TaskReport, now: number): string | undefined {
+  const { attempts, status } = task;
   if (attempts.length === 0 || (status !== undefined && attempts.length === 1)) return undefined;
   const lines = attempts.map((past) => {
     const { attempt, startedAt, endedAt, code, message } = past;
     const took = startedAt === undefined ? '' : `, took ${formatDuration(Math.max(0, endedAt - startedAt))}`;
-    return `${attempt}  ${formatTime(endedAt, now)}${took}  ${formatWorker(past)}  ${code}${message === undefined ? '' : `: ${message}`}`;
+    return `${numberAttempt(task, attempt)}  ${formatTime(endedAt, now)}${took}  ${formatWorker(past)}  ${code}${message === undefined ? '' : `: ${message}`}`;
   });
   return lines.join('\n');
 }
@@ -144,13 +146,15 @@ function formatWorker({ workerId, host, release }: Partial<TaskReport['attempts'
   return `${workerId}${on}${release === undefined ? '' : `, release ${release}`}`;
 }
 
-function formatAttempts({ status, assignment, retry }: TaskReport): string {
-  const attempts = status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
+function formatAttempts(task: TaskReport): string {
+  const { status, retry } = task;
+  const { attempts, resumptions } = splitAttempts(task);
   const lastError = status === undefined ? retry?.lastError : undefined;
   const deferrals = status?.deferrals ?? retry?.deferrals ?? 0;
   const lost = retry === undefined ? 0 : retry.workersLost - (retry.workersStopped ?? 0);
   const parts = [
     attempts,
+    resumptions > 0 && `resumed ${resumptions === 1 ? 'once' : `${resumptions} times`}`,
     deferrals > 0 && `${deferrals} deferred`,
     lost > 0 && `${lost} lost with their worker`,
     lastError !== undefined &&

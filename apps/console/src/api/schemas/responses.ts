@@ -439,6 +439,7 @@ const taskStatus = z
     result: z.unknown().optional(),
     error: taskError.optional(),
     attempts: count,
+    resumptions: count.optional().describe('How many of the attempts only resumed the task after a suspension.'),
     workerId: z.string().optional(),
     startedAt: recordTime.optional(),
     finishedAt: recordTime,

@@ -9,6 +9,7 @@ import {
   LOG_BYTES_MAX,
   type PastAttempt,
   parseWorkflowName,
+  type Resumed,
   type RetryPolicy,
   retriesLeft,
   SUCCESS_LOG_BYTES_MAX,
@@ -34,6 +35,7 @@ export interface ActiveAssignment {
   readonly retry: RetryPolicy;
   /** Earlier attempts. */
   readonly history: readonly PastAttempt[] | undefined;
+  readonly resumed: Resumed | undefined;
   readonly parent: TaskId | undefined;
   readonly keys: readonly string[] | undefined;
   readonly submittedAt: number;
@@ -71,6 +73,7 @@ export function toActiveAssignment(task: AssignedTask, workerId: string, nowMs: 
     batch: task.batch,
     retry: spec?.value.retry ?? NO_RETRY,
     history: task.history,
+    resumed: task.resumed,
     parent: spec?.value.parent,
     keys: spec?.value.keys,
     submittedAt: spec?.value.submittedAt ?? 0,
@@ -123,7 +126,7 @@ function toAttemptSpec(
 
 /** `startedAt` is on the coordinator's clock. */
 export function toAttempt(
-  { taskId, assignment, history, parent, keys, batch, output, attemptSpec }: ActiveAssignment,
+  { taskId, assignment, history, resumed, parent, keys, batch, output, attemptSpec }: ActiveAssignment,
   result: AttemptResult,
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
@@ -131,7 +134,21 @@ export function toAttempt(
   const log = output?.toLog(isHealthy ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
   const { host, release } = origin;
   const deferrals = attemptSpec?.deferrals;
-  return { taskId, workerId, assignment, host, release, history, parent, log, startedAt, batch, deferrals, keys };
+  return {
+    taskId,
+    workerId,
+    assignment,
+    host,
+    release,
+    history,
+    resumed,
+    parent,
+    log,
+    startedAt,
+    batch,
+    deferrals,
+    keys,
+  };
 }
 
 export function toAttemptReport(

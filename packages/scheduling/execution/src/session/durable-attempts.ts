@@ -35,6 +35,8 @@ interface DurableTask {
   cancellation: Cancellation | undefined;
   /** Present while the task is out of the pool and still assigned. Aborting it ends that wait. */
   parking: AbortController | undefined;
+  /** When the attempt first entered the pool, once it has left it. */
+  startedAt?: number | undefined;
 }
 
 /**
@@ -101,10 +103,12 @@ export class DurableAttempts {
   }
 
   /** Returns the result to record for an attempt that has left the pool, or undefined if its task is parked for now. */
-  ended(active: ActiveAssignment, result: AttemptResult): AttemptResult | undefined {
-    const wake = result.kind === 'failed' ? result.wake : undefined;
-    if (wake === undefined && !this.#tasks.has(active)) return result;
+  ended(active: ActiveAssignment, latest: AttemptResult): AttemptResult | undefined {
+    const wake = latest.kind === 'failed' ? latest.wake : undefined;
+    if (wake === undefined && !this.#tasks.has(active)) return latest;
     const task = this.#ensureTask(active);
+    if (!isWorkflow(active)) task.startedAt ??= latest.startedAt;
+    const result = withStart(latest, task);
     const { journal, cancellation } = task;
     journal?.close();
     task.journal = undefined;
@@ -244,6 +248,6 @@ function toStopped(result: AttemptResult): AttemptResult {
   return withStart(toFailure(abortError('draining'), 'reassign'), result);
 }
 
-function withStart(result: AttemptResult, { startedAt }: AttemptResult): AttemptResult {
+function withStart(result: AttemptResult, { startedAt }: Pick<DurableTask, 'startedAt'>): AttemptResult {
   return startedAt === undefined ? result : { ...result, startedAt };
 }

@@ -195,6 +195,7 @@ function notAWorkflow(taskId: TaskId, reason = ''): ReeveError {
 function toChildTask({ taskId, state, spec, status }: TaskSummary): readonly ChildTask[] {
   if (spec === undefined) return [];
   const { tags, submittedAt } = spec;
-  const { attempts, startedAt, finishedAt, error } = status ?? {};
+  const { startedAt, finishedAt, error } = status ?? {};
+  const attempts = status && status.attempts - (status.resumptions ?? 0);
   return [{ taskId, tags, state, submittedAt, attempts, startedAt, finishedAt, message: error?.message }];
 }

@@ -63,7 +63,9 @@ export function getDueAt({ submittedAt, notBefore }: Pick<TaskSpec, 'submittedAt
   return Math.max(submittedAt, notBefore, rerunAt);
 }
 
-/** Returns the start of the first attempt. A status omits it after many retries, and when the task was suspended. */
-export function getFirstStartedAt({ attempts, history, startedAt }: TaskStatus): number | undefined {
-  return history?.find(({ attempt }) => attempt === 1)?.startedAt ?? (attempts === 1 ? startedAt : undefined);
+/** Returns the start of the first attempt. A status omits it after many retries, and if the task was both suspended and retried. */
+export function getFirstStartedAt({ attempts, resumptions = 0, history, startedAt }: TaskStatus): number | undefined {
+  return (
+    history?.find(({ attempt }) => attempt === 1)?.startedAt ?? (attempts - resumptions === 1 ? startedAt : undefined)
+  );
 }

@@ -1,0 +1,44 @@
+import type { PastAttempt, RetryRecord, TaskStatus } from './task.ts';
+
+/** The suspensions that precede an attempt. */
+export interface Resumed {
+  /** Number of resumptions, including this attempt if it is one. */
+  readonly resumptions: number;
+  /** If this attempt is a resumption: the start of the attempt that it continues. */
+  readonly startedAt?: number | undefined;
+}
+
+/** Describes the attempt that follows a retry record. Undefined if the task was never suspended. */
+export function toResumed(retry: RetryRecord | undefined): Resumed | undefined {
+  if (retry?.suspended !== undefined) return { resumptions: (retry.resumptions ?? 0) + 1, startedAt: retry.startedAt };
+  return retry?.resumptions === undefined ? undefined : { resumptions: retry.resumptions };
+}
+
+interface AttemptRecords {
+  readonly status?: Pick<TaskStatus, 'attempts' | 'resumptions'> | undefined;
+  readonly assignment?: { readonly attempt: number } | undefined;
+  readonly retry?: RetryRecord | undefined;
+}
+
+/** Counts attempts for display. Records number a resumption as an attempt, but to a user it continues the previous one. */
+export function splitAttempts({ status, assignment, retry }: AttemptRecords): {
+  readonly attempts: number;
+  readonly resumptions: number;
+} {
+  const started = status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
+  const isNewer = retry !== undefined && started > retry.attempts;
+  const { resumptions = 0 } = status ?? (isNewer ? toResumed(retry) : retry) ?? {};
+  return { attempts: started - resumptions, resumptions };
+}
+
+/** Returns the displayed number of a recorded attempt. */
+export function numberAttempt(
+  task: AttemptRecords & { readonly attempts: readonly Pick<PastAttempt, 'attempt'>[] },
+  attempt: number,
+): number {
+  const { attempts, resumptions } = splitAttempts(task);
+  if (resumptions === 0) return attempt;
+  // The history omits suspended attempts and may have lost its oldest entries, so count back from the latest attempt.
+  const numbers = new Set([...task.attempts.map((past) => past.attempt), attempts + resumptions]);
+  return attempts - [...numbers].filter((number) => number > attempt).length;
+}

@@ -68,6 +68,7 @@ test('toRerunOptions() reproduces a task, apart from its timing and its unique k
     backoffMs: 3,
     backoffMaxMs: 4,
     keys: ['a:b'],
+    shard: { index: 3, count: 4 },
     tags: { a: 'b' },
   };
   const taskId = newTaskId();

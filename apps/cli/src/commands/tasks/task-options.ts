@@ -1,7 +1,7 @@
 import type { SubmitOptions, TaskOptions } from '@reeve/sdk';
 import { TASK_OPTIONS } from '@reeve/sdk/options';
 import { FAN_OUT_ITEMS_MAX, MEMORY_MB_MAX, PRIORITY_MAX, RETRIES_MAX } from '@reeve/tasks/task';
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
 import { addCost } from '../../input/cost.ts';
@@ -34,6 +34,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly memory?: number;
   readonly needs?: Readonly<Record<string, number>>;
   readonly shards?: number;
+  readonly shard?: TaskOptions['shard'];
   readonly eachHost?: true;
   readonly parallel?: number;
   readonly tag?: Pairs;
@@ -49,6 +50,12 @@ interface TaskFlags<Value> {
 
 function flag<T>(names: string, description: string, parse?: (text: string, previous: T) => T): () => Option[] {
   return () => [parse === undefined ? new Option(names, description) : new Option(names, description).argParser(parse)];
+}
+
+function parseShard(text: string): TaskOptions['shard'] {
+  const [, index, count] = /^(\d+)\/(\d+)$/.exec(text.trim()) ?? [];
+  if (index !== undefined) return { index: Number(index), count: Number(count) };
+  throw new InvalidArgumentError('Expected INDEX/COUNT, such as 3/64. To run all shards, use --shards.');
 }
 
 /** The flags of each task option. */
@@ -144,6 +151,10 @@ const TASK_FLAGS = {
       wholeNumber({ min: 1, max: FAN_OUT_ITEMS_MAX }),
     ),
     value: (raw) => raw.shards,
+  },
+  shard: {
+    flags: flag('--shard <index/count>', 'Run only one shard, such as 3/64; the index counts from 0', parseShard),
+    value: (raw) => raw.shard,
   },
   eachHost: {
     flags: flag('--each-host', 'Run once on each host that has a suitable worker'),

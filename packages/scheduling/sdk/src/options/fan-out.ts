@@ -5,6 +5,7 @@ import {
   LABELS_MAX,
   parseWorkflowName,
   programName,
+  type TaskSpec,
   type Work,
 } from '@reeve/tasks';
 import { quoteValue } from '../submit/argument-checks.ts';
@@ -38,6 +39,20 @@ export function isFanOut({ shards, eachHost, parallel }: TaskOptions): boolean {
   if (shards !== undefined || eachHost === true) return true;
   if (parallel === undefined) return false;
   throw invalid('"parallel" requires "shards" or "eachHost".', 'To limit other tasks, use a concurrency key.');
+}
+
+/** Validates the option `shard`. @throws ReeveError `invalid_task` */
+export function parseShard({ shard, shards, eachHost }: TaskOptions): Pick<TaskSpec, 'shard'> {
+  if (shard === undefined) return {};
+  if (typeof shard !== 'object' || shard === null)
+    throw invalid(
+      `Invalid shard ${quoteValue(shard)}.`,
+      'Example: { index: 3, count: 64 }. To run all shards, use "shards".',
+    );
+  if (shards !== undefined || eachHost === true)
+    throw invalid('"shard" cannot be combined with "shards" or "eachHost".', 'Remove one of them.');
+  const count = within(shard.count, { name: 'shard.count', min: 1, max: FAN_OUT_ITEMS_MAX });
+  return { shard: { index: within(shard.index, { name: 'shard.index', min: 0, max: count - 1 }), count } };
 }
 
 /** Builds the request for the one-step workflow that runs `work` per shard or per host. @throws ReeveError `invalid_task` */

@@ -13,6 +13,7 @@ import { warnUnknownOptions } from './warnings.ts';
 const REPLACES: Readonly<Partial<Record<keyof TaskOptions, readonly (keyof TaskOptions)[]>>> = {
   runAt: ['delayMs', 'debounce'],
   delayMs: ['debounce'],
+  shard: ['shards', 'eachHost', 'parallel'],
   shards: ['eachHost'],
   eachHost: ['shards'],
   unique: ['debounce'],
@@ -68,7 +69,7 @@ function checkDefaults(defaults: HandlerDefaults, name: string): void {
         "Example: defaults: { retries: 5, backoff: '2s' }.",
       );
     const options: TaskOptions = resolveOptions(defaults);
-    const single = (['id', 'runAt', 'retryOf'] as const).find((option) => options[option] !== undefined);
+    const single = (['id', 'runAt', 'retryOf', 'shard'] as const).find((option) => options[option] !== undefined);
     if (single !== undefined) throw invalid(`"${single}" describes a single task.`, 'Pass it to submit().');
     const { retries = 0 } = toAttemptOptions(defaults);
     if (options.repeat === 'once' && retries > 0)

@@ -67,6 +67,8 @@ export interface TaskOptions {
    * results.
    */
   readonly shards?: number;
+  /** Runs only this one shard, for example to rerun it with another payload. `index` counts from 0. */
+  readonly shard?: { readonly index: number; readonly count: number };
   /** Runs the task once on each host that has a suitable worker. The result maps the hosts to their outcomes. */
   readonly eachHost?: boolean;
   /** With `shards` or `eachHost`: the maximum number of concurrent runs. Default: 100 shards, or all hosts. */
@@ -105,10 +107,10 @@ export interface TaskOptionAliases {
 export interface SubmitOptions extends TaskOptions, TaskOptionAliases {}
 
 /** The task options that a handler can set for all of its tasks. */
-export type HandlerDefaults = Omit<SubmitOptions, 'id' | 'runAt' | 'retryOf'>;
+export type HandlerDefaults = Omit<SubmitOptions, 'id' | 'runAt' | 'retryOf' | 'shard'>;
 
 /** Options that describe a single submit, so a schedule cannot set them. */
-export type SubmitOnlyOption = 'id' | 'delayMs' | 'delay' | 'runAt' | 'retryOf' | 'trace';
+export type SubmitOnlyOption = 'id' | 'delayMs' | 'delay' | 'runAt' | 'retryOf' | 'shard' | 'trace';
 
 /** Options that a workflow sets on its steps, not on itself. */
 export type RetryOption = 'retries' | 'backoffMs' | 'backoff' | 'backoffMaxMs' | 'backoffMax' | 'repeat' | 'once';

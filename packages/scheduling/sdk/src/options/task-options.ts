@@ -165,6 +165,16 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     scope: 'any',
     onRerun: omit,
   },
+  shard: {
+    description: 'The one shard to run, such as {"index": 3, "count": 64}. The index counts from 0.',
+    schema: (z) =>
+      z.strictObject(
+        { index: z.int(), count: z.int() },
+        'must be like {"index": 3, "count": 64}; to run all shards, use "shards"',
+      ),
+    scope: 'submit',
+    onRerun: ({ spec }) => spec.shard,
+  },
   eachHost: {
     description: 'Whether the task runs once on each host that has a suitable worker.',
     schema: (z) => z.boolean(),

@@ -29,7 +29,7 @@ import {
 } from '@reeve/tasks';
 import { parseCost } from '../options/cost.ts';
 import { withDebounce } from '../options/debounce.ts';
-import { isFanOut, toFanOutRequest } from '../options/fan-out.ts';
+import { isFanOut, parseShard, toFanOutRequest } from '../options/fan-out.ts';
 import { parseNeeds } from '../options/needs.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
@@ -113,6 +113,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   const hasLimits =
     task.cost !== undefined ||
     task.needs !== undefined ||
+    task.shard !== undefined ||
     task.startWithinMs !== undefined ||
     task.deadlineMs !== undefined;
   if (isPlain && !hasLimits && tags === undefined && notify === undefined && retryOf === undefined) return fair;
@@ -122,6 +123,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
     parseCost(task),
     parseDeadlines(task),
     parseNeeds(task.needs, work),
+    parseShard(task),
     parseUnique(unique, work),
     parseDemands(task),
     found,

@@ -244,7 +244,7 @@ export class SchedulerState implements ClusterStateListener {
     // A delay would let later tasks of a serial key pass.
     if (!hasSerialKey(task)) task.notBefore = Math.max(task.notBefore, until);
     if (task.spec === 'outdated') this.#reread(view);
-    else if (view.phase === 'waiting') this.#onWaiting(view);
+    else if (view.phase === 'waiting') this.#file(view);
     // A cancellation request may have arrived meanwhile.
     this.#markDirty(view);
     this.#updateConcurrency(view);
@@ -282,6 +282,7 @@ export class SchedulerState implements ClusterStateListener {
     }
     if (spec?.kind === 'found') this.#learnSpec(task, spec);
     if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
+    if (retry?.kind === 'found' && this.#cluster.task(task.taskId)?.cancelRequested === true) task.notBefore = 0;
     const suspended = retry?.kind === 'found' && !task.retryUnread ? retry.value.suspended : undefined;
     if (suspended === undefined) this.#backlog.enter(task, this.#now);
     else {
@@ -539,8 +540,16 @@ export class SchedulerState implements ClusterStateListener {
     task.arrivedAs = this.#arrivals;
   }
 
-  /** Files a waiting task according to its current state, whichever change led here. */
+  /** A cancelled task that has to clean up does not wait for the end of its backoff or deferral. */
   #onWaiting(view: TaskView): void {
+    const task = view.cancelRequested ? view.pending : undefined;
+    if (task?.stage === 'delayed') this.#backlog.leave(task);
+    if (task?.stage === 'away' || task?.stage === 'locked') task.notBefore = 0;
+    this.#file(view);
+  }
+
+  /** Files a waiting task according to its current state, whichever change led here. */
+  #file(view: TaskView): void {
     const task = ensurePending(view);
     const own = this.#submitting.get(view.taskId);
     if (own !== undefined) this.#learnSpec(task, { value: own, czxid: 0 });

@@ -103,6 +103,14 @@ describe('a suspended task', () => {
   });
 });
 
+test.each([false, true])('a cancelled task cleans up without waiting for its backoff (read: %s)', (isRead) => {
+  const tree = startParent();
+  tree.retry(parent, 'w', { attempts: 1, workersLost: 0, notBefore: FAR });
+  if (isRead) expect(tree.plan(1)).toEqual({});
+  tree.created(tree.layout.cancel(parent));
+  expect(tree.plan(2)).toEqual(WOKEN);
+});
+
 test('a cancelled parent is checked again for each late child, except a detached one', () => {
   const tree = startParent();
   const { cancellations } = tree.state;

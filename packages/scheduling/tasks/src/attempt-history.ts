@@ -1,3 +1,4 @@
+import { DEADLINE_EXCEEDED } from './deadlines.ts';
 import {
   type Assignment,
   type Cancellation,
@@ -20,6 +21,7 @@ interface EndedAttempt {
 
 /** Formats who cancelled a task and why, as a suffix for a message. */
 export function describeCanceller({ by, reason }: Cancellation): string {
+  if (by === undefined && reason === DEADLINE_EXCEEDED) return ' because its deadline passed';
   return `${by === undefined ? '' : ` by ${by}`}${reason === undefined ? '' : `: ${reason}`}`;
 }
 

@@ -3,6 +3,7 @@ import { describeShare, type HeldShare } from './fairness.ts';
 import { toSpecVersion } from './features.ts';
 import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
+import { splitAttempts } from './resumptions.ts';
 import type { PrimaryRecord, Resources, RetryRecord, TaskId, TaskSpec, WakeConditions, WorkerRecord } from './task.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
 import { describeThrottle, type Throttle } from './throttle-reason.ts';
@@ -85,11 +86,23 @@ export interface WaitingReason {
 
 /** Explains why a task is waiting, given all live workers. */
 export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
-  if (task.cancel !== undefined) return { code: 'cancel_requested', message: 'it is about to be cancelled' };
+  if (task.cancel !== undefined) return describeCancelled(task, workers, now);
   const notBefore = Math.max(task.spec.notBefore, task.retry?.notBefore ?? 0);
   const suspended = task.retry?.suspended;
   if (notBefore > now && task.isWoken !== true)
     return suspended === undefined ? notDue(notBefore, task.retry) : describeSuspension(suspended);
+  return describeDue(task, workers, now);
+}
+
+/** A durable task or workflow that has begun runs once more to clean up, and every limit applies to that run. */
+function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
+  const obstacle = task.retry === undefined ? undefined : describeDue(task, workers, now);
+  const isBlocked = obstacle !== undefined && obstacle.code !== 'next_in_line';
+  const detail = isBlocked ? ` after any clean-up steps, which "cancel --force" skips; ${obstacle.message}` : '';
+  return { code: 'cancel_requested', message: `it ${isBlocked ? 'will' : 'is about to'} be cancelled${detail}` };
+}
+
+function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   const { work, queue } = task.spec;
   if (task.primary !== undefined && task.primary.features === undefined && toSpecVersion(task.spec) > 1)
     return {
@@ -117,7 +130,9 @@ function notDue(notBefore: number, retry: RetryRecord | undefined): WaitingReaso
   const at = dateText(notBefore);
   const again = retry !== undefined && retry.notBefore === notBefore;
   const cause = retry?.lastError?.code === 'deferred' ? 'deferred by its handler: ' : '';
-  const message = again ? `${cause}attempt ${retry.attempts + 1} starts at ${at}` : `it starts at ${at}`;
+  const message = again
+    ? `${cause}attempt ${splitAttempts({ retry }).attempts + 1} starts at ${at}`
+    : `it starts at ${at}`;
   return { code: 'not_due', message };
 }
 

@@ -24,6 +24,13 @@ const fullOf = (limit: number) => ({
 describe('explainWaiting()', () => {
   test.each<[string, WaitingTask, readonly BusyWorker[], string]>([
     ['cancel_requested', { ...plain, cancel: 'requested' }, [idle], 'it is about to be cancelled'],
+    ['cancel_requested', { ...retried, cancel: 'requested' }, [idle], 'it is about to be cancelled'],
+    [
+      'cancel_requested',
+      { ...retried, cancel: 'requested' },
+      [],
+      'it will be cancelled after any clean-up steps, which "cancel --force" skips; no worker is running',
+    ],
     ['not_due', { spec: specOf({ notBefore: NOW + 1_000 }) }, [idle], 'it starts at 2030-01-01T00:00:01.000Z'],
     ['not_due', { spec: specOf({ notBefore: 9e15 }) }, [idle], 'it starts at a date too far in the future'],
     ['not_due', retried, [idle], 'attempt 2 starts at 2030-01-01T00:00:01.000Z'],

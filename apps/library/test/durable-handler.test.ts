@@ -328,6 +328,7 @@ describe('misuse fails the task at once and names the step', () => {
     ['too many steps', 'step_limit', many(1_001, 0)],
     ['too much data', 'step_limit', many(17, 'a'.repeat(250_000))],
     ['a sleep of two years', 'step_limit', ({ sleep }) => sleep('x', '730d')],
+    ['a sleep without a duration', 'step_invalid', ({ sleep }) => sleep('x', undefined as never)],
     ['an invalid duration', 'step_invalid', ({ sleep }) => sleep('x', '3 days')],
     ['an unknown option', 'step_invalid', ({ step }) => step('x', () => 1, { retry: 3 } as object)],
     ['a promise instead of a function', 'step_invalid', ({ step }) => step('x', Promise.resolve() as never)],

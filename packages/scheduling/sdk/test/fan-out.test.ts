@@ -45,7 +45,7 @@ describe('buildSpec() with shards or eachHost', () => {
     [{ shards: 2, parallel: 0 }, 'parallel'],
     [{ parallel: 2 }, 'requires'],
     [{ shards: 2, eachHost: true }, 'both'],
-    [{ shard: 3 }, 'use "shards"'],
+    [{ shard: 3 }, 'Invalid shard 3'],
     [{ shard: { index: 4, count: 4 } }, 'shard.index'],
     [{ shard: { index: 0, count: 4 }, shards: 4 }, 'combined'],
     [{ eachHost: 'yes' }, 'eachHost'],

@@ -96,6 +96,7 @@ test('a suspension records no error, uses no retry, and forgives lost workers', 
     attempts: 4,
     workersLost: 4,
     workersStopped: 4,
+    startedAt: 900,
     notBefore: 5_001,
     suspended: wake,
   });

@@ -42,6 +42,10 @@ export function toStepPolicy(name: string, options: StepOptions, task: RetryPoli
 }
 
 export function toSleepRequest(name: string, duration: unknown): WaitRequest {
+  if (duration === undefined) {
+    const advice = "Pass a name and a duration, as in sleep('cooling-off', '1d').";
+    throw misuse('step_invalid', `Sleep ${quoteValue(name)} has no duration. ${advice}`);
+  }
   return { name, durationMs: toMs(name, 'duration', duration) };
 }
 

@@ -109,8 +109,8 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     },
   },
   cost: {
-    description: 'What each start takes from the rate limit of a key, by key or family; 1 by default.',
-    schema: (z) => z.record(z.string(), z.int()),
+    description: 'Tokens that each start takes from the rate limit of a key, by key or family; 1 by default.',
+    schema: (z) => z.record(z.string(), z.int('must be a whole number, such as 1800')),
     scope: 'any',
     onRerun: ({ spec }) => spec.cost,
   },

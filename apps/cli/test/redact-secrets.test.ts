@@ -13,6 +13,11 @@ test.each<[string, readonly string[], readonly string[]]>([
     ['digest:me:a', 'digest:me:b'],
   ],
   ['the variable', ['PATH=/bin', 'REEVE_AUTH=digest:me:a=b\ndigest:you:c', 'HOME=/'], ['digest:me:a=b\ndigest:you:c']],
+  [
+    'database URLs',
+    ['--database', 'postgres://a', '--database-file', 'f', 'REEVE_HISTORY_DATABASE=b'],
+    ['postgres://a', 'b'],
+  ],
   ['no file names', ['reeve', '--auth', '@file', '--auth=@file', 'REEVE_AUTH=@file'], []],
   ['nothing else', ['reeve', '--author', 'ada', 'MY_REEVE_AUTH=x', '--auth'], []],
 ])('findSecrets() finds %s', (_, texts, secrets) => {

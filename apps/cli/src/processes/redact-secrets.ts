@@ -1,8 +1,8 @@
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
 /** Options whose values contain passwords, unless the value is an `@file`. */
-const SECRET_OPTION = /^--(?:from-|to-)?auth(?:=|$)/;
-const SECRET_VARIABLE = 'REEVE_AUTH=';
+const SECRET_OPTION = /^--(?:(?:from-|to-)?auth|database)(?:=|$)/;
+const SECRET_VARIABLES = ['REEVE_AUTH', 'REEVE_HISTORY_DATABASE'];
 /**
  * Index of arg_start in /proc/self/stat, counted from its third field. arg_end, env_start and env_end follow: proc(5).
  */
@@ -13,10 +13,10 @@ const ARGUMENTS_AT = 45;
  * keeps its own copies. Does nothing where this is not permitted, such as outside Linux.
  */
 export function redactSecrets(): void {
-  const { REEVE_AUTH } = process.env;
+  const variables = Object.entries(process.env).filter(([name]) => SECRET_VARIABLES.includes(name));
   // Assigning copies the value out of the original environment block.
-  if (REEVE_AUTH !== undefined) process.env.REEVE_AUTH = REEVE_AUTH;
-  else if (!process.argv.some((argument) => SECRET_OPTION.test(argument))) return;
+  for (const [name, value] of variables) process.env[name] = value;
+  if (variables.length === 0 && !process.argv.some((argument) => SECRET_OPTION.test(argument))) return;
   try {
     const [, fields = ''] = readFileSync('/proc/self/stat', 'latin1').split(/\) (?!.*\) )/s);
     const [from = 0, , , to = 0] = fields
@@ -42,7 +42,7 @@ export function findSecrets(shown: Buffer): readonly { readonly start: number; r
     const end = shown.indexOf(0, at) < 0 ? shown.length : shown.indexOf(0, at);
     const text = shown.toString('latin1', at, end);
     const isOption = SECRET_OPTION.test(text);
-    const hasValue = text.startsWith(SECRET_VARIABLE) || (isOption && text.includes('='));
+    const hasValue = SECRET_VARIABLES.some((name) => text.startsWith(`${name}=`)) || (isOption && text.includes('='));
     const start = isValue ? at : at + text.indexOf('=') + 1;
     if ((isValue || hasValue) && shown[start] !== '@'.charCodeAt(0)) found.push({ start, end });
     isValue = isOption && !hasValue;

@@ -144,6 +144,7 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   const options = await toWorkerOptions(context, raw);
   // Tasks must not inherit the worker's credentials.
   delete process.env.REEVE_AUTH;
+  delete process.env.REEVE_HISTORY_DATABASE;
   // Tasks submit child tasks to the worker's namespace.
   const { namespace } = context.settings.place;
   if (namespace !== (process.env.REEVE_NAMESPACE || NAMESPACE_DEFAULT)) process.env.REEVE_NAMESPACE = namespace;

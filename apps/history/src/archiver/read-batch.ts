@@ -25,7 +25,7 @@ export interface BatchSource {
   readonly cursor: number;
 }
 
-export interface ReadRun extends NewRun {
+interface ReadRun extends NewRun {
   /** The zxid of the last write of its spec. */
   readonly specZxid: number;
 }

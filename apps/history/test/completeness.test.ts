@@ -219,6 +219,12 @@ test('the primary retains unarchived tasks up to twice the limit, and records a 
   });
 });
 
+test('a backlog of several batches is archived in one turn', async () => {
+  const world = await new World(1).start();
+  for (const count of [1_000, 1_000, 100]) await world.finishTasks(count);
+  expect(await world.audit()).toMatchObject({ violations: NONE, missing: 0 });
+});
+
 test('a run that is retried before it is archived is reported as a gap', async () => {
   const world = await new World(1).start();
   await world.finishTasks(1);

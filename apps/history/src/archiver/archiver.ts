@@ -2,7 +2,7 @@ import { type Backoff, backoffMs } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks';
 import { describeFailure } from '../database/open-database.ts';
-import { type ArchiverContext, NamespaceArchiver } from './namespace-archiver.ts';
+import { type ArchiverContext, BATCHES_PER_TURN, NamespaceArchiver } from './namespace-archiver.ts';
 
 /** The pause between small batches, in which more runs gather for one commit. */
 const LINGER_MS = 50;
@@ -118,8 +118,8 @@ export class Archiver {
   async #prune(): Promise<'more' | 'done'> {
     const { writer, retention, clock } = this.#context;
     if (clock.now() < this.#pruneAt) return 'done';
-    // Each namespace adds up to one batch per round, and deletion must keep up.
-    for (let step = 0; step <= this.#members.size; step += 1) {
+    // Deletion must keep up with the batches that all namespaces add in a round.
+    for (let step = 0; step <= this.#members.size * BATCHES_PER_TURN; step += 1) {
       if ((await writer.prune(retention, clock.now())) === 'more') continue;
       this.#pruneAt = clock.now() + PRUNE_INTERVAL_MS;
       return 'done';

@@ -1,4 +1,4 @@
-import { type Clock, ignoreCodes, type Logger } from '@reeve/base';
+import { type Clock, chunk, ignoreCodes, type Logger } from '@reeve/base';
 import type { Coordination, TransactionPart, Watch } from '@reeve/client';
 import { appendGap, toArchivedZxid } from '@reeve/task-store';
 import {
@@ -16,6 +16,8 @@ import { type Batch, readBatch } from './read-batch.ts';
 import { StatusFeed } from './status-feed.ts';
 
 const RUNS_PER_BATCH = 1_000;
+/** The batches of one namespace before the next one is served. */
+export const BATCHES_PER_TURN = 5;
 /** Under load, the cursor is written at most this often. */
 const CURSOR_INTERVAL_MS = 250;
 
@@ -86,15 +88,15 @@ export class NamespaceArchiver {
     }
   }
 
-  /** Archives one batch. Returns `more` if a full batch is waiting. */
+  /** Archives a few batches. Returns `more` if a full batch is waiting. */
   async archive(isBlocked: () => boolean): Promise<'more' | 'done'> {
-    const { client, writer, retention, clock, onArchived } = this.#context;
+    const { client, writer } = this.#context;
     this.#feed ??= await this.#openFeed();
     const feed = this.#feed;
     await feed.fill();
     if (feed.pending.size > 0) await writer.requireSpace();
     if (isBlocked()) return 'done';
-    const pending = feed.pending.peek(RUNS_PER_BATCH);
+    const pending = feed.pending.peek(RUNS_PER_BATCH * BATCHES_PER_TURN);
     if (pending.length === 0) {
       feed.noteRead(0);
       feed.pending.remove([]);
@@ -102,17 +104,21 @@ export class NamespaceArchiver {
     }
     this.#logs.forgetWorkers();
     const source = { client, layout: this.#layout, logs: this.#logs, cursor: feed.pending.cursor };
-    const batch = await readBatch(source, pending);
-    // The batch may hold a task that was submitted again after the erasure was requested.
-    if (isBlocked()) return 'done';
-    await this.#reportGaps(batch);
-    const expiry = clock.now() - retention.retainMs;
-    const runs = batch.runs.filter(({ status }) => status.finishedAt >= expiry);
-    if (runs.length > 0) onArchived(this.#name, await writer.insert(this.#name, runs));
-    feed.noteRead(batch.highestZxid);
-    feed.pending.remove(batch.settled);
+    let [committed, settled] = [Promise.resolve(), 0];
+    try {
+      // The next batch is read while the database commits the previous one.
+      for (const some of chunk(pending, RUNS_PER_BATCH)) {
+        const [batch] = await Promise.all([readBatch(source, some), committed]);
+        // The batch may hold a task that was submitted again after the erasure was requested.
+        if (isBlocked()) return 'done';
+        committed = this.#commit(feed, batch);
+        settled += batch.settled.length;
+      }
+    } finally {
+      await committed;
+    }
     if (feed.pending.size > 0) this.#wake();
-    return feed.pending.size >= RUNS_PER_BATCH || batch.settled.length < pending.length ? 'more' : 'done';
+    return feed.pending.size >= RUNS_PER_BATCH || settled < pending.length ? 'more' : 'done';
   }
 
   /** Stores the cursor: in the database first, so that the tree never claims more than a restored database holds. */
@@ -135,6 +141,16 @@ export class NamespaceArchiver {
   async stop(): Promise<void> {
     this.#stopListening();
     await Promise.allSettled([this.#feed?.stop(), this.#erasureWatch?.close()]);
+  }
+
+  async #commit(feed: StatusFeed, batch: Batch): Promise<void> {
+    const { writer, retention, clock, onArchived } = this.#context;
+    await this.#reportGaps(batch);
+    const expiry = clock.now() - retention.retainMs;
+    const runs = batch.runs.filter(({ status }) => status.finishedAt >= expiry);
+    if (runs.length > 0) onArchived(this.#name, await writer.insert(this.#name, runs));
+    feed.noteRead(batch.highestZxid);
+    feed.pending.remove(batch.settled);
   }
 
   #onErasuresChanged(): void {

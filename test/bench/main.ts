@@ -13,6 +13,7 @@ import { benchRates } from './rates.ts';
 import { benchSchedules } from './schedules.ts';
 import { benchServices, chapterNames } from './services/services.ts';
 import { type SideName, sideKinds } from './services/side.ts';
+import { benchSizing } from './sizing.ts';
 import { benchTabs } from './tabs.ts';
 import { benchTenants } from './tenants.ts';
 import { benchWaiting } from './waiting.ts';
@@ -26,6 +27,7 @@ npm run bench -- waiting [--at-once 200,2000]
 npm run bench -- crash [--rounds 9]
 npm run bench -- fairness [--tasks 50000]
 npm run bench -- backlog [--tasks 1000000]
+npm run bench -- sizing [--tasks 50000]
 npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
@@ -50,6 +52,8 @@ waiting runs many concurrent one-second tasks in one worker.
 crash kills primaries and workers and measures the time until tasks run again.
 
 backlog measures an idle worker, then the memory use and drain rate of a large backlog.
+
+sizing measures the memory per waiting, sleeping and finished task.
 
 tenants measures priorities and fair scheduling behind a large backlog, before and after a failover.
 
@@ -108,6 +112,7 @@ else if (what === 'failover') {
 } else if (what === 'waiting') await benchWaiting(options['at-once'].split(',').map(Number), say);
 else if (what === 'crash') await benchCrash(Number(options.rounds), say);
 else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
+else if (what === 'sizing') await benchSizing(Number(options.tasks), say);
 else if (what === 'tenants') await benchTenants(Number(options.tasks), say);
 else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);

@@ -24,9 +24,9 @@ export interface MasterOptions {
   readonly handOverAfterMs?: number;
   /** How long finished tasks are retained. Default: seven days. */
   readonly retainFinishedMs?: number;
-  /** Above this number of finished tasks, the oldest are deleted early. Default: 100,000. */
+  /** Above this number of finished tasks, the oldest are deleted early. Default: 100,000; 50,000 on ZooKeeper. */
   readonly retainFinishedMax?: number;
-  /** Above this total size of specs and results, the oldest are deleted early. Default: 512 MiB. */
+  /** Above this total size of specs and results, the oldest are deleted early. Default: 512 MiB; 64 MiB on ZooKeeper. */
   readonly retainFinishedBytes?: number;
   /** How long failed tasks are retained. The count and size limits apply to them separately. Default: 30 days. */
   readonly retainFailedMs?: number;
@@ -47,7 +47,10 @@ export interface MasterOptions {
 }
 
 /** Validated options with defaults applied. */
-export type MasterSettings = Required<Omit<MasterOptions, 'tls'>> & Pick<MasterOptions, 'tls'>;
+export type MasterSettings = Required<Omit<MasterOptions, Undecided>> & Pick<MasterOptions, Undecided>;
+
+/** The default retention limits depend on the server; see `chooseRetentionLimits`. */
+type Undecided = 'tls' | 'retainFinishedMax' | 'retainFinishedBytes';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
@@ -61,8 +64,6 @@ export function completeOptions(options: MasterOptions): MasterSettings {
     rank: 100,
     handOverAfterMs: 30_000,
     retainFinishedMs: 7 * DAY_MS,
-    retainFinishedMax: 100_000,
-    retainFinishedBytes: 512 * 1024 * 1024,
     retainFailedMs: 30 * DAY_MS,
     prefetchMs: 100,
     prefetchMax: 1_000,
@@ -76,7 +77,9 @@ export function completeOptions(options: MasterOptions): MasterSettings {
   };
   for (const option of COUNTS) {
     const value = settings[option];
-    if (!Number.isSafeInteger(value) || value <= 0) throw new MasterError({ code: 'invalid_option', option, value });
+    if (!(option in settings)) continue;
+    if (!Number.isSafeInteger(value) || Number(value) <= 0)
+      throw new MasterError({ code: 'invalid_option', option, value: value as number });
   }
   return settings;
 }

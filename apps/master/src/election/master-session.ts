@@ -42,6 +42,7 @@ import type { MasterSettings } from '../master-options.ts';
 import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
+import { chooseRetentionLimits } from '../scheduling/retention-limits.ts';
 import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
 import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
@@ -335,6 +336,7 @@ export class MasterSession {
     const rates = new RateController({ ...parts, gate: state.rates, holds });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
     const assigner = new Assigner({ ...scheduling, batches: new BatchStore(parts) });
+    const retention = chooseRetentionLimits(this.#settings, this.#watcher.server);
     const term: Scheduler = new Scheduler({
       state,
       store,
@@ -342,7 +344,7 @@ export class MasterSession {
       specs: this.#specs,
       controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, ...bounds],
       keys,
-      settings: { ...this.#settings, clock },
+      settings: { ...this.#settings, ...retention, clock },
       onFailure,
       onCount: this.#onCount,
     });
@@ -350,7 +352,7 @@ export class MasterSession {
     this.#fleets = fleets;
     this.#stableTimer = setTimeout(() => this.#termIsStable(), STABLE_TERM_MS);
     const tookMs = this.#settings.clock.now() - startedAt;
-    const facts = { epoch: store.epoch, ...state.counts, tookMs };
+    const facts = { epoch: store.epoch, ...state.counts, ...retention, tookMs };
     this.#settings.logger.info({ event: 'primary_elected', ...facts }, 'elected as primary; assigning tasks');
     this.#become('primary');
     this.#rebalancer.check();

@@ -5,6 +5,7 @@ import type { SpecCache } from '@reeve/task-store';
 import { BUCKET_FOLDERS, buckets, JOURNAL_FOLDERS, type Layout, namespacesFolder } from '@reeve/tasks';
 import type { EventType } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
+import type { ServerKind } from './retention-limits.ts';
 
 /** Folders listed per request. With a million tasks, each holds about 4,000 names, or 160 kB. */
 const FOLDERS_PER_READ = 4;
@@ -38,6 +39,7 @@ export class ClusterWatcher {
   /** Counts disconnects. A listing that started before the latest one is stale. */
   #losses = 0;
   #synced = -1;
+  #server: ServerKind = 'zookeeper';
 
   constructor(options: ClusterWatcherOptions) {
     this.#options = options;
@@ -53,12 +55,21 @@ export class ClusterWatcher {
     return this.#synced === this.#losses && this.#options.client.state === 'connected';
   }
 
+  /**
+   * Only Reeve's coordinator sends a znode's content with its event. The result is reliable once this master has taken
+   * over, because that write causes such an event.
+   */
+  get server(): ServerKind {
+    return this.#server;
+  }
+
   /** Loads the cluster state, initially or after a reconnect. */
   async sync(): Promise<void> {
     const { client, layout, cluster, specs, onEvent } = this.#options;
     // Each namespace has its own watcher.
     const others = `${namespacesFolder(layout.root)}/`;
     this.#watch ??= await client.watch(layout.root, 'persistent_recursive', (event) => {
+      if (event.content !== undefined) this.#server = 'reeve';
       if (event.path.startsWith(others)) return;
       cluster.apply(event);
       specs.apply(event);

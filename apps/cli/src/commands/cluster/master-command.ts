@@ -65,12 +65,12 @@ export function addMaster(program: Command, act: Act): void {
     .option('--retain <duration>', 'Retention period of finished tasks (default: 7d)', duration)
     .option(
       '--retain-max <number>',
-      'Maximum number of finished tasks to keep (default: 100000)',
+      'Maximum number of finished tasks to keep (default: 100000; 50000 on Apache ZooKeeper)',
       wholeNumber({ min: 1, max: 10_000_000 }),
     )
     .option(
       '--retain-size <amount>',
-      'Maximum total size of retained payloads and results (default: 512M)',
+      'Maximum total size of retained payloads and results (default: 512M; 64M on Apache ZooKeeper)',
       memoryWithin({ min: 1, max: 1_048_576 }),
     )
     .option('--retain-failed <duration>', 'Retention period of failed tasks (default: 30d)', duration);

@@ -41,6 +41,7 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   not_initialised: EXIT_CODES.refused,
   refused: EXIT_CODES.refused,
   unreachable: EXIT_CODES.unreachable,
+  history_unavailable: EXIT_CODES.unreachable,
   deadline_exceeded: EXIT_CODES.timedOut,
   aborted: EXIT_CODES.interrupted,
   closed: EXIT_CODES.interrupted,

@@ -53,6 +53,13 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'task.start': ['o', ({ session, waiting }) => session.task(waiting).start()],
   'task.cancel': ['smo', ({ session, waiting }) => session.task(waiting).cancel()],
   'task.retry': ['o', ({ session, done }) => session.task(done).retry()],
+  'task.rerun': [
+    'o',
+    async ({ session, done }) => {
+      await session.task(done).finished();
+      await session.task(done).rerun();
+    },
+  ],
   'workflows.submit': [
     'smo',
     ({ session }) => session.workflows.submit('one', { steps: { one: { task: { argv: ['true'] } } } }, 0, NOBODY),

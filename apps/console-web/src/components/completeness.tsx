@@ -3,11 +3,16 @@ import { countText } from './format.ts';
 import { Time } from './text.tsx';
 
 /** Explains why a list may be incomplete. */
-export function Completeness({ of }: { readonly of: Pick<TaskPage, 'reading' | 'searchedSince' | 'completeTo'> }) {
-  const { reading, searchedSince, completeTo } = of;
+export function Completeness({
+  of,
+}: {
+  readonly of: Pick<TaskPage, 'reading' | 'searchedSince' | 'completeTo' | 'incomplete'>;
+}) {
+  const { reading, searchedSince, completeTo, incomplete } = of;
   return (
     <>
       {reading && <p class="note">Still loading {countText(reading.tasks, 'task')}. Results may be incomplete.</p>}
+      {incomplete && <p class="note">{incomplete.message}</p>}
       {searchedSince !== undefined && (
         <p class="note">
           Only tasks submitted since <Time at={searchedSince} /> were searched. Older payloads are not indexed.

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { GuardedButton } from '../components/guarded-button.tsx';
 import { isWorkflow } from '../components/task-name.ts';
+import { navigate } from '../data/address.ts';
 import { post } from '../data/api.ts';
 import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
@@ -33,7 +34,8 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
     onDone(notice);
   };
   const change = async (what: keyof typeof CONFIRMATIONS, body?: object) => {
-    await post(`/tasks/${taskId}/${what}`, body);
+    const { newTaskId } = await post<{ readonly newTaskId?: string }>(`/tasks/${taskId}/${what}`, body);
+    if (newTaskId !== undefined) return navigate(`/tasks/${newTaskId}`);
     finish(CONFIRMATIONS[what]);
   };
   const immediately = (what: keyof typeof CONFIRMATIONS) => ({

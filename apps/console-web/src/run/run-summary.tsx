@@ -36,6 +36,7 @@ export function RunSummary({ task }: { readonly task: TaskReport }) {
             ['Finished', status && <Time key="f" at={status.finishedAt} />],
             ['Queue', <QueueLink key="q" name={spec.queue} />],
             ['Worker', workerId && <WorkerLink key="w" name={workerId} />],
+            ['Storage', task.archived && 'Archived'],
           ]}
         />
       </div>

@@ -9,6 +9,7 @@ import {
   Throttles,
 } from '@reeve/sdk/following';
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
+import { type HistoryState, HistoryStore } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
@@ -25,6 +26,8 @@ export interface ClusterMembership extends PausesAndLimits {
   readonly lateness: ReadonlyMap<string, number>;
   /** The state of the rate limits of queues and handlers. */
   readonly throttles: Throttles;
+  /** Absent if the namespace has no history. */
+  readonly history?: HistoryState | undefined;
 }
 
 export interface Fleets {
@@ -60,17 +63,18 @@ export class ClusterCaches {
       read: () =>
         connection.run(async (client, request) => {
           const membership = new MembershipReader(client, layout, request);
-          const [workers, masters, primary, pausesAndLimits, lateness] = await Promise.all([
+          const [workers, masters, primary, pausesAndLimits, lateness, history] = await Promise.all([
             membership.workers(),
             membership.masters(),
             membership.primary(),
             readPausesAndLimits(client, layout, request),
             readQueueLateness(client, layout, request),
+            new HistoryStore(client, layout.root).read(request),
           ]);
           for (const { workerId, record } of workers)
             if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
           const throttles = await Throttles.read(client, layout, { primary, request });
-          return { workers, masters, primary, ...pausesAndLimits, lateness, throttles };
+          return { workers, masters, primary, ...pausesAndLimits, lateness, throttles, history };
         }, deadline),
     });
     this.schedules = new CachedValue({

@@ -24,7 +24,13 @@ export async function listWorkflowTasks(
     index.stateOf(taskId) === state && index.page(near, ALL).tasks.every(({ kind }) => kind !== undefined);
   for (let waitMs = FIRST_WAIT_MS; status !== undefined && waitMs < READ_MS_MAX && !isRead(); waitMs *= 2)
     await sleep(waitMs, { signal });
-  return index.page({ ...near, parent: [parent] }, ALL).tasks.flatMap(toStepTask);
+  return listStepTasks(index, parent);
+}
+
+/** Returns the step tasks that an index has now. */
+export function listStepTasks(index: TaskIndex | undefined, parent: TaskReport['taskId']): readonly StepTask[] {
+  const since = childTime(parent);
+  return index?.page({ since, until: since + 1, parent: [parent] }, ALL).tasks.flatMap(toStepTask) ?? [];
 }
 
 const ALL = { limit: Number.POSITIVE_INFINITY };

@@ -3,6 +3,7 @@ import type { Problem } from '../api/schemas/responses.ts';
 import { formatDuration } from '../api/schemas/time-input.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
+import { findHistoryProblems } from './history-problems.ts';
 import type { WaitingKind } from './waiting.ts';
 
 const MINUTE_MS = 60_000;
@@ -52,6 +53,7 @@ export function findProblems(sources: Sources): Problem[] {
     ...unstartableTasks(sources),
     ...failing(sources),
     ...highLatency(sources),
+    ...findHistoryProblems(cluster.value.history, sources.now),
     ...scheduleProblems(sources),
     ...longPauses(sources),
   ];

@@ -1,6 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
-import { type AttemptLocation, type AttemptLogs, locateAttempt } from './attempt-logs.ts';
+import { type AttemptLocation, type AttemptLogs, type LogPiece, locateAttempt } from './attempt-logs.ts';
 
 /** Poll interval by attempt state. */
 const POLL_MS = { running: 500, waiting: 1_000, over: 0 };
@@ -26,14 +26,16 @@ export interface LogReadOptions {
 export interface LogSources {
   readonly task: Pick<TaskHandle, 'taskId' | 'describe'>;
   readonly logs: AttemptLogs;
+  /** Reads a log from history. */
+  readonly archive?: (report: TaskReport, attempt: number) => Promise<LogPiece | undefined>;
 }
 
 /**
- * Streams an attempt's output from its worker or, if the worker no longer has it, from the task record. Returns the
+ * Streams an attempt's output from its worker or, if the worker no longer has it, from history or the task record. Returns the
  * task's state before the last read, or `undefined` if aborted.
  */
 export async function* streamAttemptLog(
-  { task, logs }: LogSources,
+  { task, logs, archive }: LogSources,
   options: LogReadOptions,
 ): AsyncGenerator<LogPart, TaskReport | undefined> {
   const { attempt, until, signal } = options;
@@ -43,7 +45,10 @@ export async function* streamAttemptLog(
     const report = await task.describe();
     const place = locateAttempt(report, attempt);
     const next = place.state === 'waiting' ? from : yield* copy(logs, { place, from, signal });
-    if (next === undefined && place.state === 'over') yield* readStored(report, attempt, from);
+    if (next === undefined && place.state === 'over') {
+      const archived = await archive?.(report, attempt);
+      yield* archived === undefined ? readStored(report, attempt, from) : sliceLog(archived, from);
+    }
     from = next ?? from;
     if (place.state === 'over' || until === 'so far') return report;
     await wait(POLL_MS[place.state]);
@@ -72,6 +77,14 @@ async function* copy(
     at = piece.from + piece.bytes.length;
     if (at >= piece.total || signal.aborted) return at;
   }
+}
+
+/** Yields an archived log from byte `from` on. */
+function* sliceLog({ from: first, bytes, total }: LogPiece, from: number): Generator<LogPart> {
+  const wanted = from < 0 ? Math.max(0, total + from) : Math.min(from, total);
+  if (first > wanted) yield { kind: 'gap', bytes: first - wanted };
+  const start = Math.max(first, wanted);
+  yield { kind: 'text', from: start, bytes: bytes.subarray(start - first), total };
 }
 
 /** Yields the part of the log stored in the task record. */

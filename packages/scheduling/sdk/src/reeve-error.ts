@@ -46,6 +46,8 @@ export type ReeveErrorCode =
   | 'refused'
   /** No coordinator is reachable. */
   | 'unreachable'
+  /** The task may be archived, and no history process responded. */
+  | 'history_unavailable'
   /** The operation timed out. */
   | 'deadline_exceeded'
   /** The caller aborted the operation. */

@@ -11,6 +11,8 @@ import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession } from './connection/session-access.ts';
 import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler } from './handlers/handler.ts';
+import { HistoryClient } from './history/history-client.ts';
+import { addArchived } from './history/list-archived.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
 import { mergeDefaults } from './options/handler-defaults.ts';
 import type { HostResults } from './options/submit-options.ts';
@@ -81,6 +83,7 @@ export class Reeve {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #submitter: Submitter;
+  readonly #history: HistoryClient;
   readonly #handles: HandleContext;
   readonly #middleware: readonly SubmitMiddleware[];
   /** Manages cron and interval schedules. */
@@ -100,7 +103,9 @@ export class Reeve {
     ownTask: string | undefined,
     middleware: readonly SubmitMiddleware[] = [],
   ) {
-    keepSession(this, { connection, layout });
+    const history = new HistoryClient(connection, layout);
+    keepSession(this, { connection, layout, history });
+    this.#history = history;
     this.#connection = connection;
     this.#layout = layout;
     this.#middleware = middleware;
@@ -112,14 +117,16 @@ export class Reeve {
       layout,
       submit: (handler, payload, options) => this.submit(handler, payload, options),
       task: (taskId) => this.task(taskId),
-      list: (options) => this.list(options),
+      list: (options) => this.#listLive(options),
+      listWithArchived: (options) => this.list(options),
     });
     this.weights = new TenantWeights(connection, layout);
     this.namespaces = new Namespaces(connection, namespaceAt(layout.root)?.root ?? layout.root);
     this.#handles = {
       connection,
       layout,
-      finalStatuses: new FinalStatuses(connection, layout),
+      finalStatuses: new FinalStatuses(connection, layout, history),
+      archive: { history, submitter: this.#submitter },
       caller: () => currentTask(ownTask),
     };
   }
@@ -194,8 +201,12 @@ export class Reeve {
     return new SubmittedTask(taskIdOf(taskId), this.#handles);
   }
 
-  /** Returns one page of tasks, newest first. */
-  list({ signal, timeoutMs, ...query }: ListOptions & CallOptions = {}): Promise<TaskPage> {
+  /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
+  async list(options: ListOptions & CallOptions = {}): Promise<TaskPage> {
+    return addArchived(this.#history, await this.#listLive(options), options);
+  }
+
+  #listLive({ signal, timeoutMs, ...query }: ListOptions & CallOptions): Promise<TaskPage> {
     return this.#connection.run((client, request) => new TaskLister(client, this.#layout, request).page(query), {
       signal,
       timeoutMs,
@@ -240,7 +251,11 @@ export class Reeve {
     if (handle instanceof SubmittedTask) return handle;
     // Middleware has returned a handle of its own.
     const task = new SubmittedTask(handle.taskId, this.#handles);
-    const durable = { sendSignal: task.sendSignal.bind(task), steps: task.steps.bind(task) };
+    const durable = {
+      sendSignal: task.sendSignal.bind(task),
+      steps: task.steps.bind(task),
+      rerun: task.rerun.bind(task),
+    };
     return Object.isExtensible(handle) ? Object.assign(handle, durable) : { ...handle, ...durable };
   }
 
@@ -285,6 +300,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
       openAt(layout.root, (aclOf) => openSession({ servers, sessionTimeoutMs, auth, ...secure, logger, aclOf })),
     connect: servers,
     root: layout.root,
+    tls,
     timeoutMs,
   });
   await connection.open();

@@ -86,7 +86,7 @@ async function countTasks(
   reeve: Reeve,
   { choice, chosen }: Chosen,
 ): Promise<{ readonly taskIds: TaskIdList; readonly counts: ChangeCounts }> {
-  const [{ MatchingTasks, RetryScope }, { ChangeCount, TaskIdList }] = await Promise.all([
+  const [{ addArchivedMatches, MatchingTasks, RetryScope }, { ChangeCount, TaskIdList }] = await Promise.all([
     import('@reeve/sdk/changing'),
     import('@reeve/task-index'),
   ]);
@@ -102,6 +102,10 @@ async function countTasks(
       scope?.add(index);
       for (const taskId of index.ids(chosen)) taskIds.add(taskId);
       progress.advance(index.size);
+    }
+    if (choice.do === 'delete') {
+      const { incomplete } = await addArchivedMatches(reeve, { chosen, counted, taskIds }, signal);
+      if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
     }
   } finally {
     progress.stop();
@@ -148,7 +152,11 @@ async function changeAll(
   const late = new AbortController();
   stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
   const { signal } = late;
-  const stillFitting = async (some: readonly TaskId[]) => (await now.read(some, signal)).ids(chosen);
+  const stillFitting = async (some: readonly TaskId[]) => {
+    const index = await now.read(some, signal);
+    const archived = what === 'delete' ? some.filter((taskId) => index.get(taskId) === undefined) : [];
+    return [...index.ids(chosen), ...archived];
+  };
   const { to, perSecond, reason, cascade, force, fresh } = raw;
   const order = { do: what, to, perSecond, reason, cascade, force, fresh, by: localIdentity(), taskIds, stillFitting };
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });

@@ -1,5 +1,5 @@
 import type { RequestOptions } from '@reeve/client';
-import type { Reeve, TaskHandle, TaskId } from '@reeve/sdk';
+import type { DurableTaskHandle, Reeve, TaskHandle, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '../../cli-error.ts';
@@ -51,8 +51,8 @@ export async function retryTasks(context: Context, ids: readonly string[], raw: 
   if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
   const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
-    await task.retry({ signal: context.signal, by, ...defined({ fresh: raw.fresh }) });
-    return 'waiting again';
+    const { taskId } = await task.rerun({ signal: context.signal, by, ...defined({ fresh: raw.fresh }) });
+    return taskId === task.taskId ? 'waiting again' : { done: `submitted again as ${taskId}`, newTaskId: taskId };
   });
 }
 
@@ -70,7 +70,13 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
   if (isByFilter(ids, raw)) return changeMatching(context, 'delete', raw);
   return changeTasks(context, ids, async (task, reeve) => {
     const deleted = await withChangesStore(context, reeve, (store, request) => store.remove([task.taskId], request));
-    if (deleted.length === 0) throw await wrongStateError(task, 'only finished tasks can be deleted');
+    const { signal } = context;
+    if (deleted.length === 0 && (await task.describe({ signal })).archived !== true)
+      throw await wrongStateError(task, 'only finished tasks can be deleted');
+    const { getSession } = await import('@reeve/sdk/following');
+    const erasure = await getSession(reeve).history.erase([task.taskId], { signal });
+    if (erasure === 'pending')
+      context.output.note(`Task ${task.taskId} will be erased from history once it is available.`);
     return 'deleted';
   });
 }
@@ -98,7 +104,7 @@ async function wrongStateError(task: TaskHandle, rule: string): Promise<CliError
 async function changeTasks(
   context: Context,
   ids: readonly string[],
-  change: (task: TaskHandle, reeve: Reeve) => Promise<string>,
+  change: (task: DurableTaskHandle, reeve: Reeve) => Promise<string | { done: string; newTaskId: TaskId }>,
 ): Promise<ExitCode> {
   const taskIds = ids.map(taskIdOf);
   return withReeve(context, (reeve) => {
@@ -107,8 +113,9 @@ async function changeTasks(
       about: ({ taskId }) => ({ taskId }),
       change: async (task) => {
         const { taskId } = task;
-        const done = await change(task, reeve);
-        return { value: { taskId, done }, text: `${taskId}  ${done}` };
+        const result = await change(task, reeve);
+        const value = { taskId, ...(typeof result === 'string' ? { done: result } : result) };
+        return { value, text: `${taskId}  ${value.done}` };
       },
     });
   });

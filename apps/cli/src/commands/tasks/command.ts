@@ -34,11 +34,12 @@ function addList(tasks: Command, act: Act): void {
   withSettings(
     tasks
       .command('list')
-      .description('List tasks, newest first.')
+      .description('List tasks, newest first, including archived ones.')
       .addOption(new Option('-s, --state <state>', 'Filter by state').choices(TASK_STATES))
       .addOption(nameOption('task_queue', '-q, --queue <name>', 'Filter by queue').argParser(queueName))
       .addOption(nameOption('task', '--parent <id>', 'Filter by parent task'))
       .option('--tag <name=value>', 'Filter by tag, such as customer=42 (repeatable)', addTag)
+      .option('--since <time>', 'Submitted at or after this time: 30d, "yesterday 14:00", 2026-01-31T08:00:00Z')
       .option('-n, --limit <number>', 'Maximum number of tasks to list', wholeNumber({ min: 1, max: 1_000_000 }), 20)
       .addOption(nameOption('task', '--before <id>', 'List tasks submitted before this one, for pagination')),
   )
@@ -46,7 +47,7 @@ function addList(tasks: Command, act: Act): void {
       'after',
       examples(
         'reeve tasks list --state failed',
-        'reeve tasks list --tag customer=42',
+        'reeve tasks list --tag customer=42 --since 30d',
         'reeve tasks list --queue images --json | jq .taskId',
       ),
     )

@@ -49,6 +49,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
   const details: readonly Detail[] = [
     ['task', task.taskId],
     ['state', note === '' ? painted : `${painted}  ${note}`],
+    ['archived', task.archived && 'yes; a retry submits a new task'],
     ['cancel', task.cancel === undefined ? undefined : 'requested'],
     ['unread signals', formatPendingSignals(task.signals ?? [], now)],
     [spec.work.kind, describeWork(spec)],

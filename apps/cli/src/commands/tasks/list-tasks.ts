@@ -6,6 +6,7 @@ import type { Pairs } from '../../input/pairs.ts';
 import { ago, describeStatus, describeWork, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
+import { toFilter } from './filter-options.ts';
 
 /** Parsed options of `reeve tasks list`. */
 export interface RawList {
@@ -13,6 +14,7 @@ export interface RawList {
   readonly queue?: string;
   readonly parent?: string;
   readonly tag?: Pairs;
+  readonly since?: string;
   readonly limit: number;
   readonly before?: string;
 }
@@ -26,10 +28,14 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
   const { state, queue, tag: tags } = raw;
   const parent = raw.parent === undefined ? undefined : taskIdOf(raw.parent);
   let before = raw.before === undefined ? undefined : taskIdOf(raw.before);
+  const since = raw.since === undefined ? undefined : (await toFilter({ since: raw.since }))?.since;
+  let hasWarned = false;
   return withReeve(context, async (reeve) => {
     for (let left = raw.limit; left > 0 && !signal.aborted; ) {
-      const query = { state, queue, parent, tags, limit: Math.min(left, PAGE_MAX), before, signal };
-      const { tasks, next } = await reeve.list(query);
+      const query = { state, queue, parent, tags, since, limit: Math.min(left, PAGE_MAX), before, signal };
+      const { tasks, next, incomplete } = await reeve.list(query);
+      if (incomplete !== undefined && !hasWarned) output.note(`Warning: ${incomplete.message}`);
+      hasWarned ||= incomplete !== undefined;
       await print(output, tasks);
       left -= tasks.length;
       before = next;

@@ -4,6 +4,7 @@ import {
   type LogPart,
   type LogSources,
   locateAttempt,
+  readArchivedLog,
   streamAttemptLog,
 } from '@reeve/console/task-logs';
 import type { TaskReport } from '@reeve/sdk';
@@ -20,7 +21,7 @@ export interface RawTaskLogs {
   readonly attempt?: number;
 }
 
-/** `reeve tasks logs`: reads the log from the worker while it has it, and otherwise the tail stored with the task. */
+/** `reeve tasks logs`: reads the log from the worker while it has it, then from history, and otherwise the stored tail. */
 export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): Promise<ExitCode> {
   const { output, signal } = context;
   const taskId = taskIdOf(id);
@@ -29,7 +30,11 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
     const started = countStartedAttempts(await task.describe({ signal }));
     if (raw.attempt !== undefined && raw.attempt > started) throw noSuchAttempt(taskId, started);
     const access = { workers: () => reeve.workers({ signal }), token: () => fleetToken(context) };
-    const log = new TaskLogView(context, { task, logs: new AttemptLogs(access, taskId) });
+    const log = new TaskLogView(context, {
+      task,
+      logs: new AttemptLogs(access, taskId),
+      archive: (report, attempt) => readArchivedLog(reeve, { report, attempt }, signal),
+    });
     for (let attempt = raw.attempt ?? Math.max(1, started); ; attempt += 1) {
       const report = await log.show(attempt, raw.follow === true ? 'to its end' : 'so far');
       if (report === undefined) return output.gone.aborted ? EXIT_CODES.ok : EXIT_CODES.interrupted;

@@ -1,4 +1,4 @@
-import { changeTasks, RetryScope } from '@reeve/sdk/changing';
+import { addArchivedMatches, changeTasks, RetryScope } from '@reeve/sdk/changing';
 import { ChangeCount, chosenBy, type LeftOutTask, stillFitting } from '@reeve/task-index';
 import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
@@ -71,16 +71,26 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         body.do === 'retry'
           ? await new RetryScope(state.reeve, { chosen, includeOnce }).add(index).findLeftOut(selected, signal)
           : new Map<TaskId, LeftOutTask>();
+      const archived: TaskId[] = [];
+      const collected = counted === undefined ? { add: (taskId: TaskId) => void archived.push(taskId) } : undefined;
+      const partial =
+        body.do === 'delete'
+          ? await addArchivedMatches(state.reeve, { chosen, counted, taskIds: collected }, signal)
+          : {};
       if (counted !== undefined) {
         const { counts } = counted.leaveOut(leftOut.values());
-        return { ...counts, upTo: choice.upTo, ...describeSearchRange(state, filter) };
+        return { ...counts, upTo: choice.upTo, ...partial, ...describeSearchRange(state, filter) };
       }
       const tasks = {
         taskIds: index
           .ids(chosen, (limit ?? Number.POSITIVE_INFINITY) + leftOut.size)
           .filter((taskId) => !leftOut.has(taskId))
+          .concat(archived)
           .slice(0, limit),
-        stillFitting: async (taskIds: readonly TaskId[]) => stillFitting(index.rows, chosen, taskIds),
+        stillFitting: async (taskIds: readonly TaskId[]) => [
+          ...stillFitting(index.rows, chosen, taskIds),
+          ...(archived.length === 0 ? [] : taskIds.filter((taskId) => index.get(taskId) === undefined)),
+        ],
       };
       return changeTasks(state.reeve, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
     },

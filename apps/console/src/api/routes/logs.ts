@@ -4,6 +4,7 @@ import type { TaskReport } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
 import * as z from 'zod';
+import { readArchivedLog } from '../../task-logs/archived-log.ts';
 import { AttemptLogs, countStartedAttempts, locateAttempt } from '../../task-logs/attempt-logs.ts';
 import { type LogPart, type LogSources, streamAttemptLog } from '../../task-logs/attempt-text.ts';
 import { ApiError } from '../api-error.ts';
@@ -83,6 +84,7 @@ function buildSources(context: LogRequest): LogSources {
   return {
     task: { taskId, describe: () => readRequestedTask(context) },
     logs: new AttemptLogs({ workers, token }, taskId),
+    archive: (report, attempt) => readArchivedLog(state.reeve, { report, attempt }, context.signal),
   };
 }
 

@@ -1,4 +1,5 @@
-import { buildTimeSeries, chooseIntervals } from '@reeve/task-index';
+import { toIncomplete } from '@reeve/sdk/following';
+import { type Aggregate, buildTimeSeries, chooseIntervals } from '@reeve/task-index';
 import * as z from 'zod';
 import { restrictFilter } from '../../auth/caller.ts';
 import { type ConsoleState, describeLoading } from '../../console-state.ts';
@@ -7,6 +8,7 @@ import { type ApiRoute, route } from '../route.ts';
 import { statistics } from '../schemas/statistics-responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { parseDuration } from '../schemas/time-input.ts';
+import { queryHistory } from '../tasks/archived-tasks.ts';
 
 const MINUTE_MS = 60_000;
 const RANGE_MS_MAX = 366 * 24 * 60 * MINUTE_MS;
@@ -45,15 +47,32 @@ export const STATISTICS_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-function buildStatistics(state: ConsoleState, { range: rangeMs, by, ...filter }: z.infer<typeof query>, now: number) {
+async function buildStatistics(
+  state: ConsoleState,
+  { range: rangeMs, by, ...filter }: z.infer<typeof query>,
+  now: number,
+) {
   const { statistics: source } = state.index;
   const intervals = chooseIntervals(rangeMs, now);
+  const { from, stepMs } = intervals;
+  const inMemorySince = Math.max(state.startedAt, source.aggregates.completeSince);
+  // History supplies the minutes that this console has not seen completely.
+  const to = Math.ceil(inMemorySince / MINUTE_MS) * MINUTE_MS;
+  const request = { ...filter, from, to, stepMs, by };
+  const reply = to > from ? await queryHistory({ state }, 'statistics', request).catch(toIncomplete) : undefined;
+  const archived =
+    reply !== undefined && 'since' in reply && reply.since !== undefined && reply.since < inMemorySince
+      ? reply
+      : undefined;
+  const completeSince = archived?.since ?? inMemorySince;
+  const matches = ({ queue, handler = '' }: Aggregate) =>
+    (filter.queue?.includes(queue) ?? true) && (filter.handler?.includes(handler) ?? true);
+  const recent = [...source.aggregates.since(archived === undefined ? from : to)].filter(matches);
   const unfinished = source.countUnfinished(filter, intervals, now);
-  const completeSince = Math.max(state.startedAt, source.aggregates.completeSince);
   return {
-    stepMs: intervals.stepMs,
-    ...buildTimeSeries(source.aggregates.since(intervals.from), { ...filter, intervals, by, unfinished }),
-    ...(completeSince > intervals.from && { completeSince }),
+    stepMs,
+    ...buildTimeSeries([...(archived?.aggregates ?? []), ...recent], { intervals, by, unfinished }),
+    ...(completeSince > from && { completeSince }),
     ...describeLoading(state),
   };
 }

@@ -8,6 +8,7 @@ import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/run-responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
+import { findArchived, indexArchivedChildren } from '../tasks/archived-tasks.ts';
 import { previewWork } from '../tasks/payload-preview.ts';
 import { parseTaskId } from '../tasks/requested-task.ts';
 import { toTaskSummary } from '../tasks/task-summary.ts';
@@ -48,17 +49,20 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
         .meta({ description: `Task id. Repeat it for up to ${PREVIEWS_MAX} tasks.` }),
     }),
     response: responses.taskPreviews,
-    run: async ({ state, caller, query: { id }, signal }) => {
+    run: async (context) => {
+      const { state, caller, signal } = context;
+      const { id } = context.query;
       const { connection, layout } = getSession(state.reeve);
       const specs = await connection.run((client, request) => new TaskStore(client, layout).readSpecs(id, request), {
         signal,
       });
-      const visible = specs.flatMap((spec, at) =>
-        spec.kind === 'found' && (caller.queues?.includes(spec.value.queue) ?? true)
-          ? [[id[at], previewWork(spec.value.work)]]
-          : [],
+      const live = specs.flatMap((spec, at) => (spec.kind === 'found' ? [{ taskId: id[at], spec: spec.value }] : []));
+      const { runs } = await findArchived(
+        context,
+        id.filter((_, at) => specs[at]?.kind === 'missing'),
       );
-      return { previews: Object.fromEntries(visible) };
+      const visible = [...live, ...runs].filter(({ spec }) => caller.queues?.includes(spec.queue) ?? true);
+      return { previews: Object.fromEntries(visible.map(({ taskId, spec }) => [taskId, previewWork(spec.work)])) };
     },
   }),
   route({
@@ -82,9 +86,12 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
         .describe('Maximum number of children.'),
     }),
     response: responses.taskChildren,
-    run: async ({ state, caller, params, query: { step, limit, ...wanted } }) => {
-      const { index } = state;
+    run: async (context) => {
+      const { state, caller, params } = context;
+      const { step, limit, ...wanted } = context.query;
       const parent = parseTaskId(params.id);
+      const isLive = state.index.get(parent) !== undefined;
+      const index = (isLive ? undefined : await indexArchivedChildren(context, parent)) ?? state.index;
       const tag = step === undefined ? undefined : { name: findStepTag(index, parent, step), value: step };
       const all = restrictFilter<IndexFilter>(caller, { parent: [parent], tag: tag && { [tag.name]: [tag.value] } });
       const { tasks, ...span } = selectTimeline(index.rows, { ...all, ...wanted }, limit);

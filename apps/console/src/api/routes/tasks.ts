@@ -15,12 +15,13 @@ import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { taskRequest } from '../schemas/task-request.ts';
 import { parseTime } from '../schemas/time-input.ts';
+import { listTasks, summarizeByIds } from '../tasks/archived-tasks.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
 import { authorizeSubmit } from '../tasks/authorize-submit.ts';
 import { openRequestedTask, parseTaskId, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitLines } from '../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
-import { OMITTED, toTaskSummary } from '../tasks/task-summary.ts';
+import { OMITTED } from '../tasks/task-summary.ts';
 
 const PAGE_DEFAULT = 50;
 const PAGE_MAX = 1_000;
@@ -64,16 +65,19 @@ const READ_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'listTasks',
     summary: 'List tasks, newest first',
+    description: 'Includes archived tasks. A page can be short and still have `next`.',
     query: z.strictObject({ ...filterFields, id: ids, limit, before: cursor }),
     response: responses.taskPage,
-    run: async ({ state, caller, query: { id, limit: size, before, ...filter } }) => {
+    run: async (context) => {
+      const { state, caller } = context;
+      const { id, limit: size, before, ...filter } = context.query;
       if (id !== undefined) {
-        const found = id.map((taskId) => state.index.get(taskId)).filter((task) => task !== undefined);
-        const visible = found.filter(({ kind }) => caller.queues?.includes(kind?.queue ?? '') ?? true);
-        return { tasks: visible.map(toTaskSummary), omitted: OMITTED, ...describeLoading(state) };
+        const { tasks, ...partial } = await summarizeByIds(context, id);
+        const visible = tasks.filter(({ spec }) => caller.queues?.includes(spec?.queue ?? '') ?? true);
+        return { tasks: visible, ...partial, omitted: OMITTED, ...describeLoading(state) };
       }
-      const { tasks, next } = state.index.page(restrictFilter(caller, filter), { limit: size, before });
-      const found = { tasks: tasks.map(toTaskSummary), ...(next && { next }), omitted: OMITTED };
+      const page = await listTasks(context, restrictFilter(caller, filter), { limit: size, before });
+      const found = { ...page, omitted: OMITTED };
       return { ...found, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },
   }),
@@ -249,7 +253,8 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'retryTask',
     summary: 'Retry a finished task from its first attempt',
-    description: 'A durable task keeps its successful steps, unless `fresh` is set.',
+    description:
+      'A durable task keeps its successful steps, unless `fresh` is set. An archived task is submitted as a new task, `newTaskId`.',
     body: z.strictObject({ ...retryFields, by: authorField }),
     about: ({ params, body: { fresh } }) => ({ ...params, ...(fresh && { fresh }) }),
     headers: KEY_HEADER,
@@ -258,8 +263,8 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
       const task = await openRequestedTask(context);
       return runOnce(context, async () => {
         const { by, fresh = false } = context.body;
-        await task.retry({ signal: context.signal, fresh, by: formatAuthor(context.caller, by) });
-        return { taskId: task.taskId, done: 'retried' };
+        const { taskId } = await task.rerun({ signal: context.signal, fresh, by: formatAuthor(context.caller, by) });
+        return { taskId: task.taskId, done: 'retried', ...(taskId !== task.taskId && { newTaskId: taskId }) };
       });
     },
   }),

@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
 import { redactTask } from '../../auth/redaction.ts';
 import { workflowRuns } from '../../cache/workflow-runs.ts';
-import { listWorkflowTasks } from '../../cache/workflow-tasks.ts';
+import { listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts';
 import { describeLoading } from '../../console-state.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
@@ -15,6 +15,7 @@ import { type ApiRoute, route } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskOptions } from '../schemas/task-request.ts';
+import { indexArchivedChildren } from '../tasks/archived-tasks.ts';
 import { openRequestedTask, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitByKey } from '../tasks/submit-task.ts';
 import { toTaskSummary } from '../tasks/task-summary.ts';
@@ -88,7 +89,10 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
       const { state, caller, signal } = context;
       const task = await readRequestedTask(context);
       const report = await buildWorkflowReport(task, {
-        listChildren: (parent) => listWorkflowTasks(state.index, { task, parent }, signal),
+        listChildren: async (parent) =>
+          task.archived === true
+            ? listStepTasks(await indexArchivedChildren(context, parent), parent)
+            : listWorkflowTasks(state.index, { task, parent }, signal),
         readSteps: () => readRequestedSteps(context),
       });
       return { ...report, task: redactTask(caller, task), ...describeLoading(state) };

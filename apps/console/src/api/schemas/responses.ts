@@ -27,6 +27,13 @@ const errorSummary = z
   })
   .meta({ id: 'ErrorSummary' });
 
+const archived = z.literal(true).optional().describe('Present when the task exists only in history.');
+
+const incomplete = z
+  .object({ code: z.literal('history_unavailable'), message: z.string() })
+  .optional()
+  .describe('Present when history is unreachable, so that archived tasks are missing.');
+
 export const taskSummary = z
   .object({
     taskId,
@@ -54,6 +61,7 @@ export const taskSummary = z
     startedAt: recordTime.optional(),
     finishedAt: recordTime.optional(),
     error: errorSummary.optional(),
+    archived,
   })
   .meta({ id: 'TaskSummary', description: 'A task in a list, without its payload and result.' });
 export type TaskSummary = z.infer<typeof taskSummary>;
@@ -83,6 +91,7 @@ export const taskPage = z
     tasks: z.array(taskSummary),
     next: taskId.optional().describe('Cursor of the next page. Pass it as "before".'),
     omitted: z.array(z.string()).describe('Task fields that lists leave out.'),
+    incomplete,
     ...loading,
     ...searchRange,
   })
@@ -470,6 +479,7 @@ export const taskReport = z
       .describe('Present while the task is being retried.'),
     progress: z.looseObject({ fraction: z.number(), note: z.string().optional() }).optional(),
     reason: reason.optional().describe('Why the task is waiting.'),
+    archived,
     omitted: z.array(z.string()).optional().describe('Fields removed because the caller lacks the "payloads" right.'),
   })
   .meta({ id: 'Task' });
@@ -477,7 +487,11 @@ export const taskReport = z
 const joined = z.literal(true).optional().describe('Present when an existing task was returned instead of a new one.');
 export const submitted = z.object({ taskId, joined }).meta({ id: 'SubmittedTask' });
 export const changed = z
-  .object({ taskId, done: z.enum(['cancelled', 'retried', 'started']) })
+  .object({
+    taskId,
+    done: z.enum(['cancelled', 'retried', 'started']),
+    newTaskId: taskId.optional().describe('The new task that retries an archived one.'),
+  })
   .meta({ id: 'ChangedTask' });
 
 const tasksByState = z.partialRecord(taskState, count);
@@ -528,6 +542,7 @@ export const changePreview = z
     }),
     by: z.array(group),
     upTo: time.describe('Pass this with the change to leave later tasks untouched.'),
+    incomplete,
     ...searchRange,
   })
   .meta({ id: 'ChangePreview' });

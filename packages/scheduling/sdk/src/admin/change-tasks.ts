@@ -2,7 +2,7 @@ import { codeOf, eachLimited } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { RequestOptions } from '@reeve/client';
 import type { Change } from '@reeve/task-index';
-import { TaskChangesStore } from '@reeve/task-store';
+import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { getSession } from '../connection/session-access.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
@@ -119,8 +119,21 @@ async function moveAll(step: Step): Promise<void> {
   await inStore(step, (store, request) => store.move(step.taskIds, to, request));
 }
 
-async function deleteAll(step: Step): Promise<void> {
-  await inStore(step, (store, request) => store.remove(step.taskIds, request));
+/** Also erases the tasks from history, including those that exist only there. */
+async function deleteAll({ reeve, taskIds, signal, counts }: Step): Promise<void> {
+  const { connection, layout, history } = getSession(reeve);
+  const removed = await connection.runGuarded(
+    (client, request) => new TaskChangesStore(client, layout).remove(taskIds, request),
+    { signal },
+  );
+  const others = taskIds.filter((taskId) => !removed.includes(taskId));
+  const paths = others.map((taskId) => layout.task(taskId));
+  const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });
+  const gone = [...removed, ...others.filter((_, at) => exists[at] !== true)];
+  const hasHistory = gone.length > 0 && (await history.erase(gone, { signal })) !== 'no_history';
+  const done = hasHistory ? gone.length : removed.length;
+  counts.done += done;
+  counts.skipped += taskIds.length - done;
 }
 
 type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;

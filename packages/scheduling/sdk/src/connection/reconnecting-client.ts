@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import type { Coordination, RequestOptions, SessionState } from '@reeve/client';
+import type { ClientTls, Coordination, RequestOptions, SessionState } from '@reeve/client';
 import { type GuardedOptions, RunGuard } from '@reeve/task-store';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
 import { translateError } from './translate-error.ts';
@@ -14,6 +14,8 @@ export interface ReconnectingClientOptions {
   readonly connect: string;
   /** The root znode, for error messages. */
   readonly root?: string;
+  /** The TLS settings of `open`, which also verify history processes. */
+  readonly tls?: ClientTls | undefined;
   /** The default timeout of operations. */
   readonly timeoutMs: number;
 }
@@ -50,6 +52,10 @@ export class ReconnectingClient {
     this.#client = options.client;
     // Keeps the signal's event listener in place. Each of a series of calls would otherwise add and remove it.
     onAbort(this.#closing.signal, () => {});
+  }
+
+  get tls(): ClientTls | undefined {
+    return this.#options.tls;
   }
 
   /** Opens the first client without retrying, so that a wrong address fails fast. */

@@ -1,10 +1,12 @@
 import type { Layout } from '@reeve/tasks';
+import type { HistoryClient } from '../history/history-client.ts';
 import type { ReconnectingClient } from './reconnecting-client.ts';
 
 /** The internals of a connection. */
 export interface ReeveSession {
   readonly connection: ReconnectingClient;
   readonly layout: Layout;
+  readonly history: HistoryClient;
 }
 
 const sessions = new WeakMap<object, ReeveSession>();

@@ -3,6 +3,7 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import {
   addPlainFolders,
   forgetBytes,
+  HistoryStore,
   IN_USE,
   listRequiredFolders,
   NamespaceStore,
@@ -10,6 +11,7 @@ import {
   writeMulti,
 } from '@reeve/task-store';
 import { buckets, Layout, type NamespaceLocation, namespaceRoot } from '@reeve/tasks';
+import { erasuresFullError } from '../history/history-client.ts';
 import { readBucketSizes } from '../query/bucket-sizes.ts';
 import { listFolders } from '../query/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -24,6 +26,7 @@ export class NamespaceRemoval {
   readonly #request: RequestOptions;
   readonly #store: NamespaceStore;
   readonly #layout: Layout;
+  readonly #history: HistoryStore;
   readonly #name: string;
 
   constructor(client: Coordination, place: NamespaceLocation, request: RequestOptions) {
@@ -31,6 +34,7 @@ export class NamespaceRemoval {
     this.#request = request;
     this.#store = new NamespaceStore(client, place.root, request);
     this.#layout = new Layout(namespaceRoot(place));
+    this.#history = new HistoryStore(client, place.root);
     this.#name = place.namespace;
   }
 
@@ -44,6 +48,9 @@ export class NamespaceRemoval {
       const unfinished = await this.#removeTasks(bucket);
       if (unfinished > 0) return this.#reopen(unfinished);
     }
+    // Not earlier, because a concurrent submit can still cancel the deletion.
+    const erasure = await this.#history.requestErasure({ namespace: this.#name }, this.#request);
+    if (erasure.kind === 'full') throw erasuresFullError();
     await this.#removeRest();
   }
 

@@ -20,6 +20,8 @@ export interface ListOptions {
   readonly parent?: TaskId | undefined;
   /** Filter by tags; all must match. */
   readonly tags?: Tags | undefined;
+  /** Only tasks submitted at or after this time, as a `Date` or in milliseconds since the epoch. */
+  readonly since?: Date | number | undefined;
   /** The page size, from 1 to 1000. Defaults to 50. */
   readonly limit?: number | undefined;
   /** The pagination cursor: `next` from the previous page. */
@@ -37,6 +39,8 @@ export interface TaskSummary {
   /** Present while the task is running. */
   readonly workerId?: string;
   readonly problem?: string;
+  /** Present if the task exists only in history. */
+  readonly archived?: true;
 }
 
 /** A page of tasks, newest first. */
@@ -44,11 +48,13 @@ export interface TaskPage {
   readonly tasks: readonly TaskSummary[];
   /** Pass this as `before` to get the next page. Absent on the last page. */
   readonly next?: TaskId;
+  /** Present if history was unreachable, so that archived tasks are missing from this page. */
+  readonly incomplete?: { readonly code: 'history_unavailable'; readonly message: string };
 }
 
 /** The maximum number of tasks to scan for one page. If that is reached, the page has a `next` cursor. */
 const SCANNED_MAX = 10_000;
-const LIMIT_DEFAULT = 50;
+export const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 1_000;
 /** The number of tasks per read. */
 const READ_BATCH = 200;
@@ -133,18 +139,21 @@ const FIRST = '~';
 class Newest {
   readonly #before: string | undefined;
   readonly #parent: TaskId | undefined;
+  readonly #since: number | undefined;
   #ranks: string[] = [];
 
-  constructor({ before, parent }: ListOptions) {
+  constructor({ before, parent, since }: ListOptions) {
+    this.#since = parseSince(since);
     this.#parent = parent;
-    this.#before = before && this.#rank(before);
+    this.#before = before && rankTask(before, parent);
   }
 
   add(taskIds: Iterable<TaskId>): void {
     for (const taskId of taskIds) {
       // A child is younger than its parent.
       if (this.#parent !== undefined && taskId <= this.#parent) continue;
-      const rank = this.#rank(taskId);
+      if (this.#since !== undefined && taskIdTime(taskId) < this.#since) continue;
+      const rank = rankTask(taskId, this.#parent);
       if (this.#before === undefined || rank < this.#before) this.#ranks.push(rank);
     }
     if (this.#ranks.length > 2 * SCANNED_MAX) this.#ranks = this.#newest();
@@ -157,10 +166,19 @@ class Newest {
   #newest(): string[] {
     return this.#ranks.sort().reverse().slice(0, SCANNED_MAX);
   }
+}
 
-  #rank(taskId: TaskId): string {
-    return this.#parent !== undefined && taskIdTime(taskId) === childTime(this.#parent) ? `${FIRST}${taskId}` : taskId;
-  }
+/** Returns the sort key of a task in a list. */
+export function rankTask(taskId: TaskId, parent: TaskId | undefined): string {
+  return parent !== undefined && taskIdTime(taskId) === childTime(parent) ? `${FIRST}${taskId}` : taskId;
+}
+
+/** @throws ReeveError `invalid_argument` */
+export function parseSince(since: ListOptions['since']): number | undefined {
+  const ms = since instanceof Date ? since.getTime() : since;
+  if (ms === undefined || Number.isFinite(ms)) return ms && Math.max(0, Math.ceil(ms));
+  const message = `Invalid \`since\` ${quoteValue(since)}: expected a Date, such as new Date('2026-01-31').`;
+  throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
 function preselect(bucket: Bucket, running: Running, state: TaskState | undefined): Iterable<TaskId> {

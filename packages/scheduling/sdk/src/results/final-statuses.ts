@@ -5,6 +5,7 @@ import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import { onSessionEnd } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { HistoryClient } from '../history/history-client.ts';
 import { StatusFollower } from './status-follower.ts';
 import { type Wait, WaitMonitor } from './wait-monitor.ts';
 
@@ -20,14 +21,14 @@ export class FinalStatuses {
   /** Tasks with their own watch. A watch outlives a caller that gives up, and is reused by the next one. */
   readonly #armed = new Map<TaskId, SingleWatch>();
 
-  constructor(connection: ReconnectingClient, layout: Layout) {
+  constructor(connection: ReconnectingClient, layout: Layout, history?: HistoryClient) {
     this.#connection = connection;
     this.#layout = layout;
     this.#follower = new StatusFollower(connection, layout);
-    this.#monitor = new WaitMonitor(connection, layout);
+    this.#monitor = new WaitMonitor(connection, layout, history);
   }
 
-  /** Waits for the final status of a task. Rejects when the task is deleted or the wait is deadlocked. */
+  /** Waits for the final status of a task. Rejects when the task is deleted and not archived, or the wait is deadlocked. */
   async wait(wait: Wait): Promise<TaskStatus> {
     const { taskId, call } = wait;
     const hasRoom = this.#armed.has(taskId) || this.#armed.size < SINGLE_WATCHES_MAX;
@@ -36,6 +37,10 @@ export class FinalStatuses {
       return await (hasRoom && !this.#follower.isFollowing
         ? this.#waitSingle(taskId, call)
         : this.#follower.wait(taskId, call));
+    } catch (error) {
+      const archived = this.#monitor.findArchived(wait);
+      if (archived === undefined) throw error;
+      return archived;
     } finally {
       this.#monitor.remove(wait);
     }

@@ -1,3 +1,5 @@
+import { codeOf } from '@reeve/base';
+import type { ArchivedRun } from '@reeve/task-index';
 import { type GuardedOptions, SignalStore, TaskChangesStore, type TaskDescription, TaskStore } from '@reeve/task-store';
 import {
   CANCEL_REASON_MAX,
@@ -12,10 +14,13 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { parseSignal, readSteps } from '../durable/signals.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
+import { toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
+import type { HistoryClient } from '../history/history-client.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-reasons.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { requireBoolean, requireText } from '../submit/argument-checks.ts';
+import type { Submitter } from '../submit/submitter.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import type {
   CancelOptions,
@@ -35,6 +40,8 @@ export interface HandleContext {
   readonly connection: ReconnectingClient;
   readonly layout: Layout;
   readonly finalStatuses: FinalStatuses;
+  /** Absent for the children of a running task, which stay in the tree. */
+  readonly archive?: { readonly history: HistoryClient; readonly submitter: Submitter };
   /** The task whose attempt is calling, if any. */
   readonly caller?: () => TaskId | undefined;
 }
@@ -113,10 +120,26 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     if (started.length === 0) throw unknownTaskError(this.taskId);
   }
 
-  async retry({ by, ...options }: RetryOptions = {}): Promise<void> {
+  async retry(options?: RetryOptions): Promise<void> {
+    await this.rerun(options);
+  }
+
+  async rerun({ by, ...options }: RetryOptions = {}): Promise<DurableTaskHandle<Result>> {
     requireBoolean(options.fresh, 'fresh');
     const retried = { at: Date.now(), ...shortText(by, 'by') };
-    await new TaskRetrier(this.#context).retry(this.taskId, { ...options, retried });
+    try {
+      await new TaskRetrier(this.#context).retry(this.taskId, { ...options, retried });
+      return this;
+    } catch (error) {
+      const spec = toRetrySpec(await this.#findArchived(error, options), { now: retried.at, ...shortText(by, 'by') });
+      const placed = await this.#context.archive?.submitter.submitSpec(spec, options).catch((refusal: unknown) => {
+        if (!(refusal instanceof ReeveError) || refusal.code !== 'task_duplicate') throw refusal;
+        const message = `Task ${this.taskId} cannot be retried, because task ${refusal.facts.taskId} holds its deduplication key.`;
+        throw new ReeveError({ code: 'key_taken', taskId: this.taskId }, message, { cause: refusal });
+      });
+      if (placed === undefined) throw error;
+      return new SubmittedTask(placed.taskId, this.#context, placed.how);
+    }
   }
 
   async sendSignal(
@@ -127,10 +150,9 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     const { taskId } = this;
     const { connection, layout } = this.#context;
     const signal = { ...parseSignal(name, payload, id), ...shortText(by, 'by') };
-    const result = await connection.run(
-      (client, request) => new SignalStore(client, layout).send(taskId, signal, request),
-      options,
-    );
+    const result = await connection
+      .run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), options)
+      .catch((error: unknown) => this.#findArchived(error, options).then(() => 'finished' as const));
     if (result === 'finished') {
       throw finished(taskId, (await this.#describe(options)).status, 'Only a waiting or running task accepts signals.');
     }
@@ -143,17 +165,27 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
 
   steps(options?: CallOptions): Promise<TaskSteps> {
     const { connection, layout } = this.#context;
-    return connection.run((client, request) => readSteps(client, { layout, taskId: this.taskId }, request), options);
+    return connection
+      .run((client, request) => readSteps(client, { layout, taskId: this.taskId }, request), options)
+      .catch(async (error: unknown) => toArchivedSteps(await this.#findArchived(error, options)));
   }
 
-  async #describe(options?: CallOptions): Promise<TaskDescription> {
+  async #describe(options?: CallOptions): Promise<TaskReport> {
     const { connection, layout } = this.#context;
     const found = await connection.run(
       (client, request) => new TaskStore(client, layout).describe(this.taskId, request),
       options,
     );
-    if (found === undefined) throw unknownTaskError(this.taskId);
-    return found;
+    return found ?? toArchivedReport(await this.#findArchived(unknownTaskError(this.taskId), options));
+  }
+
+  /** Looks in history after the tree has reported `task_unknown`. Rethrows the error if the task is not there. */
+  async #findArchived(error: unknown, { signal, timeoutMs }: CallOptions = {}): Promise<ArchivedRun> {
+    if (codeOf(error) !== 'task_unknown') throw error;
+    const runs = await this.#context.archive?.history.get([this.taskId], { signal, timeoutMs });
+    const run = runs?.get(this.taskId);
+    if (run === undefined) throw error;
+    return run;
   }
 
   #explain(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | typeof NO_PRIMARY> {

@@ -6,6 +6,8 @@ import type { CallOptions } from '../connection/call.ts';
 export interface TaskReport extends TaskDescription {
   /** Why the task is waiting, if it is. */
   readonly reason?: { readonly code: string; readonly message: string };
+  /** Present if the task exists only in history. */
+  readonly archived?: true;
 }
 
 /** Options for cancelling a task. `by` and `reason` are recorded with it. */
@@ -31,12 +33,12 @@ export interface TaskHandle<Result = unknown> {
   /** True if the submit was deduplicated, so this handle refers to the existing task. */
   readonly joined: boolean;
 
-  /** Returns the spec, the state and the waiting reason. Rejects with `task_unknown`. */
+  /** Returns the spec, the state and the waiting reason. Rejects with `task_unknown` or `history_unavailable`. */
   describe(options?: CallOptions): Promise<TaskReport>;
 
   /**
    * Waits for the final status, whatever the outcome, through reconnects and lost sessions. Rejects with `task_unknown` when
-   * the task has been deleted, for example by retention. An id that is yet to be submitted is awaited for at least five
+   * the task has been deleted and is not archived. An id that is yet to be submitted is awaited for at least five
    * seconds. Inside a handler it rejects with `task_deadlock` when the task cannot finish before the caller does.
    */
   finished(options?: CallOptions): Promise<TaskStatus>;
@@ -61,7 +63,7 @@ export interface TaskHandle<Result = unknown> {
 
   /**
    * Reruns a finished task from the first attempt. A durable task keeps its successful steps, and its failed children are
-   * retried with it. Rejects with `task_not_finished` or `task_unknown`.
+   * retried with it. An archived task is submitted as a new one; see `rerun`. Rejects with `task_not_finished` or `task_unknown`.
    */
   retry(options?: RetryOptions): Promise<void>;
 }
@@ -103,4 +105,10 @@ export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> 
 
   /** Returns the recorded steps and the pending signals. Both are empty for a plain task. Rejects with `task_unknown`. */
   steps(options?: CallOptions): Promise<TaskSteps>;
+
+  /**
+   * Like `retry`, but returns the handle of the task that runs. For an archived task that is a new task, with `retryOf`
+   * set and no recorded steps. Otherwise it is this task.
+   */
+  rerun(options?: RetryOptions): Promise<DurableTaskHandle<Result>>;
 }

@@ -1,9 +1,11 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { existAll } from '@reeve/task-store';
-import { bucketOf, type Layout, type TaskId } from '@reeve/tasks';
+import { bucketOf, type Layout, type TaskId, type TaskStatus } from '@reeve/tasks';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { HistoryClient } from '../history/history-client.ts';
+import { ReeveError } from '../reeve-error.ts';
 import { findDeadlocks } from './deadlocks.ts';
 import { unknownTaskError } from './task-result.ts';
 
@@ -27,6 +29,8 @@ interface Progress {
   checkAt: number;
   hasExisted: boolean;
   checkedForDeadlock: boolean;
+  /** The final status, if the task was found in history. */
+  archived?: TaskStatus;
 }
 
 /**
@@ -36,10 +40,12 @@ interface Progress {
 export class WaitMonitor {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
+  readonly #history: HistoryClient | undefined;
   readonly #waits = new Map<Wait, Progress>();
   #isTicking = false;
 
-  constructor(connection: ReconnectingClient, layout: Layout) {
+  constructor(connection: ReconnectingClient, layout: Layout, history?: HistoryClient) {
+    this.#history = history;
     this.#connection = connection;
     this.#layout = layout;
   }
@@ -51,6 +57,11 @@ export class WaitMonitor {
 
   remove(wait: Wait): void {
     this.#waits.delete(wait);
+  }
+
+  /** Returns the archived status of a wait that was rejected because its task is not in the tree. */
+  findArchived(wait: Wait): TaskStatus | undefined {
+    return this.#waits.get(wait)?.archived;
   }
 
   #scheduleTick(): void {
@@ -79,17 +90,34 @@ export class WaitMonitor {
     await client.sync(layout.root, request);
     const paths = waits.map(([{ taskId }]) => layout.task(taskId));
     const exists = await existAll(client, paths, request);
+    const outage = await this.#searchHistory(waits.filter((_, at) => exists[at] !== true));
+    const fail = (wait: Wait) => wait.call.fail(outage ?? unknownTaskError(wait.taskId));
     const unchecked: Wait[] = [];
     for (const [at, [wait, progress]] of waits.entries()) {
       if (exists[at] === true) {
         progress.hasExisted = true;
         if (!progress.checkedForDeadlock) unchecked.push(wait);
-      } else if (progress.hasExisted) wait.call.fail(unknownTaskError(wait.taskId));
+      } else if (progress.hasExisted || progress.archived !== undefined) fail(wait);
       else if (progress.ticks < GRACE_TICKS) progress.checkAt = Math.min(progress.checkAt, GRACE_TICKS);
-      else if (await this.#mayBeDeleted(client, wait.taskId, request)) wait.call.fail(unknownTaskError(wait.taskId));
+      else if (await this.#mayBeDeleted(client, wait.taskId, request)) fail(wait);
     }
     for (const [wait, error] of await findDeadlocks(client, { layout, request }, unchecked)) wait.call.fail(error);
     for (const wait of unchecked) (due.get(wait) as Progress).checkedForDeadlock = true;
+  }
+
+  /** Records the archived statuses of missing tasks. Returns the error if history is unavailable. */
+  async #searchHistory(missing: readonly (readonly [Wait, Progress])[]): Promise<ReeveError | undefined> {
+    try {
+      const runs = await this.#history?.get(missing.map(([{ taskId }]) => taskId));
+      for (const [{ taskId }, progress] of missing) {
+        const run = runs?.get(taskId);
+        if (run !== undefined) progress.archived = run.status;
+      }
+      return undefined;
+    } catch (error) {
+      if (error instanceof ReeveError && error.code === 'history_unavailable') return error;
+      throw error;
+    }
   }
 
   /** `cversion` counts created and deleted children. Without a deletion in its bucket, the task is yet to be submitted. */

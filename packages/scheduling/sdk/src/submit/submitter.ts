@@ -79,6 +79,13 @@ export class Submitter {
     return placed as Placed;
   }
 
+  /** Submits a stored spec as a new task. @throws ReeveError `task_duplicate` if its deduplication key is taken */
+  async submitSpec(spec: TaskSpec, options: CallOptions): Promise<Placed> {
+    const task: OwnTask = { taskId: newTaskId(), spec, id: 'made', ifTaken: 'refuse', spans: undefined };
+    const [placed] = await this.#submitNow([task], options, undefined);
+    return placed as Placed;
+  }
+
   /** Submits a child task, which an earlier attempt of the parent may already have submitted. */
   async submitChild(
     request: TaskRequest,

@@ -36,6 +36,7 @@ export interface WorkflowsOptions {
   readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<DurableTaskHandle>;
   readonly task: (taskId: string) => DurableTaskHandle;
   readonly list: (options: ListOptions & CallOptions) => Promise<TaskPage>;
+  readonly listWithArchived: (options: ListOptions & CallOptions) => Promise<TaskPage>;
 }
 
 const PAGE_SIZE = 1_000;
@@ -87,7 +88,8 @@ export class Workflows {
   async get(taskId: string, options: CallOptions = {}): Promise<WorkflowReport> {
     const task = await this.#options.task(taskId).describe(options);
     return buildWorkflowReport(task, {
-      listChildren: (parent) => this.#listChildren(parent, options),
+      // History also has the step tasks that a retry of a live workflow has replaced.
+      listChildren: (parent) => this.#listChildren(parent, options, task.archived ? 'listWithArchived' : 'list'),
       readSteps: () => this.#options.task(taskId).steps(options),
     });
   }
@@ -97,6 +99,11 @@ export class Workflows {
     const { by: _, fresh: __, ...call } = options;
     const task = await this.#options.task(taskId).describe(call);
     const { workflow, parents } = await readDefinition(task);
+    if (task.archived === true) {
+      const advice = `Run it again from the start, as a new workflow, with "reeve tasks retry ${task.taskId}".`;
+      const message = `Workflow ${task.taskId} is archived, so it cannot resume with the results of its steps.`;
+      throw new ReeveError({ code: 'invalid_argument', taskId: task.taskId, advice }, message);
+    }
     if (from !== undefined && task.status !== undefined) {
       if (!Object.hasOwn(workflow.steps, from)) {
         const advice = `Available steps: ${Object.keys(workflow.steps).join(', ')}.`;
@@ -136,11 +143,16 @@ export class Workflows {
       );
   }
 
-  async #listChildren(parent: TaskId, options: CallOptions): Promise<readonly ChildTask[]> {
+  async #listChildren(
+    parent: TaskId,
+    options: CallOptions,
+    source: 'list' | 'listWithArchived' = 'list',
+  ): Promise<readonly ChildTask[]> {
     const children: ChildTask[] = [];
     let before: TaskId | undefined;
     do {
-      const page = await this.#options.list({ ...options, parent, limit: PAGE_SIZE, before });
+      const page = await this.#options[source]({ ...options, parent, limit: PAGE_SIZE, before });
+      if (page.incomplete) throw new ReeveError({ code: page.incomplete.code }, page.incomplete.message);
       children.push(...page.tasks.flatMap(toChildTask));
       before = page.next;
       // All children share one id timestamp, so later pages cannot contain any.

@@ -1,0 +1,100 @@
+import type { TaskId } from '@reeve/sdk';
+import { indexArchived, toHistoryFilter } from '@reeve/sdk/changing';
+import { getSession, type Incomplete, mergePages, toIncomplete } from '@reeve/sdk/following';
+import type { ArchivedRun, HistoryCalls, IndexedTask, IndexFilter, TaskIndex } from '@reeve/task-index';
+import { readShared } from '../freshness.ts';
+import type { RequestContext } from '../route.ts';
+import type { TaskSummary } from '../schemas/responses.ts';
+import { toTaskSummary } from './task-summary.ts';
+
+type Context = RequestContext<unknown, unknown>;
+type Summary = TaskSummary & { readonly taskId: TaskId };
+
+const PAGE_MAX = 1_000;
+/** Maximum number of queries for the children of one archived task. */
+const CHILD_PAGES_MAX = 10;
+
+/**
+ * Queries history. Returns undefined if there is none, which costs no request to the coordinator.
+ * @throws ReeveError `history_unavailable`
+ */
+export async function queryHistory<Name extends keyof HistoryCalls>(
+  { state, signal }: Pick<Context, 'state'> & { readonly signal?: AbortSignal | undefined },
+  name: Name,
+  body: HistoryCalls[Name]['request'],
+): Promise<HistoryCalls[Name]['response'] | undefined> {
+  const known = (await state.caches.membership.get().catch(() => undefined))?.value.history;
+  return known && getSession(state.reeve).history.call(name, body, { known, signal });
+}
+
+/** Returns a page of the tasks in the index and in history. */
+export async function listTasks(
+  context: Context,
+  filter: IndexFilter,
+  range: { readonly limit: number; readonly before: TaskId | undefined },
+): Promise<{ readonly tasks: readonly TaskSummary[]; readonly next?: TaskId; readonly incomplete?: Incomplete }> {
+  const { state } = context;
+  const { tasks, ...cursor } = state.index.page(filter, range);
+  const live = { tasks: summarize(state.index, tasks), ...cursor };
+  const request = { filter: toHistoryFilter(filter), ...range };
+  if (request.filter === undefined) return live;
+  try {
+    // Only the summaries are shared, because a page of runs can have megabytes.
+    const archived = await readShared(context, `history ${JSON.stringify(request)}`, async ({ signal }) => {
+      const page = await queryHistory({ state, signal }, 'list', request as HistoryCalls['list']['request']);
+      return page && { tasks: indexArchived(page.runs).page({}, range).tasks, next: page.next };
+    });
+    if (archived === undefined) return live;
+    return mergePages<Summary>([live, { ...archived, tasks: summarize(state.index, archived.tasks) }], range);
+  } catch (error) {
+    return { ...live, ...toIncomplete(error) };
+  }
+}
+
+/** Returns the archived runs of tasks that are not in the tree. */
+export async function findArchived(
+  context: Context,
+  taskIds: readonly TaskId[],
+): Promise<{ readonly runs: readonly ArchivedRun[]; readonly incomplete?: Incomplete }> {
+  if (taskIds.length === 0) return { runs: [] };
+  try {
+    return (await queryHistory(context, 'get', { taskIds })) ?? { runs: [] };
+  } catch (error) {
+    return { runs: [], ...toIncomplete(error) };
+  }
+}
+
+/** Returns the summaries of tasks in the order of their ids. Unknown ids are left out. */
+export async function summarizeByIds(context: Context, taskIds: readonly TaskId[]) {
+  const { index } = context.state;
+  const { runs, ...partial } = await findArchived(
+    context,
+    taskIds.filter((taskId) => index.get(taskId) === undefined),
+  );
+  const archived = runs.length === 0 ? undefined : indexArchived(runs);
+  const tasks = taskIds.flatMap((taskId) => index.get(taskId) ?? archived?.get(taskId) ?? []);
+  return { tasks: summarize(index, tasks), ...partial };
+}
+
+/** Indexes the children of an archived task. @throws ReeveError `history_unavailable` */
+export async function indexArchivedChildren(context: Context, parent: TaskId): Promise<TaskIndex | undefined> {
+  let index: TaskIndex | undefined;
+  let before: TaskId | undefined;
+  for (let pages = 0; pages < CHILD_PAGES_MAX; pages += 1) {
+    const page = await queryHistory(context, 'list', { filter: { parent: [parent] }, limit: PAGE_MAX, before });
+    if (page !== undefined && page.runs.length > 0) index = indexArchived(page.runs, index);
+    before = page?.next;
+    if (before === undefined) break;
+  }
+  return index;
+}
+
+/** Marks archived tasks, and drops a run whose task has been retried since. The index may know a task and yet have evicted its tags. */
+function summarize(index: TaskIndex, tasks: readonly IndexedTask[]): readonly Summary[] {
+  return tasks.flatMap((task) => {
+    const state = index.get(task.taskId)?.state;
+    const summary = { ...toTaskSummary(task), taskId: task.taskId };
+    if (state === undefined) return [{ ...summary, archived: true as const }];
+    return state === task.state ? [summary] : [];
+  });
+}

@@ -1,0 +1,32 @@
+import type { HistoryState } from '@reeve/task-store';
+import type { Problem } from '../api/schemas/responses.ts';
+
+/** A gap counts as a problem for a day after it last grew. */
+const GAP_MS = 24 * 3_600_000;
+
+/** Reports an outage of task history, and runs that were deleted before they were archived. */
+export function findHistoryProblems(history: HistoryState | undefined, now: number): readonly Problem[] {
+  if (history === undefined) return [];
+  const problems: Problem[] = [];
+  const advice = 'Run "reeve history status" for details.';
+  if (history.servers.length === 0) {
+    problems.push({
+      code: 'history_unavailable',
+      severity: 'warning',
+      message: 'No history process is running: finished tasks are not archived, and archived ones cannot be read',
+      advice: 'Start one with "reeve history", or turn history off with "reeve history disable".',
+    });
+  } else if (history.problem !== undefined) {
+    const message = `Finished tasks are not being archived: ${history.problem}`;
+    problems.push({ code: 'history_failing', severity: 'warning', message, advice });
+  }
+  const gaps = history.gaps.filter(({ at }) => now - at < GAP_MS);
+  if (gaps.length === 0) return problems;
+  const runs = gaps.reduce((sum, { count }) => sum + count, 0);
+  const subject = runs === 1 ? '1 finished run is' : `${runs.toLocaleString('en')} finished runs are`;
+  const since = Math.min(...gaps.map(({ from }) => from));
+  return [
+    ...problems,
+    { code: 'history_gap', severity: 'warning', message: `Up to ${subject} missing from history`, since, advice },
+  ];
+}

@@ -1,0 +1,61 @@
+import {
+  type ArchivedRun,
+  type ChangeCount,
+  type HistoryFilter,
+  type IndexFilter,
+  type TaskIdList,
+  TaskIndex,
+} from '@reeve/task-index';
+import type { Outcome, TaskId } from '@reeve/tasks';
+import { getSession } from '../connection/session-access.ts';
+import type { Reeve } from '../reeve.ts';
+import { type Incomplete, toIncomplete } from './history-client.ts';
+
+const PAGE_SIZE = 1_000;
+
+/** Returns undefined if the filter matches only unfinished tasks. */
+export function toHistoryFilter({ state, phase, key, ...rest }: IndexFilter): HistoryFilter | undefined {
+  const outcomes = state?.filter((one): one is Outcome => one !== 'waiting' && one !== 'running');
+  if (phase !== undefined || key !== undefined || outcomes?.length === 0) return undefined;
+  return { ...rest, state: outcomes };
+}
+
+/** Indexes archived runs, so that they are summarized and counted like the tasks in the tree. */
+export function indexArchived(runs: Iterable<ArchivedRun>, index: TaskIndex = new TaskIndex()): TaskIndex {
+  for (const { taskId, spec, status } of runs) {
+    index.endedSomehow(taskId);
+    index.learnSpec(taskId, spec);
+    index.learnStatus(taskId, status);
+  }
+  return index;
+}
+
+interface Matches {
+  readonly chosen: IndexFilter;
+  readonly counted: ChangeCount | undefined;
+  readonly taskIds: Pick<TaskIdList, 'add'> | undefined;
+}
+
+/** Counts and collects the tasks of a bulk deletion that exist only in history. */
+export async function addArchivedMatches(
+  reeve: Reeve,
+  { chosen, counted, taskIds }: Matches,
+  signal: AbortSignal,
+): Promise<{ readonly incomplete?: Incomplete }> {
+  const { history } = getSession(reeve);
+  const filter = toHistoryFilter(chosen);
+  if (filter === undefined) return {};
+  try {
+    let before: TaskId | undefined;
+    do {
+      const page = await history.call('list', { filter, limit: PAGE_SIZE, before }, { signal });
+      const index = indexArchived(await history.dropLive(page?.runs ?? [], { signal }));
+      counted?.add(index.rows);
+      for (const taskId of index.ids(chosen)) taskIds?.add(taskId);
+      before = page?.next;
+    } while (before !== undefined);
+    return {};
+  } catch (error) {
+    return toIncomplete(error);
+  }
+}

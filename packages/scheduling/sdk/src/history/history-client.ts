@@ -1,0 +1,131 @@
+import { chunk } from '@reeve/base';
+import type { ArchivedRun, HistoryCalls } from '@reeve/task-index';
+import { existAll, type HistoryState, HistoryStore } from '@reeve/task-store';
+import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskId } from '@reeve/tasks';
+import type { Call, CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { ReeveError } from '../reeve-error.ts';
+import { sendHistoryCall } from './send-history-call.ts';
+
+const IDS_PER_GET = 100;
+/** An erasure is checked this often and this many times. After that it completes in the background. */
+const ERASURE_POLL_MS = 40;
+const ERASURE_POLLS_MAX = 50;
+const ADVICE = 'Check it with "reeve history status". If this cluster has no history, run "reeve history disable".';
+
+interface HistoryCallOptions extends CallOptions {
+  /** A recent state, which saves the read from the coordinator. */
+  readonly known?: HistoryState | undefined;
+}
+
+/** Queries the history of one namespace. Without history, a query costs one read from the coordinator. */
+export class HistoryClient {
+  readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+  /** The address that responded last. It is tried first. */
+  #preferred: string | undefined;
+
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
+    this.#layout = layout;
+  }
+
+  /** Returns undefined if the namespace has no history. @throws ReeveError `history_unavailable` */
+  async call<Name extends keyof HistoryCalls>(
+    name: Name,
+    body: HistoryCalls[Name]['request'],
+    { known, ...options }: HistoryCallOptions = {},
+  ): Promise<HistoryCalls[Name]['response'] | undefined> {
+    const state = known ?? (await this.#read(options));
+    if (state === undefined) return undefined;
+    const namespace = namespaceAt(this.#layout.root)?.namespace ?? NAMESPACE_DEFAULT;
+    const addresses = state.servers.map(({ address }) => address);
+    addresses.sort((a, b) => Number(b === this.#preferred) - Number(a === this.#preferred));
+    let reason = 'no history process is running';
+    const call = this.#connection.call(options);
+    try {
+      for (const address of addresses) {
+        const url = `${address}/v1/namespaces/${namespace}/${name}`;
+        const request = { url, token: state.token ?? '', body, tls: this.#connection.tls, signal: options.signal };
+        const reply = await call.until(sendHistoryCall(request));
+        call.check();
+        if (reply !== undefined && 'value' in reply) {
+          this.#preferred = address;
+          return reply.value as HistoryCalls[Name]['response'];
+        }
+        reason = `${address}: ${reply?.failure}`;
+      }
+    } finally {
+      call.dispose();
+    }
+    throw new ReeveError({ code: 'history_unavailable', advice: ADVICE }, `Task history is unavailable: ${reason}.`);
+  }
+
+  /** Returns the latest archived run of each task that has one. @throws ReeveError `history_unavailable` */
+  async get(taskIds: readonly TaskId[], options?: HistoryCallOptions): Promise<ReadonlyMap<TaskId, ArchivedRun>> {
+    const runs = new Map<TaskId, ArchivedRun>();
+    for (const some of chunk(taskIds, IDS_PER_GET)) {
+      const found = await this.call('get', { taskIds: some }, options);
+      if (found === undefined) break;
+      for (const run of found.runs) runs.set(run.taskId, run);
+    }
+    return runs;
+  }
+
+  /** Returns the runs whose tasks are not in the tree, where a task may be running again. */
+  async dropLive(runs: readonly ArchivedRun[], options?: CallOptions): Promise<readonly ArchivedRun[]> {
+    if (runs.length === 0) return runs;
+    const paths = runs.map(({ taskId }) => this.#layout.task(taskId));
+    const exists = await this.#connection.run((client, request) => existAll(client, paths, request), options);
+    return runs.filter((_, at) => exists[at] !== true);
+  }
+
+  /**
+   * Erases tasks that were deleted from the tree. `pending`: history erases them as soon as it can.
+   * @throws ReeveError `history_unavailable`
+   */
+  async erase(taskIds: readonly TaskId[], options?: CallOptions): Promise<'erased' | 'pending' | 'no_history'> {
+    const result = await this.#connection.run(
+      (client, request) => new HistoryStore(client, this.#layout.root).requestErasure({ taskIds }, request),
+      options,
+    );
+    if (result.kind === 'no_history') return 'no_history';
+    if (result.kind !== 'requested') throw erasuresFullError();
+    const state = await this.#read(options);
+    if (state?.servers.length === 0 || state?.problem !== undefined) return 'pending';
+    const isDone = async (call: Call) =>
+      !(await this.#connection.repeat(call, (client) => existAll(client, result.paths, call.request))).includes(true);
+    return this.#connection.run(async (_client, _request, call) => {
+      for (let polls = 0; polls < ERASURE_POLLS_MAX; polls += 1) {
+        await call.pause(ERASURE_POLL_MS);
+        if (await isDone(call)) return 'erased';
+      }
+      return 'pending';
+    }, options);
+  }
+
+  #read(options?: CallOptions): Promise<HistoryState | undefined> {
+    return this.#connection.run(
+      (client, request) => new HistoryStore(client, this.#layout.root).read(request),
+      options,
+    );
+  }
+}
+
+export function erasuresFullError(): ReeveError {
+  const advice = 'Repeat the deletion once "reeve history status" reports a running archiver.';
+  const message = 'Archived tasks were not erased, because too many erasures are waiting for task history.';
+  return new ReeveError({ code: 'history_unavailable', advice }, message);
+}
+
+/** Marks a result that may lack archived tasks. */
+export interface Incomplete {
+  readonly code: 'history_unavailable';
+  readonly message: string;
+}
+
+/** Turns an outage of history into the mark of a partial result. Rethrows other errors. */
+export function toIncomplete(error: unknown): { readonly incomplete: Incomplete } {
+  if (!(error instanceof ReeveError) || error.code !== 'history_unavailable') throw error;
+  return { incomplete: { code: error.code, message: `Archived tasks are missing. ${error.message}` } };
+}

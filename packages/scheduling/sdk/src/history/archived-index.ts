@@ -23,9 +23,8 @@ export function toHistoryFilter({ state, phase, key, ...rest }: IndexFilter): Hi
 /** Indexes archived runs, so that they are summarized and counted like the tasks in the tree. */
 export function indexArchived(runs: Iterable<ArchivedRun>, index: TaskIndex = new TaskIndex()): TaskIndex {
   for (const { taskId, spec, status } of runs) {
-    index.endedSomehow(taskId);
+    index.ended(taskId, status);
     index.learnSpec(taskId, spec);
-    index.learnStatus(taskId, status);
   }
   return index;
 }

@@ -1,0 +1,161 @@
+import { join } from 'node:path';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { startReeve } from '@reeve/library/testing';
+import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { TaskChangesStore } from '@reeve/task-store';
+import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+import { Member, reeve } from '../fleet.ts';
+
+jest.setTimeout(120_000);
+
+const NUMBERS = Array.from({ length: 20_000 }, (_, at) => `${at + 1}\n`).join('');
+const dataDir = join(temporaryDirectory(), 'history');
+let address: string;
+let sdk: Reeve;
+let web: TestConsole;
+let history: TestProcess;
+/** `live` is still in the tree, and the others exist only in history. */
+let ids: Readonly<Record<'loud' | 'failed' | 'live' | 'tagged' | 'workflow', TaskId>>;
+
+async function run(...words: readonly string[]) {
+  const process = new TestProcess(reeve(...words, '--connect', address), {});
+  const { code } = await process.exited;
+  return { code, stdout: process.stdout, stderr: process.stderr };
+}
+
+function startHistory(): Promise<TestProcess> {
+  const argv = reeve('history', '--connect', address, '--data-dir', dataDir, '--port', '0');
+  return startProcess(argv, { ready: /History started/, readyDeadlineMs: 60_000 });
+}
+
+/** Waits until the tasks are archived, and then deletes them from the tree as retention does. */
+async function expire(taskIds: readonly TaskId[]): Promise<void> {
+  const { connection, layout, history: client } = getSession(sdk);
+  await eventually(async () => (await client.get(taskIds)).size === taskIds.length, { what: 'they are archived' });
+  await connection.run((session) => new TaskChangesStore(session, layout).remove(taskIds));
+}
+
+async function listAll(options: Parameters<Reeve['list']>[0]): Promise<readonly TaskId[]> {
+  const page = await sdk.list(options);
+  const rest = page.next === undefined ? [] : await listAll({ ...options, before: page.next });
+  return [...page.tasks.map(({ taskId }) => taskId), ...rest];
+}
+
+beforeAll(async () => {
+  const cluster = await startReeve();
+  atTestEnd(cluster.stop);
+  address = cluster.connect;
+  const worker = new Member('worker', 'w', ['--queues', 'jobs', '--commands', '--connect', address]);
+  atTestEnd(() => worker.stop());
+  worker.start();
+  [sdk, history] = await Promise.all([connect({ connect: address }), startHistory(), worker.ready()]);
+  atTestEnd(() => sdk.close());
+  const submit = async (line: string, customer: string) =>
+    (await sdk.submitCommand(['sh', '-c', line], { queue: 'jobs', retries: 0, tags: { customer } })).taskId;
+  const steps = { a: { task: { argv: ['true'] } }, b: { task: { argv: ['true'] }, after: ['a'] } };
+  ids = {
+    loud: await submit('seq 20000', '42'),
+    failed: await submit('exit 3', '42'),
+    live: await submit('true', '42'),
+    tagged: await submit('true', '7'),
+    workflow: (await sdk.workflows.submit('two', { steps }, null, { queue: 'jobs' })).taskId,
+  };
+  await Promise.all(Object.values(ids).map((taskId) => sdk.task(taskId).finished()));
+  await expire((await listAll({})).filter((taskId) => taskId !== ids.live));
+  await worker.stop();
+  web = await startConsole(address);
+}, 120_000);
+
+describe('archived tasks', () => {
+  test('are found by describe(), result() and tasks get', async () => {
+    expect(await sdk.task(ids.failed).describe()).toMatchObject({ state: 'failed', archived: true });
+    expect(await sdk.task(ids.tagged).result()).toMatchObject({ exitCode: 0 });
+    await expect(sdk.task(ids.failed).result()).rejects.toMatchObject({ code: 'task_failed' });
+    await expect(sdk.task(ids.failed).cancel()).rejects.toMatchObject({ code: 'task_finished' });
+    await expect(sdk.task(ids.failed).sendSignal('go')).rejects.toMatchObject({ code: 'task_finished' });
+    expect(JSON.parse((await run('tasks', 'get', ids.failed, '--json')).stdout)).toMatchObject({ archived: true });
+  });
+
+  test('are listed once, merged by id with the tasks in the tree', async () => {
+    const expected = [ids.live, ids.failed, ids.loud];
+    expect(await listAll({ tags: { customer: '42' }, limit: 1 })).toEqual(expected);
+    expect(await listAll({ since: new Date(Date.now() + 60_000) })).toEqual([]);
+    expect(await listAll({ parent: ids.workflow, limit: 1 })).toHaveLength(2);
+    const { stdout } = await run('tasks', 'list', '--tag', 'customer=42', '--since', '30d');
+    expect(stdout.match(/^[0-9a-f-]{36}/gm)).toEqual(expected);
+    const first = await web.ask<TaskPage>('/tasks?tag.customer=42&limit=2');
+    const second = await web.ask<TaskPage>(`/tasks?tag.customer=42&before=${first.next}`);
+    expect([...first.tasks, ...second.tasks].map(({ taskId }) => taskId)).toEqual(expected);
+  });
+
+  test('keep their full log after the worker is gone', async () => {
+    expect((await run('tasks', 'logs', ids.loud)).stdout).toBe(NUMBERS);
+    const headers = { authorization: `Bearer ${web.key}` };
+    expect((await web.send(`/api/v1/tasks/${ids.loud}/logs?from=2&to=6`, { headers })).body).toBe('2\n3\n');
+  });
+
+  test('have everything that the run page and the charts read', async () => {
+    const succeeded = [{ state: 'succeeded' }, { state: 'succeeded' }];
+    expect(await sdk.workflows.get(ids.workflow)).toMatchObject({ steps: succeeded });
+    expect(await web.ask(`/workflows/${ids.workflow}`)).toMatchObject({ task: { archived: true }, steps: succeeded });
+    expect(await web.ask(`/tasks/${ids.workflow}/children`)).toMatchObject({ children: succeeded });
+    expect(await web.ask(`/tasks/${ids.failed}/steps`)).toMatchObject({ steps: [] });
+    expect(await web.ask(`/tasks?id=${ids.failed}`)).toMatchObject({ tasks: [{ state: 'failed', archived: true }] });
+    expect(await web.ask(`/tasks/previews?id=${ids.failed}`)).toHaveProperty(['previews', ids.failed]);
+    expect(await web.ask('/statistics?range=30d&queue=jobs')).toMatchObject({ total: { succeeded: 6, failed: 1 } });
+  });
+
+  test('are retried as new tasks', async () => {
+    const retry = await sdk.task(ids.failed).rerun({ by: 'ada' });
+    const spec = { retryOf: ids.failed, by: 'ada', tags: { customer: '42' } };
+    expect(await retry.describe()).toMatchObject({ state: 'waiting', spec });
+    const { newTaskId } = await web.ask<{ newTaskId: string }>(`/tasks/${ids.failed}/retry`, {});
+    expect(await sdk.task(newTaskId).describe()).toMatchObject({ spec: { retryOf: ids.failed } });
+  });
+
+  test('do not include the earlier run of a task that is waiting again', async () => {
+    await sdk.task(ids.live).retry();
+    expect(await listAll({ state: 'succeeded', tags: { customer: '42' } })).toEqual([ids.loud]);
+  });
+
+  test('are erased by tasks delete, by id and by filter', async () => {
+    expect(await run('tasks', 'delete', ids.loud)).toMatchObject({ code: 0 });
+    expect(await run('tasks', 'delete', '--tag', 'customer=7', '--yes')).toMatchObject({ code: 0 });
+    const isErased = async () => (await getSession(sdk).history.get([ids.loud, ids.tagged])).size === 0;
+    await eventually(isErased, { what: 'both are erased' });
+    await expect(sdk.task(ids.loud).describe()).rejects.toMatchObject({ code: 'task_unknown' });
+  });
+
+  test('are reported as unavailable, not as unknown, while history is down', async () => {
+    await history.stop(20_000);
+    const unavailable = { code: 'history_unavailable' };
+    await expect(sdk.task(ids.failed).describe()).rejects.toMatchObject(unavailable);
+    await expect(sdk.task(ids.failed).result()).rejects.toMatchObject(unavailable);
+    const partial = {
+      tasks: expect.arrayContaining([expect.objectContaining({ taskId: ids.live })]),
+      incomplete: unavailable,
+    };
+    expect(await sdk.list()).toMatchObject(partial);
+    expect(await web.ask('/tasks')).toMatchObject(partial);
+    expect(await web.ask('/overview')).toMatchObject({
+      problems: expect.arrayContaining([expect.objectContaining(unavailable)]),
+    });
+  });
+});
+
+test('reeve up starts history, and --no-history turns it off again', async () => {
+  const box = ['--port', '0', '--data-dir', join(temporaryDirectory(), 'data'), '--masters', '1', '--workers', '0'];
+  const queryStatus = async (...words: readonly string[]) => {
+    const argv = reeve('up', '--json', '--no-console', ...box, ...words);
+    const up = await startProcess(argv, { ready: /"connect".*\n/, readyDeadlineMs: 60_000 });
+    const session = await connect({ connect: (JSON.parse(up.stdout) as { connect: string }).connect });
+    const status = await getSession(session).history.call('status', {});
+    await session.close();
+    await up.stop(30_000);
+    return status;
+  };
+  expect(await queryStatus()).toMatchObject({ runs: 0 });
+  expect(await queryStatus('--no-history')).toBeUndefined();
+});

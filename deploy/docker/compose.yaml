@@ -46,8 +46,14 @@ services:
   agent-a: { <<: *agent, command: [agent, --label, machine=a, --memory, 1G, --port, "7000", --stop-workers, 30s] }
   agent-b: { <<: *agent, command: [agent, --label, machine=b, --memory, 1G, --port, "7000", --stop-workers, 30s] }
   agent-c: { <<: *agent, command: [agent, --label, machine=c, --memory, 1G, --port, "7000", --stop-workers, 30s] }
+  # SQLite on one machine. While it is down, tasks still run, and archived ones cannot be read.
+  history:
+    <<: *reeve
+    command: [history, --data-dir, /data, --port, "7000", --host, "*", --plain]
+    volumes: ["history:/data"]
+    healthcheck: *healthz
 
-volumes: { a: {}, b: {}, c: {} }
+volumes: { a: {}, b: {}, c: {}, history: {} }
 
 configs:
   zoo.cfg:

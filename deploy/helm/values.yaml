@@ -91,6 +91,21 @@ console:
   resources:
     requests: { cpu: 100m, memory: 256Mi }
 
+history:
+  enabled: true
+  # A Secret whose key "url" holds a PostgreSQL URL. Without it, one pod keeps SQLite on a volume.
+  databaseSecretName: ""
+  # The number of pods with PostgreSQL.
+  replicas: 2
+  # The volume for SQLite. It must exceed --retain-size (10G) plus --min-free (1G).
+  storage: { size: 16Gi, className: "" }
+  # A Secret with the keys tls.crt and tls.key, issued by the CA in `tls.secretName` for the history Service.
+  tlsSecretName: ""
+  # Additional flags of "reeve history", such as [--retain, 90d].
+  args: []
+  resources:
+    requests: { cpu: 250m, memory: 384Mi }
+
 prometheus:
   # Creates a PodMonitor for the Prometheus Operator.
   podMonitor: { enabled: false, labels: {} }

@@ -19,7 +19,7 @@ describe('the page about workers in other languages', () => {
 
   beforeAll(async () => {
     const box = ['--port', '0', '--data-dir', join(temporaryDirectory(), 'data'), '--masters', '1', '--workers', '1'];
-    const running = await startProcess(reeve('up', '--json', ...box), {
+    const running = await startProcess(reeve('up', '--no-history', '--json', ...box), {
       ready: /"connect".*\n/,
       readyDeadlineMs: 60_000,
     });

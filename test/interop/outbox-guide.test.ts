@@ -57,7 +57,18 @@ describeWith('postgresql', POSTGRES)('the outbox guide', () => {
     pool.on('error', () => {});
     await pool.query(signUp?.files['schema.sql'] ?? '');
 
-    const argv = reeveCommand('up', '--port', '0', '--no-console', '--masters', '1', '--workers', '0', '--json');
+    const argv = reeveCommand(
+      'up',
+      '--no-history',
+      '--port',
+      '0',
+      '--no-console',
+      '--masters',
+      '1',
+      '--workers',
+      '0',
+      '--json',
+    );
     const up = await startProcess(argv, { cwd: project, ready: /"connect"/, readyDeadlineMs: 60_000 });
     env.REEVE_CONNECT = (JSON.parse(up.stdout) as { connect: string }).connect;
     reeve = await connect({ connect: env.REEVE_CONNECT, connectTimeoutMs: 30_000 });

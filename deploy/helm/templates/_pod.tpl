@@ -6,6 +6,7 @@ The pod template of every component. It takes a dict:
   role             the key of the roles Secret that the process authenticates with; coordinators have none
   ports            container ports by name
   health           the name of the port that serves /healthz; a Job has none
+  scheme           HTTPS if that port serves TLS
   graceSeconds     the time between SIGTERM and SIGKILL
   behindService    whether clients connect through a load-balanced Service
   env, volumes, volumeMounts, annotations   additions
@@ -79,7 +80,7 @@ spec:
       {{- end }}
       {{- with .health }}
       readinessProbe:
-        httpGet: { path: /healthz, port: {{ . }} }
+        httpGet: { path: /healthz, port: {{ . }}, scheme: {{ $.scheme | default "HTTP" }} }
         periodSeconds: 5
         timeoutSeconds: 5
       {{- /* Clients reconnect on their own, so liveness outlasts a restart of the coordinators. A lost quorum restarts no coordinator. */}}
@@ -89,7 +90,7 @@ spec:
         failureThreshold: 300
       livenessProbe:
         {{- if $.role }}
-        httpGet: { path: /healthz, port: {{ . }} }
+        httpGet: { path: /healthz, port: {{ . }}, scheme: {{ $.scheme | default "HTTP" }} }
         {{- else }}
         httpGet: { path: /metrics, port: {{ . }} }
         {{- end }}

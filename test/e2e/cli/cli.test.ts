@@ -38,7 +38,19 @@ interface LocalCluster {
 
 async function startBox(...words: readonly string[]): Promise<LocalCluster> {
   const dataDir = join(temporaryDirectory(), 'data');
-  const argv = reeve('up', '--port', '0', '--data-dir', dataDir, '--workers', '1', '--masters', '1', ...words);
+  const argv = reeve(
+    'up',
+    '--no-history',
+    '--port',
+    '0',
+    '--data-dir',
+    dataDir,
+    '--workers',
+    '1',
+    '--masters',
+    '1',
+    ...words,
+  );
   const up = await startProcess(argv, { ready: /Reeve is up at \S+:/, readyDeadlineMs: 60_000 });
   const connect = /up at (\S+):/.exec(up.stdout)?.[1] ?? '';
   return { process: up, connect, dataDir };

@@ -84,11 +84,14 @@ const lookFor = (text: string) =>
 describe('reeve up', () => {
   const start = async (words: readonly string[], env: Readonly<Record<string, string>>) => {
     const data = join(temporaryDirectory(), 'data');
-    const up = await startProcess(reeve('up', '--port', '0', '--data-dir', data, '--masters', '1', ...words), {
-      env,
-      ready: /Reeve is up/,
-      readyDeadlineMs: 60_000,
-    });
+    const up = await startProcess(
+      reeve('up', '--no-history', '--port', '0', '--data-dir', data, '--masters', '1', ...words),
+      {
+        env,
+        ready: /Reeve is up/,
+        readyDeadlineMs: 60_000,
+      },
+    );
     const [, address = ''] = await up.line(/up at (\S+):/);
     return async (line: string) => {
       const child = new TestProcess(reeve('submit', '--connect', address, '--wait', '--shell', line), {});

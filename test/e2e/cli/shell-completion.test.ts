@@ -15,7 +15,7 @@ let address = '';
 
 beforeAll(async () => {
   const dataDir = join(temporaryDirectory(), 'data');
-  const argv = reeve('up', '--port', '0', '--data-dir', dataDir, '--workers', '1', '--masters', '1');
+  const argv = reeve('up', '--no-history', '--port', '0', '--data-dir', dataDir, '--workers', '1', '--masters', '1');
   const up = await startProcess([...argv, '--handlers', handlers], {
     ready: /Reeve is up at \S+:/,
     readyDeadlineMs: 60_000,

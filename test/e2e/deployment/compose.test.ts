@@ -72,7 +72,7 @@ class LocalService {
 
 describe('the services of the Compose file', () => {
   // One machine's services stand for the others, which are identical.
-  const names = [...Object.keys(ADDRESSES), 'master-a', 'agent-a'];
+  const names = [...Object.keys(ADDRESSES), 'history', 'master-a', 'agent-a'];
   let services: readonly LocalService[] = [];
 
   beforeAll(async () => {
@@ -96,5 +96,6 @@ describe('the services of the Compose file', () => {
     expect(await shell('test "$(reeve submit --wait --on machine=a -- echo hello)" = hello')).toMatchObject({
       code: 0,
     });
+    expect(await shell('reeve history status')).toMatchObject({ code: 0 });
   }, 180_000);
 });

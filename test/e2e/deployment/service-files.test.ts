@@ -16,8 +16,13 @@ const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 if (!hasSystemd) process.stderr.write('SKIPPED: systemd is not installed, and does not check the service files\n');
 
 describe('the systemd units', () => {
-  test('cover the coordinator, master and agent, and ship in the package', () => {
-    expect(units).toEqual(['reeve-agent.service', 'reeve-coordinator.service', 'reeve-master.service']);
+  test('cover the coordinator, master, agent and history, and ship in the package', () => {
+    expect(units).toEqual([
+      'reeve-agent.service',
+      'reeve-coordinator.service',
+      'reeve-history.service',
+      'reeve-master.service',
+    ]);
     const { files } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { files: string[] };
     expect(files).toContain('deploy');
   });

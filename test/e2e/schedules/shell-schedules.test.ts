@@ -11,7 +11,10 @@ let address = '';
 
 beforeAll(async () => {
   const box = ['--port', '0', '--data-dir', join(temporaryDirectory(), 'data'), '--masters', '1', '--workers', '1'];
-  const up = await startProcess(reeve('up', '--json', ...box), { ready: /"connect".*\n/, readyDeadlineMs: 60_000 });
+  const up = await startProcess(reeve('up', '--no-history', '--json', ...box), {
+    ready: /"connect".*\n/,
+    readyDeadlineMs: 60_000,
+  });
   address = (JSON.parse(up.stdout) as { connect: string }).connect;
 }, 90_000);
 

@@ -10,7 +10,7 @@ const handlers = fileURLToPath(new URL('../fixtures/parent-handlers.mjs', import
 test('commands that block the only two slots while waiting for their own tasks are reported as the cause', async () => {
   const data = join(temporaryDirectory(), 'data');
   const size = ['--masters', '1', '--workers', '1', '--slots', '2', '--handlers', handlers];
-  const up = await startProcess(reeve('up', '--port', '0', '--data-dir', data, ...size), {
+  const up = await startProcess(reeve('up', '--no-history', '--port', '0', '--data-dir', data, ...size), {
     ready: /Reeve is up/,
     readyDeadlineMs: 60_000,
   });

@@ -48,7 +48,11 @@ beforeAll(async () => {
   linkModules(project);
   for (const [name, text] of Object.entries(PROJECT)) write(name, text);
   const words = ['--port', '0', '--no-console', '--masters', '1', '--workers', '0', '--env-file', '.env', '--json'];
-  const up = await startProcess(reeve('up', ...words), { cwd: project, ready: /"connect"/, readyDeadlineMs: 60_000 });
+  const up = await startProcess(reeve('up', '--no-history', ...words), {
+    cwd: project,
+    ready: /"connect"/,
+    readyDeadlineMs: 60_000,
+  });
   env.REEVE_CONNECT = (JSON.parse(up.stdout) as { connect: string }).connect;
   // From here on, every client needs REEVE_AUTH.
   await succeed(reeve('access', 'grant', 'operator', AUTH));

@@ -20,7 +20,10 @@ const isAlive = (pid: number) => !/^(Z.*)?$/.test(spawnSync('ps', ['-o', 'stat='
 
 function up(): TestProcess {
   const dataDir = join(temporaryDirectory(), 'data');
-  return new TestProcess(reeve('up', '--port', '0', '--data-dir', dataDir, '--masters', '1', '--workers', '1'), {});
+  return new TestProcess(
+    reeve('up', '--no-history', '--port', '0', '--data-dir', dataDir, '--masters', '1', '--workers', '1'),
+    {},
+  );
 }
 
 describe.each([

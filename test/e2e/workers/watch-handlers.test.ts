@@ -10,7 +10,7 @@ test('reeve up --watch reloads changed and new handlers', async () => {
   const file = join(directory, 'handlers.ts');
   writeFileSync(file, "export const first = (): string => 'old';\n");
   const box = ['--port', '0', '--data-dir', join(directory, 'data'), '--masters', '1', '--workers', '1'];
-  const words = reeve('up', '--json', ...box, '--watch', '--handlers', file);
+  const words = reeve('up', '--no-history', '--json', ...box, '--watch', '--handlers', file);
   const up = await startProcess(words, { ready: /"connect".*\n/, readyDeadlineMs: 60_000 });
   const client = await connect(JSON.parse(up.stdout) as { connect: string });
   atTestEnd(() => client.close());

@@ -16,10 +16,11 @@ if (!canRunPods) process.stderr.write('SKIPPED: local pods need root and Linux, 
 const SECURED = {
   tls: { secretName: 'tls' },
   roles: { secretName: 'roles' },
-  master: { replicas: 1 },
+  master: { replicas: 1, args: ['--retain', '2s'] },
   console: { replicas: 1 },
   workers: { mail: { handlers: ['/app/handlers.ts'], queues: ['mail.out'], replicas: 1, drainSeconds: 120 } },
 };
+const ON_POSTGRES = { ...SECURED, history: { databaseSecretName: 'database', tlsSecretName: 'history-tls' } };
 const AUTOSCALED = {
   prometheus: { url: 'http://prometheus:9090' },
   workers: { mail: { handlers: ['handlers.js'], queues: ['mail.out'], autoscaling: { enabled: true } } },
@@ -42,6 +43,7 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     [{ workers: { mail: { handler: ['a.js'] } } }, /handler/],
     [{ workers: { mail: { replicas: 1 } } }, /workers.mail has nothing to run/],
     [{ coordinator: { replicas: 2 } }, /coordinator\/replicas/],
+    [{ history: { tlsSecretName: 'history' } }, /requires tls.secretName/],
     [{ workers: AUTOSCALED.workers }, /requires prometheus.url/],
   ])('refuses the values %j', (values, message) => {
     expect(() => render(values)).toThrow(message);
@@ -52,6 +54,20 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     expect(manifests.filter(({ metadata }) => metadata.name.includes('coordinator'))).toEqual([]);
     const { env } = find(manifests, 'Deployment', 'reeve-master')?.spec?.template?.spec.containers[0] ?? {};
     expect(env).toContainEqual({ name: 'REEVE_CONNECT', value: 'zk:2181' });
+  });
+
+  test('runs two history pods with the PostgreSQL URL from a Secret, or none when it is disabled', () => {
+    const manifests = render(ON_POSTGRES);
+    expect(find(manifests, 'StatefulSet', 'reeve-history')).toBeUndefined();
+    const { replicas, template } = find(manifests, 'Deployment', 'reeve-history')?.spec ?? {};
+    const valueFrom = { secretKeyRef: { name: 'database', key: 'url' } };
+    expect(replicas).toBe(2);
+    expect(template?.spec.containers[0].env).toContainEqual({ name: 'REEVE_HISTORY_DATABASE', valueFrom });
+    expect(template?.spec.containers[0].args.join(' ')).toContain(
+      '--advertise reeve-history.shop.svc.cluster.local --cert',
+    );
+    const disabled = render({ history: { enabled: false } });
+    expect(disabled.filter(({ metadata }) => metadata.name.includes('history'))).toEqual([]);
   });
 
   test('gives workers a grace period that covers their drain time', () => {
@@ -104,6 +120,9 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     ]);
     expect(applied).toMatchObject({ code: 0 });
     expect(applied.output.match(/ created$/gm)).toHaveLength(manifests.length + 1);
+    expect(await apply([find(render(ON_POSTGRES), 'Deployment', 'reeve-history') as Manifest])).toMatchObject({
+      code: 0,
+    });
     const asRoot = find(render({ pod: { securityContext: { runAsUser: 0 } } }), 'Deployment', 'reeve-master');
     expect(await apply([asRoot as Manifest])).toMatchObject({
       code: 1,
@@ -144,6 +163,14 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
       expect(anonymous.code).toBe(5);
     });
 
+    test('finds a task in history after retention has deleted it', async () => {
+      const list = () => pods.exec('reeve-console-0', 'reeve', 'tasks', 'list', '--json');
+      const findArchived = async () =>
+        (await list()).printed.split('\n').find((line) => line.includes('"archived":true'));
+      const line = await eventually(findArchived, { what: 'a task is archived', deadlineMs: 60_000 });
+      expect(JSON.parse(`${line}`)).toMatchObject({ status: { result: 'hello Ada from user 1000' } });
+    });
+
     test('makes a coordinator without a quorum unready but alive, and recovers from its volumes', async () => {
       for (const ordinal of [1, 2]) expect(await pods.stopContainer(`reeve-coordinator-${ordinal}`)).toBe(0);
       const isUnready = async () => (await pods.probe('reeve-coordinator-0', 'readinessProbe')) === 503;
@@ -155,7 +182,7 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     });
 
     test('stops its clients gracefully on SIGTERM', async () => {
-      for (const name of ['worker-mail', 'console', 'master'])
+      for (const name of ['worker-mail', 'console', 'history', 'master'])
         expect(await pods.stopContainer(`reeve-${name}-0`)).toBe(0);
     });
   });

@@ -6,6 +6,7 @@ import { createAuthority, issueCertificate } from './certificates.ts';
 /** The TLS client port of the coordinators. */
 const CLIENT_PORT = 2281;
 const PASSWORD_BYTES = 16;
+const HISTORY_TLS = '--cert-file /etc/reeve/tls.pem --key-file /etc/reeve/tls.pem';
 
 /** File contents by path, relative to the output directory. */
 export type ClusterFiles = ReadonlyMap<string, string>;
@@ -42,6 +43,7 @@ export async function clusterFiles(hosts: readonly string[], directory: string):
       'reeve.env': settingLines({ REEVE_CONNECT: connect, REEVE_TLS_CA: '/etc/reeve/ca.pem' }),
       'master.env': login('master'),
       'agent.env': login('worker'),
+      'history.env': `${login('master')}${settingLines({ REEVE_HISTORY_OPTIONS: `--host ${host} ${HISTORY_TLS}` })}`,
     };
     for (const [name, text] of Object.entries(own)) files.set(`${host}/${name}`, text);
   }

@@ -1,9 +1,11 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ProcessResources } from '@reeve/agent/expire-session';
 import { messageOf } from '@reeve/base';
 import getPort from 'get-port';
 import { clientTls } from '../input/tls-files.ts';
 import { identityEnvironment, type LogLevel, type Settings } from '../settings.ts';
+import { Child, type ChildOptions } from './child.ts';
 import { CONSOLE_PORT } from './console-port.ts';
 import { SupervisedProcess, type SupervisorEvent } from './supervised-process.ts';
 
@@ -26,6 +28,8 @@ export interface LocalClusterOptions {
   /** Credentials of masters and workers. With `tls`, the coordinator serves the same certificate. */
   readonly auth: Settings['auth'];
   readonly tls: Settings['tls'];
+  /** Whether to archive finished tasks to SQLite. */
+  readonly history: boolean;
   /** The console port. `any` prefers the default port. */
   readonly consolePort?: number | 'any';
   /** Private hosts and networks that webhooks may call. */
@@ -40,11 +44,12 @@ export interface LocalClusterOptions {
 /** Graceful shutdown timeout for running tasks. */
 const DRAIN = '5s';
 /** Shutdown grace period for each kind of process. */
-const graceMs = { console: 2_000, worker: 8_000, agent: 11_000, master: 3_000, coordinator: 5_000 };
+const graceMs = { console: 2_000, worker: 8_000, agent: 11_000, history: 5_000, master: 3_000, coordinator: 5_000 };
 
 const CONSOLE_HOST = '127.0.0.1';
+const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 
-/** Runs and supervises a coordinator, masters, workers, an agent and a console as child processes. */
+/** Runs and supervises a coordinator, masters, workers, an agent, history and a console as child processes. */
 export class LocalCluster {
   readonly #options: LocalClusterOptions;
   readonly #onEvent: (event: SupervisorEvent) => void;
@@ -53,6 +58,7 @@ export class LocalCluster {
   #workers: readonly SupervisedProcess[] = [];
   #agent: SupervisedProcess | undefined;
   #console: SupervisedProcess | undefined;
+  #history: SupervisedProcess | Child | undefined;
   #consoleLink: string | undefined;
   #port: number;
 
@@ -80,9 +86,9 @@ export class LocalCluster {
     if (this.#options.stop.aborted) return;
     this.#masters = this.#superviseMany(this.#options.masters, 'master', (name) => this.#masterArgs(name));
     this.#workers = this.#superviseMany(this.#options.workers, 'worker', (name) => this.#workerArgs(name));
-    const withConsole = this.#startConsole();
+    const optional = [this.#startConsole(), this.#options.history ? this.#startHistory() : this.#disableHistory()];
     await Promise.all([...this.#masters, ...this.#workers].map((child) => child.ready()));
-    await withConsole;
+    await Promise.all(optional);
     // The agent is only needed for fleets, so do not wait for it.
     this.#agent = this.#supervise('agent', () => this.#agentArgs());
     this.#agent.ready().catch((error: unknown) => this.#reportStartFailure('agent', messageOf(error)));
@@ -92,7 +98,8 @@ export class LocalCluster {
   async stop(): Promise<void> {
     const workers = this.#workers.map((worker) => worker.stop(graceMs.worker));
     await Promise.all([...workers, this.#console?.stop(graceMs.console), this.#agent?.stop(graceMs.agent)]);
-    await Promise.all(this.#masters.map((master) => master.stop(graceMs.master)));
+    const masters = this.#masters.map((master) => master.stop(graceMs.master));
+    await Promise.all([...masters, this.#history?.stop(graceMs.history)]);
     await this.#coordinator?.stop(graceMs.coordinator);
   }
 
@@ -100,6 +107,7 @@ export class LocalCluster {
   kill(): void {
     for (const child of [...this.#workers, ...this.#masters]) child.kill();
     this.#console?.kill();
+    this.#history?.kill();
     this.#coordinator?.kill();
   }
 
@@ -113,6 +121,21 @@ export class LocalCluster {
     const shouldRetry = failure !== undefined && consolePort === 'any' && !this.#options.stop.aborted;
     if (shouldRetry) failure = await this.#tryConsole(await getPort({ host: CONSOLE_HOST }));
     if (failure !== undefined) this.#reportStartFailure('console', failure);
+  }
+
+  /** Tasks do not need history, so a start-up failure is only reported. */
+  async #startHistory(): Promise<void> {
+    const history = this.#supervise('history', () => this.#historyArgs());
+    this.#history = history;
+    await history.ready().catch((error: unknown) => this.#reportStartFailure('history', messageOf(error)));
+  }
+
+  /** If an earlier run had history, retention and queries would keep waiting for it. The database stays on disk. */
+  async #disableHistory(): Promise<void> {
+    if (!existsSync(join(this.#options.dataDir, 'history'))) return;
+    const child = new Child(this.#toChildOptions('history', ['history', 'disable', '--connect', this.connect]));
+    this.#history = child;
+    await child.exited;
   }
 
   /** Start-up failures during shutdown are not worth reporting. */
@@ -149,18 +172,16 @@ export class LocalCluster {
     });
   }
 
-  #supervise(name: string, args: () => readonly string[]): SupervisedProcess {
+  #toChildOptions(name: string, args: readonly string[]): ChildOptions {
+    const { logLevel, stop } = this.#options;
     // The namespace selected in the user's shell must not apply to the cluster.
     const env = { ...identityEnvironment(this.#options), REEVE_NAMESPACE: undefined };
-    const child = () => ({
-      name,
-      args: [...args(), '--log-level', this.#options.logLevel],
-      log: 'inherit' as const,
-      env,
-      stop: this.#options.stop,
-    });
+    return { name, args: [...args, '--log-level', logLevel], log: 'inherit', env, stop };
+  }
+
+  #supervise(name: string, args: () => readonly string[]): SupervisedProcess {
     return new SupervisedProcess({
-      child,
+      child: () => this.#toChildOptions(name, args()),
       onEvent: this.#onEvent,
       onDead: (resources) => void this.#expireSession(resources),
     });
@@ -179,6 +200,14 @@ export class LocalCluster {
     const files = { '--tls-ca': tls?.ca, '--tls-cert': tls?.cert, '--tls-key': tls?.key };
     const given = Object.entries(files).flatMap(([name, file]) => (file === undefined ? [] : [name, file]));
     return ['coordinator', ...place, ...given];
+  }
+
+  #historyArgs(): readonly string[] {
+    const { dataDir, host, tls } = this.#options;
+    const place = ['--data-dir', join(dataDir, 'history'), '--port', '0', '--host', host];
+    const isSecure = !LOOPBACK.test(host) && tls?.cert !== undefined && tls.key !== undefined;
+    const security = isSecure ? ['--cert-file', `${tls.cert}`, '--key-file', `${tls.key}`] : ['--plain'];
+    return ['history', '--connect', this.connect, ...place, ...security];
   }
 
   #masterArgs(name: string): readonly string[] {

@@ -34,6 +34,7 @@ interface RawUp {
   readonly commands: boolean;
   readonly runAs?: RunnerUser;
   readonly console: boolean;
+  readonly history: boolean;
   readonly consolePort?: number;
   readonly notifyTo?: readonly string[];
   readonly allowOrigin?: readonly string[];
@@ -45,7 +46,9 @@ export function addUp(program: Command, act: Act): void {
   const command = program
     .command('up')
     .summary('Run a complete cluster on this machine')
-    .description('Run a coordinator, masters, workers and the web console on this machine, each in its own process.')
+    .description(
+      'Run a coordinator, masters, workers, task history and the web console on this machine, each in its own process.',
+    )
     .option('--handlers <files...>', 'JavaScript or TypeScript modules that export handlers')
     .option('--watch', 'Reload handlers when their files change')
     .option('--workers <number>', 'Number of workers; 0 if you run your own', wholeNumber({ min: 0, max: 100 }), 2)
@@ -71,13 +74,14 @@ export function addUp(program: Command, act: Act): void {
       'Run handlers only; otherwise any client that reaches the port can run commands on this machine',
     )
     .option('--run-as <user>', 'User that tasks run as; requires root', runnerUser)
-    .option('--data-dir <directory>', 'Directory for the transaction log and snapshots', './reeve-data')
+    .option('--data-dir <directory>', 'Directory for the transaction log, snapshots and task history', './reeve-data')
     .option('--port <port>', 'Coordinator port; 0 picks a free one', port, 2181)
     .option('--host <address>', 'Address to listen on', '127.0.0.1')
     .option('--console-port <port>', 'Web console port (default: 7338, or a free one)', port)
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
-    .option('--no-console', 'Do not start the web console');
+    .option('--no-console', 'Do not start the web console')
+    .option('--no-history', 'Do not archive finished tasks');
   withOutputOptions(withIdentity(withEnvFile(command)))
     .addHelpText(
       'after',

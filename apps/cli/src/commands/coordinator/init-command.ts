@@ -62,6 +62,7 @@ function nextSteps(name: string, [host = '']: readonly string[]): string {
   return `Wrote ${name}. Keep it safe: it contains the credentials for the cluster.
 
 1. Copy each host's directory, such as ${name}/${host}, to its /etc/reeve and start the services there.
+   Start reeve-history on one host only, unless it uses PostgreSQL.
 2. In your terminal:
    set -a; . ${name}/operator.env; set +a
    reeve access apply --roles ${name}/roles.json

@@ -104,7 +104,9 @@ describe('archived tasks', () => {
     expect(await web.ask(`/tasks/${ids.failed}/steps`)).toMatchObject({ steps: [] });
     expect(await web.ask(`/tasks?id=${ids.failed}`)).toMatchObject({ tasks: [{ state: 'failed', archived: true }] });
     expect(await web.ask(`/tasks/previews?id=${ids.failed}`)).toHaveProperty(['previews', ids.failed]);
-    expect(await web.ask('/statistics?range=30d&queue=jobs')).toMatchObject({ total: { succeeded: 6, failed: 1 } });
+    expect(await web.ask('/statistics?range=30d')).toMatchObject({ total: { succeeded: 6, failed: 1 } });
+    // The steps of the workflow ran in the default queue.
+    expect(await web.ask('/statistics?range=30d&queue=jobs')).toMatchObject({ total: { succeeded: 4, failed: 1 } });
   });
 
   test('are retried as new tasks', async () => {

@@ -131,7 +131,7 @@ describe('masters and namespaces', () => {
 describe('namespace bounds', () => {
   test.each([
     ['tasks', { tasks: 3 }],
-    ['bytes', { bytes: 5_000 }],
+    ['bytes', { bytes: 100_000 }],
   ])('close the namespace at its limit of %s, and reopen it afterwards', async (bound, bounds) => {
     const { stage, store, root } = await platform('images');
     await store.limit('images', bounds);
@@ -139,7 +139,8 @@ describe('namespace bounds', () => {
     const images = await Stage.open(coordinator, `${root}/namespaces/images`);
     const isFull = async () => ((await images.client.exists(images.layout.full))?.dataLength ?? 0) > 0;
     const worker = await images.worker('w');
-    const payload = 'x'.repeat(2_000);
+    // Large enough that the other records do not decide whether two tasks fit.
+    const payload = 'x'.repeat(40_000);
     const work = { kind: 'handler', handler: 'echo', payload } as const;
     const taskIds = [await images.submit({ work }), await images.submit({ work })];
     await worker.has(...taskIds);

@@ -89,10 +89,11 @@ spec:
         periodSeconds: 2
         failureThreshold: 300
       livenessProbe:
-        {{- if $.role }}
-        httpGet: { path: /healthz, port: {{ . }}, scheme: {{ $.scheme | default "HTTP" }} }
+        {{- /* A restart does not fix an outage of the history database. */}}
+        {{- if and $.role (ne $.component "history") }}
+        httpGet: { path: /healthz, port: {{ . }} }
         {{- else }}
-        httpGet: { path: /metrics, port: {{ . }} }
+        httpGet: { path: /metrics, port: {{ . }}, scheme: {{ $.scheme | default "HTTP" }} }
         {{- end }}
         periodSeconds: 10
         timeoutSeconds: 5

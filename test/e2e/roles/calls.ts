@@ -52,14 +52,8 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'task.sendSignal': ['so', ({ session, waiting }) => session.task(waiting).sendSignal('go')],
   'task.start': ['o', ({ session, waiting }) => session.task(waiting).start()],
   'task.cancel': ['smo', ({ session, waiting }) => session.task(waiting).cancel()],
-  'task.retry': ['o', ({ session, done }) => session.task(done).retry()],
-  'task.rerun': [
-    'o',
-    async ({ session, done }) => {
-      await session.task(done).finished();
-      await session.task(done).rerun();
-    },
-  ],
+  'task.retry': ['o', ({ session, done }) => untilFinished(session.task(done), 'retry')],
+  'task.rerun': ['o', ({ session, done }) => untilFinished(session.task(done), 'rerun')],
   'workflows.submit': [
     'smo',
     ({ session }) => session.workflows.submit('one', { steps: { one: { task: { argv: ['true'] } } } }, 0, NOBODY),
@@ -90,3 +84,9 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'namespaces.limit': ['o', ({ session }) => session.namespaces.limit('spare', { tasks: 5 })],
   'namespaces.delete': ['o', ({ session }) => session.namespaces.delete('spare', { confirm: 'spare' })],
 };
+
+/** Waits for the new run, because the next call needs a finished task again. */
+async function untilFinished(task: DurableTaskHandle, method: 'retry' | 'rerun'): Promise<void> {
+  await task[method]();
+  await task.finished();
+}

@@ -121,6 +121,8 @@ async function fill(options: DatabaseOptions, rows: number, say: Say): Promise<r
     });
     await writer.insert('default', runs);
   }
+  // Autovacuum would have collected the planner's statistics long ago in a database of this age.
+  if (options.kind === 'postgres') await driver.query('ANALYZE');
   await driver.close();
   say(`${options.kind}: stored ${rows} runs in ${((performance.now() - started) / 1_000).toFixed(1)} s`);
   return sample;

@@ -70,7 +70,10 @@ export function completeOptions({ resources, devices, ...options }: AgentOptions
     const rule = `Invalid host name "${settings.host.slice(0, 200)}": expected 1 to 64 of A-Z a-z 0-9 . _ -`;
     throw new AgentError({ code: 'agent_options_invalid', option: 'host' }, rule);
   }
-  const defaults = { cpu: availableParallelism(), memory: settings.memoryMb || Math.floor(memoryLimitBytes() / 1024 / 1024) };
+  const defaults = {
+    cpu: availableParallelism(),
+    memory: settings.memoryMb || Math.floor(memoryLimitBytes() / 1024 / 1024),
+  };
   const counted = Object.entries(defaults).filter(([name]) => devices?.[name] === undefined);
   const offer = parseOffer({ ...Object.fromEntries(counted), ...resources }, devices);
   if ('problem' in offer) throw new AgentError({ code: 'agent_options_invalid', option: 'resources' }, offer.problem);

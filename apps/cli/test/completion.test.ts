@@ -44,7 +44,7 @@ describe('completionReply()', () => {
 
   test('includes descriptions for shells that show them', async () => {
     const answer = await completionReply(['fish', 'tasks', ''], new AbortController().signal);
-    expect(answer).toContain('list\tList tasks, newest first.');
+    expect(answer).toContain('list\tList tasks, newest first, including archived ones.');
   });
 });
 

@@ -11,6 +11,8 @@ const loadOf = (queues: readonly string[], slots: number) =>
 
 test("the slots of a console's webhook worker do not count as capacity", () => {
   const loads = [loadOf(['default'], 4), loadOf([NOTICE_QUEUE], 20), loadOf([NOTICE_QUEUE, 'mail'], 1)];
-  expect(surveyFleets({ workerLoads: loads } as unknown as SchedulerState)).toMatchObject([{ workers: { accepting: 2 }, slots: { free: 5 } }]);
+  expect(surveyFleets({ workerLoads: loads } as unknown as SchedulerState)).toMatchObject([
+    { workers: { accepting: 2 }, slots: { free: 5 } },
+  ]);
   expect(countSlots([...loads, { record: undefined }])).toBe(5);
 });

@@ -108,7 +108,7 @@ describe('reeve config', () => {
     });
     expect(await config('set', 'billing/max=3', '--expect', 'billing/max=1')).toMatchObject({ code: 5 });
     expect(await config('schema', 'set', 'billing/max', '{"type": 1}')).toMatchObject({ code: 2 });
-    expect((await config('schema', 'list')).stdout).toBe('billing/max\nlimits\nqueues\nworkers\n');
+    expect((await config('schema', 'list')).stdout).toBe('billing/max\nlimits\nqueues\nweights\nworkers\n');
   }, 60_000);
 
   test('watches changes, and advances a rollout from a label to all followers', async () => {

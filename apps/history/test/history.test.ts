@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { beforeAll, expect, test } from '@jest/globals';
@@ -97,6 +98,9 @@ test('a low disk pauses archiving and is reported', async () => {
   expect(await call('status', {})).toMatchObject({ runs: 0, lag: { runs: 1 } });
   const metrics = await (await fetch(`${history.address}/metrics`)).text();
   expect(metrics).toContain('reeve_history_stalled{reeve_namespace="default"} 1');
+  const reference = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
+  const listNames = (text: string) => new Set(text.match(/reeve_history_\w+/g));
+  expect(listNames(metrics)).toEqual(listNames(reference));
 });
 
 test('an unreadable status is a gap, and does not block the others', async () => {

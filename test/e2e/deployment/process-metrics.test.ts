@@ -90,7 +90,7 @@ describe('masters and workers', () => {
   test('export only documented metrics', async () => {
     const page = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const rows = page.split('\n').filter((line) => line.startsWith('| `reeve_'));
-    const explained = rows.flatMap((row) => (row.split('|')[1] ?? '').match(/reeve_(?!coordinator)\w+/g) ?? []);
+    const explained = rows.flatMap((row) => (row.split('|')[1] ?? '').match(/reeve_(?!coordinator|history)\w+/g) ?? []);
     const texts = await Promise.all([master, worker].map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));
     const console = await startConsole(engine.address);
     const { body } = await console.send('/metrics', { headers: { authorization: `Bearer ${console.readOnlyKey}` } });

@@ -74,6 +74,8 @@ describe('concurrency keys', () => {
     const browser = await startBrowser();
     const page = await browser.newPage();
     await page.goto(it.link.replace('/#', '/queues#'));
+    // A slow refresh serves the cached limit of the first test, and the dialog would keep that one.
+    await page.getByText('Unlimited').waitFor();
     await page.getByRole('button', { name: 'Set limit: customer', exact: true }).press('Enter');
     // Keys typed immediately go to the dialog.
     await page.keyboard.type('2');

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
+import { ignoreCodes } from '@reeve/base';
 import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
@@ -75,7 +76,14 @@ test('reeve up drains when every process is signalled (systemd) and signalled tw
   const submit = new TestProcess(reeve('submit', '--connect', connect, '--wait', '--shell', line), {});
   await eventually(() => existsSync(running), { what: 'the command runs', deadlineMs: 20_000 });
   const all = [box.pid as number, ...startedBy(box.pid)];
-  for (const pid of [...all, ...all]) process.kill(pid, 'SIGTERM');
+  for (const pid of [...all, ...all]) {
+    try {
+      process.kill(pid, 'SIGTERM');
+    } catch (error) {
+      // A process that has nothing to drain may have exited already.
+      ignoreCodes('ESRCH')(error);
+    }
+  }
   expect(await submit.exited).toMatchObject({ code: 0 });
   expect(submit.stdout).toBe('finished\n');
   expect(await box.exited).toEqual({ code: 0, signal: null });

@@ -36,7 +36,7 @@ pod:
   readOnlyRootFilesystem: true
 
 coordinator:
-  # 1, 3 or 5. Changing it later requires a reconfiguration of the ensemble.
+  # 1, 3 or 5. Do not change it after the install: the chart does not reconfigure the ensemble.
   replicas: 3
   storage: { size: 10Gi, className: "" }
   # Additional zoo.cfg settings.

@@ -42,6 +42,9 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
   test.each([
     [{ workers: { mail: { handler: ['a.js'] } } }, /handler/],
     [{ workers: { mail: { replicas: 1 } } }, /workers.mail has nothing to run/],
+    [{ coordinator: { storage: { szie: '1Gi' } } }, /szie/],
+    [{ prometheus: { podMonitor: { enable: true } } }, /'enable'/],
+    [{ master: { image: { tags: '1' } } }, /tags/],
     [{ coordinator: { replicas: 2 } }, /coordinator\/replicas/],
     [{ history: { tlsSecretName: 'history' } }, /requires tls.secretName/],
     [{ workers: AUTOSCALED.workers }, /requires prometheus.url/],

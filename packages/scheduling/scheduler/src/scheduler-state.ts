@@ -225,7 +225,7 @@ export class SchedulerState implements ClusterStateListener {
     const view = this.#cluster.task(task.taskId);
     // Otherwise the task has finished meanwhile, and the read is stale.
     if (view?.pending !== task) return;
-    if (spec?.kind === 'found') this.#enrol(task, spec);
+    if (spec?.kind === 'found') this.#applySpec(task, spec);
     this.shares.update(view);
     // It may have lost its worker meanwhile.
     if (view.phase === 'waiting') this.#backlog.serialOrder.add(task);
@@ -244,7 +244,7 @@ export class SchedulerState implements ClusterStateListener {
     // A delay would let later tasks of a serial key pass.
     if (!hasSerialKey(task)) task.notBefore = Math.max(task.notBefore, until);
     if (task.spec === 'outdated') this.#reread(view);
-    else if (view.phase === 'waiting') this.#file(view);
+    else if (view.phase === 'waiting') this.#classifyWaiting(view);
     // A cancellation request may have arrived meanwhile.
     this.#markDirty(view);
     this.#updateConcurrency(view);
@@ -308,11 +308,11 @@ export class SchedulerState implements ClusterStateListener {
 
   #learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.isUnreadArrival) this.submitted.add(spec.value.queue);
-    this.#enrol(task, spec);
+    this.#applySpec(task, spec);
     if (task.keys.length > 0) this.#concurrency.keysSeen(this.#cluster.tasks());
   }
 
-  #enrol(task: PendingTask, spec: StoredSpec): void {
+  #applySpec(task: PendingTask, spec: StoredSpec): void {
     this.#deadlines.learn(task, spec.value);
     this.#backlog.learnSpec(task, spec);
     this.cancellations.learnSpec(task.taskId, spec.value);
@@ -545,11 +545,11 @@ export class SchedulerState implements ClusterStateListener {
     const task = view.cancelRequested ? view.pending : undefined;
     if (task?.stage === 'delayed') this.#backlog.leave(task);
     if (task?.stage === 'away' || task?.stage === 'locked') task.notBefore = 0;
-    this.#file(view);
+    this.#classifyWaiting(view);
   }
 
-  /** Files a waiting task according to its current state, whichever change led here. */
-  #file(view: TaskView): void {
+  /** Queues or removes a waiting task according to its current state, whichever change led here. */
+  #classifyWaiting(view: TaskView): void {
     const task = ensurePending(view);
     const own = this.#submitting.get(view.taskId);
     if (own !== undefined) this.#learnSpec(task, { value: own, czxid: 0 });

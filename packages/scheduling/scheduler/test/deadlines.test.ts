@@ -42,7 +42,7 @@ describe('a start deadline', () => {
       true,
     ],
     ['is retried', (tree: FakeTree) => tree.retry(idOf(1), 'w', { attempts: 1, workersLost: 0, notBefore: 0 }), false],
-  ])('spares a task that is being assigned, and decides anew when it %s', (_, giveUp, expires) => {
+  ])('does not expire a task that is being assigned, and checks again when it %s', (_, giveUp, expires) => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(idOf(1), { ...due, startWithinMs: 500 });

@@ -122,7 +122,7 @@ export class JournalStore {
 
   /**
    * Decides a signal wait: records the oldest matching signal that was sent before the timeout, and deletes that signal
-   * in the same transaction. Records the timeout if it has passed. Returns undefined if the wait goes on.
+   * in the same transaction. Records the timeout if it has passed. Returns undefined if the task is still waiting.
    */
   async receive(entry: JournalEntry, now: number): Promise<JournalEntry | undefined | Taken> {
     const { taskId, submittedAt } = this.#owner;

@@ -27,7 +27,7 @@ export interface Journal {
   record(entry: JournalEntry): Promise<void>;
   /**
    * Decides a signal wait, if it can be decided now: consumes the oldest matching signal that was sent before `wakeAt`,
-   * or else records the timeout. Returns the recorded entry, or undefined if the wait goes on. Records nothing then.
+   * or else records the timeout. Returns the recorded entry, or undefined if the task is still waiting. Records nothing then.
    */
   receive(entry: JournalEntry): Promise<JournalEntry | undefined>;
   /** Resolves when one of the conditions may hold, or when `signal` is aborted. Writes nothing. */

@@ -1,5 +1,5 @@
 import { atTestEnd } from '@reeve/testkit';
-import { type Browser, chromium } from 'playwright-core';
+import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { browserPath } from './browser-path.ts';
 
 export { browserPath };
@@ -15,4 +15,19 @@ export async function startBrowser(): Promise<Browser> {
   const browser = await launchBrowser();
   atTestEnd(() => browser.close());
   return browser;
+}
+
+interface OpenOptions extends BrowserContextOptions {
+  readonly onError: (message: string) => void;
+}
+
+/** Opens a page of the console in a new context, and waits for its heading. */
+export async function openPage(browser: Browser, url: string, { onError, ...options }: OpenOptions): Promise<Page> {
+  const context = await browser.newContext({ viewport: { width: 1_440, height: 900 }, ...options });
+  const page = await context.newPage();
+  page.on('console', (message) => message.type() === 'error' && onError(message.text()));
+  page.on('pageerror', (error) => onError(error.message));
+  await page.goto(url);
+  await page.waitForSelector('main h1');
+  return page;
 }

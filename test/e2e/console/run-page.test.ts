@@ -5,7 +5,7 @@ import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { durableHandler, handler } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { browserPath, startBrowser } from '../browser.ts';
+import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 
 jest.setTimeout(120_000);
@@ -40,15 +40,8 @@ let it: TestConsole;
 let browser: Browser;
 let browserErrors: string[] = [];
 
-async function open(path: string, options: BrowserContextOptions = {}): Promise<Page> {
-  const context = await browser.newContext({ viewport: { width: 1_440, height: 900 }, ...options });
-  const page = await context.newPage();
-  page.on('console', (message) => message.type() === 'error' && browserErrors.push(message.text()));
-  page.on('pageerror', (error) => browserErrors.push(error.message));
-  await page.goto(it.link.replace('/#', `${path}#`));
-  await page.waitForSelector('main h1');
-  return page;
-}
+const open = (path: string, options: BrowserContextOptions = {}) =>
+  openPage(browser, it.link.replace('/#', `${path}#`), { ...options, onError: (text) => browserErrors.push(text) });
 
 /** Checks accessibility, overflow and that no task text became HTML. Injecting axe requires `bypassCSP`. */
 async function expectFlawless(page: Page): Promise<void> {

@@ -3,8 +3,8 @@ import { createRequire } from 'node:module';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd } from '@reeve/testkit';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { browserPath, startBrowser } from '../browser.ts';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
+import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 
 jest.setTimeout(120_000);
@@ -35,15 +35,8 @@ let browser: Browser;
 let taskId = '';
 let browserErrors: string[] = [];
 
-async function open(path: string, options: BrowserContextOptions = {}): Promise<Page> {
-  const context = await browser.newContext({ viewport: { width: 1_440, height: 900 }, ...options });
-  const page = await context.newPage();
-  page.on('console', (message) => message.type() === 'error' && browserErrors.push(message.text()));
-  page.on('pageerror', (error) => browserErrors.push(error.message));
-  await page.goto(it.link.replace('/#', `${path}#`));
-  await page.waitForSelector('main h1');
-  return page;
-}
+const open = (path: string, options: BrowserContextOptions = {}) =>
+  openPage(browser, it.link.replace('/#', `${path}#`), { ...options, onError: (text) => browserErrors.push(text) });
 
 (browserPath === undefined ? describe.skip : describe)('workflow pages', () => {
   beforeAll(async () => {

@@ -3,6 +3,7 @@ import { World } from '@reeve/simulator';
 import { checkHistory } from './checkers/check-history.ts';
 import { checkFairness } from './checkers/fairness.ts';
 import { checkRates } from './checkers/rates.ts';
+import { checkSignalAudit } from './checkers/signal-audit.ts';
 import { Cluster } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, LINK_FAULTS } from './faults.ts';
 import type { Violation } from './history.ts';
@@ -45,6 +46,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   const { violations, ledger, history } = recorder;
   for (const violation of checkRates(ledger.tasks, history)) recorder.report(violation);
   for (const violation of ledger.journals.check(ledger.tasks, history.steps)) recorder.report(violation);
+  for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
   return { violations, fingerprint: recorder.fingerprint(), tasks: ledger.tasks.size, virtualMs: world.timeline.nowMs };
 }
 

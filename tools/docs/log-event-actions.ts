@@ -107,6 +107,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   schedule_paused: 'Fix the failure in `reason`, then run `reeve schedules resume`.',
   schedule_unusable: 'See `reason`, then put the schedule again. Upgrade the masters if the schedule is newer.',
   setting_ignored: 'See `advice`. If an application uses `key` itself, no action is needed.',
+  signal_audit_stalled: 'Run `reeve access apply` with the CLI of this release.',
   snapshot_damaged: 'Check the disk. The previous snapshot and its logs are used.',
   snapshot_failed: CHECK_DISK,
   snapshot_install_resumed: NO_ACTION,

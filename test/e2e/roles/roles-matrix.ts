@@ -1,6 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessStore } from '@reeve/access';
 import type { Reeve } from '@reeve/sdk';
+import { getSession, withSender } from '@reeve/sdk/following';
+import { SignalAuditStore } from '@reeve/task-store';
 import { eventually, startProcess } from '@reeve/testkit';
 import { buildProgram } from '../../../apps/cli/src/build-program.ts';
 import { reeve } from '../fleet.ts';
@@ -65,6 +67,24 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       });
       await task.sendSignal('approve', 'ada');
       expect(await task.result()).toBe('ada');
+    },
+    TEST_MS,
+  );
+
+  test(
+    'the signal of a submitter is audited, and the submitter cannot change the log or add a verified entry',
+    async () => {
+      const task = await submitter().submit('approval');
+      await task.sendSignal('approve', null, withSender({}, { source: 'http', by: 'ada' }));
+      const { connection, layout } = getSession(submitter());
+      await connection.run(async (client) => {
+        const audit = new SignalAuditStore(client, layout);
+        const isMoved = async () => (await audit.listInboxes()).flat().length === 0;
+        await eventually(isMoved, { what: 'the primary empties the inboxes', deadlineMs: TEST_MS });
+        const entries = (await audit.read()).filter(({ taskId }) => taskId === task.taskId);
+        expect(entries).toMatchObject([{ by: 'ada', isVerified: false }]);
+        await expect(client.setData(layout.signalAudit, null)).rejects.toMatchObject({ code: 'no_auth' });
+      });
     },
     TEST_MS,
   );

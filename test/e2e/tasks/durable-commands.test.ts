@@ -58,6 +58,10 @@ function untilWaiting(task: DurableTaskHandle): Promise<unknown> {
   return eventually(isWaiting, { what: 'the task waits' });
 }
 
+async function readAudit({ taskId }: DurableTaskHandle): Promise<AuditLog['entries']> {
+  return (await api.ask<AuditLog>('/audit')).entries.filter(({ about }) => about.id === taskId);
+}
+
 async function submitRefund(order: string): Promise<DurableTaskHandle> {
   const task = await cluster.reeve.submit(refund, order);
   await untilWaiting(task);
@@ -80,8 +84,9 @@ describe('the CLI', () => {
     expect(await cli('tasks', 'get', taskId)).toMatch(/approve +signal +waiting .* until \d{4}-/);
     await cli('tasks', 'signal', taskId, 'approve', '--payload', '{"by":"ada"}');
     expect(await task.result()).toEqual({ by: 'ada' });
-    const { entries } = await api.ask<AuditLog>('/audit');
-    expect(entries[0]).toMatchObject({ call: 'reeve tasks signal', about: { id: taskId, name: 'approve' } });
+    expect(await readAudit(task)).toMatchObject([
+      { call: 'reeve tasks signal', about: { name: 'approve' }, unverified: true },
+    ]);
 
     await cli('tasks', 'retry', taskId, '--fresh');
     await untilWaiting(task);
@@ -103,7 +108,10 @@ describe('the CLI', () => {
     expect(await api.ask(`/workflows/${task.taskId}`)).toMatchObject({
       steps: [{ state: 'waiting', signals: ['approve', 'reject'] }, { state: 'open' }, { state: 'open' }],
     });
-    await task.sendSignal('reject', 7);
+    await task.sendSignal('reject', 7, { by: 'ada' });
+    expect(await cli('token', 'audit')).toMatch(
+      /ada \(unverified\) +task\.sendSignal\(\) +\{"id":".*","name":"reject"/,
+    );
     expect(await task.result()).toEqual({ name: 'reject', payload: 7 });
   });
 });
@@ -126,8 +134,10 @@ describe('the HTTP API', () => {
     expect(await task.result()).toBe('secret answer');
     expect(await api.ask(`${path}/signals/approve`, {})).toMatchObject({ status: 409, code: 'task_finished' });
 
-    const { entries } = await api.ask<AuditLog>('/audit');
-    expect(entries[0]?.about).toEqual({ id: task.taskId, name: 'approve' });
+    expect((await readAudit(task)).map(({ by, about, unverified }) => [by, about.name, unverified])).toEqual([
+      [expect.stringMatching(/^key-/), 'approve', undefined],
+      ['the console', 'other', undefined],
+    ]);
     expect(await api.ask(`${path}/steps`)).toMatchObject({
       steps: [{ value: 'secret quote' }, { signal: { payload: 'secret answer' } }, { name: 'release' }],
     });

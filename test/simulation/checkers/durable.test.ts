@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Change, Commit, StepEvent } from '../history.ts';
 import { Ledger } from './ledger.ts';
+import { checkSignalAudit } from './signal-audit.ts';
 
 const ID = 'task';
 const ENTRY = `/reeve/steps/00/${ID}/first`;
@@ -64,4 +65,18 @@ test.each<[string, Parameters<typeof findViolations>]>([
   ['leftover', [[{ op: 'delete', path: `/reeve/tasks/00/${ID}` }]]],
 ])('the journal checker reports %s', (rule, history) => {
   expect(findViolations(...history)).toContain(rule);
+});
+
+test.each([
+  [0, 1],
+  [1, 0],
+  [2, 1],
+])('the audit checker, given %d entries for one signal, reports %d violations', (count, violations) => {
+  const changes: readonly Change[] = [
+    { op: 'create', path: `/reeve/signals/00/${ID}/~hash` },
+    { op: 'create', path: `/reeve/signals/00/${ID}/go~hash` },
+    { op: 'set_data', path: '/reeve/signal-audit', data: { entries: Array(count).fill({ taskId: ID }) } },
+  ];
+  const commit = { atMs: 0, position: 0, zxid: 1, session: 's', changes, closesSession: false };
+  expect([...checkSignalAudit([commit])]).toHaveLength(violations);
 });

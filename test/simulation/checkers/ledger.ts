@@ -15,6 +15,7 @@ const TRANSIENT_FOLDERS = new Set([
   'batches',
   'holds',
   'throttles',
+  'signal-audit',
 ]);
 
 /** A change of `/reeve/<folder>/<group>/<name>`. The group is a bucket or a worker id. */

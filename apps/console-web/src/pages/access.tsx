@@ -109,7 +109,7 @@ type Entry = AuditLog['entries'][number];
 
 const AUDIT_COLUMNS: readonly Column<Entry>[] = [
   { head: 'Time', cell: ({ lastAt }) => <Time at={lastAt} /> },
-  { head: 'User', is: 'name', cell: ({ by }) => by },
+  { head: 'User', is: 'name', cell: ({ by, unverified }) => (unverified ? `${by} (unverified)` : by) },
   {
     head: 'Action',
     cell: ({ call, times }) => (
@@ -133,13 +133,9 @@ function AuditTable() {
     <section aria-labelledby="changes">
       <h2 id="changes">Audit log</h2>
       {data.entries.length === 0 ? (
-        <Empty title="No changes have been made through the console or the HTTP API" />
+        <Empty title="No signals, and no changes through the console or the HTTP API" />
       ) : (
-        <Rows
-          columns={AUDIT_COLUMNS}
-          rows={data.entries}
-          keyOf={({ by, call, about, firstAt }) => `${firstAt} ${by} ${call} ${JSON.stringify(about)}`}
-        />
+        <Rows columns={AUDIT_COLUMNS} rows={data.entries} keyOf={(entry) => String(data.entries.indexOf(entry))} />
       )}
     </section>
   );

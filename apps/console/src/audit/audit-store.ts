@@ -1,9 +1,11 @@
 import { codeOf, fallBackOn, tryParseJson } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
+import { SignalAuditStore } from '@reeve/task-store';
+import { Layout, type SignalAuditEntry } from '@reeve/tasks';
 import * as z from 'zod';
 
-/** A change made over HTTP. */
+/** A change made over HTTP, or a signal. */
 export interface AuditEntry {
   readonly by: string;
   /** The route, such as `POST /tasks/change`. */
@@ -14,7 +16,15 @@ export interface AuditEntry {
   readonly lastAt: number;
   /** Number of consecutive identical requests. */
   readonly times: number;
+  /** The sender has chosen `by`, and nothing has authenticated it. */
+  readonly unverified?: true;
 }
+
+const SIGNAL_CALLS: Readonly<Record<SignalAuditEntry['source'], string>> = {
+  sdk: 'task.sendSignal()',
+  cli: 'reeve tasks signal',
+  http: 'POST /tasks/{id}/signals/{name}',
+};
 
 /** The log is one znode, so both its entries and its size are limited. */
 const ENTRIES_MAX = 500;
@@ -64,15 +74,18 @@ interface AuditRecord {
 export class AuditStore {
   readonly #client: Coordination;
   readonly #path: string;
+  readonly #signals: SignalAuditStore;
 
   constructor(client: Coordination, root: string) {
     this.#client = client;
     this.#path = `${root}/audit`;
+    this.#signals = new SignalAuditStore(client, new Layout(root));
   }
 
-  /** Returns the entries, newest first. */
+  /** Returns the entries, with those of signals, newest first. */
   async read(): Promise<readonly AuditEntry[]> {
-    return (await this.#readMerged()).written.entries;
+    const [{ written }, signals] = await Promise.all([this.#readMerged(), this.#signals.read()]);
+    return [...signals.map(toAuditEntry), ...written.entries].sort((a, b) => b.lastAt - a.lastAt);
   }
 
   /** Appends a batch whose entries are newest first. Idempotent. */
@@ -123,6 +136,11 @@ export class AuditStore {
       left: names.length - batches.length,
     };
   }
+}
+
+function toAuditEntry({ source, by = 'unknown', taskId, name, at, isVerified }: SignalAuditEntry): AuditEntry {
+  const entry = { by, call: SIGNAL_CALLS[source], about: { id: taskId, name }, firstAt: at, lastAt: at, times: 1 };
+  return isVerified ? entry : { ...entry, unverified: true };
 }
 
 function withBatch({ last, entries }: AuditRecord, batch: AuditBatch | undefined): AuditRecord {

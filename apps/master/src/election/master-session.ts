@@ -38,6 +38,7 @@ import { KeySweeper } from '../controllers/key-sweeper.ts';
 import { NoticeController } from '../controllers/notice-controller.ts';
 import { RateController } from '../controllers/rate-controller.ts';
 import { ScheduleController } from '../controllers/schedules/schedule-controller.ts';
+import { SignalAuditController } from '../controllers/signal-audit-controller.ts';
 import type { MasterSettings } from '../master-options.ts';
 import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
@@ -201,6 +202,7 @@ export class MasterSession {
       ...new FleetPaths(this.#settings.root).folders,
       this.#layout.steps,
       this.#layout.signals,
+      ...this.#layout.signalAuditFolders,
     ]);
     // Agents may lack the permission to create it.
     await new FleetStore(this.#client, this.#settings.root).ensureToken(randomBytes(TOKEN_BYTES).toString('hex'));
@@ -332,6 +334,7 @@ export class MasterSession {
       namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })];
     const cancellations = new CancellationController({ ...parts, store: new CascadeStore(parts), state, logger });
     const masters = new MastersFollower(this.#client, this.#layout);
+    const audit = new SignalAuditController({ ...parts, logger });
     const holds = new HoldController({ ...parts, gate: state.rates });
     const rates = new RateController({ ...parts, gate: state.rates, holds });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
@@ -342,7 +345,7 @@ export class MasterSession {
       store,
       assigner,
       specs: this.#specs,
-      controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, ...bounds],
+      controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, audit, ...bounds],
       keys,
       settings: { ...this.#settings, ...retention, clock },
       onFailure,

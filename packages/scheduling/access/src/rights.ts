@@ -67,6 +67,10 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'signals/*': { master: 'd', submitter: 'c' },
     // Senders raise the folder's version, which makes the limit on pending signals exact.
     'signals/*/*': { master: 'd', submitter: 'cw', worker: 'd' },
+    // Senders can only add entries, and only operators can add verified ones.
+    'signal-audit': { master: 'cw' },
+    'signal-audit/claimed': { master: 'd', submitter: 'c' },
+    'signal-audit/verified': { master: 'd' },
     'checkpoints/*': { master: 'd', worker: 'c' },
     'checkpoints/*/*': { worker: 'w' },
     progress: { master: 'd', worker: 'cd' },

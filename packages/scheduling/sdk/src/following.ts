@@ -12,6 +12,7 @@ export {
 export { childTime } from './children/child-id.ts';
 export type { ReconnectingClient } from './connection/reconnecting-client.ts';
 export { getSession } from './connection/session-access.ts';
+export { withSender } from './durable/signals.ts';
 export { type Incomplete, toIncomplete } from './history/history-client.ts';
 export { mergePages } from './history/merge-pages.ts';
 export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';

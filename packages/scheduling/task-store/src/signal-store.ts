@@ -1,15 +1,21 @@
 import { createHash } from 'node:crypto';
+import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodeSignal,
   encodeSignal,
+  encodeSignalAuditRequest,
   type Layout,
   parseSignalName,
   type ReceivedSignal,
+  SIGNAL_AUDIT_BACKLOG_MAX,
   SIGNALS_PENDING_MAX,
+  type SignalAuditInbox,
+  type SignalAuditRequest,
   type SignalRecord,
   type TaskId,
 } from '@reeve/tasks';
+import { addPlainFolders } from './initialise.ts';
 import { addBucket, listFolders } from './journal-folders.ts';
 import { writeMulti } from './multi-write.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
@@ -18,8 +24,19 @@ import { TaskStoreError } from './task-store-error.ts';
 /** Every conflict means that another sender has succeeded, so a task's signals are full long before this. */
 const CONFLICTS_MAX = 10 * SIGNALS_PENDING_MAX;
 
-/** `duplicate`: a signal with this name and id was sent before. `full`: too many signals are pending. */
-export type SendResult = 'sent' | 'duplicate' | 'finished' | 'full';
+/**
+ * `duplicate`: a signal with this name and id was sent before. `full`: too many signals are pending. `audit_full`: too
+ * many audit entries wait for a primary.
+ */
+export type SendResult = 'sent' | 'duplicate' | 'finished' | 'full' | 'audit_full';
+
+/** The sender of a signal, for the audit log. */
+export type SignalSender = Pick<SignalAuditRequest, 'source' | 'by'>;
+
+interface OutgoingSignal extends ReceivedSignal {
+  readonly id: string;
+  readonly sender: SignalSender;
+}
 
 /** A signal that has not been consumed. */
 export interface StoredSignal {
@@ -32,7 +49,7 @@ export interface StoredSignal {
 
 /**
  * Sends and reads the signals of tasks. A signal is created together with a receipt, which stays when the signal is
- * consumed. The receipt makes sending idempotent.
+ * consumed. The receipt makes sending idempotent. The same transaction adds the signal's audit entry.
  */
 export class SignalStore {
   readonly #client: Coordination;
@@ -44,33 +61,39 @@ export class SignalStore {
   }
 
   /** @throws TaskStoreError `task_unknown`, `task_contended` */
-  async send(
-    taskId: TaskId,
-    signal: ReceivedSignal & { readonly id: string },
-    options?: RequestOptions,
-  ): Promise<SendResult> {
+  async send(taskId: TaskId, signal: OutgoingSignal, options?: RequestOptions): Promise<SendResult> {
     // A lagging server would hide a task that was just submitted or has just finished.
     await this.#client.sync(this.#layout.root, options);
-    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
-      const result = await this.#trySend(taskId, signal, options);
-      if (result !== undefined) return result;
-    }
-    throw new TaskStoreError({ code: 'task_contended', taskId });
+    const send = async (inbox: SignalAuditInbox) => {
+      for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
+        const result = await this.#trySend(taskId, { ...signal, inbox }, options);
+        if (result !== undefined) return result;
+      }
+      throw new TaskStoreError({ code: 'task_contended', taskId });
+    };
+    if (signal.sender.source !== 'http') return send('claimed');
+    // A console without the operator role cannot vouch for its callers.
+    return send('verified').catch((error: unknown) => {
+      if (codeOf(error) !== 'no_auth') throw error;
+      return send('claimed');
+    });
   }
 
   async #trySend(
     taskId: TaskId,
-    { id, ...signal }: ReceivedSignal & { readonly id: string },
+    { id, sender, inbox, ...signal }: OutgoingSignal & { readonly inbox: SignalAuditInbox },
     options: RequestOptions | undefined,
   ): Promise<SendResult | undefined> {
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
-    const [task, status, stored, listing] = await this.#client.multiRead(
+    const inboxPath = layout.signalAuditInbox(inbox);
+    const [task, status, stored, listing, backlog] = await this.#client.multiRead(
       [
         { op: 'getData', path: layout.task(taskId) },
         { op: 'getChildren', path: layout.status(taskId) },
         { op: 'getData', path: folder },
         { op: 'getChildren', path: folder },
+        { op: 'getData', path: inboxPath },
       ],
       options,
     );
@@ -86,6 +109,9 @@ export class SignalStore {
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
     if (children.filter((child) => parseSignalName(child) !== undefined).length >= SIGNALS_PENDING_MAX) return 'full';
+    if (backlog === undefined || !('data' in backlog)) await addPlainFolders(this.#client, layout.signalAuditFolders);
+    else if (backlog.stat.numChildren >= SIGNAL_AUDIT_BACKLOG_MAX) return 'audit_full';
+    const auditRequest = encodeSignalAuditRequest({ ...sender, taskId, name: signal.name });
     const parts: TransactionPart[] = [
       stored !== undefined && 'data' in stored
         ? { op: 'setData', path: folder, data: null, version: stored.stat.version }
@@ -93,6 +119,7 @@ export class SignalStore {
       { op: 'check', path: layout.task(taskId), version: spec.version },
       { op: 'create', path: `${folder}/${receipt}`, data: null },
       { op: 'create', path: `${folder}/${signal.name}${receipt}`, data: encodeSignal({ ...signal, submittedAt }) },
+      { op: 'create', path: `${inboxPath}/s-`, data: auditRequest, mode: 'persistent_sequential' },
     ];
     const [refusal] = await writeMulti(this.#client, { items: [parts], toParts: (item) => item }, options);
     if (refusal === undefined) return 'sent';

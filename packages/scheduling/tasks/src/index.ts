@@ -30,6 +30,7 @@ export * from './resources.ts';
 export * from './resumptions.ts';
 export { decodeRetried, type Retried, withRetried } from './retried.ts';
 export * from './retry.ts';
+export * from './signal-audit.ts';
 export * from './tags.ts';
 export * from './task.ts';
 export * from './task-id.ts';

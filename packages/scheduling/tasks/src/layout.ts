@@ -1,3 +1,4 @@
+import { SIGNAL_AUDIT_INBOXES, type SignalAuditInbox } from './signal-audit.ts';
 import type { TaskId } from './task.ts';
 
 /** Tasks, statuses and retries are spread over this many buckets, so that no child list nears the 1 MB packet limit. */
@@ -55,6 +56,8 @@ export class Layout {
   readonly checkpoints: string;
   readonly steps: string;
   readonly signals: string;
+  /** Holds the audit log of signals. Its children are the inboxes. */
+  readonly signalAudit: string;
   readonly progress: string;
   readonly uniques: string;
   /** Markers of tasks that need a completion notification. */
@@ -80,6 +83,7 @@ export class Layout {
     this.checkpoints = `${root}/checkpoints`;
     this.steps = `${root}/steps`;
     this.signals = `${root}/signals`;
+    this.signalAudit = `${root}/signal-audit`;
     this.progress = `${root}/progress`;
     this.uniques = `${root}/uniques`;
     this.notices = `${root}/notices`;
@@ -118,6 +122,16 @@ export class Layout {
   /** The pending signals of a task, and a receipt for every signal that it was sent. */
   signalsOf(taskId: TaskId): string {
     return `${this.signals}/${bucketOf(taskId)}/${taskId}`;
+  }
+
+  /** Audit entries of signals that the primary has not moved into the log yet. */
+  signalAuditInbox(inbox: SignalAuditInbox): string {
+    return `${this.signalAudit}/${inbox}`;
+  }
+
+  /** Parents first. */
+  get signalAuditFolders(): readonly string[] {
+    return [this.signalAudit, ...SIGNAL_AUDIT_INBOXES.map((inbox) => this.signalAuditInbox(inbox))];
   }
 
   /** The progress of a worker's tasks. */

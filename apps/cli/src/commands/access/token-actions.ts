@@ -49,14 +49,13 @@ export async function showAudit(context: Context): Promise<ExitCode> {
   const entries = await withClient(context, (client) => new AuditStore(client, context.settings.root).read());
   if (output.format === 'json') for (const entry of entries) await output.json(entry);
   else if (entries.length > 0) await output.line(renderTable(AUDIT_COLUMNS, entries, output));
-  else
-    output.note('The audit log is empty. It lists changes made through the HTTP API, and signals sent with the CLI.');
+  else output.note('The audit log is empty. It lists changes made through the HTTP API, and signals.');
   return EXIT_CODES.ok;
 }
 
 const AUDIT_COLUMNS = [
   { head: 'WHEN', text: ({ lastAt }: AuditEntry) => `${ago(lastAt, Date.now())} ago` },
-  { head: 'BY', text: ({ by }: AuditEntry) => by },
+  { head: 'BY', text: ({ by, unverified }: AuditEntry) => (unverified ? `${by} (unverified)` : by) },
   { head: 'CALL', text: ({ call, times }: AuditEntry) => (times === 1 ? call : `${call} (${times} times)`) },
   { head: 'DETAILS', text: ({ about }: AuditEntry) => JSON.stringify(about) },
 ];

@@ -1,3 +1,4 @@
+import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
 import { redactSteps } from '../../auth/redaction.ts';
@@ -38,14 +39,18 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     }),
     headers: KEY_HEADER,
     response: sentSignal,
+    // The transaction that sends the signal adds its audit entry.
+    about: () => undefined,
     run: async (context) => {
-      const { caller, body, params, signal } = context;
+      const { state, caller, body, params, signal } = context;
       const { name = '' } = params;
       const task = await openRequestedTask(context);
       return runOnce(context, async (derivedId) => {
         const id = body.id ?? derivedId;
         const options = { signal, by: formatAuthor(caller, body.by), ...(id !== undefined && { id }) };
-        const { duplicate } = await task.sendSignal(name, body.payload, options);
+        const sender = { source: 'http', by: caller.name } as const;
+        const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender));
+        state.shared.forget('audit');
         return { taskId: task.taskId, name, duplicate };
       });
     },

@@ -45,7 +45,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     path: '/audit',
     may: 'admin',
     operationId: 'getAuditLog',
-    summary: 'List recent changes made over HTTP, newest first',
+    summary: 'List recent signals and changes made over HTTP, newest first',
     headers: SHARED_HEADER,
     response: responses.audit,
     run: async (context) => ({ entries: await readShared(context, 'audit', () => context.state.audit.read()) }),

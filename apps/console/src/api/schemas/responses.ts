@@ -586,11 +586,12 @@ export const audit = z
     entries: z.array(
       z.object({
         by: z.string(),
-        call: z.string().describe('Method and route.'),
+        call: z.string().describe('Method and route, or the command or SDK method that sent a signal.'),
         about: z.record(z.string(), z.unknown()).describe('Details such as names and the filter.'),
         firstAt: time,
         lastAt: time,
         times: count.describe('Number of consecutive identical requests.'),
+        unverified: z.literal(true).optional().describe('Present if the sender of a signal chose `by` itself.'),
       }),
     ),
   })

@@ -86,7 +86,7 @@ export class AttemptJournal {
     for (const wait of this.#waits.values()) wait.abort();
   }
 
-  /** The audit trail of signals from every source. It leaves out the payload. */
+  /** Leaves out the payload, which may be confidential. */
   #logSignal(step: string, { name, by }: ReceivedSignal): void {
     const { taskId, logger } = this.#options;
     logger.info({ event: 'signal_received', taskId, step, signal: name, by }, 'a task received a signal');

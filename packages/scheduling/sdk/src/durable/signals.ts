@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { isNestedDeeper, messageOf, NESTING_MAX } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { readJournal, SignalStore, TaskStore } from '@reeve/task-store';
+import { readJournal, type SignalSender, SignalStore, TaskStore } from '@reeve/task-store';
 import {
   isSignalName,
   type Layout,
@@ -10,11 +10,24 @@ import {
   SIGNAL_NAME_RULE,
   type TaskId,
 } from '@reeve/tasks';
-import type { TaskSteps } from '../results/task-handle.ts';
+import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
 import { unknownTaskError } from '../results/task-result.ts';
 import { invalidArgument, quoteValue, requireText } from '../submit/argument-checks.ts';
 
 const ID_LENGTH_MAX = 256;
+
+const senders = new WeakMap<SignalOptions, SignalSender>();
+
+/** Marks the options of a `sendSignal()` call that the CLI or the console makes, for the audit log. */
+export function withSender(options: SignalOptions, sender: SignalSender): SignalOptions {
+  senders.set(options, sender);
+  return options;
+}
+
+/** Returns the sender that `withSender` has set. */
+export function findSender(options: SignalOptions): SignalSender | undefined {
+  return senders.get(options);
+}
 
 /** Validates a signal, and gives it an id if it has none. @throws ReeveError `invalid_argument` */
 export function parseSignal(name: unknown, payload: unknown, id: unknown): ReceivedSignal & { readonly id: string } {

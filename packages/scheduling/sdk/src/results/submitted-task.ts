@@ -4,6 +4,7 @@ import { type GuardedOptions, SignalStore, TaskChangesStore, type TaskDescriptio
 import {
   CANCEL_REASON_MAX,
   type Layout,
+  SIGNAL_AUDIT_BACKLOG_MAX,
   SIGNALS_PENDING_MAX,
   type TaskId,
   type TaskStatus,
@@ -11,7 +12,7 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { parseSignal, readSteps } from '../durable/signals.ts';
+import { findSender, parseSignal, readSteps } from '../durable/signals.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
@@ -142,19 +143,23 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     }
   }
 
-  async sendSignal(
-    name: string,
-    payload?: unknown,
-    { id, by, ...options }: SignalOptions = {},
-  ): Promise<SignalReceipt> {
+  async sendSignal(name: string, payload?: unknown, given: SignalOptions = {}): Promise<SignalReceipt> {
+    const { id, by, ...options } = given;
     const { taskId } = this;
     const { connection, layout } = this.#context;
-    const signal = { ...parseSignal(name, payload, id), ...shortText(by, 'by') };
+    const author = shortText(by, 'by');
+    const sender = findSender(given) ?? { source: 'sdk', ...author };
+    const signal = { ...parseSignal(name, payload, id), ...author, sender };
     const result = await connection
       .run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), options)
       .catch((error: unknown) => this.#findArchived(error, options).then(() => 'finished' as const));
     if (result === 'finished') {
       throw finished(taskId, (await this.#describe(options)).status, 'Only a waiting or running task accepts signals.');
+    }
+    if (result === 'audit_full') {
+      const advice = 'Check that a master of this release is primary, then send the signal again.';
+      const message = `The audit entries of ${SIGNAL_AUDIT_BACKLOG_MAX} signals are waiting for a primary, which is the limit.`;
+      throw new ReeveError({ code: 'signals_full', taskId, advice }, message);
     }
     // Without an `id`, only this call's own try can have sent it, before a lost reply.
     if (result !== 'full') return { duplicate: result === 'duplicate' && id !== undefined };

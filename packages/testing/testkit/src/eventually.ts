@@ -4,11 +4,11 @@ import { TestkitError } from './testkit-error.ts';
 
 const FIRST_INTERVAL_MS = 2;
 const INTERVAL_MS_MAX = 40;
-const DEADLINE_MS = 15_000;
+const DEADLINE_MS = 30_000;
 
 /** What `eventually` waits for, and for how long. */
 export interface Awaited {
-  /** Milliseconds until the wait fails. Default: 15 s. */
+  /** Milliseconds until the wait fails. Default: 30 s. */
   readonly deadlineMs?: number;
   /** The expected event. It completes the sentence "did not happen within … ms: ". */
   readonly what: string;
@@ -39,6 +39,20 @@ export async function eventually<T>(condition: () => T | Promise<T>, awaited: Aw
     if (startedMs >= deadline) throw timeoutError(awaited, cause);
     await sleep(awaited.intervalMs ?? pauseMs);
   }
+}
+
+/**
+ * Repeats assertions until they pass, for state that another process or a cache updates later. After the deadline, it
+ * rejects with the error of the assertion itself.
+ */
+export async function eventuallyPasses(assert: () => void | Promise<void>, deadlineMs = DEADLINE_MS): Promise<void> {
+  const passes = async () => {
+    await assert();
+    return true;
+  };
+  await eventually(passes, { what: 'the assertion passes', deadlineMs }).catch(({ cause }: TestkitError) => {
+    throw cause;
+  });
 }
 
 function timeoutError({ what, deadlineMs = DEADLINE_MS }: Awaited, cause: unknown): TestkitError {

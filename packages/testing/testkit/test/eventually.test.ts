@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { eventually } from '@reeve/testkit';
+import { eventually, eventuallyPasses } from '@reeve/testkit';
 
 test('eventually() returns the first truthy value', async () => {
   let polls = 0;
@@ -14,4 +14,11 @@ test('eventually() reports the expected event and the last error on timeout', as
     code: 'did_not_happen',
     message: 'did not happen within 1 ms: the count is right (still off by one)',
   });
+});
+
+test('eventuallyPasses() repeats an assertion, and rejects with its error on timeout', async () => {
+  let polls = 0;
+  await eventuallyPasses(() => expect(++polls).toBe(3));
+  expect(polls).toBe(3);
+  await expect(eventuallyPasses(() => expect(polls).toBe(4), 1)).rejects.toHaveProperty('matcherResult.actual', 3);
 });

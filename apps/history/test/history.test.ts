@@ -7,7 +7,7 @@ import type { Client } from '@reeve/client';
 import { type HistoryOptions, runHistory } from '@reeve/history';
 import { HistoryStore, NamespaceStore } from '@reeve/task-store';
 import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
-import { atTestEnd, eventually, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
 import { finish, startCoordinator } from './cluster.ts';
 import { idOf, makeRun } from './runs.ts';
 
@@ -95,7 +95,7 @@ test('a low disk pauses archiving and is reported', async () => {
   const { history, layout, store, call } = await start({ database });
   await finish(client, layout, [makeRun(1)]);
   expect(await eventually(async () => (await store.read())?.problem, { what: 'a problem' })).toContain('--min-free');
-  expect(await call('status', {})).toMatchObject({ runs: 0, lag: { runs: 1 } });
+  await eventuallyPasses(async () => expect(await call('status', {})).toMatchObject({ runs: 0, lag: { runs: 1 } }));
   const metrics = await (await fetch(`${history.address}/metrics`)).text();
   expect(metrics).toContain('reeve_history_stalled{reeve_namespace="default"} 1');
   const reference = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
@@ -110,7 +110,9 @@ test('an unreadable status is a gap, and does not block the others', async () =>
   );
   await finish(client, layout, [makeRun(2)]);
   await holds(1);
-  expect((await store.read())?.gaps).toMatchObject([{ reason: 'unreadable', count: 1 }]);
+  await eventuallyPasses(async () =>
+    expect((await store.read())?.gaps).toMatchObject([{ reason: 'unreadable', count: 1 }]),
+  );
 });
 
 test('a run is archived with its steps and with the logs that its status does not hold', async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
 import { decodePrimary } from '@reeve/tasks';
-import { atTestEnd, eventually } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
 test('a primary whose writes keep failing logs an error and publishes the reason', async () => {
@@ -18,5 +18,5 @@ test('a primary whose writes keep failing logs an error and publishes the reason
   const readFailure = async () => decodePrimary((await stage.client.getData(stage.layout.primary)).data).failing;
   await eventually(async () => (await readFailure()) !== undefined, { what: 'the published failure' });
   expect(await readFailure()).toMatchObject({ reason: expect.stringContaining('assignments/w') });
-  expect(events).toEqual(expect.arrayContaining(['primary_failed', 'primary_failing']));
+  await eventuallyPasses(() => expect(events).toEqual(expect.arrayContaining(['primary_failed', 'primary_failing'])));
 });

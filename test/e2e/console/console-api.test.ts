@@ -5,7 +5,7 @@ import type { AuditLog, ChangePreview, Failures, Overview, TaskPage } from '@ree
 import { runWorker } from '@reeve/library';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
-import { atTestEnd, eventually, startFaultProxy } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, startFaultProxy } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 
 jest.setTimeout(60_000);
@@ -133,8 +133,9 @@ describe('tasks that fail with the same cause', () => {
     expect(causes).toMatchObject([
       { tasks: 3, error: { code: 'handler_failed', message: "no space left on disk, write '…'" } },
     ]);
-    const { problems } = await it.ask<Overview>('/overview');
-    expect(problems).toMatchObject([{ code: 'failing', tasks: 3, retry: 'possible' }]);
+    await eventuallyPasses(async () =>
+      expect(await it.ask('/overview')).toMatchObject({ problems: [{ code: 'failing', tasks: 3, retry: 'possible' }] }),
+    );
 
     const filter = { handler: 'write', cause: causes[0]?.error.cause };
     const preview = await it.ask<ChangePreview>('/tasks/change', { do: 'retry', filter, dryRun: true });
@@ -338,8 +339,9 @@ test('tasks without a worker are reported as a problem and can be cancelled in b
     const { problems } = await it.ask<Overview>('/overview');
     return problems.find(({ code }) => code === 'cannot_start');
   };
-  await eventually(async () => (await problem()) !== undefined, { what: 'the problem is named', deadlineMs: 20_000 });
-  expect((await problem())?.message).toBe('2 tasks cannot start: no worker serves queue images');
+  await eventuallyPasses(async () =>
+    expect((await problem())?.message).toBe('2 tasks cannot start: no worker serves queue images'),
+  );
   await it.ask('/tasks/change', { do: 'cancel', filter: { queue: 'images' }, reason: 'no such handler' });
   const [cancelled] = await tasksOf('state=cancelled&queue=images', 2);
   const { status } = await it.ask<{ status: object }>(`/tasks/${cancelled?.taskId}`);
@@ -351,16 +353,14 @@ test('the overview reports tasks blocked by a concurrency limit', async () => {
   await Promise.all([submit(), submit(), submit()]);
   await tasksOf('state=running&handler=hold', 1);
   const held = async () => (await it.ask<Overview>('/overview')).reasons.find(({ code }) => code === 'key_limited');
-  await eventually(async () => (await held()) !== undefined, {
-    what: 'the waiting reason is reported',
-    deadlineMs: 40_000,
-  });
-  expect(await held()).toMatchObject({
-    tasks: 2,
-    message: expect.stringMatching(
-      /^blocked by a concurrency limit; oldest task: serial:ada allows one task at a time, /,
-    ),
-  });
+  await eventuallyPasses(async () =>
+    expect(await held()).toMatchObject({
+      tasks: 2,
+      message: expect.stringMatching(
+        /^blocked by a concurrency limit; oldest task: serial:ada allows one task at a time, /,
+      ),
+    }),
+  );
   await it.ask('/tasks/change', { do: 'cancel', filter: { handler: 'hold' } });
 });
 
@@ -406,15 +406,13 @@ test('a move through one console is visible on all consoles', async () => {
 test('a console indexes tasks submitted before it started', async () => {
   const later = await startConsole(reeve.connect);
   const groups = ({ ask }: TestConsole) => ask<object>('/tasks/groups?by=state,handler');
-  await eventually(async () => !('reading' in (await groups(later))), {
-    what: 'the second console has read all tasks',
-  });
-  expect(await groups(later)).toEqual(await groups(it));
+  await eventuallyPasses(async () => expect(await groups(later)).toEqual(await groups(it)));
 });
 
 test('a console with a full index reports completeTo', async () => {
   const small = await startConsole(reeve.connect, { tasksMax: 10 });
-  await Promise.all(Array.from({ length: 12 }, () => it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 1 } })));
+  // The next test compares task counts, so these tasks must not outlive this one.
+  await Promise.all(Array.from({ length: 12 }, async () => (await reeve.reeve.submit('add', { a: 1, b: 1 })).result()));
   const page = () => small.ask<TaskPage>('/tasks?state=succeeded&handler=add');
   await eventually(async () => (await page()).completeTo !== undefined, { what: 'some are left out' });
   expect((await page()).tasks.length).toBeLessThanOrEqual(10);
@@ -449,5 +447,5 @@ test('a console serves stale data during a coordinator outage and catches up aft
     const [newest] = (await cutOff.ask<TaskPage>('/tasks?limit=1')).tasks;
     return (await overview()).away === undefined && newest?.taskId === taskId && newest?.state === 'succeeded';
   };
-  await eventually(isRight, { what: 'the console lists the task submitted during the outage', deadlineMs: 15_000 });
+  await eventually(isRight, { what: 'the console lists the task submitted during the outage' });
 });

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve } from '@reeve/library/testing';
-import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { Member } from '../fleet.ts';
@@ -63,6 +63,8 @@ describe('task logs', () => {
 
   tested('is on the page of the task: its end first, what comes, and what stood before', async () => {
     const { taskId, goOn } = await submit("seq 20000; printf '\\033[31m<b>red</b>\\007\\n'", 'echo done');
+    // A page that opens earlier follows the log from its first line.
+    await eventually(async () => (await logOf(taskId, 'from=-100')).text.includes('red'), { what: 'the log is long' });
     const browser = await startBrowser();
     const page = await browser.newPage();
     await page.goto(it.link.replace('/#', `/tasks/${taskId}#`));
@@ -75,6 +77,6 @@ describe('task logs', () => {
     await eventually(async () => (await lines()).at(-1) === 'done', { what: 'the page shows the new lines' });
     await page.getByRole('button', { name: /^Load earlier/ }).click();
     await eventually(async () => (await lines())[0] === '1', { what: 'the beginning is shown' });
-    expect((await lines()).length).toBe(20_002);
+    await eventuallyPasses(async () => expect((await lines()).length).toBe(20_002));
   });
 });

@@ -1,17 +1,15 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { TaskPage } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
-import { atTestEnd, eventually } from '@reeve/testkit';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { browserPath, startBrowser } from '../browser.ts';
+import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
+import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
+import { expectCount, expectFlawless, expectFlawlessInAllViews, expectValue } from '../page-assertions.ts';
 
 jest.setTimeout(120_000);
 
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 /** Task data must be rendered as text, never as HTML. */
 const HOSTILE = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
 
@@ -35,27 +33,9 @@ const taskId = newTaskId();
 /** Browser errors, such as CSP violations and script failures. */
 let browserErrors: string[] = [];
 
-async function open(path: string, options: BrowserContextOptions = {}, link = it.link): Promise<Page> {
-  const context = await browser.newContext({ viewport: { width: 1_440, height: 900 }, ...options });
-  const page = await context.newPage();
-  page.on('console', (message) => message.type() === 'error' && browserErrors.push(message.text()));
-  page.on('pageerror', (error) => browserErrors.push(error.message));
-  await page.goto(link.replace('/#', `${path}#`));
-  await page.waitForSelector('main h1');
-  return page;
-}
+const open = (path: string, options: BrowserContextOptions = {}, link = it.link) =>
+  openPage(browser, link.replace('/#', `${path}#`), { ...options, onError: (text) => browserErrors.push(text) });
 
-/** Returns accessibility violations. Injecting axe requires `bypassCSP`. */
-async function findViolations(page: Page) {
-  await page.evaluate(axe);
-  return page.evaluate(async () => {
-    const { violations } = await (globalThis as unknown as { axe: Axe }).axe.run();
-    return violations.map(({ id, nodes }) => [id, ...nodes.map(({ html }) => html)]);
-  });
-}
-
-/** Horizontal overflow of the page, in pixels. */
-const OVERFLOW = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
 const PAGES = [
   '/',
   '/tasks',
@@ -69,8 +49,6 @@ const PAGES = [
   '/calls',
   '/problems/task_unknown',
 ];
-const WIDTHS = [360, 1_440];
-const THEMES = ['light', 'dark'] as const;
 
 const described = browserPath === undefined ? describe.skip : describe;
 
@@ -94,35 +72,29 @@ described('console pages', () => {
     });
   }, 120_000);
 
-  afterEach(() => {
-    expect(browserErrors).toEqual([]);
+  afterEach(async () => {
+    const errors = browserErrors;
+    await Promise.all(browser.contexts().map((context) => context.close()));
     browserErrors = [];
+    expect(errors).toEqual([]);
   });
 
-  const views = WIDTHS.flatMap((width) => THEMES.map((theme) => [width, theme] as const));
-
-  test.each(views)('pass accessibility checks at %i px in the %s theme', async (width, colorScheme) => {
-    const page = await open('/', { viewport: { width, height: 800 }, colorScheme, bypassCSP: true });
+  test('pass accessibility checks on a desktop and a phone, in both themes', async () => {
+    const page = await open('/');
     for (const path of PAGES) {
       await page.goto(new URL(path, it.link).href);
       await page.waitForSelector('main :is(h1, .page-header) ~ :is(table, .empty, ul, dl, section)');
-      const findings = await findViolations(page);
-      expect({ path, findings, overhang: await page.evaluate<number>(OVERFLOW) }).toEqual({
-        path,
-        findings: [],
-        overhang: 0,
-      });
+      await expectFlawlessInAllViews(page);
     }
-    await page.context().close();
-  });
+  }, 240_000);
 
   test('render task data as text in lists and on the task page', async () => {
+    const page = await open('/');
     for (const path of [`/tasks/${taskId}`, '/tasks', '/failures', '/']) {
-      const page = await open(path);
+      await page.goto(new URL(path, it.link).href);
       await page.getByText('onerror').first().waitFor({ state: 'attached' });
-      expect(await page.locator('main img, main script').count()).toBe(0);
-      expect(await page.title()).toMatch(/Reeve$/);
-      await page.context().close();
+      await expectCount(page.locator('main img, main script'), 0);
+      await expectValue(page, 'document.title', expect.stringMatching(/Reeve$/));
     }
   });
 
@@ -141,7 +113,6 @@ described('console pages', () => {
       },
       { what: 'the link is visible' },
     );
-    await page.context().close();
   });
 
   test('persist the chosen theme across reloads', async () => {
@@ -150,26 +121,23 @@ described('console pages', () => {
     const light = await back();
     const button = page.getByRole('button', { name: 'Theme' });
     await button.click();
+    await button.getByText('light').waitFor();
     expect(await back()).toBe(light);
     await button.click();
     await page.reload();
     await button.getByText('dark').waitFor();
     expect(await back()).not.toBe(light);
-    await page.context().close();
   });
 
   test('remove the key from the URL and require signing in', async () => {
     const page = await open('/tasks');
-    expect(page.url()).not.toContain('key');
+    await expectValue(page, 'location.href', new URL('/tasks', it.link).href);
     const stranger = await (await browser.newContext()).newPage();
-    await stranger.goto(page.url());
+    await stranger.goto(new URL('/tasks', it.link).href);
     await stranger.getByText('Sign in with a console link').waitFor();
     await stranger.getByLabel('Console link or API key').fill(it.link);
     await stranger.keyboard.press('Enter');
     await stranger.getByRole('heading', { name: /^Tasks/ }).waitFor();
-    // The browser logs the expected 401 as an error.
-    browserErrors = [];
-    await Promise.all([page, stranger].map((one) => one.context().close()));
   });
 
   test('sign in from a link pasted over an open page, and report an expired session', async () => {
@@ -183,7 +151,6 @@ described('console pages', () => {
     await context.clearCookies();
     await hold.click();
     await page.getByText('Your session has expired.').waitFor();
-    await context.close();
   });
 
   test('disable actions for read-only users and show the reason', async () => {
@@ -191,11 +158,10 @@ described('console pages', () => {
     const button = page.getByRole('button', { name: 'Retry' });
     expect(await button.getAttribute('aria-disabled')).toBe('true');
     expect(await button.getAttribute('title')).toContain('Requires the "operate" right');
-    await page.context().close();
   });
 
   test('give each sparkline a text alternative and a data table', async () => {
-    const page = await open('/failures', { bypassCSP: true });
+    const page = await open('/failures');
     const chart = page.locator('summary', {
       has: page.getByRole('img', { name: /^\d+ failures, peaking at/ }),
     });
@@ -206,11 +172,10 @@ described('console pages', () => {
       .first()
       .waitFor();
     await table.getByRole('row', { name: 'Other intervals 0' }).waitFor();
-    expect(await findViolations(page)).toEqual([]);
+    await expectFlawless(page);
     await page.keyboard.press('Escape');
     await table.waitFor({ state: 'detached' });
-    expect(new URL(page.url()).pathname).toBe('/failures');
-    await page.context().close();
+    await expectValue(page, 'location.pathname', '/failures');
   });
 
   test('retry the tasks of a problem by keyboard alone', async () => {
@@ -231,8 +196,9 @@ described('console pages', () => {
     await page.getByText('Retried 3 tasks.').waitFor();
     await keyboard.press('Escape');
     await page.getByText(/failed 3 times/).waitFor({ state: 'detached' });
-    expect(await it.ask('/tasks/groups?handler=resize&state=succeeded')).toMatchObject({ tasks: 3 });
-    await page.context().close();
+    await eventuallyPasses(async () =>
+      expect(await it.ask('/tasks/groups?handler=resize&state=succeeded')).toMatchObject({ tasks: 3 }),
+    );
   });
 
   test('search by tag and payload, and filter by clicking a tag', async () => {
@@ -241,8 +207,8 @@ described('console pages', () => {
     await page.keyboard.type('customer=42');
     await page.keyboard.press('Enter');
     await page.locator(`tr[data-task="${taskId}"]`).waitFor();
-    expect(new URL(page.url()).searchParams.get('tag.customer')).toBe('42');
-    expect(await page.locator('tr[data-task]').count()).toBe(1);
+    await expectValue(page, 'location.search', '?tag.customer=42');
+    await expectCount(page.locator('tr[data-task]'), 1);
     await page.getByRole('link', { name: 'tag.customer: 42. Remove filter' }).click();
     await page.locator('tr[data-task]').nth(3).waitFor();
     await page.goto(new URL(`/tasks/${taskId}`, it.link).href);
@@ -253,7 +219,6 @@ described('console pages', () => {
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name: 'text: IMG SRC. Remove filter' }).waitFor();
     await page.locator(`tr[data-task="${taskId}"]`).waitFor();
-    await page.context().close();
   });
 
   test('open a task when its id is pasted', async () => {
@@ -264,8 +229,7 @@ described('console pages', () => {
       document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
     })()`);
     await page.getByRole('button', { name: 'Copy payload' }).waitFor();
-    expect(new URL(page.url()).pathname).toBe(`/tasks/${taskId}`);
-    await page.context().close();
+    await expectValue(page, 'location.pathname', `/tasks/${taskId}`);
   });
 
   test('send each keystroke to the view that the previous one opened', async () => {
@@ -284,11 +248,10 @@ described('console pages', () => {
     await keyboard.press('Enter');
     await page.getByText('Concurrency limit for queue images set to 70.').waitFor();
     // The focus returns to the same queue.
-    expect(await page.evaluate('document.activeElement?.ariaLabel')).toBe('Set limit: queue images');
+    await expectValue(page, 'document.activeElement?.ariaLabel', 'Set limit: queue images');
     await keyboard.press('z');
     await keyboard.press('Enter');
     await page.getByText('Concurrency limit for queue images').waitFor({ state: 'detached' });
-    await page.context().close();
   });
 
   test('ignore a stale search result while the user keeps typing', async () => {
@@ -310,8 +273,7 @@ described('console pages', () => {
     answer();
     await page.keyboard.press('Enter');
     await page.getByText('No results for "resize-all"').waitFor();
-    expect(new URL(page.url()).pathname).toBe('/queues');
-    await page.context().close();
+    await expectValue(page, 'location.pathname', '/queues');
   });
 
   test('count retrying tasks as failures unless the URL excludes them', async () => {
@@ -321,9 +283,9 @@ described('console pages', () => {
     await cause.getByText('retrying').waitFor();
     const choice = page.getByLabel('Include tasks that are being retried');
     await choice.uncheck();
-    await cause.waitFor({ state: 'detached' });
+    await expectCount(cause, 0);
     await page.getByRole('link', { name: 'last 7 days' }).click();
-    expect(new URL(page.url()).search).toBe('?since=7d&again=no');
+    await expectValue(page, 'location.search', '?since=7d&again=no');
     await page.reload();
     await page.getByRole('heading', { name: /failed task|No failures/ }).waitFor();
     expect(await choice.isChecked()).toBe(false);
@@ -332,7 +294,6 @@ described('console pages', () => {
     await cause.getByRole('link', { name: 'fetch', exact: true }).click();
     await page.locator('tr[data-task] .row-link').click();
     await page.getByText('connect failed (EHOSTUNREACH)').first().waitFor();
-    await page.context().close();
   });
 
   test('jump to a typed time and put it in a shareable URL', async () => {
@@ -349,19 +310,21 @@ described('console pages', () => {
     await page.keyboard.press('Enter');
     await page.getByText('No older tasks').waitFor();
     // The typed minute is included in full.
-    expect(new URL(page.url()).searchParams.get('before')).toBe('2026-01-05T07:48:00Z');
+    await expectValue(page, "new URL(location).searchParams.get('before')", '2026-01-05T07:48:00Z');
     const between = new Date((tasks[1]?.submittedAt ?? 0) + 1).toISOString();
     await page.goto(new URL(`/tasks?handler=resize&before=${between}`, it.link).href);
     await page.locator(`tr[data-task="${tasks[1]?.taskId}"]`).waitFor();
     await page.getByText('Submitted before').waitFor();
     await page.getByRole('link', { name: '← Newest' }).click();
     await page.locator(`tr[data-task="${tasks[0]?.taskId}"]`).waitFor();
-    await page.context().close();
   });
 
   test("preview a backfill in the schedule's time zone and the viewer's", async () => {
     const page = await open('/schedules', { timezoneId: 'America/New_York' });
-    await page.getByText(/^\w+ \d{4}-\d\d-\d\d 02:30 UTC$/).waitFor();
+    await page
+      .getByText(/^\w+ \d{4}-\d\d-\d\d 02:30 UTC$/)
+      .first()
+      .waitFor();
     await page.getByRole('button', { name: 'Backfill: nightly' }).press('Enter');
     const dialog = page.getByRole('dialog', { name: 'Backfill nightly' });
     // The default range is yesterday.
@@ -376,7 +339,6 @@ described('console pages', () => {
     await page.getByRole('heading', { name: '3 tasks submitted' }).waitFor();
     await page.getByRole('link', { name: 'View tasks of nightly' }).click();
     await page.locator('tr[data-task]').nth(2).waitFor();
-    await page.context().close();
   });
 
   test('link a problem to its tasks and to the page that resolves it', async () => {
@@ -387,10 +349,9 @@ described('console pages', () => {
     await eventually(async () => /^\(\d+\) Overview/.test(await page.title()), { what: 'the title is updated' });
     const icon =
       "((icon) => icon.getAttribute('href') === icon.dataset.alert)(document.querySelector('link[rel=icon]'))";
-    expect(await page.evaluate<boolean>(icon)).toBe(true);
+    await expectValue(page, icon, true);
     await page.getByRole('link', { name: /^Machines: 1 task cannot start/ }).click();
     await page.getByRole('heading', { name: / on 1 host$/ }).waitFor();
-    await page.context().close();
   });
 
   test('support keyboard shortcuts until they are turned off', async () => {
@@ -412,23 +373,20 @@ described('console pages', () => {
     await press('?');
     await page.getByLabel('Enable single-key shortcuts').uncheck();
     await press('Escape', 'g', 'f');
-    expect(new URL(page.url()).pathname).toBe('/tasks');
-    await page.context().close();
+    await expectValue(page, 'location.pathname', '/tasks');
   });
 
   test('offer to remove the narrowest condition of a filter without matches', async () => {
     const page = await open('/tasks?queue=images&handler=absent');
     await page.getByRole('link', { name: 'Remove handler: absent' }).click();
     await page.locator('tr[data-task][data-handler=nobody]').waitFor();
-    await page.context().close();
   });
 
   test('hide payloads from a key without the "payloads" right', async () => {
     const { key } = await it.ask<{ readonly key: string }>('/tokens', { name: 'looks', may: ['read'] });
     const page = await open(`/tasks/${taskId}`, {}, `${new URL(it.link).origin}/#key=${key}`);
     await page.getByText('Hidden: requires the "payloads" right').first().waitFor();
-    expect(await page.getByText('"file"').count()).toBe(0);
-    await page.context().close();
+    await expectCount(page.getByText('"file"'), 0);
   });
 
   test('show the namespace in the header and the title', async () => {
@@ -437,21 +395,19 @@ described('console pages', () => {
     const page = await open('/', {}, link);
     await page.locator('header').getByText('photos', { exact: true }).waitFor();
     await eventually(async () => /photos · Reeve$/.test(await page.title()), { what: 'the title is updated' });
-    await page.context().close();
   });
 
   test('require Enter after the cancel shortcut, and offer a skip link', async () => {
     const { tasks } = await it.ask<TaskPage>('/tasks?handler=nobody');
     const page = await open(`/tasks/${tasks[0]?.taskId}`);
-    const focused = () => page.evaluate<string>('document.activeElement?.id || document.activeElement?.textContent');
+    const focused = 'document.activeElement?.id || document.activeElement?.textContent';
     await page.locator('a.skip').press('Enter');
-    expect(await focused()).toBe('page');
+    await expectValue(page, focused, 'page');
     await page.getByRole('button', { name: 'Cancel' }).waitFor();
     await page.keyboard.press('c');
-    expect(await focused()).toBe('Cancel task');
+    await expectValue(page, focused, 'Cancel task');
     await page.keyboard.press('Enter');
     await page.getByText('Cancellation requested.').waitFor();
-    await page.context().close();
   });
 
   test('link an edited rerun and its original to each other', async () => {
@@ -464,13 +420,6 @@ described('console pages', () => {
     await page.getByRole('link', { name: `task ${taskId}` }).click();
     await page.getByRole('link', { name: '1 waiting' }).click();
     await page.getByRole('link', { name: `retryOf: ${taskId}. Remove filter` }).waitFor();
-    expect(await page.locator('tr[data-task]').count()).toBe(1);
-    await page.context().close();
+    await expectCount(page.locator('tr[data-task]'), 1);
   });
 });
-
-interface Axe {
-  run(): Promise<{
-    readonly violations: readonly { readonly id: string; readonly nodes: readonly { readonly html: string }[] }[];
-  }>;
-}

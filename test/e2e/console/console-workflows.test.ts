@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { AuditLog, WorkflowReport, Workflows } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
-import { atTestEnd, eventually } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 
 jest.setTimeout(60_000);
@@ -41,13 +41,8 @@ async function run(name: string, input: number): Promise<string> {
 }
 
 /** Waits until the steps have the expected states. */
-async function stepsAre(taskId: string, wanted: readonly object[]): Promise<void> {
-  const isSo = async () => {
-    const { steps } = await it.ask<WorkflowReport>(`/workflows/${taskId}`);
-    expect(steps).toMatchObject(wanted);
-    return true;
-  };
-  await eventually(() => isSo().catch(() => false), { what: 'the console lists all steps' }).catch(isSo);
+function stepsAre(taskId: string, wanted: readonly object[]): Promise<void> {
+  return eventuallyPasses(async () => expect(await it.ask(`/workflows/${taskId}`)).toMatchObject({ steps: wanted }));
 }
 
 describe('a workflow over HTTP', () => {

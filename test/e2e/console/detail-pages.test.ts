@@ -1,22 +1,17 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
-import type { TaskPage } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { atTestEnd, eventually } from '@reeve/testkit';
+import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
 import type { Page } from 'playwright-core';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
+import { expectFlawless, expectValue, waitUntilLoaded } from '../page-assertions.ts';
 import { addFleet } from './fleet-fixture.ts';
 
 jest.setTimeout(120_000);
 
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const HOSTILE = '<img src=x onerror="document.title=1">';
 /** Needs escaping in both URLs and HTML, and is too long for a phone's line. */
 const ODD_HANDLER = `<b>a/b?c=%#${'h'.repeat(100)}`;
-const RUN_AXE = 'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => [id, nodes[0].html]))';
-const OVERFLOW = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
 
 let cluster: TestReeve;
 let it: TestConsole;
@@ -86,12 +81,12 @@ async function readOpenedTask() {
       ['Submit', 'More options'],
     ] as const;
     await page.setViewportSize({ width: 360, height: 800 });
-    await page.evaluate(axe);
     for (const [index, [name, text]] of steps.entries()) {
       await page.emulateMedia({ colorScheme: index % 2 === 0 ? 'light' : 'dark' });
       await page.getByRole('link', { name, exact: true }).first().press('Enter');
+      await waitUntilLoaded(page);
       await page.getByText(text).first().waitFor({ state: 'attached' });
-      expect([name, await page.evaluate(RUN_AXE), await page.evaluate(OVERFLOW)]).toEqual([name, [], 0]);
+      await expectFlawless(page);
     }
     await page.setViewportSize({ width: 1_440, height: 900 });
   });
@@ -107,7 +102,7 @@ async function readOpenedTask() {
     await table.getByRole('row', { name: 'Other intervals 0 0' }).waitFor();
     await page.keyboard.press('Escape');
     await table.waitFor({ state: 'detached' });
-    expect(new URL(page.url()).search).toBe('?range=6h');
+    await expectValue(page, 'location.search', '?range=6h');
   });
 
   test("set a queue's rate limit and a tenant's weight, and undo a change", async () => {
@@ -153,9 +148,11 @@ async function readOpenedTask() {
     await press('Roll back to revision 1');
     await press('Roll back');
     await page.getByText('Revision 4').waitFor();
-    expect(await it.ask('/fleets/images')).toMatchObject({
-      revisions: [{}, {}, { spec: { count: 3 } }, { spec: { count: 1, release: '1'.repeat(64) } }],
-    });
+    await eventuallyPasses(async () =>
+      expect(await it.ask('/fleets/images')).toMatchObject({
+        revisions: [{}, {}, { spec: { count: 3 } }, { spec: { count: 1, release: '1'.repeat(64) } }],
+      }),
+    );
   });
 
   test('submit a task once, after reporting invalid input', async () => {
@@ -172,9 +169,7 @@ async function readOpenedTask() {
       "((form) => { form.requestSubmit(); form.requestSubmit(); })(document.querySelector('main form'))",
     );
     expect(await readOpenedTask()).toMatchObject({ spec: { timeoutMs: 90_000 }, status: { result: { first: true } } });
-    const countSubmitted = async () => (await it.ask<TaskPage>('/tasks?tag.via=form')).tasks.length;
-    await eventually(async () => (await countSubmitted()) > 0, { what: 'the task is indexed' });
-    expect(await countSubmitted()).toBe(1);
+    expect((await cluster.reeve.list({ tags: { via: 'form' } })).tasks).toHaveLength(1);
   });
 
   test('submit a workflow with its input', async () => {

@@ -10,7 +10,7 @@ import type { TaskChildren } from '@reeve/console/run-answers';
 import type { Statistics } from '@reeve/console/statistics-answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
-import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { addFleet } from './fleet-fixture.ts';
 import { apiDocument, checkedOperations } from './openapi-check.ts';
@@ -210,11 +210,13 @@ describe('fleets', () => {
       expect(await call('POST /fleets/images/rollback', { to: 1, comment: 'bad' }, { via })).toMatchObject({
         revision: 4,
       });
-    const { revisions } = await call<FleetReport>('GET /fleets/images');
-    expect(revisions.slice(2)).toMatchObject([
-      { spec: { scale: { max: 3 } } },
-      { comment: 'bad', spec: revisions[0]?.spec ?? {} },
-    ]);
+    await eventuallyPasses(async () => {
+      const { revisions } = await call<FleetReport>('GET /fleets/images');
+      expect(revisions.slice(2)).toMatchObject([
+        { spec: { scale: { max: 3 } } },
+        { comment: 'bad', spec: revisions[0]?.spec ?? {} },
+      ]);
+    });
     await eventually(async () => (await send('GET /audit')).body.includes('"fleet":"images","to":1'), {
       what: 'the rollback is audited',
     });
@@ -252,8 +254,9 @@ test('statistics and the queue list cover finished tasks, within the queues of a
   });
   const options = { headers: { authorization: `Bearer ${key}` } };
   const read = () => call<Statistics>('GET /statistics?range=15m&by=queue', undefined, options);
-  await eventually(async () => (await read()).total.cancelled === 1, { what: 'the task is counted' });
-  expect((await read()).groups).toEqual([{ queue: 'unserved', submitted: 1, succeeded: 0, failed: 0, cancelled: 1 }]);
+  await eventuallyPasses(async () =>
+    expect((await read()).groups).toEqual([{ queue: 'unserved', submitted: 1, succeeded: 0, failed: 0, cancelled: 1 }]),
+  );
   const isListed = async () => (await send('GET /queues', undefined, options)).body.includes('"unserved","waiting":0');
   await eventually(isListed, { what: 'the empty queue is listed' });
   expect((await send('GET /statistics?range=5')).status).toBe(400);
@@ -270,8 +273,13 @@ describe('views of tasks', () => {
     const delayed = await call('POST /tasks', { handler: 'echo', tags, delayMs: 600_000 });
     await call('POST /tasks', { handler: 'fail', tags, retries: 1, backoffMs: 600_000, backoffMaxMs: 600_000 });
     const read = () => call<TaskChildren['counts']>('GET /tasks/counts?tag.case=phases');
-    await eventually(async () => (await read()).phases.retrying === 1, { what: 'the first attempt has failed' });
-    expect(await read()).toMatchObject({ tasks: 2, states: { waiting: 2 }, phases: { ready: 0, delayed: 1 } });
+    await eventuallyPasses(async () =>
+      expect(await read()).toMatchObject({
+        tasks: 2,
+        states: { waiting: 2 },
+        phases: { ready: 0, delayed: 1, retrying: 1 },
+      }),
+    );
     expect(await call('GET /tasks?tag.case=phases&phase=delayed')).toMatchObject({ tasks: [delayed] });
     const change = { do: 'cancel', filter: { 'tag.case': 'phases', phase: 'delayed' }, dryRun: true };
     expect(await call('POST /tasks/change', change)).toMatchObject({ tasks: 1 });

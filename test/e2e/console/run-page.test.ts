@@ -1,16 +1,14 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { durableHandler, handler } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
+import { expectCount, expectFlawless, expectTexts, expectValue } from '../page-assertions.ts';
 
 jest.setTimeout(120_000);
 
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const HOSTILE = '<img src=x onerror="document.title=1">';
 const ROWS = 150;
 const FIRST_PAGE_BYTES_MAX = 120_000;
@@ -43,17 +41,6 @@ let browserErrors: string[] = [];
 const open = (path: string, options: BrowserContextOptions = {}) =>
   openPage(browser, it.link.replace('/#', `${path}#`), { ...options, onError: (text) => browserErrors.push(text) });
 
-/** Checks accessibility, overflow and that no task text became HTML. Injecting axe requires `bypassCSP`. */
-async function expectFlawless(page: Page): Promise<void> {
-  await page.evaluate(axe);
-  const flaws = await page.evaluate(`axe.run().then(({ violations }) => ({
-    violations: violations.map(({ id, nodes }) => [id, ...nodes.map(({ html }) => html)]),
-    overflow: document.documentElement.scrollWidth - document.documentElement.clientWidth,
-    images: document.querySelectorAll('main img').length,
-  }))`);
-  expect(flaws).toEqual({ violations: [], overflow: 0, images: 0 });
-}
-
 (browserPath === undefined ? describe.skip : describe)('run page and task list', () => {
   beforeAll(async () => {
     cluster = await startReeve({ handlers, onError: () => {} });
@@ -72,7 +59,6 @@ async function expectFlawless(page: Page): Promise<void> {
     const long = Array.from({ length: 30 }, (_, at) => `item ${at}`);
     const { taskId } = await cluster.reeve.submit('importRows', { long });
     const page = await open(`/tasks/${taskId}`, {
-      bypassCSP: true,
       permissions: ['clipboard-read', 'clipboard-write'],
     });
     const succeeded = page.getByRole('button', { name: `${ROWS - 1} succeeded` });
@@ -83,33 +69,32 @@ async function expectFlawless(page: Page): Promise<void> {
       .first()
       .getByText(`row: ${ROWS - 1}`)
       .waitFor();
-    expect(await children.count()).toBe(20);
+    await expectCount(children, 20);
     await children.first().getByRole('button').click();
     await page.getByRole('rowheader', { name: /^Attempt 1.*onerror/ }).waitFor();
 
     // A long array starts collapsed, but the copy is complete.
-    expect(await page.getByText('"item 29"').count()).toBe(0);
+    await expectCount(page.getByText('"item 29"'), 0);
     await page.getByRole('button', { name: 'Copy payload' }).click();
-    expect(JSON.parse(await page.evaluate<string>('navigator.clipboard.readText()'))).toEqual({ long });
+    await expectValue(page, 'navigator.clipboard.readText().then(JSON.parse)', { long });
     await page.getByText('30 items').click();
     await page.getByText('"item 29"').waitFor();
 
     await page.getByLabel('Search the log').fill('<IMG');
     await page.getByText('1 matching line.').waitFor();
-    expect(await page.locator('.log mark').allTextContents()).toEqual(['<img']);
+    await expectTexts(page.locator('.log mark'), ['<img']);
     await expectFlawless(page);
 
     await succeeded.click();
     await page.getByText(`Showing 20 of ${ROWS - 1}`).waitFor();
     await page.getByRole('button', { name: 'Show more' }).click();
     await page.getByText(`Showing 120 of ${ROWS - 1}`).waitFor();
-    expect(await children.filter({ hasText: 'failed' }).count()).toBe(0);
+    await expectCount(children.filter({ hasText: 'failed' }), 0);
   });
 
   test('signal a sleeping task, retry it from the start, and cancel it with options', async () => {
     const task = await cluster.reeve.submit('refund', { order: 7 });
     const page = await open('/tasks?handler=refund', {
-      bypassCSP: true,
       viewport: { width: 360, height: 780 },
       colorScheme: 'dark',
     });
@@ -122,7 +107,7 @@ async function expectFlawless(page: Page): Promise<void> {
     await page.getByRole('link', { name: 'refund', exact: true }).click();
     const waiting = page.getByRole('heading', { name: /^Waiting for the signal "approve" or "reject" until/ });
     await waiting.waitFor();
-    expect(await page.getByRole('button', { name: 'Run now' }).count()).toBe(0);
+    await expectCount(page.getByRole('button', { name: 'Run now' }), 0);
     await page.getByRole('button', { name: 'Details of quote' }).click();
     await page.getByText('onerror').waitFor();
     await expectFlawless(page);
@@ -152,12 +137,11 @@ async function expectFlawless(page: Page): Promise<void> {
   test('offer only the bulk actions that apply, and only for a filter or a selection', async () => {
     await cluster.reeve.submit('row', { row: 0 }, { delay: '1h' });
     const page = await open('/tasks');
-    const actions = () => page.locator('.list-tools .row-actions button').allTextContents();
+    const actions = page.locator('.list-tools .row-actions button');
     await page.locator('tr[data-task]').first().waitFor();
-    expect(await actions()).toEqual([]);
+    await expectTexts(actions, []);
     await page.getByRole('link', { name: 'Delayed 1' }).click();
-    await page.getByRole('button', { name: 'Move all…' }).waitFor();
-    expect(await actions()).toEqual(['Cancel all…', 'Move all…']);
+    await expectTexts(actions, ['Cancel all…', 'Move all…']);
     await page.getByRole('button', { name: 'Cancel all…' }).click();
     await page.getByRole('heading', { name: 'Cancel 1 task?' }).waitFor();
     await page.getByText('reeve tasks cancel --phase delayed').waitFor();

@@ -1,15 +1,13 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd } from '@reeve/testkit';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
+import { expectCount, expectFlawlessInAllViews, expectValue } from '../page-assertions.ts';
 
 jest.setTimeout(120_000);
 
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 let isBroken = true;
 const handlers = {
   list: () => ['a.png', 'b.png', 'c.png'],
@@ -53,26 +51,13 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     browserErrors = [];
   });
 
-  const views = [360, 1_440].flatMap((width) => (['light', 'dark'] as const).map((theme) => [width, theme] as const));
-
-  test.each(views)('pass accessibility checks at %i px in the %s theme', async (width, colorScheme) => {
-    // Injecting axe requires `bypassCSP`.
-    const page = await open('/workflows', { viewport: { width, height: 800 }, colorScheme, bypassCSP: true });
-    for (const path of ['/workflows', `/tasks/${taskId}`]) {
-      await page.goto(new URL(path, it.link).href);
-      await page.waitForSelector(path === '/workflows' ? 'main table' : '.graph .node');
-      await page.evaluate(axe);
-      const findings = await page.evaluate(async () => {
-        const { violations } = await (globalThis as unknown as { axe: Axe }).axe.run();
-        return violations.map(({ id, nodes }) => [id, ...nodes.map(({ html }) => html)]);
-      });
-      const overhang = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
-      expect({ path, findings, overhang: await page.evaluate<number>(overhang) }).toEqual({
-        path,
-        findings: [],
-        overhang: 0,
-      });
-    }
+  test('pass accessibility checks on a desktop and a phone, in both themes', async () => {
+    const page = await open('/workflows');
+    await page.waitForSelector('main table');
+    await expectFlawlessInAllViews(page);
+    await page.goto(new URL(`/tasks/${taskId}`, it.link).href);
+    await page.waitForSelector('.graph .node');
+    await expectFlawlessInAllViews(page);
     await page.context().close();
   });
 
@@ -92,10 +77,10 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await row('shrink').getByText('3 tasks').waitFor();
     const node = (name: string) => page.locator('.graph .node').filter({ has: page.getByText(name, { exact: true }) });
     await node('tell').getByText('skipped').waitFor();
-    expect(await page.locator('.graph .edge').count()).toBe(4);
+    await expectCount(page.locator('.graph .edge'), 4);
     isBroken = false;
     await press('r');
-    expect(await page.evaluate<string>('document.activeElement?.textContent')).toBe('Retry');
+    await expectValue(page, 'document.activeElement?.textContent', 'Retry');
     await press('Enter');
     await page.locator('.page-header').getByText('succeeded').waitFor();
     await node('tell').getByText('succeeded').waitFor();
@@ -113,14 +98,8 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await press('e');
     await page.getByRole('rowheader').getByText('"b.png"').waitFor();
     await page.getByRole('link', { name: 'View in task list' }).press('Enter');
-    await page.locator('tr[data-handler=shrink]').nth(2).waitFor();
-    expect(await page.locator('tr[data-task]').count()).toBe(3);
+    await expectCount(page.locator('tr[data-handler=shrink]'), 3);
+    await expectCount(page.locator('tr[data-task]'), 3);
     await page.context().close();
   });
 });
-
-interface Axe {
-  run(): Promise<{
-    readonly violations: readonly { readonly id: string; readonly nodes: readonly { readonly html: string }[] }[];
-  }>;
-}

@@ -4,7 +4,7 @@ import { startReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { TaskChangesStore } from '@reeve/task-store';
-import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { Member, reeve } from '../fleet.ts';
 
@@ -30,10 +30,15 @@ function startHistory(): Promise<TestProcess> {
   return startProcess(argv, { ready: /History started/, readyDeadlineMs: 60_000 });
 }
 
+function waitUntilArchived(taskIds: readonly TaskId[]): Promise<unknown> {
+  const areArchived = async () => (await getSession(sdk).history.get(taskIds)).size === taskIds.length;
+  return eventually(areArchived, { what: 'the tasks are archived' });
+}
+
 /** Waits until the tasks are archived, and then deletes them from the tree as retention does. */
 async function expire(taskIds: readonly TaskId[]): Promise<void> {
-  const { connection, layout, history: client } = getSession(sdk);
-  await eventually(async () => (await client.get(taskIds)).size === taskIds.length, { what: 'they are archived' });
+  const { connection, layout } = getSession(sdk);
+  await waitUntilArchived(taskIds);
   await connection.run((session) => new TaskChangesStore(session, layout).remove(taskIds));
 }
 
@@ -66,6 +71,8 @@ beforeAll(async () => {
   await expire((await listAll({})).filter((taskId) => taskId !== ids.live));
   await worker.stop();
   web = await startConsole(address);
+  await waitUntilArchived([ids.live]);
+  await eventually(async () => (await web.ask('/tasks/groups')).reading === undefined, { what: 'the index is loaded' });
 }, 120_000);
 
 describe('archived tasks', () => {
@@ -141,9 +148,11 @@ describe('archived tasks', () => {
     };
     expect(await sdk.list()).toMatchObject(partial);
     expect(await web.ask('/tasks')).toMatchObject(partial);
-    expect(await web.ask('/overview')).toMatchObject({
-      problems: expect.arrayContaining([expect.objectContaining(unavailable)]),
-    });
+    await eventuallyPasses(async () =>
+      expect(await web.ask('/overview')).toMatchObject({
+        problems: expect.arrayContaining([expect.objectContaining(unavailable)]),
+      }),
+    );
   });
 });
 

@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { AuditLog } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { type DurableTaskHandle, durableHandler } from '@reeve/sdk';
-import { atTestEnd, eventually, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
 
@@ -62,6 +62,12 @@ async function readAudit({ taskId }: DurableTaskHandle): Promise<AuditLog['entri
   return (await api.ask<AuditLog>('/audit')).entries.filter(({ about }) => about.id === taskId);
 }
 
+/** The journal of the earlier run may still show a pending step, so this first waits for the new run. */
+async function untilWaitingAgain(task: DurableTaskHandle, order: string): Promise<void> {
+  await eventuallyPasses(() => expect(executed.filter((step) => step === `quote ${order}`)).toHaveLength(2));
+  await untilWaiting(task);
+}
+
 async function submitRefund(order: string): Promise<DurableTaskHandle> {
   const task = await cluster.reeve.submit(refund, order);
   await untilWaiting(task);
@@ -89,7 +95,7 @@ describe('the CLI', () => {
     ]);
 
     await cli('tasks', 'retry', taskId, '--fresh');
-    await untilWaiting(task);
+    await untilWaitingAgain(task, 'a');
     await cli('tasks', 'cancel', taskId, '--force', '--cascade', '--wait-timeout', '60s');
     expect(executed.filter((step) => step.endsWith(' a'))).toEqual(['quote a', 'release a', 'quote a']);
   });
@@ -105,9 +111,11 @@ describe('the CLI', () => {
     const task = cluster.reeve.task((await cli('workflows', 'submit', file)).trim());
     const isSuspended = async () => (await task.describe()).reason?.code === 'awaiting_signal';
     await eventually(isSuspended, { what: 'the workflow is suspended', deadlineMs: 60_000 });
-    expect(await api.ask(`/workflows/${task.taskId}`)).toMatchObject({
-      steps: [{ state: 'waiting', signals: ['approve', 'reject'] }, { state: 'open' }, { state: 'open' }],
-    });
+    await eventuallyPasses(async () =>
+      expect(await api.ask(`/workflows/${task.taskId}`)).toMatchObject({
+        steps: [{ state: 'waiting', signals: ['approve', 'reject'] }, { state: 'open' }, { state: 'open' }],
+      }),
+    );
     await task.sendSignal('reject', 7, { by: 'ada' });
     expect(await cli('token', 'audit')).toMatch(
       /ada \(unverified\) +task\.sendSignal\(\) +\{"id":".*","name":"reject"/,
@@ -151,7 +159,7 @@ describe('the HTTP API', () => {
     await api.ask(`${path}/cancel`, { force: true });
     await task.finished();
     await api.ask(`${path}/retry`, { fresh: true });
-    await untilWaiting(task);
+    await untilWaitingAgain(task, 'c');
     await api.ask(`${path}/cancel`, {});
     expect(await task.finished()).toMatchObject({ outcome: 'cancelled' });
     expect(executed.filter((step) => step.endsWith(' c'))).toEqual(['quote c', 'quote c', 'release c']);

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { AuditLog, HandlerSummary } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
-import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, TestProcess } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
@@ -65,7 +65,7 @@ describe('a paused handler', () => {
   test('can be paused over HTTP with the right permission, and the change is recorded', async () => {
     const paused = { since: expect.any(Number), by: 'the console', reason: 'disk full' };
     expect(await change(ODD, { paused: { reason: 'disk full' } })).toEqual({ handler: ODD, paused });
-    expect(await pausedOf(ODD)).toEqual(paused);
+    await eventuallyPasses(async () => expect(await pausedOf(ODD)).toEqual(paused));
     expect(await change(ODD, { paused: false })).toEqual({ handler: ODD });
     expect(await it.ask(`/tasks/${await submit(ODD)}?waitMs=20000`)).toMatchObject({ state: 'succeeded' });
     for (const wrong of [{}, { paused: true }, { paused: {}, limit: 1 }])
@@ -106,6 +106,7 @@ describe('a paused handler', () => {
     expect(await pausedOf('fail')).toMatchObject({ reason: 'it only fails' });
     await page.getByRole('button', { name: 'Resume handler fail' }).press('Enter');
     await page.getByRole('button', { name: 'Pause handler fail' }).waitFor();
+    await page.getByText('Handler fail resumed.').waitFor();
     await page.getByRole('button', { name: 'Undo' }).press('Enter');
     await page.getByRole('button', { name: 'Resume handler fail' }).waitFor();
     expect(await pausedOf('fail')).toMatchObject({ reason: 'it only fails' });

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import type { AuditLog, Overview } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
-import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, TestProcess } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
@@ -32,14 +32,23 @@ async function submit(handler: string): Promise<string> {
   return (await it.ask<{ taskId: string }>('/tasks', { handler, payload: [1, 2] })).taskId;
 }
 
+/** Returns a task that waits for this reason. The primary may start others before it sees a changed setting. */
+function submitBlocked(reason: RegExp): Promise<string> {
+  const submitAndCheck = async () => {
+    const taskId = await submit('add');
+    return reason.test(JSON.stringify(await it.ask(`/tasks/${taskId}?waitMs=1000`))) ? taskId : undefined;
+  };
+  return eventually(submitAndCheck, { what: `a task waits with ${reason}` });
+}
+
 describe('a paused queue', () => {
   test('assigns no tasks, shows who paused it and why, and lets running tasks finish', async () => {
     const running = await submit('wait');
     await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'the task starts' });
     await run('queues', 'pause', 'default', '--reason', 'disk full');
     expect(await run('queues', 'list')).toMatch(/default +0 +1 .*by .+@.+: disk full/);
-    const waiting = await submit('add');
-    const { reason } = await it.ask<{ reason: object }>(`/tasks/${waiting}?waitMs=2000`);
+    const waiting = await submitBlocked(/queue_paused/);
+    const { reason } = await it.ask<{ reason: object }>(`/tasks/${waiting}`);
     expect(reason).toMatchObject({
       code: 'queue_paused',
       message: expect.stringMatching(/^queue default is paused by .+@.+ since .+Z: disk full$/),
@@ -69,7 +78,7 @@ describe('a paused queue', () => {
     await eventually(async () => (await late()).length > 0, { what: 'the queue latency exceeds its threshold' });
     expect(await late()).toMatchObject([{ message: expect.stringMatching(/^Queue default .* more than 1s, /) }]);
     expect(await it.ask('/queues/default', { lateMs: 60_000 }, 'PATCH')).toMatchObject({ lateMs: 60_000, limit: 0 });
-    expect(await late()).toEqual([]);
+    await eventuallyPasses(async () => expect(await late()).toEqual([]));
     await run('queues', 'set', 'default', '--limit', 'none', '--late', 'none');
     expect(await it.ask(`/tasks/${held}?waitMs=20000`)).toMatchObject({ state: 'succeeded' });
     expect(await it.ask('/queues/default', { lateMs: false }, 'PATCH')).toEqual({ queue: 'default' });
@@ -80,10 +89,7 @@ describe('a paused queue', () => {
     expect(await change({ limit: 0 })).toEqual({ queue: 'default', limit: 0 });
     const long = 'q'.repeat(128);
     expect(await it.ask(`/queues/${long}`, { limit: false }, 'PATCH')).toEqual({ queue: long });
-    const held = await submit('add');
-    await eventually(async () => /limit is 0/.test(JSON.stringify(await it.ask(`/tasks/${held}`))), {
-      what: 'the task is blocked by the limit',
-    });
+    const held = await submitBlocked(/limit is 0/);
     expect(await run('config', 'get', 'queues/default/limit')).toBe('0\n');
     expect(await change({ limit: false })).toEqual({ queue: 'default' });
     expect(await it.ask(`/tasks/${held}?waitMs=20000`)).toMatchObject({ state: 'succeeded' });
@@ -114,7 +120,9 @@ describe('a paused queue', () => {
     await keyboard.press('Enter');
     await page.getByText(/^Paused by test-\S+ since .*: a bad release$/).waitFor();
     const paused = async () => (await it.ask<Overview>('/overview')).queues.filter((queue) => queue.paused);
-    expect(await paused()).toMatchObject([{ queue: 'images', paused: { by: expect.stringMatching(/^test-/) } }]);
+    await eventuallyPasses(async () =>
+      expect(await paused()).toMatchObject([{ queue: 'images', paused: { by: expect.stringMatching(/^test-/) } }]),
+    );
     await page.getByRole('button', { name: 'Resume queue images' }).press('Enter');
     await page.getByRole('button', { name: 'Pause queue images' }).waitFor();
     await eventually(async () => (await paused()).length === 0, { what: 'the queue is resumed' });

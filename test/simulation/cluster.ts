@@ -33,7 +33,7 @@ export interface Node {
   readonly name: string;
   process: SimProcess;
   /** Set once it has started. `drain` waits for running tasks; `stop` aborts them. */
-  shutdown?: { drain(): Promise<void>; stop(): Promise<void> } | undefined;
+  shutdown?: { drain(): Promise<void>; stop(): Promise<void>; readonly workerId?: string } | undefined;
   client?: Client;
 }
 
@@ -42,6 +42,8 @@ export class Cluster {
   readonly world: World;
   readonly nodes = new Map<string, Node>();
   readonly handlers: Handlers;
+  /** The workers that have completed a graceful stop: the node's name by worker id. */
+  readonly stoppedWorkers = new Map<string, string>();
   readonly #setup: Setup;
   readonly #recorder: Recorder;
   readonly #servers: string;

@@ -17,7 +17,12 @@ const DOWN_MS = [10, 300, 1_500];
 function shutDown({ cluster, node }: Target, how: 'drain' | 'stop', downMs: number): void {
   const { shutdown, process } = node;
   node.shutdown = undefined;
-  if (shutdown !== undefined) process.after(0, () => shutdown[how]().then(() => cluster.restart(node, downMs)));
+  if (shutdown === undefined) return;
+  process.after(0, async () => {
+    await shutdown[how]();
+    if (shutdown.workerId !== undefined) cluster.stoppedWorkers.set(shutdown.workerId, node.name);
+    cluster.restart(node, downMs);
+  });
 }
 
 function crashLeader({ world }: Cluster, downMs: number): void {

@@ -216,6 +216,21 @@ export const PROFILES = {
       },
       { everyMs: 200, weights: LINKS },
       { everyMs: 900, weights: { ...EXITS, 'kill-after': 2 }, on: /^(w|primary)/ },
+      // After the last fault, because a restart makes the primary look at the children again.
+      { everyMs: 150, fromMs: 4_000, untilMs: 4_300, weights: { 'durable-cancel-growing': 1 } },
+    ],
+  },
+  /** Workers stop gracefully while a slow primary still assigns them tasks, singly, in batches and ahead of their slots. */
+  stops: {
+    durationMs: 1_500,
+    streams: [
+      {
+        everyMs: 30,
+        weights: { plain: 6, flaky: 1, backlog: 0.5, burst: 0.5 },
+        choices: { delayMs: [0], slowMs: [0] },
+      },
+      { everyMs: 300, weights: { slow: 1 }, on: /^primary/, choices: { latencyMs: [5, 20] } },
+      { everyMs: 100, weights: { drain: 1, stop: 1 }, on: /^w/, choices: { downMs: [10] } },
     ],
   },
 } as const satisfies Record<string, Profile>;

@@ -32,6 +32,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'durable',
     rules: ['step-repeated'],
   },
+  'late-child-escapes': {
+    bug: 'a child that is submitted after the cancellation of its parent is not cancelled',
+    patches: [remove('this.check(parent);')],
+    profile: 'durable',
+    rules: ['progress'],
+  },
+  'stop-not-recorded': {
+    bug: 'a task that is assigned to a worker as it stops is reported as lost',
+    patches: [{ find: 'await this.#session?.leave();', replace: 'this.#session?.end();' }],
+    profile: 'stops',
+    rules: ['graceful-stop'],
+  },
   'signal-not-deleted': {
     bug: 'a signal is consumed twice',
     patches: [{ find: "[{ op: 'delete', path: winner.path }]", replace: '[]' }],

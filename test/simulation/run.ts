@@ -4,6 +4,7 @@ import { checkHistory } from './checkers/check-history.ts';
 import { checkFairness } from './checkers/fairness.ts';
 import { checkRates } from './checkers/rates.ts';
 import { checkSignalAudit } from './checkers/signal-audit.ts';
+import { checkStops } from './checkers/stops.ts';
 import { Cluster } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, LINK_FAULTS } from './faults.ts';
 import type { Violation } from './history.ts';
@@ -47,6 +48,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkRates(ledger.tasks, history)) recorder.report(violation);
   for (const violation of ledger.journals.check(ledger.tasks, history.steps)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
+  for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
   return { violations, fingerprint: recorder.fingerprint(), tasks: ledger.tasks.size, virtualMs: world.timeline.nowMs };
 }
 
@@ -102,6 +104,18 @@ class Run {
     if (ledger.unfinished.size > 0 || history.calls.some(({ end }) => end === undefined)) return;
     for (const step of this.#openSteps)
       recorder.report({ rule: 'call-hangs', message: `"${formatStep(step)}" has not ended` });
+  }
+
+  /** Returns the ids of the stopped workers whose connections the plan never disturbs. The others may really be lost. */
+  findCleanStops(steps: readonly Step[]): ReadonlySet<string> {
+    const isDisturbed = (name: string) =>
+      steps.some(
+        ({ action, target }) =>
+          isKeyOf(COORDINATOR_FAULTS, action) || (target === name && isKeyOf(LINK_FAULTS, action)),
+      );
+    return new Set(
+      [...this.#cluster.stoppedWorkers].flatMap(([workerId, name]) => (isDisturbed(name) ? [] : [workerId])),
+    );
   }
 
   #begin(step: Step): void {

@@ -2,6 +2,7 @@ import { sleep } from '@reeve/base/timers';
 import type { TaskHandle } from '@reeve/sdk';
 // Through '@reeve/sdk', esbuild would initialize this module only when a worker loads it lazily.
 import { type DurableContext, durableHandler } from '@reeve/sdk/handlers';
+import type { Task } from '../checkers/task.ts';
 import type { DurablePayload, StepEvent } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
@@ -35,7 +36,7 @@ class DurableRun {
     try {
       return await this.#work(payload);
     } catch (error) {
-      if (this.#context.signal.aborted) await this.#step('clean-up', () => sleep(20));
+      if (this.#context.signal.aborted) await this.#step('clean-up', (signal) => this.#cleanUp(signal));
       throw error;
     }
   }
@@ -66,11 +67,20 @@ class DurableRun {
     return received;
   }
 
-  async #step(name: string, work: () => unknown): Promise<void> {
+  /** The end of a parent also cancels its children. Waiting for that first exposes a child that the request has missed. */
+  async #cleanUp(signal: AbortSignal): Promise<void> {
+    const { unfinished, transient } = this.#options.recorder.ledger;
+    const isMissed = ({ id, spec }: Task) =>
+      spec.parent === this.#context.taskId && !transient.has(`/reeve/cancels/${id.slice(-2)}/${id}`);
+    do await sleep(20, { signal });
+    while ([...unfinished].some(isMissed));
+  }
+
+  async #step(name: string, work: (signal: AbortSignal) => unknown): Promise<void> {
     const { fence, step } = this.#context;
-    const run = async () => {
+    const run = async ({ signal }: { readonly signal: AbortSignal }) => {
       this.#note({ kind: 'started', name });
-      await work();
+      await work(signal);
       return fence;
     };
     this.#note({ kind: 'returned', name, value: await step(name, run, { retries: 1, backoff: 10 }) });

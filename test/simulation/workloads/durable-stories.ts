@@ -74,6 +74,15 @@ export const DURABLE_STORIES = {
     },
   ),
 
+  /** Cancels a parent while it submits its children, so that some arrive after the primary has cancelled the others. */
+  'durable-cancel-growing': story({ waitMs: [2, 5, 9] }, async (client, { waitMs }) => {
+    const task = await submit(client, { width: 8, child: { signals: 1 } });
+    for (let pauseMs = 2; (await task.steps()).entries.length === 0; pauseMs *= 1.2) await sleep(pauseMs);
+    await sleep(waitMs);
+    await client.call('cancel', task);
+    await client.finished(task);
+  }),
+
   /** Fails at a step of its own or of its child, is retried, and is deleted. */
   'durable-retry': story({ inChild: FLAG, fresh: [0, 0, 1] }, async (client, { inChild, fresh }) => {
     const task = await submit(client, inChild === 1 ? { width: 1, child: { fragile: true } } : { fragile: true });

@@ -116,6 +116,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   journal_unavailable: 'Check the connection to the coordinator. With roles, start a master of this release once.',
   state_not_saved: CHECK_COORDINATOR,
   status_file_unwritten: "Check the disk and the directory's permissions. The agent treats the worker as not ready.",
+  stop_not_recorded: 'Check the connection to the coordinator. Tasks that the worker still had may show `worker_lost`.',
   synchronisation_failed: CHECK_DISK,
   task_assigned_twice: 'Report it as a bug, with the logs of all masters.',
   task_failed: 'See `reason` and `reeve tasks get ID`. `retryAt` means that the task will be retried.',

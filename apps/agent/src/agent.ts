@@ -7,7 +7,9 @@ import { type Client, type Coordination, connect, isFinal, type SessionKey } fro
 import { type Guest, Sessions } from '@reeve/discovery';
 import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec } from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
+import { recordWorkerStop } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
+import { Layout } from '@reeve/tasks';
 import { type AgentOptions, type AgentSettings, completeOptions } from './agent-options.ts';
 import { AgentServer } from './agent-server.ts';
 import { claimDirectory, recordSession } from './agent-state-file.ts';
@@ -22,6 +24,7 @@ import type { WorkerStatus } from './worker-status.ts';
 const POLL_MS = 250;
 /** On shutdown, the maximum wait for expiring the sessions of killed workers. */
 const CLEANUP_MS_MAX = 3_000;
+const RECORD_MS_MAX = 2_000;
 /** Never a valid host name. */
 const INVALID_HOST = ' ';
 const registerBackoff: Backoff = { baseMs: 500, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
@@ -83,7 +86,7 @@ class Agent implements RunningAgent, Guest {
       labels: settings.labels,
       devices: settings.devices,
       releaseDirectory: (spec) => this.#releaseDirectory(spec),
-      onDead: (status) => this.#cleanUpAfter(status),
+      onDead: (status, cause) => this.#cleanUpAfter(status, cause),
       logger,
     });
   }
@@ -273,9 +276,18 @@ class Agent implements RunningAgent, Guest {
     return found.flatMap((result) => ('data' in result ? [decodeRecord('agent', result.data).address] : []));
   }
 
-  #cleanUpAfter(status: WorkerStatus): void {
+  /** A worker that the agent had to kill could not record its own stop. If this fails, its tasks show `worker_lost`. */
+  async #recordStop(workerId: string): Promise<void> {
+    const client = this.#sessions?.client;
+    if (client === undefined) return;
+    const record = { layout: new Layout(this.#settings.root), workerId, stop: 'busy' } as const;
+    await recordWorkerStop(client, record, { timeoutMs: RECORD_MS_MAX }).catch(() => undefined);
+  }
+
+  #cleanUpAfter(status: WorkerStatus, cause: 'exited' | 'killed'): void {
     const { workerId } = status;
-    const cleanup = expireSession(status, this.#access)
+    const cleanup = (cause === 'killed' ? this.#recordStop(workerId) : Promise.resolve())
+      .then(() => expireSession(status, this.#access))
       .catch((error: unknown) => {
         this.#logger.warn(
           { event: 'worker_session_not_ended', workerId, reason: messageOf(error) },

@@ -52,8 +52,8 @@ export interface SupervisedWorkerOptions {
   readonly found?: WorkerState | undefined;
   /** Prepares a start. Rejects if the worker cannot be started now. */
   readonly prepare: (statusFile: string) => Promise<Launch>;
-  /** Called after the process has died, so that its session can be expired. */
-  readonly onDead: (status: WorkerStatus) => void;
+  /** Called after the process has died, so that its session can be expired. `killed`: it exceeded a stop limit. */
+  readonly onDead: (status: WorkerStatus, cause: 'exited' | 'killed') => void;
   readonly logger: Logger;
   /** A monotonic clock in milliseconds. */
   readonly now: () => number;
@@ -76,6 +76,7 @@ export class SupervisedWorker {
   #exits = 0;
   #exitsInRow = 0;
   #startAt = 0;
+  #isKilled = false;
   /** When to kill the worker regardless of its tasks. */
   #killAt = Number.POSITIVE_INFINITY;
   /** When to kill the worker unless it is running an at-most-once task. */
@@ -142,7 +143,10 @@ export class SupervisedWorker {
     if (this.#state === 'waiting' && this.#options.now() >= this.#startAt) void this.#start();
     if (this.#process !== undefined) this.#readStatus();
     const now = this.#options.now();
-    if (now >= this.#killAt || (now >= this.#drainDeadline && !waitsForOnce(this.#statusFile))) this.#signal('SIGKILL');
+    if (now >= this.#killAt || (now >= this.#drainDeadline && !waitsForOnce(this.#statusFile))) {
+      this.#isKilled = true;
+      this.#signal('SIGKILL');
+    }
     rotate(this.logFile);
   }
 
@@ -244,7 +248,7 @@ export class SupervisedWorker {
   #closeSession(): void {
     const status = readWorkerStatus(this.#statusFile);
     rmSync(this.#statusFile, { force: true });
-    if (status !== undefined) this.#options.onDead(status);
+    if (status !== undefined) this.#options.onDead(status, this.#isKilled ? 'killed' : 'exited');
   }
 
   #recordFailure(reason: string): void {

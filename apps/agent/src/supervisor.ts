@@ -33,7 +33,7 @@ export interface SupervisorOptions {
   readonly labels: Readonly<Record<string, string>>;
   /** Returns the directory of the fleet's release. */
   readonly releaseDirectory: (spec: FleetSpec) => Promise<string>;
-  readonly onDead: (status: WorkerStatus) => void;
+  readonly onDead: (status: WorkerStatus, cause: 'exited' | 'killed') => void;
   readonly logger: Logger;
 }
 

@@ -1,5 +1,13 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { BatchStore, existAll, initialise, PrimaryStore, readBatches, UniqueStore } from '@reeve/task-store';
+import {
+  BatchStore,
+  existAll,
+  initialise,
+  PrimaryStore,
+  readBatches,
+  recordWorkerStop,
+  UniqueStore,
+} from '@reeve/task-store';
 import { type Completion, encodePrimary, FIRST_ATTEMPT, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { newId, RestartableCoordinator, Stage, type StageWorker } from './stage.ts';
@@ -195,4 +203,14 @@ describe('unique tasks', () => {
     expect(await new BatchStore({ client, layout, store }).give(decisions, 0)).toBe('refused');
     expect((await existAll(client, markers)).filter(Boolean)).toHaveLength(TASKS - 1);
   });
+});
+
+test('a batch that reaches a worker as it stops counts as no attempt', async () => {
+  const { stage, worker } = await open();
+  const { taskIds } = await given({ stage, worker });
+  await recordWorkerStop(stage.client, { layout: stage.layout, workerId: worker.workerId, stop: 'idle' });
+  await worker.leave();
+  await stage.isGone(stage.layout.assignmentsOf(worker.workerId));
+  const retries = taskIds.map((taskId) => stage.layout.retry(taskId));
+  expect(await existAll(stage.client, retries)).not.toContain(true);
 });

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { type MasterOptions, runMaster } from '@reeve/master';
-import { TaskChangesStore, UniqueStore } from '@reeve/task-store';
+import { JournalStore, recordWorkerStop, TaskChangesStore, UniqueStore } from '@reeve/task-store';
 import { SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, freePort, startFaultProxy } from '@reeve/testkit';
 import { newId, RestartableCoordinator, record, Stage } from './stage.ts';
@@ -58,6 +58,28 @@ describe('primary', () => {
     expect(await fleet.stands(taskId, 'lost')).toMatchObject({
       status: { error: { code: 'worker_lost' }, attempts: 1, host: 'h7', release: '4f2a' },
     });
+  });
+
+  test.each([
+    ['idle', { attempt: 1, workersLost: 0 }, undefined],
+    ['busy', { attempt: 2, workersStopped: 1 }, 'worker_stopped'],
+  ] as const)('does not report a worker as lost that was stopped while %s', async (stop, assignment, code) => {
+    const fleet = await stage();
+    const master = await fleet.master('m');
+    const first = await fleet.worker('first', { announces: 'starts' });
+    const once = { repeat: 'once' } as const;
+    const [plain, begun, unbegun] = [await fleet.submit(), await fleet.submit(once), await fleet.submit(once)];
+    await first.has(plain, begun, unbegun);
+    await first.announceStart(begun);
+    await master.stop();
+    await recordWorkerStop(fleet.client, { layout: fleet.layout, workerId: 'first', stop });
+    await first.leave();
+    await fleet.master('successor');
+    const second = await fleet.worker('second');
+    await second.has(plain, unbegun);
+    expect(await second.assignment(plain)).toMatchObject(assignment);
+    expect((await fleet.store.describe(plain))?.retry?.lastError?.code).toBe(code);
+    expect(await fleet.stands(begun, 'lost')).toMatchObject({ status: { error: { code: 'worker_stopped' } } });
   });
 
   test('reassigns an at-most-once task that had not started', async () => {
@@ -330,4 +352,24 @@ describe('failover', () => {
       facts: { option: 'lookahead', value: 0 },
     });
   });
+});
+
+test("a task's journal counts towards the size limit of retention", async () => {
+  const fleet = await stage();
+  await fleet.master('m', { retainFinishedBytes: 25_000 });
+  const worker = await fleet.worker('w');
+  const finishWithStep = async () => {
+    const taskId = await fleet.submit({ submittedAt: 1 });
+    await worker.has(taskId);
+    const owner = { taskId, workerId: 'w', submittedAt: 1, run: 0, batch: () => undefined, isActive: () => true };
+    const journal = new JournalStore(fleet.client, fleet.layout, owner);
+    await journal.open();
+    await journal.record({ name: 'big', kind: 'step', state: 'succeeded', startedAt: 0, value: 'x'.repeat(20_000) });
+    await worker.end(taskId);
+    return taskId;
+  };
+  const [older, newer] = [await finishWithStep(), await finishWithStep()];
+  await fleet.isGone(fleet.layout.task(older));
+  await fleet.isGone(fleet.layout.stepsOf(older));
+  expect(await fleet.store.describe(newer)).toMatchObject({ state: 'succeeded' });
 });

@@ -89,6 +89,7 @@ test(
     expect(() => process.kill(pids[0] as number, 0)).toThrow('ESRCH');
     const statuses = await Promise.all(tasks.map((task) => task.finished()));
     expect(statuses.filter(({ outcome }) => outcome !== 'succeeded')).toEqual([]);
+    expect(statuses.flatMap(({ history = [] }) => history).filter(({ code }) => code !== 'worker_stopped')).toEqual([]);
     // A session that is not closed lasts 10 s.
     expect(performance.now() - stoppedAt).toBeLessThan(9_000);
   },
@@ -97,7 +98,7 @@ test(
 
 test.each<[string, string, object]>([
   ['are finished', '1h', { outcome: 'succeeded', attempts: 1 }],
-  ['are stopped at the configured limit', '3s', { outcome: 'lost' }],
+  ['are stopped at the configured limit', '3s', { outcome: 'lost', error: { code: 'worker_stopped' } }],
 ])(
   'at-most-once tasks %s when an agent stops its workers',
   async (_, limit, end) => {

@@ -58,6 +58,28 @@ describe('an HTTP worker', () => {
     });
   });
 
+  test.each(['its own', 'another'])('that unregisters at %s console is not reported as lost', async (where) => {
+    const queue = `leaving-${where.length}-${where[0]}`;
+    const { workerId, lease } = await first.ask<Registered>('/workers', { ...worker, slots: 2, queues: [queue] });
+    const tasks = [
+      await reeve.submit('double', 1, { queue }),
+      await reeve.submit('double', 2, { queue, repeat: 'once' }),
+    ];
+    let last = { lease, running: [] as readonly Pick<Held, 'taskId' | 'fence'>[] };
+    while (last.running.length < tasks.length) {
+      const answer = await first.ask<TurnAnswer>(`/workers/${workerId}/turn`, { ...last, free: 2, waitMs: 1_000 });
+      const started = answer.tasks.map(({ taskId, fence }) => ({ taskId, fence }));
+      last = { lease: answer.lease, running: [...last.running, ...started] };
+    }
+    const leave = () =>
+      (where === 'another' ? second : first).ask(`/workers/${workerId}`, { lease: last.lease }, 'DELETE');
+    expect([await leave(), await leave()]).toEqual([{ workerId }, { workerId }]);
+    for (const task of tasks) {
+      const attempt = await eventually(async () => (await task.describe()).attempts[0], { what: 'the attempt ends' });
+      expect(attempt.code).toBe('worker_stopped');
+    }
+  });
+
   test('may use any host name and send large reports', async () => {
     const asked = { ...worker, host: "Ada's Mac / 2", queues: ['wordy'] };
     const { workerId, lease } = await first.ask<Registered>('/workers', asked);

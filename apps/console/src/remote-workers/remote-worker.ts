@@ -157,7 +157,7 @@ export class RemoteWorker {
       await this.#store.announcedAt({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => undefined);
     }
     if (how === 'leaving') {
-      this.#session.end();
+      await this.#session.leave();
       await client.close();
     }
     this.#close();

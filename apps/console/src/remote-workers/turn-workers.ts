@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { AccessRules } from '@reeve/access';
-import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { codeOf, fallBackOn, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
-import { type Client, type ClientOptions, createClient, endSession, type SessionKey } from '@reeve/client';
+import { type Client, type ClientOptions, createClient, type SessionKey } from '@reeve/client';
 import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/execution';
+import { tryRecordStop } from '@reeve/execution/remote';
 import { translateError } from '@reeve/sdk/connecting';
 import { requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type WorkerRecord } from '@reeve/tasks';
@@ -108,8 +109,7 @@ export class TurnWorkers {
       const lease = verifyLease(await this.#leaseKey(), text, workerId);
       const connected = this.#workers.get(workerId);
       await connected?.released;
-      if (connected === undefined || connected.released !== undefined)
-        await endSession(this.#clientOptions(lease), lease.session);
+      if (connected === undefined || connected.released !== undefined) await this.#closeSession(lease);
       else await this.#release(connected, 'leaving');
     });
   }
@@ -117,6 +117,15 @@ export class TurnWorkers {
   /** Releases all sessions for other consoles. */
   async stop(): Promise<void> {
     await Promise.all([...this.#workers.values()].map((connected) => this.#release(connected, 'moving')));
+  }
+
+  /** Closes the session of a worker that this console is not serving. Succeeds if the session has already ended. */
+  async #closeSession({ workerId, leaseMs, session, tasks }: Lease): Promise<void> {
+    const { layout, logger } = this.#options;
+    const client = await this.#open(leaseMs, session).catch(fallBackOn('worker_gone', undefined));
+    if (client === undefined) return;
+    await tryRecordStop(client, { layout, workerId, stop: tasks.length === 0 ? 'idle' : 'busy', logger });
+    await client.close();
   }
 
   async #getOrResume(lease: Lease): Promise<Connected> {

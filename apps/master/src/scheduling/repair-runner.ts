@@ -7,11 +7,13 @@ import {
   type PrimaryStore,
   provesGone,
   type WaitingCompletion,
+  type WorkerStop,
 } from '@reeve/task-store';
 import {
   type Assignment,
   type Completion,
   completeLostAttempt,
+  completeStoppedAttempt,
   describeCanceller,
   type Outcome,
   type RecordError,
@@ -217,19 +219,29 @@ export class RepairRunner {
   async #move(repairs: readonly RepairOfKind<'move'>[]): Promise<void> {
     if (repairs.length === 0) return;
     const { store, clock } = this.#options;
-    const keys = repairs.map((repair) => ({ ...toKey(repair), place: repair.place }));
     const now = clock.now();
-    const found = await store.readAssignments(keys);
-    const unstarted = keys.filter((_, i) => neverStarted(found[i]));
+    const [assignments, stops] = await Promise.all([
+      store.readAssignments(repairs.map(toKey)),
+      store.readStops([...new Set(repairs.map(({ workerId }) => workerId))]),
+    ]);
+    const left = repairs.map(
+      (repair, i): LeftTask => ({
+        ...toKey(repair),
+        place: repair.place,
+        found: assignments[i],
+        stop: stops.get(repair.workerId),
+      }),
+    );
+    const unstarted = left.filter(neverStarted);
     if (unstarted.length > 0) await store.takeBack(unstarted);
-    const begun = keys.flatMap((key, i) => (neverStarted(found[i]) ? [] : [{ ...key, found: found[i] }]));
+    const begun = left.filter((task) => !neverStarted(task));
     const later = begun.filter((one) => one.found?.kind === 'found' && one.found.value.attempt > 1);
     const retries = await store.readRetries(later.map(({ taskId }) => taskId));
     const completions = begun.flatMap((one) => toCompletion(one, retries[later.indexOf(one)], now));
     const counted = this.#countedAs(repairs);
     const refusals = await store.end(completions);
     const written = completions.filter((_, i) => refusals[i] === undefined);
-    this.#report(written, unstarted);
+    this.#report(written, unstarted, stops);
     for (const { completion } of written)
       if (completion.kind === 'final') this.#count(completion.status.outcome, counted.get(completion.taskId));
     for (const [i, { completion, workerId }] of completions.entries()) {
@@ -242,7 +254,11 @@ export class RepairRunner {
     }
   }
 
-  #report(written: readonly OwnedCompletion[], unstarted: readonly AssignmentKey[]): void {
+  #report(
+    written: readonly OwnedCompletion[],
+    unstarted: readonly AssignmentKey[],
+    stops: ReadonlyMap<string, WorkerStop>,
+  ): void {
     const { logger, store } = this.#options;
     const byWorker = new Map<string, { requeued: number; lost: number }>();
     const count = (workerId: string, what: 'requeued' | 'lost') => {
@@ -256,7 +272,8 @@ export class RepairRunner {
     }
     for (const [workerId, { requeued, lost }] of byWorker) {
       const facts = { workerId, moved: requeued, lost, epoch: store.epoch };
-      logger.info({ event: 'worker_lost', ...facts }, 'worker lost; reassigning its tasks');
+      if (stops.has(workerId)) logger.info({ event: 'worker_left', ...facts }, 'worker stopped; reassigning its tasks');
+      else logger.info({ event: 'worker_lost', ...facts }, 'worker lost; reassigning its tasks');
     }
   }
 }
@@ -269,25 +286,32 @@ function toKey({ view, workerId }: { readonly view: TaskView; readonly workerId:
   return { taskId: view.taskId, workerId };
 }
 
-function neverStarted(found: RecordResult<Assignment> | undefined): boolean {
-  return found?.kind === 'found' && found.value.started === 'not_yet';
+/** A task that is still assigned to a departed worker, and where that worker ran. */
+interface LeftTask extends AssignmentKey, Pick<RepairOfKind<'move'>, 'place'> {
+  readonly found: RecordResult<Assignment> | undefined;
+  /** Undefined if the worker was lost. */
+  readonly stop: WorkerStop | undefined;
 }
 
-/** A task of a lost worker, and where that worker ran. */
-type LostTask = AssignmentKey & Pick<RepairOfKind<'move'>, 'place'>;
+/** For an at-most-once task, only its own assignment proves this. */
+function neverStarted({ found, stop }: LeftTask): boolean {
+  if (found?.kind !== 'found') return false;
+  return found.value.started === 'not_yet' || (stop === 'idle' && found.value.repeat === 'repeatable');
+}
 
 /** A task with an unreadable assignment is treated as at-most-once. */
 const unreadable: Assignment = { attempt: 1, workersLost: 0, repeat: 'once' };
 
 function toCompletion(
-  { taskId, workerId, place, found }: LostTask & { readonly found: RecordResult<Assignment> | undefined },
+  { taskId, workerId, place, found, stop }: LeftTask,
   retry: RetryRecord | undefined,
   now: number,
 ): OwnedCompletion[] {
   if (found === undefined || found.kind === 'missing') return [];
   const assignment = found.kind === 'found' ? found.value : unreadable;
   const earlier = { history: retry?.history, deferrals: retry?.deferrals, resumed: toResumed(retry) };
-  const completion: Completion = completeLostAttempt({ taskId, workerId, ...place, assignment, ...earlier }, now);
+  const complete = stop === undefined ? completeLostAttempt : completeStoppedAttempt;
+  const completion: Completion = complete({ taskId, workerId, ...place, assignment, ...earlier }, now);
   return [{ completion, workerId }];
 }
 

@@ -44,7 +44,8 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     workers: { worker: 'cd' },
     'workers/*': { worker: 'w' },
     assignments: { master: 'd', worker: 'c' },
-    'assignments/*': { master: 'cd', worker: 'd' },
+    // A worker records its graceful stop in its folder.
+    'assignments/*': { master: 'cd', worker: 'dw' },
     'assignments/*/*': { master: 'w', worker: 'w' },
     batches: { master: 'cd' },
     // When a new release adds one of these, its first master creates the buckets.

@@ -18,7 +18,7 @@ const EXPECTED: readonly (readonly [path: string, create: string, remove: string
   ['/masters', 'om', 'om', 'o', 'omwsv'],
   ['/workers', 'ow', 'ow', 'o', 'omwsv'],
   ['/assignments', 'ow', 'om', 'o', 'omwsv'],
-  ['/assignments/w1', 'om', 'omw', 'o', 'omwsv'],
+  ['/assignments/w1', 'om', 'omw', 'ow', 'omwsv'],
   ['/assignments/w1/t1', 'o', 'o', 'omw', 'omwsv'],
   ['/tasks/00', 'oms', 'om', 'o', 'omwsv'],
   ['/tasks/00/t1', 'o', 'o', 'o', 'omwsv'],

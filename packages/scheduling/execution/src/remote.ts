@@ -1,3 +1,4 @@
 /** Workers that pull their attempts over HTTP. */
 export * from './remote/remote-pool.ts';
 export * from './remote/remote-worker-store.ts';
+export { tryRecordStop } from './session/record-stop.ts';

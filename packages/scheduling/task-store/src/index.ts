@@ -23,4 +23,5 @@ export * from './task-store.ts';
 export * from './task-store-error.ts';
 export * from './throttle-store.ts';
 export * from './unique-store.ts';
+export { recordWorkerStop, type WorkerStop } from './worker-stops.ts';
 export * from './worker-store.ts';

@@ -35,6 +35,7 @@ import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { SignalStore } from './signal-store.ts';
 import type { SpecCache } from './spec-cache.ts';
 import { TaskStoreError } from './task-store-error.ts';
+import { readWorkerStops, type WorkerStop } from './worker-stops.ts';
 
 export interface TakeOverOptions {
   readonly layout: Layout;
@@ -137,6 +138,11 @@ export class PrimaryStore {
   async end(completions: readonly OwnedCompletion[], options?: RequestOptions): Promise<Refusals> {
     const batch = { layout: this.#layout, completions, prefix: this.#fence };
     return this.#fenced(() => writeCompletions(this.#client, batch, options));
+  }
+
+  /** Returns those of the departed workers that were stopped gracefully. */
+  readStops(workerIds: readonly string[]): Promise<ReadonlyMap<string, WorkerStop>> {
+    return readWorkerStops(this.#client, { layout: this.#layout, workerIds });
   }
 
   /** Deletes assignments that never started. Their tasks wait again, with no attempt counted. */

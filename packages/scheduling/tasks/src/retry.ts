@@ -172,6 +172,11 @@ function buildRequeue(
   return { kind: 'retry', taskId: ended.taskId, record, batch: ended.batch };
 }
 
+/** Builds the record that the primary writes for an attempt that a graceful stop has interrupted. */
+export function completeStoppedAttempt(attempt: Attempt, now: number): Completion {
+  return attempt.assignment.repeat === 'once' ? buildInterrupted(attempt, now) : buildReassignment(attempt, now);
+}
+
 /** Builds the record that the primary writes for an assignment whose worker is gone. */
 export function completeLostAttempt(attempt: Attempt, now: number): Completion {
   const { taskId, workerId, assignment } = attempt;

@@ -42,6 +42,7 @@ import { computeLease, type Lease } from './lease.ts';
 import { LiveSettings } from './live-settings.ts';
 import { logCompletion } from './log-completion.ts';
 import { ProgressWriter } from './progress-writer.ts';
+import { tryRecordStop } from './record-stop.ts';
 import { withHandlerDefaults } from './task-defaults.ts';
 import { workerRecord } from './worker-record.ts';
 
@@ -330,6 +331,16 @@ export class WorkerSession {
   /** Resolves when all results are written. */
   flushed(): Promise<void> {
     return this.#writer.flushed();
+  }
+
+  /** Like `end`, for a graceful stop: the primary does not report the remaining assignments as lost. Never rejects. */
+  async leave(): Promise<void> {
+    if (this.#phase === 'over') return;
+    const { client, settings, logger } = this.#options;
+    const isIdle = [...this.#assignments.values()].every(({ phase }) => phase === 'returning');
+    this.end();
+    const layout = new Layout(settings.root);
+    await tryRecordStop(client, { layout, workerId: this.workerId, stop: isIdle ? 'idle' : 'busy', logger });
   }
 
   /** Stops all writes. Remaining assignments are reassigned when the client closes its session. */

@@ -185,6 +185,7 @@ class Worker implements RunningWorker {
     try {
       await session.begin();
     } catch (error) {
+      if (this.#stopping.signal.aborted) await session.leave();
       session.end();
       this.#session = undefined;
       // The session may have received tasks before it failed.
@@ -222,7 +223,7 @@ class Worker implements RunningWorker {
     if (session !== undefined && once === 'finished') await session.drainOnce();
     await this.#pool.abortAll('draining');
     if (session !== undefined) await withTimeout(session.flushed(), FLUSH_MS_MAX);
-    session?.end();
+    await this.#session?.leave();
     await this.#children?.close();
     await this.#client?.close();
     await this.#pool.stop();

@@ -110,6 +110,8 @@ describe('quotas', () => {
       code: 'namespace_full',
       message: expect.stringMatching(/limit of 2 unfinished tasks\. An operator .*limit small --tasks/),
     });
+    const burst = await Promise.allSettled([small.submit('resize'), small.submit('resize')]);
+    expect(burst).toMatchObject(burst.map(() => ({ reason: { code: 'namespace_full' } })));
     await stage.client.delete(full);
     await small.submit('resize');
   });

@@ -25,6 +25,7 @@ export interface AttemptSpec {
   devices?: Devices | undefined;
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
+  readonly fairnessKey?: string | undefined;
   /** Number of retries that the policy allows if this attempt fails. Default: 0. */
   readonly retriesLeft?: number | undefined;
   /** Number of earlier attempts that were deferred. Default: 0. */

@@ -8,23 +8,13 @@ export interface CallLimits {
   readonly timeoutMs?: number | undefined;
 }
 
-/** A second abort signal, with its own error. */
-interface Stop {
-  readonly signal: AbortSignal;
-  readonly error: () => ReeveError;
-}
-
 /** Runs `start` with the abort and timeout behaviour of SDK calls. */
-export function withCallLimits<T>(
-  start: () => Promise<T>,
-  { signal, timeoutMs }: CallLimits = {},
-  stop?: Stop,
-): Promise<T> {
+export function withCallLimits<T>(start: () => Promise<T>, { signal, timeoutMs }: CallLimits = {}): Promise<T> {
+  if (signal === undefined && timeoutMs === undefined) return start();
   return new Promise<T>((resolve, reject) => {
     requireSignal(signal);
     if (timeoutMs !== undefined) requireMilliseconds(timeoutMs, 'timeoutMs');
     if (signal?.aborted === true) throw abortedError();
-    if (stop?.signal.aborted === true) throw stop.error();
     const release: (() => void)[] = [];
     const succeed = (value: T) => {
       for (const one of release.splice(0)) one();
@@ -35,7 +25,6 @@ export function withCallLimits<T>(
       reject(error);
     };
     if (signal !== undefined) release.push(onAbort(signal, () => fail(abortedError())));
-    if (stop !== undefined) release.push(onAbort(stop.signal, () => fail(stop.error())));
     if (timeoutMs !== undefined && timeoutMs !== Number.POSITIVE_INFINITY) release.push(rejectAfter(timeoutMs, fail));
     start().then(succeed, fail);
   });

@@ -1,3 +1,4 @@
+import { onAbort } from '@reeve/base/signals';
 import {
   type ChildAnswer,
   type ChildMark,
@@ -11,8 +12,8 @@ import {
   type SubmitChild,
   type TaskHandle,
 } from '@reeve/sdk/in-handler';
-import { submitTraced } from '@reeve/sdk/tracing';
-import { RECORD_BYTES_MAX, type TraceContext } from '@reeve/tasks/task';
+import { submitTraced, tracing } from '@reeve/sdk/tracing';
+import { RECORD_BYTES_MAX } from '@reeve/tasks/task';
 import { encodeValue } from '../attempt/attempt-result.ts';
 import { type CallLimits, withCallLimits } from './call-limits.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
@@ -32,11 +33,15 @@ interface Submission {
   readonly attached?: boolean;
 }
 
+type SubmitRequest = Extract<ChildRequest, { readonly do: 'submit' }>;
+
 type Ask = (call: number, request: ChildRequest) => void;
 
 interface PendingCall {
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: ReeveError) => void;
+  /** Whether it is rejected when the attempt is aborted. */
+  readonly isAbortable: boolean;
 }
 
 /** Implements `context.submit` by sending requests to the worker. */
@@ -51,6 +56,7 @@ export class ChildSubmitter implements ChildCalls {
   constructor(attempt: SubmittingAttempt, ask: Ask) {
     this.#attempt = attempt;
     this.#ask = ask;
+    onAbort(attempt.signal, () => this.#abortPending());
   }
 
   /** An arrow function, because handlers destructure their context. */
@@ -60,43 +66,51 @@ export class ChildSubmitter implements ChildCalls {
     options: ChildOptions = {},
   ): Promise<TaskHandle<never>> => new ChildTask(await this.place({ handler, payload, options }), this);
 
-  async place({ handler, payload = null, options: all, attached }: Submission): Promise<ChildPlacement> {
-    const { signal, childKey, ...given } = all;
+  /** @throws ReeveError `invalid_task`, synchronously or as a rejection */
+  place({ handler, payload = null, options, attached }: Submission): Promise<ChildPlacement> {
+    const { signal, childKey, ...given } = options;
     // Numbered before the first await, so that children are numbered in call order.
     const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
-    const name = typeof handler === 'string' ? handler : await checkedName(handler, payload);
-    const options = typeof handler === 'string' ? given : mergeDefaults(handler.defaults, given);
-    const copied = Object.keys(options).length === 0 ? {} : (copyAsJson(stringifyNonFinite(options)) as object);
-    const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
-    const ask = async (trace: TraceContext | undefined) => {
-      const request = {
-        do: 'submit',
-        task,
-        ...(mark && { mark }),
-        ...(trace && { trace }),
-        ...(attached !== undefined && { attached }),
-      } as const;
-      return [(await this.untilAborted(() => this.ask(request), { signal })) as ChildPlacement];
+    const send = (name: string, merged: object) => {
+      const copied = Object.keys(merged).length === 0 ? {} : (copyAsJson(stringifyNonFinite(merged)) as object);
+      const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
+      return this.#sendSubmit({ do: 'submit', task, mark, attached }, signal);
     };
-    const [placement] = await submitTraced({ queues: [options.queue] }, ask);
-    return placement as ChildPlacement;
+    if (typeof handler === 'string') return send(handler, given);
+    return checkedName(handler, payload).then((name) => send(name, mergeDefaults(handler.defaults, given)));
   }
 
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown> {
-    return withCallLimits(() => this.ask(request), limits);
+    return withCallLimits(() => this.#send(request, false), limits);
   }
 
-  untilAborted<T>(start: () => Promise<T>, limits?: CallLimits): Promise<T> {
-    return withCallLimits(start, limits, { signal: this.#attempt.signal, error: parentStoppedError });
+  callUntilAborted(request: ChildRequest): Promise<unknown> {
+    return this.#send(request, true);
   }
 
-  ask(request: ChildRequest): Promise<unknown> {
+  #sendSubmit(request: SubmitRequest, signal: AbortSignal | undefined): Promise<ChildPlacement> {
+    const send = (sent: SubmitRequest) =>
+      withCallLimits(() => this.callUntilAborted(sent), { signal }) as Promise<ChildPlacement>;
+    if (tracing() === undefined) return send(request);
+    const traced = submitTraced({ queues: [request.task.queue] }, async (trace) => [await send({ ...request, trace })]);
+    return traced.then(([placement]) => placement as ChildPlacement);
+  }
+
+  #send(request: ChildRequest, isAbortable: boolean): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      if (this.#attempt.ended) throw parentStoppedError();
+      if (this.#attempt.ended || (isAbortable && this.#attempt.signal.aborted)) throw parentStoppedError();
       this.#calls += 1;
-      this.#pending.set(this.#calls, { resolve, reject });
+      this.#pending.set(this.#calls, { resolve, reject, isAbortable });
       this.#ask(this.#calls, request);
     });
+  }
+
+  #abortPending(): void {
+    for (const [call, { reject, isAbortable }] of this.#pending) {
+      if (!isAbortable) continue;
+      this.#pending.delete(call);
+      reject(parentStoppedError());
+    }
   }
 
   onReply(call: number, answer: ChildAnswer): void {

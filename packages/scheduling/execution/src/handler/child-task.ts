@@ -10,15 +10,14 @@ import {
   waitForTask,
 } from '@reeve/sdk/in-handler';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import type { CallLimits } from './call-limits.ts';
+import { type CallLimits, withCallLimits } from './call-limits.ts';
 
 /** Sends requests about child tasks to the worker. */
 export interface ChildCalls {
-  call(request: ChildRequest, limits?: CallLimits): Promise<unknown>;
-  /** Also rejects when the parent attempt is aborted. */
-  untilAborted<T>(start: () => Promise<T>, limits?: CallLimits): Promise<T>;
   /** Rejects with the SDK's errors. */
-  ask(request: ChildRequest): Promise<unknown>;
+  call(request: ChildRequest, limits?: CallLimits): Promise<unknown>;
+  /** Like `call`, but also rejects when the parent attempt is aborted. */
+  callUntilAborted(request: ChildRequest): Promise<unknown>;
 }
 
 /** The handle of a task that a handler has submitted. */
@@ -42,14 +41,14 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   async finished(options?: CallLimits): Promise<TaskStatus> {
     const resume = waitForTask();
     try {
-      return (await this.#worker.untilAborted(() => this.#awaitFinish(), options)) as TaskStatus;
+      return (await withCallLimits(() => this.#awaitFinish(), options)) as TaskStatus;
     } finally {
       resume();
     }
   }
 
-  async result(options?: CallLimits): Promise<Result> {
-    return unwrapResult(this.taskId, await this.finished(options)) as Result;
+  result(options?: CallLimits): Promise<Result> {
+    return this.finished(options).then((status) => unwrapResult(this.taskId, status) as Result);
   }
 
   async cancel({ by, reason, force, cascade, ...options }: CancelOptions = {}): Promise<void> {
@@ -75,7 +74,7 @@ export class ChildTask<Result> implements TaskHandle<Result> {
     const forget = () => {
       this.#finishing = undefined;
     };
-    this.#finishing = this.#worker.ask({
+    this.#finishing = this.#worker.callUntilAborted({
       do: 'finished',
       taskId: this.taskId,
       how: this.joined ? 'joined' : 'submitted',

@@ -45,6 +45,7 @@ export class RunningAttempt implements MiddlewareContext {
   onFailure: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
   readonly #send: (message: HandlerMessage) => void;
   readonly #writeWorkerLog: (record: LogRecord) => void;
+  #tags: HandlerContext['tags'] | undefined;
   #logger: TaskLogger | undefined;
   #thrown: { readonly value: unknown } | undefined;
   readonly #startedMs = performance.now();
@@ -90,7 +91,9 @@ export class RunningAttempt implements MiddlewareContext {
   }
 
   get tags(): HandlerContext['tags'] {
-    return this.message.tags ?? {};
+    // A copy, because children inherit the original.
+    this.#tags ??= { ...this.message.tags };
+    return this.#tags;
   }
 
   get devices(): RunMessage['devices'] {

@@ -116,6 +116,7 @@ function toAttemptSpec(
     needs: spec.value.needs,
     trace,
     tags,
+    fairnessKey: spec.value.fairnessKey,
     retriesLeft: retriesLeft(assignment, retry),
     deferrals,
     redriven: runNumber(spec.version, spec.value),

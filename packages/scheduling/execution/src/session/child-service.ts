@@ -1,3 +1,4 @@
+import { onAbort } from '@reeve/base/signals';
 import type { ChildTasks, ChildTasksOptions } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { TaskId } from '@reeve/tasks';
@@ -19,9 +20,8 @@ export class ChildService {
 
   /** Never rejects. @param run the run from which the ids of children derive */
   answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
-    const wait = this.#waits.get(spec) ?? new AbortController();
-    this.#waits.set(spec, wait);
-    const parent = { taskId: spec.taskId, redriven: run };
+    const wait = this.#waits.get(spec) ?? this.#track(spec);
+    const parent = { taskId: spec.taskId, redriven: run, tags: spec.tags, fairnessKey: spec.fairnessKey };
     if (this.#loaded !== undefined) return this.#loaded.answer(parent, request, wait.signal);
     this.#loading += 1;
     return this.#open().then((tasks) => {
@@ -48,6 +48,14 @@ export class ChildService {
 
   async close(): Promise<void> {
     await (await this.#tasks)?.close();
+  }
+
+  #track(spec: AttemptSpec): AbortController {
+    const wait = new AbortController();
+    // Keeps the signal's event listener in place. Each of a series of waits would otherwise add and remove it.
+    onAbort(wait.signal, () => {});
+    this.#waits.set(spec, wait);
+    return wait;
   }
 
   /** Loaded lazily: most handlers submit no tasks, and workers must start fast. */

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { newTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ChildMark } from './child-request.ts';
 
@@ -15,7 +15,7 @@ export interface Parent {
  */
 export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
   const name = 'key' in mark ? `key ${mark.key}` : `nth ${mark.nth}`;
-  const digest = createHash('sha256').update(`${taskId} ${redriven} ${name}`).digest();
+  const digest = hash('sha256', `${taskId} ${redriven} ${name}`, 'buffer');
   return newTaskId(childTime(taskId), digest);
 }
 

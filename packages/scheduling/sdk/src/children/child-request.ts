@@ -12,9 +12,9 @@ export type ChildRequest =
   | {
       readonly do: 'submit';
       readonly task: HandlerRequest;
-      readonly mark?: ChildMark;
-      readonly trace?: TraceContext;
-      readonly attached?: boolean;
+      readonly mark?: ChildMark | undefined;
+      readonly trace?: TraceContext | undefined;
+      readonly attached?: boolean | undefined;
     }
   /** A workflow step, which may be a command. */
   | {

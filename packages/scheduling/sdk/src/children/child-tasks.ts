@@ -1,16 +1,19 @@
 import { messageOf, unreachable } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
 import type { Coordination } from '@reeve/client';
 import { Layout, type ScheduleTick, type Shard, type TaskId, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
+import type { Wait } from '../results/pending-waits.ts';
 import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
 import { Submitter } from '../submit/submitter.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
 import { selectHosts } from './broadcast-hosts.ts';
 import { childId, type Parent } from './child-id.ts';
 import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
+import type { InheritedOptions } from './parent-options.ts';
 
 export { childId } from './child-id.ts';
 
@@ -25,13 +28,20 @@ export interface ChildTasksOptions {
   readonly connect: string;
 }
 
+/** The attempt that makes a request. */
+export interface RequestingParent extends Parent, InheritedOptions {}
+
+type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;
+
+const ABORTED: ChildAnswer = { kind: 'failed', facts: { code: 'aborted' }, message: 'The operation was aborted.' };
+
 interface Submission {
   readonly task: TaskRequest;
-  readonly mark?: ChildMark;
-  readonly trace?: TraceContext;
+  readonly mark?: ChildMark | undefined;
+  readonly trace?: TraceContext | undefined;
   readonly schedule?: ScheduleTick;
   readonly shard?: Shard;
-  readonly attached?: boolean;
+  readonly attached?: boolean | undefined;
 }
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
@@ -53,12 +63,13 @@ export class ChildTasks {
   }
 
   /** Executes a handler's request. `signal` aborts waits. Never rejects. */
-  async answer(parent: Parent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
+  answer(parent: RequestingParent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
     try {
-      return { kind: 'done', value: await this.#do(parent, request, signal) };
+      if (request.do === 'submit' || request.do === 'submit_step') return this.#submit(parent, request);
+      if (request.do === 'finished' && request.how !== 'joined') return this.#wait(parent, request, signal);
+      return this.#do(parent, request, signal).then(toDone, toFailed);
     } catch (error) {
-      if (error instanceof ReeveError) return { kind: 'failed', facts: error.facts, message: messageFor(error) };
-      return { kind: 'failed', facts: { code: 'refused' }, message: messageOf(error) };
+      return Promise.resolve(toFailed(error));
     }
   }
 
@@ -67,11 +78,12 @@ export class ChildTasks {
     await this.#connection.close();
   }
 
-  #do(parent: Parent, request: ChildRequest, signal: AbortSignal): Promise<unknown> {
+  #do(
+    parent: Parent,
+    request: Exclude<ChildRequest, { readonly do: 'submit' | 'submit_step' }>,
+    signal: AbortSignal,
+  ): Promise<unknown> {
     switch (request.do) {
-      case 'submit':
-      case 'submit_step':
-        return this.#submit(parent, request);
       case 'list_hosts':
         return this.#listHosts(request.task);
       case 'finished':
@@ -114,21 +126,56 @@ export class ChildTasks {
     return new SubmittedTask(taskId, this.#handles);
   }
 
-  async #submit(parent: Parent, { task, mark, trace, schedule, attached, shard }: Submission): Promise<ChildPlacement> {
+  #submit(
+    parent: RequestingParent,
+    { task, mark, trace, schedule, attached, shard }: Submission,
+  ): Promise<ChildAnswer> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
-    try {
-      return await this.#submitter.submitChild(task, {
-        parent: parent.taskId,
-        child,
-        trace,
-        schedule,
-        attached,
-        shard,
-      });
-    } catch (error) {
-      throw mark !== undefined && isTaken(error) ? outOfOrder(error) : error;
-    }
+    const plan = { parent: parent.taskId, inherited: parent, child, trace, schedule, attached, shard };
+    return this.#submitter.submitChild(task, plan).then(toPlaced, mark === undefined ? toFailed : toFailedChild);
   }
+
+  /** Like `SubmittedTask.finished`, with less memory per wait: a parent may wait for many thousands of children. */
+  #wait(parent: Parent, { taskId, how }: WaitRequest, signal: AbortSignal): Promise<ChildAnswer> {
+    if (signal.aborted) return Promise.resolve(ABORTED);
+    const { finalStatuses } = this.#handles;
+    return new Promise((resolve) => {
+      const settle = (answer: ChildAnswer) => {
+        unsubscribe();
+        resolve(answer);
+      };
+      const wait: Wait = {
+        taskId,
+        origin: how,
+        waiter: parent.taskId,
+        resolve: (status) => settle(toDone(status)),
+        reject: (error) => settle(toFailed(error)),
+      };
+      const unsubscribe = onAbort(signal, () => {
+        finalStatuses.remove(wait);
+        resolve(ABORTED);
+      });
+      finalStatuses.add(wait);
+    });
+  }
+}
+
+function toDone(value: unknown): ChildAnswer {
+  return { kind: 'done', value };
+}
+
+function toPlaced([placement]: readonly ChildPlacement[]): ChildAnswer {
+  return toDone(placement);
+}
+
+function toFailed(error: unknown): ChildAnswer {
+  if (error instanceof ReeveError) return { kind: 'failed', facts: error.facts, message: messageFor(error) };
+  return { kind: 'failed', facts: { code: 'refused' }, message: messageOf(error) };
+}
+
+/** For a child whose id derives from its key or position. */
+function toFailedChild(error: unknown): ChildAnswer {
+  return toFailed(isTaken(error) ? outOfOrder(error) : error);
 }
 
 /** Makes clear that it is the worker, not the submitter, that lacks a role. */

@@ -16,7 +16,7 @@ export interface CallOptions {
 /** The last failure of an operation, for its timeout message. */
 export interface Obstacle {
   readonly what: string;
-  readonly cause: unknown;
+  readonly cause?: unknown;
 }
 
 /** The minimum request timeout. Detecting the deadline takes about this long anyway. */
@@ -36,7 +36,6 @@ export class Call {
   /** The callbacks that end the current waits. */
   readonly #waits = new Set<() => void>();
   #isExpired = false;
-  #failure: ReeveError | undefined;
 
   constructor({ signal, timeoutMs = Number.POSITIVE_INFINITY }: CallOptions, closed: AbortSignal) {
     requireSignal(signal);
@@ -68,20 +67,13 @@ export class Call {
 
   /** Throws if the operation was closed, aborted or has timed out. `obstacle` becomes the cause. */
   check(obstacle?: Obstacle): void {
-    const options = obstacle === undefined ? {} : { cause: obstacle.cause };
+    const options = obstacle?.cause === undefined ? {} : { cause: obstacle.cause };
     if (this.#closed.aborted) throw new ReeveError({ code: 'closed' }, 'The connection to Reeve was closed.', options);
     if (this.#caller?.aborted === true)
       throw new ReeveError({ code: 'aborted' }, 'The operation was aborted.', options);
-    if (this.#failure !== undefined) throw this.#failure;
     if (!this.#isExpired) return;
     const why = obstacle === undefined ? '' : `: ${obstacle.what}`;
     throw new ReeveError({ code: 'deadline_exceeded' }, `Timed out after ${this.#timeoutMs} ms${why}`, options);
-  }
-
-  /** Ends the operation: its waits return, and `check` throws the error. */
-  fail(error: ReeveError): void {
-    this.#failure = error;
-    for (const end of this.#waits) end();
   }
 
   /**
@@ -98,7 +90,7 @@ export class Call {
         this.#waits.delete(end);
         reject(error);
       });
-      const isOver = this.#isExpired || this.#failure !== undefined || this.#closed.aborted || this.#caller?.aborted;
+      const isOver = this.#isExpired || this.#closed.aborted || this.#caller?.aborted;
       // A promise that has already settled still wins.
       if (isOver === true) void Promise.resolve().then(() => end());
       else this.#waits.add(end);

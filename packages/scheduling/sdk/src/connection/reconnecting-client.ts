@@ -58,6 +58,12 @@ export class ReconnectingClient {
     return this.#options.tls;
   }
 
+  /** Explains a timeout while the client is disconnected. */
+  get outage(): Obstacle | undefined {
+    if (this.#client?.state === 'connected') return undefined;
+    return { what: `no coordinator is available at ${this.#options.connect}` };
+  }
+
   /** Opens the first client without retrying, so that a wrong address fails fast. */
   async open(): Promise<void> {
     try {
@@ -127,8 +133,7 @@ export class ReconnectingClient {
     if (codeOf(error) === 'not_read_only') {
       return { what: `the coordinators at ${connect} are read-only; a disk may be full`, cause };
     }
-    const isConnected = this.#client?.state === 'connected';
-    return { what: isConnected ? `no response from ${connect}` : `no coordinator is available at ${connect}`, cause };
+    return { what: this.outage?.what ?? `no response from ${connect}`, cause };
   }
 
   /** Returns the current client. Concurrent operations share one reconnect. */

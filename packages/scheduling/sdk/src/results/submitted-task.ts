@@ -23,6 +23,7 @@ import { ReeveError } from '../reeve-error.ts';
 import { requireBoolean, requireText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
 import type { FinalStatuses } from './final-statuses.ts';
+import type { Wait } from './pending-waits.ts';
 import type {
   CancelOptions,
   DurableTaskHandle,
@@ -34,7 +35,6 @@ import type {
   TaskSteps,
 } from './task-handle.ts';
 import { unknownTaskError, unwrapResult } from './task-result.ts';
-import type { Wait } from './wait-monitor.ts';
 
 /** The state shared by all handles of one connection. */
 export interface HandleContext {

@@ -2,11 +2,11 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { existAll } from '@reeve/task-store';
 import { bucketOf, type Layout, type TaskId, type TaskStatus } from '@reeve/tasks';
-import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { findDeadlocks } from './deadlocks.ts';
+import type { PendingWaits, Wait } from './pending-waits.ts';
 import { unknownTaskError } from './task-result.ts';
 
 const TICK_MS = 500;
@@ -14,14 +14,11 @@ const INTERVAL_TICKS_MAX = 30;
 /** How long a task that this connection has never seen may take to appear. */
 const GRACE_TICKS = 10;
 
-/** A caller that waits for the final status of a task. */
-export interface Wait {
-  readonly taskId: TaskId;
-  readonly call: Call;
-  /** How the caller got the task; `by_id` does not prove that it was ever submitted. */
-  readonly origin: 'submitted' | 'found' | 'joined' | 'by_id';
-  /** The task whose attempt is waiting. */
-  readonly waiter: TaskId | undefined;
+export interface WaitMonitorOptions {
+  readonly connection: ReconnectingClient;
+  readonly layout: Layout;
+  readonly history: HistoryClient | undefined;
+  readonly waits: PendingWaits;
 }
 
 interface Progress {
@@ -34,44 +31,40 @@ interface Progress {
 }
 
 /**
- * Rejects waits that can never end: the task is deleted, or is deadlocked with the waiting task. It polls with a backoff,
+ * Ends waits that no status event can end: the task is deleted, or is deadlocked with the waiting task. It polls with a backoff,
  * so that a short wait costs no request, and a deletion is noticed even when its event was lost with a connection.
  */
 export class WaitMonitor {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #history: HistoryClient | undefined;
-  readonly #waits = new Map<Wait, Progress>();
+  readonly #waits: PendingWaits;
+  readonly #progress = new WeakMap<Wait, Progress>();
   #isTicking = false;
 
-  constructor(connection: ReconnectingClient, layout: Layout, history?: HistoryClient) {
+  constructor({ connection, layout, history, waits }: WaitMonitorOptions) {
     this.#history = history;
     this.#connection = connection;
     this.#layout = layout;
+    this.#waits = waits;
   }
 
-  add(wait: Wait): void {
-    this.#waits.set(wait, { ticks: 0, checkAt: 1, hasExisted: wait.origin !== 'by_id', checkedForDeadlock: false });
+  /** Starts polling, which stops by itself when no waits are left. */
+  start(): void {
     if (!this.#isTicking) this.#scheduleTick();
   }
 
-  remove(wait: Wait): void {
-    this.#waits.delete(wait);
-  }
-
-  /** Returns the archived status of a wait that was rejected because its task is not in the tree. */
-  findArchived(wait: Wait): TaskStatus | undefined {
-    return this.#waits.get(wait)?.archived;
-  }
-
   #scheduleTick(): void {
-    this.#isTicking = this.#waits.size > 0;
+    this.#isTicking = !this.#waits.isEmpty;
     if (this.#isTicking) setTimeout(() => void this.#tick(), TICK_MS).unref();
   }
 
   async #tick(): Promise<void> {
     const due = new Map<Wait, Progress>();
-    for (const [wait, progress] of this.#waits) {
+    for (const wait of this.#waits.list()) {
+      const hasExisted = wait.origin !== 'by_id';
+      const progress = this.#progress.get(wait) ?? { ticks: 0, checkAt: 1, hasExisted, checkedForDeadlock: false };
+      this.#progress.set(wait, progress);
       progress.ticks += 1;
       if (progress.ticks < progress.checkAt) continue;
       progress.checkAt = progress.ticks + Math.min(progress.ticks, INTERVAL_TICKS_MAX);
@@ -91,18 +84,24 @@ export class WaitMonitor {
     const paths = waits.map(([{ taskId }]) => layout.task(taskId));
     const exists = await existAll(client, paths, request);
     const outage = await this.#searchHistory(waits.filter((_, at) => exists[at] !== true));
-    const fail = (wait: Wait) => wait.call.fail(outage ?? unknownTaskError(wait.taskId));
+    const fail = (wait: Wait) => this.#reject(wait, outage ?? unknownTaskError(wait.taskId));
     const unchecked: Wait[] = [];
     for (const [at, [wait, progress]] of waits.entries()) {
       if (exists[at] === true) {
         progress.hasExisted = true;
         if (!progress.checkedForDeadlock) unchecked.push(wait);
-      } else if (progress.hasExisted || progress.archived !== undefined) fail(wait);
+      } else if (progress.archived !== undefined) {
+        if (this.#waits.remove(wait)) wait.resolve(progress.archived);
+      } else if (progress.hasExisted) fail(wait);
       else if (progress.ticks < GRACE_TICKS) progress.checkAt = Math.min(progress.checkAt, GRACE_TICKS);
       else if (await this.#mayBeDeleted(client, wait.taskId, request)) fail(wait);
     }
-    for (const [wait, error] of await findDeadlocks(client, { layout, request }, unchecked)) wait.call.fail(error);
+    for (const [wait, error] of await findDeadlocks(client, { layout, request }, unchecked)) this.#reject(wait, error);
     for (const wait of unchecked) (due.get(wait) as Progress).checkedForDeadlock = true;
+  }
+
+  #reject(wait: Wait, error: ReeveError): void {
+    if (this.#waits.remove(wait)) wait.reject(error);
   }
 
   /** Records the archived statuses of missing tasks. Returns the error if history is unavailable. */

@@ -12,6 +12,7 @@ export class Admission {
   readonly #layout: Layout;
   readonly #namespace: string | undefined;
   #openUntil = 0;
+  #shared: Promise<void> | undefined;
 
   constructor(connection: ReconnectingClient, layout: Layout) {
     this.#connection = connection;
@@ -19,10 +20,24 @@ export class Admission {
     this.#namespace = namespaceAt(layout.root)?.namespace;
   }
 
-  /** @throws ReeveError `namespace_full` */
-  async check(options: CallOptions): Promise<void> {
+  /**
+   * Returns undefined if no read is needed. Calls without limits of their own share one read.
+   *
+   * @throws ReeveError `namespace_full`
+   */
+  check(options: CallOptions): Promise<void> | undefined {
     const namespace = this.#namespace;
-    if (namespace === undefined || performance.now() < this.#openUntil) return;
+    if (namespace === undefined) return undefined;
+    // While the shared read settles, a later submit must not pass those that wait for it.
+    if (this.#shared === undefined && performance.now() < this.#openUntil) return undefined;
+    if (options.signal !== undefined || options.timeoutMs !== undefined) return this.#read(namespace, options);
+    this.#shared ??= this.#read(namespace, {}).finally(() => {
+      this.#shared = undefined;
+    });
+    return this.#shared;
+  }
+
+  async #read(namespace: string, options: CallOptions): Promise<void> {
     await this.#connection.run(async (client, request) => {
       const [found] = await client.multiRead([{ op: 'getData', path: this.#layout.full }], request);
       if (found === undefined || !('data' in found) || found.data === null) return;

@@ -38,6 +38,7 @@ export interface SubmitManyOptions {
 /** The parent of a child task, and its derived id unless the request has an explicit one. */
 export interface ChildPlan {
   readonly parent: TaskId;
+  readonly inherited: InheritedOptions;
   /** See `TaskSpec.attached`. */
   readonly attached?: boolean | undefined;
   /** `by key`: any existing task with this id counts as the child. `by content`: it must have the same spec. */
@@ -86,11 +87,15 @@ export class Submitter {
     return placed as Placed;
   }
 
-  /** Submits a child task, which an earlier attempt of the parent may already have submitted. */
-  async submitChild(
+  /**
+   * Submits a child task, which an earlier attempt of the parent may already have submitted.
+   *
+   * @throws ReeveError `invalid_task`, synchronously
+   */
+  submitChild(
     request: TaskRequest,
-    { parent, child, trace, schedule, attached, shard }: ChildPlan,
-  ): Promise<Placed> {
+    { parent, inherited, child, trace, schedule, attached, shard }: ChildPlan,
+  ): Promise<readonly Placed[]> {
     const own = newTask(request);
     const spec: WritableSpec = own.spec;
     if (schedule !== undefined) spec.schedule = schedule;
@@ -98,8 +103,7 @@ export class Submitter {
     if (shard !== undefined) spec.shard = shard;
     const task: OwnTask =
       child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };
-    const [placed] = await this.#submitNow([withTrace(trace, task)], {}, parent);
-    return placed as Placed;
+    return this.#submitNow([asChild(withTrace(trace, task), parent, inherited)], {}, undefined);
   }
 
   /**
@@ -151,9 +155,9 @@ export class Submitter {
     options: OrderedCallOptions,
     parent: TaskId | undefined,
   ): Promise<readonly Placed[]> {
-    const inherited = parent === undefined ? {} : await this.#parentOptions.of(parent, options);
-    const tasks = parent === undefined ? requested : requested.map((task) => asChild(task, parent, inherited));
-    await this.#admission.check(options);
+    const tasks = parent === undefined ? requested : await this.#toChildren(requested, parent, options);
+    const admitting = this.#admission.check(options);
+    if (admitting !== undefined) await admitting;
     try {
       if (tasks.length === 1 || !tasks.some(({ spec }) => hasSerialKey(spec))) return await this.#place(tasks, options);
       const placed: Placed[] = [];
@@ -162,6 +166,11 @@ export class Submitter {
     } catch (error) {
       throw inDoubt(error, tasks);
     }
+  }
+
+  async #toChildren(tasks: readonly OwnTask[], parent: TaskId, options: CallOptions): Promise<readonly OwnTask[]> {
+    const inherited = await this.#parentOptions.of(parent, options);
+    return tasks.map((task) => asChild(task, parent, inherited));
   }
 
   async #place(tasks: readonly OwnTask[], options: OrderedCallOptions): Promise<readonly Placed[]> {
@@ -259,10 +268,10 @@ function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
   return { ...task, spec: { trace: task.spans === 'child' ? { as: 'child', ...trace } : trace, ...task.spec } };
 }
 
-function asChild(task: OwnTask, parent: TaskId, { tags = {}, fairnessKey }: InheritedOptions): OwnTask {
+function asChild(task: OwnTask, parent: TaskId, { tags, fairnessKey }: InheritedOptions): OwnTask {
   // On Node.js 20, a literal that starts with a spread and then adds a field is ten times slower to build and to read.
   const spec: WritableSpec = { parent, ...task.spec };
-  if (Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
+  if (tags !== undefined && Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
   if (fairnessKey !== undefined) spec.fairnessKey ??= fairnessKey;
   return { ...task, spec };
 }

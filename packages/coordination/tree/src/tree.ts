@@ -2,12 +2,10 @@ import { NO_SESSION, type Octets, type SessionId, Span } from '@reeve/wire';
 import { openList, readOnlyList } from './access-list.ts';
 import { Quotas } from './quotas.ts';
 import { addChild, buildPath, findChild, findParent, lastSlash, SLASH } from './store/paths.ts';
+import { RecentParents } from './store/recent-parents.ts';
 import { RecentPaths } from './store/recent-paths.ts';
 import { type ZnodeId, ZnodeStore } from './store/znode-store.ts';
 import { type NewZnode, Znode } from './znode.ts';
-
-/** A sentinel that no path starts with. */
-const NO_PATH = '\0';
 
 /** The znodes that every tree has and that cannot be deleted. */
 export const reservedPaths: ReadonlySet<string> = new Set(['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config']);
@@ -32,9 +30,7 @@ export class Tree {
   #foundPath: string | undefined;
   #foundId: ZnodeId = 0;
   readonly #recent = new RecentPaths();
-  /** Caches the last parent, because requests for siblings arrive in runs. */
-  #parentPath = NO_PATH;
-  #parentId: ZnodeId = 0;
+  readonly #parents = new RecentParents();
 
   constructor() {
     for (const path of reservedPaths) this.#reserve(path);
@@ -126,7 +122,7 @@ export class Tree {
     this.#store.remove(id);
     this.#foundPath = undefined;
     this.#recent.forget(path);
-    if (id === this.#parentId) this.#parentPath = NO_PATH;
+    this.#parents.forget(path, id);
   }
 
   replaceData(znode: Znode, data: NewZnode['data']): void {
@@ -142,6 +138,7 @@ export class Tree {
     this.#isWhole = false;
     this.#store = new ZnodeStore();
     this.#recent.clear();
+    this.#parents.clear();
     this.#ephemerals.clear();
     this.#containers.clear();
     this.sessions.clear();
@@ -176,7 +173,7 @@ export class Tree {
     this.#isWhole = true;
     this.#foundPath = undefined;
     this.#recent.clear();
-    this.#parentPath = NO_PATH;
+    this.#parents.clear();
     this.#dataBytes = 0;
     for (const znode of this.znodes()) this.#dataBytes += this.#store.pathLength(znode.id) + znode.dataLength;
     this.quotas.reload();
@@ -198,11 +195,10 @@ export class Tree {
 
   #findParent(path: string): ZnodeId {
     const slash = lastSlash(path);
-    if (slash === this.#parentPath.length && path.startsWith(this.#parentPath)) return this.#parentId;
+    const known = this.#parents.get(path, slash);
+    if (known !== 0) return known;
     const id = findParent(this.#store, path);
-    if (id === 0) return 0;
-    this.#parentPath = path.slice(0, slash);
-    this.#parentId = id;
+    if (id !== 0) this.#parents.note(path, slash, id);
     return id;
   }
 

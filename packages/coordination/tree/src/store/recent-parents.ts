@@ -1,0 +1,52 @@
+import type { ZnodeId } from './znode-store.ts';
+
+const SLOTS = 4096;
+/** Longer paths are not cached, because a slot retains its path until it is overwritten. */
+const CHARACTERS_MAX = 128;
+const HASHED_CHARACTERS_MAX = 6;
+/** Odd and greater than the distance from `0` to `f`, so that directories with hexadecimal names do not share slots. */
+const FACTOR = 59;
+
+/**
+ * A direct-mapped cache from the path of a directory to its znode id. Applications spread their znodes over many
+ * directories, so consecutive requests rarely have the same parent. A lookup copies no string.
+ */
+export class RecentParents {
+  readonly #paths: string[] = Array.from({ length: SLOTS }, () => '');
+  readonly #ids = new Int32Array(SLOTS);
+
+  /** Returns the cached id of the first `end` characters of `path`, or 0 on a miss. */
+  get(path: string, end: number): ZnodeId {
+    const slot = slotIndex(path, end);
+    const known = this.#paths[slot] as string;
+    if (known.length !== end) return 0;
+    for (let at = end - 1; at >= 0; at -= 1) if (known.charCodeAt(at) !== path.charCodeAt(at)) return 0;
+    return this.#ids[slot] as ZnodeId;
+  }
+
+  /** Caches the id of the first `end` characters of `path`. */
+  note(path: string, end: number, id: ZnodeId): void {
+    if (path.length > CHARACTERS_MAX) return;
+    const slot = slotIndex(path, end);
+    this.#paths[slot] = path.slice(0, end);
+    this.#ids[slot] = id;
+  }
+
+  /** Invalidates a deleted znode. */
+  forget(path: string, id: ZnodeId): void {
+    const slot = slotIndex(path, path.length);
+    if (this.#ids[slot] === id) this.#ids[slot] = 0;
+  }
+
+  clear(): void {
+    this.#ids.fill(0);
+  }
+}
+
+function slotIndex(path: string, end: number): number {
+  let hash = end;
+  for (let at = Math.max(0, end - HASHED_CHARACTERS_MAX); at < end; at += 1) {
+    hash = (Math.imul(hash, FACTOR) + path.charCodeAt(at)) | 0;
+  }
+  return hash & (SLOTS - 1);
+}

@@ -1,4 +1,4 @@
-import { type AddWatchMode, parentPath, type WatchEventType, type WatcherType } from '@reeve/wire';
+import { type AddWatchMode, parentPath, type WatchEventType, WatchedAncestors, type WatcherType } from '@reeve/wire';
 import type { WatchedEvent, WatchListener } from './coordination.ts';
 import type { WatchHandle } from './watch-handle.ts';
 
@@ -55,7 +55,7 @@ export class WatchRegistry {
     absent: new Map(),
   };
   readonly #persistent = new Map<string, Persistent>();
-  #recursiveCount = 0;
+  readonly #recursive = new WatchedAncestors();
   /** Reads in flight that set a one-shot watch, by path. */
   readonly #arming = new Map<string, Set<ArmingRead>>();
   /** One-shot watches that may remain on the server without a listener. Removed once no read is in flight. */
@@ -155,7 +155,7 @@ export class WatchRegistry {
   want(path: string, mode: AddWatchMode): AddWatchMode {
     const entry = this.#entry(path);
     entry.wanted[mode] += 1;
-    if (mode === 'persistent_recursive') this.#recursiveCount += 1;
+    if (mode === 'persistent_recursive') this.#recursive.count(path, 1);
     if (entry.sinceRemoval === undefined) return requiredMode(entry.wanted);
     entry.sinceRemoval[mode] += 1;
     return requiredMode(entry.sinceRemoval);
@@ -172,7 +172,7 @@ export class WatchRegistry {
     if (entry === undefined) return 'nothing';
     entry.handles.delete(handle);
     entry.wanted[mode] -= 1;
-    if (mode === 'persistent_recursive') this.#recursiveCount -= 1;
+    if (mode === 'persistent_recursive') this.#recursive.count(path, -1);
     return this.#dropIfIdle(path, entry) ? 'nothing' : requiredMode(entry.wanted);
   }
 
@@ -208,7 +208,7 @@ export class WatchRegistry {
     if (type !== 'any' || entry === undefined) return;
     for (const [handle, mode] of entry.handles) {
       entry.wanted[mode] -= 1;
-      if (mode === 'persistent_recursive') this.#recursiveCount -= 1;
+      if (mode === 'persistent_recursive') this.#recursive.count(path, -1);
       handle.end();
     }
     entry.handles.clear();
@@ -225,8 +225,7 @@ export class WatchRegistry {
     for (const kind of FIRED_BY[type]) this.#fire(kind, event, notifications);
     const entry = this.#persistent.get(path);
     if (entry !== undefined) notifyAtPath(entry, event, notifications);
-    if (this.#recursiveCount > 0 && path !== '/' && type !== 'children_changed')
-      this.#notifyAncestors(event, notifications);
+    if (!this.#recursive.isEmpty && type !== 'children_changed') this.#notifyAncestors(event, notifications);
     return notifications;
   }
 
@@ -258,7 +257,7 @@ export class WatchRegistry {
     for (const kind of Object.values(this.#oneShots)) kind.clear();
     const entries = [...this.#persistent.values()];
     this.#persistent.clear();
-    this.#recursiveCount = 0;
+    this.#recursive.clear();
     for (const entry of entries) for (const handle of entry.handles.keys()) handle.end();
   }
 
@@ -287,16 +286,15 @@ export class WatchRegistry {
   }
 
   #notifyAncestors(event: WatchedEvent, notifications: Notification[]): void {
-    const parent = parentPath(event.path);
-    for (let path = parent; ; path = parentPath(path)) {
+    for (let path = this.#recursive.above(event.path); path !== undefined; path = this.#recursive.above(path)) {
       const entry = this.#persistent.get(path);
       if (entry !== undefined && entry.wanted.persistent_recursive > 0) {
-        if (path === parent && event.type !== 'data_changed') this.#notifyChildrenChanged(entry, event, notifications);
+        const isParent = !event.path.includes('/', path.length + 1);
+        if (isParent && event.type !== 'data_changed') this.#notifyChildrenChanged(entry, event, notifications);
         for (const [handle, mode] of entry.handles) {
           if (mode === 'persistent_recursive') notifications.push({ listener: handle.deliver, event });
         }
       }
-      if (path.length <= 1) return;
     }
   }
 

@@ -1,4 +1,4 @@
-import { parentPath } from '@reeve/wire';
+import { WatchedAncestors } from '@reeve/wire';
 import type { ChangeType } from './apply.ts';
 
 /** The id of the watching connection. Watches end with their connection. */
@@ -61,8 +61,7 @@ export class Watches {
   /** Number of (connection, path) pairs, and how many of those belong to closed connections. */
   #pairs = 0;
   #closedPairs = 0;
-  /** Number of pairs with a recursive watch. With none, ancestors need not be checked. */
-  #recursive = 0;
+  readonly #recursive = new WatchedAncestors();
   /** Number of watches, counting data and child watches separately. */
   #watches = 0;
 
@@ -157,11 +156,10 @@ export class Watches {
   fire(type: ChangeType, path: string, sink: WatchSink): void {
     if (this.#byPath.size === 0) return;
     const { here, above } = TRIGGERS[type];
-    if (this.#recursive === 0 || above === 0) return this.#fireAt(path, here, (watcher) => sink(watcher, type, path));
+    if (this.#recursive.isEmpty || above === 0) return this.#fireAt(path, here, (watcher) => sink(watcher, type, path));
     const notified = new Set<WatcherId>();
     this.#fireAt(path, here, (watcher) => notified.add(watcher));
-    for (let at = path; at.length > 1; ) {
-      at = parentPath(at);
+    for (let at = this.#recursive.above(path); at !== undefined; at = this.#recursive.above(at)) {
       this.#collectRecursive(at, above, notified);
     }
     for (const watcher of notified) sink(watcher, type, path);
@@ -222,17 +220,17 @@ export class Watches {
   #put(watcher: WatcherId, path: string, armed: number): number {
     const watchers = this.#byPath.get(path);
     const before = armedAmong(watchers, watcher);
-    this.#count(before, armed);
+    this.#count(path, before, armed);
     const after = put(watchers, watcher, armed);
     if (after === undefined) this.#byPath.delete(path);
     else if (after !== watchers) this.#byPath.set(path, after);
     return before;
   }
 
-  #count(before: number, armed: number): void {
+  #count(path: string, before: number, armed: number): void {
     if (before === 0 && armed !== 0) this.#pairs += 1;
     if (before !== 0 && armed === 0) this.#pairs -= 1;
-    this.#recursive += recursives(armed) - recursives(before);
+    this.#recursive.count(path, recursives(armed) - recursives(before));
     this.#watches += watchesIn(armed) - watchesIn(before);
   }
 }

@@ -24,5 +24,6 @@ export * from './session-id.ts';
 export { type Octets, Span } from './span.ts';
 export { span } from './span-codec.ts';
 export * from './watch-event.ts';
+export { WatchedAncestors } from './watched-ancestors.ts';
 export * from './wire-error.ts';
 export * from './writer.ts';

@@ -280,6 +280,7 @@ export class SchedulerState implements ClusterStateListener {
       this.#backlog.leave(task);
       return 'set aside';
     }
+    if (retry?.kind === 'found') this.#countRetried(task, retry.value);
     if (spec?.kind === 'found') this.#learnSpec(task, spec);
     if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
     if (retry?.kind === 'found' && this.#cluster.task(task.taskId)?.cancelRequested === true) task.notBefore = 0;
@@ -291,6 +292,14 @@ export class SchedulerState implements ClusterStateListener {
     }
     this.#checkDeadlines(task);
     return 'learned';
+  }
+
+  /** An attempt that ends in a retry frees a slot too. A task that was handed back or inherited says nothing about a rate. */
+  #countRetried(task: PendingTask, { history }: RetryRecord): void {
+    const last = history?.at(-1);
+    if (task.requirements === undefined || last === undefined || last.attempt <= task.attempts) return;
+    const load = this.#workerLoads.get(last.workerId);
+    if (load !== undefined) load.ended += 1;
   }
 
   /** Applies a spec that was read again. It may have been written while the task was assigned. */

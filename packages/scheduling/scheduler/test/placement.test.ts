@@ -213,6 +213,21 @@ describe('prefetch', () => {
     expect(tree.plan(1_000).w).toHaveLength(1);
   });
 
+  test.each([
+    ['counts attempts that ended in a retry', 1, 21],
+    ['does not count tasks that were handed back', 0, 1],
+  ])('%s', (_, attempts, assigned) => {
+    const tree = busyTable(0);
+    const history = [{ attempt: 1, workerId: 'w', endedAt: 0, code: 'handler_failed' }].slice(0, attempts);
+    for (let n = 1; n <= 200; n += 1) {
+      tree.submit(idOf(n));
+      tree.read();
+      tree.assign(idOf(n), 'w');
+      tree.retry(idOf(n), 'w', { attempts, workersLost: 0, notBefore: 0, history });
+    }
+    expect(tree.plan(1_000).w).toHaveLength(assigned);
+  });
+
   test('is off for at-most-once tasks', () => {
     const tree = busyTable(200);
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n), { repeat: 'once' });

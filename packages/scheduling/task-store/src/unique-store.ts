@@ -182,32 +182,45 @@ export async function reclaimParts(
   return buildClaimParts(layout, { taskId, spec, found });
 }
 
+interface KeysToRead {
+  readonly layout: Layout;
+  readonly hashes: readonly string[];
+}
+
 /** Reads the current holder of each key and the state of its task. A key without an entry is free. */
 export async function readKeys(
   client: Coordination,
-  { layout, hashes }: { readonly layout: Layout; readonly hashes: readonly string[] },
+  { layout, hashes }: KeysToRead,
   options?: RequestOptions,
 ): Promise<ReadonlyMap<string, FoundKey>> {
-  // A lagging server could show a task as unfinished although its result is known.
-  await client.sync(layout.root, options);
   const names = [...new Set(hashes)];
-  const parts = names.flatMap((hash): ReadPart[] => {
-    const path = layout.unique(hash);
-    return [
-      { op: 'getData', path },
-      { op: 'getChildren', path },
-    ];
-  });
-  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
-  const found = names.flatMap((hash, i) => heldBy(hash, results[2 * i], results[2 * i + 1]));
+  const parts = names.map((hash): ReadPart => ({ op: 'getData', path: layout.unique(hash) }));
+  // A lagging server could show a task as unfinished although its result is known. It answers the reads after the sync.
+  const [, results] = await Promise.all([
+    client.sync(layout.root, options),
+    readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options),
+  ]);
+  const held: Held[] = [];
+  const marked: string[] = [];
+  for (const [at, hash] of names.entries()) {
+    const result = results[at];
+    if (result !== undefined && 'stat' in result && result.stat.numChildren !== 0) marked.push(hash);
+    else held.push(...heldBy(hash, result, undefined));
+  }
+  const found = [...held, ...(await readMarkedKeys(client, { layout, hashes: marked }, options))];
   // Read the status first: a task that has none, and exists afterwards, was unfinished.
-  const paths = found.flatMap(({ record: { taskId } }) => [layout.status(taskId), layout.task(taskId)]);
-  const existing = await existAll(client, paths, options);
+  const statuses = found.map(({ record }) => layout.status(record.taskId));
+  const isFinished = await existAll(client, statuses, options);
+  const unfinished = found.filter((_, at) => isFinished[at] !== true);
+  const specs = unfinished.map(({ record }) => layout.task(record.taskId));
+  const hasSpec = await existAll(client, specs, options);
+  const states = new Map(
+    unfinished.map((key, at) => [key, hasSpec[at] === true ? toUnfinishedState(key) : 'gone'] as const),
+  );
   return new Map(
-    found.map((held, i) => {
-      const { hash, record, version, marks } = held;
-      const task = toHolderState(held, { isFinished: existing[2 * i], hasSpec: existing[2 * i + 1] });
-      return [hash, { version, marks, task, ...record }];
+    found.map((key) => {
+      const { hash, record, version, marks } = key;
+      return [hash, { version, marks, task: states.get(key) ?? 'finished', ...record }];
     }),
   );
 }
@@ -217,12 +230,24 @@ interface Held extends Pick<FoundKey, 'version' | 'marks'> {
   readonly record: UniqueRecord;
 }
 
-function toHolderState(
-  { record, marks }: Held,
-  { isFinished, hasSpec }: Readonly<Record<'isFinished' | 'hasSpec', boolean | undefined>>,
-): FoundKey['task'] {
-  if (isFinished === true) return 'finished';
-  if (hasSpec !== true) return 'gone';
+/** Reads each key again in the same request as its markers, so that both belong to the same holder. */
+async function readMarkedKeys(
+  client: Coordination,
+  { layout, hashes }: KeysToRead,
+  options?: RequestOptions,
+): Promise<readonly Held[]> {
+  const parts = hashes.flatMap((hash): ReadPart[] => {
+    const path = layout.unique(hash);
+    return [
+      { op: 'getData', path },
+      { op: 'getChildren', path },
+    ];
+  });
+  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  return hashes.flatMap((hash, i) => heldBy(hash, results[2 * i], results[2 * i + 1]));
+}
+
+function toUnfinishedState({ record, marks }: Held): FoundKey['task'] {
   return marks.includes(record.taskId) ? 'waiting' : 'started';
 }
 

@@ -40,7 +40,8 @@ export class ModelTree {
       const znode = znodes.get(path);
       if (znode === undefined && !isFolder(path)) return { ok: false, code: 'no_node' };
       if (op === 'getChildren') return { ok: true, children: childrenOf(znodes, path) };
-      return { ok: true, ...(znode as ModelZnode) };
+      const { data = null, stat } = znode ?? {};
+      return { ok: true, data, stat: { ...stat, numChildren: childrenOf(znodes, path).length } as Stat };
     });
   }
 }

@@ -8,7 +8,7 @@ const BATCH_ITEMS_MAX = 500;
 const MULTI_BYTES_TARGET = 512 * 1024;
 /** The largest item that can be written at all, with room for a fence. */
 export const ITEM_BYTES_MAX = 1_000_000;
-/** Maximum concurrent multis or multiReads per call. */
+/** Maximum concurrent multis per call. */
 export const REQUESTS_IN_FLIGHT = 4;
 
 /** Errors caused by one znode's state. Any other error, such as an ACL or quota, fails the whole write. */

@@ -9,12 +9,13 @@ import {
   type RecordResult,
   type TaskSpec,
 } from '@reeve/tasks';
-import { REQUESTS_IN_FLIGHT } from './multi-write.ts';
 
 /** This many records of `RECORD_BYTES_MAX` fit into a client's default reply limit of 16 MiB. */
 const READS_PER_REQUEST = 60;
 /** Likewise for results of at most a few hundred bytes. */
 export const SMALL_READS_PER_REQUEST = 500;
+/** Maximum concurrent multiReads per call. The 500 records that a primary or worker reads at once take one round trip. */
+const READS_IN_FLIGHT = 9;
 
 /** Reads the data of many znodes with few requests. Results are in the order of `paths`. */
 export function readAll(
@@ -48,7 +49,7 @@ export async function readParts(
   const results: ReadResult[] = new Array(parts.length);
   const starts: number[] = [];
   for (let start = 0; start < parts.length; start += perRequest) starts.push(start);
-  await eachLimited(starts, REQUESTS_IN_FLIGHT, async (start) => {
+  await eachLimited(starts, READS_IN_FLIGHT, async (start) => {
     const answers = await client.multiRead(parts.slice(start, start + perRequest), options);
     for (let i = 0; i < answers.length; i += 1) results[start + i] = answers[i] as ReadResult;
   });

@@ -72,6 +72,11 @@ export interface AssignedNames {
   readonly batches: readonly string[];
 }
 
+interface ReadBatchOptions extends RequestOptions {
+  /** The batch's znode, if its watch event carried it. */
+  readonly content?: Znode | undefined;
+}
+
 /** `taken`: the worker no longer owned the assignment, and nothing was written (invariant I4). */
 export type CompletionResult = 'written' | 'taken';
 
@@ -167,8 +172,11 @@ export class WorkerStore {
   }
 
   /** Reads the tasks of a batch with their specs. Returns none if the batch is gone. */
-  async readBatch(batch: string, options?: RequestOptions): Promise<readonly AssignedTask[]> {
-    const [result] = await readAll(this.#client, [this.#layout.batch(this.workerId, batch)], options);
+  async readBatch(batch: string, options?: ReadBatchOptions): Promise<readonly AssignedTask[]> {
+    const [result] =
+      options?.content === undefined
+        ? await readAll(this.#client, [this.#layout.batch(this.workerId, batch)], options)
+        : [{ ok: true as const, ...options.content }];
     const found = toRecordResult('batch', result, decodeBatch);
     if (found.kind === 'unreadable') throw found.error;
     if (found.kind === 'missing') return [];

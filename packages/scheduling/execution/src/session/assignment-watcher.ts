@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
-import type { Coordination, Watch, WatchedEvent } from '@reeve/client';
+import type { Coordination, Watch, WatchedEvent, Znode } from '@reeve/client';
 import type { AssignedNames, AssignedTask, WorkerStore } from '@reeve/task-store';
 import type { Assignment, RecordResult, TaskId } from '@reeve/tasks';
 import type { ActiveAssignment } from './active-assignment.ts';
@@ -37,7 +37,8 @@ export class AssignmentWatcher {
   #changed = new Set<TaskId>();
   /** Batches to read. Each is read once, because only the worker knows which of its tasks are finished. */
   #newBatches = new Set<string>();
-  readonly #knownBatches = new Set<string>();
+  /** With the znode of each unread batch whose event carried it. */
+  readonly #knownBatches = new Map<string, Znode | undefined>();
   /** An id is never read twice concurrently: the older reply could revive an assignment that has ended. */
   readonly #reading = new Set<string>();
   /** Deleted during their read, so the reply may be stale. */
@@ -153,14 +154,14 @@ export class AssignmentWatcher {
       else this.#options.events.gone(taskId);
     }
     for (const taskId of there) this.#new.add(taskId);
-    for (const name of this.#knownBatches) if (!names.has(name)) this.#forgetBatch(name);
+    for (const name of this.#knownBatches.keys()) if (!names.has(name)) this.#forgetBatch(name);
     for (const name of names) this.#addBatch(name);
     this.#schedule();
   }
 
-  #addBatch(name: string): void {
+  #addBatch(name: string, content?: Znode): void {
     if (this.#knownBatches.has(name)) return;
-    this.#knownBatches.add(name);
+    this.#knownBatches.set(name, content);
     this.#newBatches.add(name);
   }
 
@@ -170,12 +171,12 @@ export class AssignmentWatcher {
     if (this.#reading.has(name)) this.#overtaken.add(name);
   }
 
-  #onBatch({ type, path }: WatchedEvent): void {
+  #onBatch({ type, path, content }: WatchedEvent): void {
     if (this.#closed || !path.startsWith(this.#batchPrefix)) return;
     const name = path.slice(this.#batchPrefix.length);
     if (type === 'deleted') return this.#forgetBatch(name);
     if (type !== 'created') return;
-    this.#addBatch(name);
+    this.#addBatch(name, content);
     this.#schedule();
   }
 
@@ -260,7 +261,10 @@ export class AssignmentWatcher {
   }
 
   async #readBatch(name: string): Promise<void> {
-    const tasks = await this.#options.store.readBatch(name);
+    const content = this.#knownBatches.get(name);
+    // A repeated read must show that the batch still exists.
+    if (content !== undefined) this.#knownBatches.set(name, undefined);
+    const tasks = await this.#options.store.readBatch(name, { content });
     if (this.#closed || this.#overtaken.has(name)) return;
     for (const task of tasks) this.#options.events.assigned(task);
   }

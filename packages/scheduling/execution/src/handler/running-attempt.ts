@@ -163,6 +163,10 @@ export class RunningAttempt implements MiddlewareContext {
     return this.#result !== undefined;
   }
 
+  get isAborted(): boolean {
+    return this.#abortError !== undefined;
+  }
+
   get ranMs(): number {
     return Math.round((performance.now() - this.#startedMs) * 1000) / 1000;
   }

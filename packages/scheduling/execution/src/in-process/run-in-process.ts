@@ -1,7 +1,8 @@
 import { CodedError, type Logger, messageOf, silent } from '@reeve/base';
 import { ReeveError, resolveNamespace, resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
-import type { Handler, HandlerFunction, WorkerDefinition } from '@reeve/sdk/handlers';
+import type { AttemptContext, Handler, HandlerFunction, WorkerDefinition } from '@reeve/sdk/handlers';
 import { abortError } from '../attempt/attempt-result.ts';
+import { RunningAttempt } from '../handler/running-attempt.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
@@ -112,8 +113,7 @@ function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnEr
         return await one.run(payload, context);
       } catch (error) {
         const { taskId, attempt } = context;
-        if (!isAbortedByShutdown(context.signal))
-          onError(error, { event: 'handler_failed', taskId, handler: name, attempt });
+        if (!isAbortedByShutdown(context)) onError(error, { event: 'handler_failed', taskId, handler: name, attempt });
         throw error;
       }
     };
@@ -122,7 +122,10 @@ function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnEr
   return new Map(wrapped);
 }
 
-function isAbortedByShutdown({ aborted, reason }: AbortSignal): boolean {
+function isAbortedByShutdown(context: AttemptContext): boolean {
+  // Reading `signal` creates it, which takes several microseconds.
+  if (context instanceof RunningAttempt && !context.isAborted) return false;
+  const { aborted, reason } = context.signal;
   return aborted && messageOf(reason) === abortError('draining').message;
 }
 

@@ -4,6 +4,7 @@ import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 import { onParentGone, sendToParent } from './parent.ts';
+import { shrinkWhenIdle } from './shrink-when-idle.ts';
 
 /** A long-running server process. */
 export interface Service {
@@ -31,7 +32,9 @@ export async function serve({ output, stop }: Context, service: Service): Promis
   // A closed standard output does not stop a service.
   const { failed } = service;
   const end = AbortSignal.any([stop, parentGone.signal, ...(failed === undefined ? [] : [failed])]);
+  const stopShrinking = shrinkWhenIdle();
   if (!end.aborted) await once(end, 'abort');
+  stopShrinking();
   try {
     if ((await withTimeout(service.stop(), service.stopMsMax)) === TIMED_OUT) throw shutdownTimeout(service.stopMsMax);
   } finally {

@@ -33,9 +33,9 @@ interface RawMaster extends RawMetrics {
 
 const MEBIBYTE = 1024 * 1024;
 
-/** On shutdown a master only waits for its in-flight writes. */
 /** By default V8 lets the heap grow to four times its live size, which for a master is mostly the backlog. */
 const HEAP_GROWTH = '--heap-growing-percent=20';
+/** On shutdown a master only waits for its in-flight writes. */
 const STOP_MS_MAX = 5_000;
 
 export function addMaster(program: Command, act: Act): void {

@@ -70,9 +70,13 @@ export class WaitMonitor {
       progress.checkAt = progress.ticks + Math.min(progress.ticks, INTERVAL_TICKS_MAX);
       due.set(wait, progress);
     }
-    // The waits report connection errors themselves, and the next check tries again.
-    if (due.size > 0)
-      await this.#connection.run((client, request) => this.#check(client, due, request)).catch(() => {});
+    try {
+      if (due.size > 0) await this.#connection.run((client, request) => this.#check(client, due, request));
+    } catch (error) {
+      // A caller without a role gets no watch events. The waits report connection errors themselves.
+      const isDenied = error instanceof ReeveError && error.facts.reason === 'no_auth';
+      if (isDenied) for (const wait of due.keys()) this.#reject(wait, error);
+    }
     this.#scheduleTick();
   }
 

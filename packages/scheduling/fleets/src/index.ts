@@ -7,6 +7,6 @@ export * from './paths.ts';
 export { fits, workerLabels, workerOffers } from './placement.ts';
 export { FIRST_ATTEMPTS } from './plan-fleet.ts';
 export { type FleetSteps, type FleetWorld, planHosts, specKey } from './plan-hosts.ts';
-export { findRollbackTarget, withRevision, withScale } from './revisions.ts';
+export { findRollbackTarget, withAutomaticRollback, withRevision, withScale } from './revisions.ts';
 export * from './rollout-progress.ts';
 export { findRevision, workerKind } from './worker-kind.ts';

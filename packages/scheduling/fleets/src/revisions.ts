@@ -1,8 +1,10 @@
-import { type FleetRecord, type FleetRevision, type FleetSpec, latestRevision } from './fleet.ts';
+import { type FleetRecord, type FleetRevision, type FleetSpec, type FleetState, latestRevision } from './fleet.ts';
 import { workerKind } from './worker-kind.ts';
 
 /** The number of earlier revisions to keep for rollbacks. */
 const REVISIONS_MAX = 10;
+/** Stored in the revisions of automatic rollbacks, and the only way to recognize them. */
+const AUTOMATIC = { author: 'reeve', commentStart: 'back to revision ' };
 const CLEAR_WITHIN_MS_DEFAULT = 60_000;
 
 /** Appends a revision and prunes old ones. The last `good` revision is always kept. */
@@ -26,8 +28,35 @@ export function withScale(
   return { ...spec, per: 'fleet', scale: { ...size, clearWithinMs: scale?.clearWithinMs ?? CLEAR_WITHIN_MS_DEFAULT } };
 }
 
-/** Returns the newest revision whose workers differ from the current ones. Revisions that only scale do not count. */
-export function findRollbackTarget(record: FleetRecord): FleetRevision | undefined {
-  const current = workerKind(latestRevision(record).spec);
-  return record.revisions.findLast(({ spec }) => workerKind(spec) !== current);
+/** Appends the revision that restores `good` after the latest one has failed. */
+export function withAutomaticRollback(
+  record: FleetRecord,
+  good: Pick<FleetRevision, 'revision' | 'spec'>,
+  { reason, at }: { readonly reason: string; readonly at: number },
+): FleetRecord {
+  const { author, commentStart } = AUTOMATIC;
+  const comment = `${commentStart}${good.revision}, as revision ${latestRevision(record).revision} failed: ${reason}`;
+  return withRevision(record, { spec: good.spec, at, author, comment }, good.revision);
+}
+
+/**
+ * Returns the newest revision whose workers differ from the current ones. Revisions that only scale do not count, nor do
+ * those that were deployed between a good revision and a failure.
+ */
+export function findRollbackTarget(record: FleetRecord, { good, failed }: FleetState): FleetRevision | undefined {
+  const latest = latestRevision(record);
+  const current = workerKind(latest.spec);
+  let newest = failed?.revision === latest.revision && good !== undefined ? good : latest.revision;
+  for (const candidate of record.revisions.toReversed()) {
+    if (candidate.revision > newest) continue;
+    if (workerKind(candidate.spec) !== current) return candidate;
+    newest = findRestored(candidate) ?? newest;
+  }
+  return undefined;
+}
+
+/** Returns the revision that an automatic rollback has restored, or undefined for any other revision. */
+function findRestored({ author, comment = '' }: FleetRevision): number | undefined {
+  const isAutomatic = author === AUTOMATIC.author && comment.startsWith(AUTOMATIC.commentStart);
+  return (isAutomatic && Number.parseInt(comment.slice(AUTOMATIC.commentStart.length), 10)) || undefined;
 }

@@ -45,19 +45,21 @@ export async function scaleFleet(
 
 /** `reeve fleet rollback`. */
 export function rollbackFleet(context: Context, given: RevisionRequest): Promise<ExitCode> {
-  return revise(context, given, ({ record }) => {
+  return revise(context, given, ({ record, state }) => {
     const { to } = given.raw;
-    const found = to === undefined ? findRollbackTarget(record) : findRevision(record, to);
+    const found = to === undefined ? findRollbackTarget(record, state) : findRevision(record, to);
     if (found !== undefined) return { spec: found.spec, text: `rolling back to revision ${found.revision}` };
     const kept = record.revisions.map(({ revision }) => revision).join(', ');
     const facts = {
       code: 'not_found',
       exitCode: EXIT_CODES.notFound,
-      advice: `Available revisions: ${kept}.`,
+      advice: `Available revisions: ${kept}. Choose one with --to.`,
     } as const;
     throw new CliError(
       facts,
-      to === undefined ? `Fleet ${given.name} has no earlier revision to roll back to` : `Revision ${to} not found`,
+      to === undefined
+        ? `Fleet ${given.name} has no earlier revision to roll back to, apart from any that failed`
+        : `Revision ${to} not found`,
     );
   });
 }

@@ -89,7 +89,7 @@ function addWriteCommands(fleet: Command, act: Act): void {
         .addArgument(nameArgument('fleet', '<name>', 'Fleet name'))
         .option(
           '--to <revision>',
-          'Revision to restore (default: the last one with a different worker configuration)',
+          'Revision to restore (default: the last one with a different worker configuration, skipping failed ones)',
           wholeNumber({ min: 1, max: Number.MAX_SAFE_INTEGER }),
         ),
     ),

@@ -15,7 +15,7 @@ import {
   planHosts,
   type Records,
   toCoordinatorTime,
-  withRevision,
+  withAutomaticRollback,
   workerName,
 } from '@reeve/fleets';
 import type { SchedulerState } from '@reeve/scheduler';
@@ -235,11 +235,10 @@ export class FleetController implements Controller {
     const known = this.#known.fleets.get(name);
     if (known === undefined) return [];
     const { revision } = latestRevision(known.record);
-    const comment = `back to revision ${good.revision}, as revision ${revision} failed: ${reason}`;
     const facts = { fleet: name, revision, back: good.revision, reason };
     this.#options.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'fleet revision failed; rolling back');
-    const next = { spec: good.spec, at: this.#options.clock.now(), author: 'reeve', comment };
-    return [this.#item('fleets', name, withRevision(known.record, next, good.revision))];
+    const at = this.#options.clock.now();
+    return [this.#item('fleets', name, withAutomaticRollback(known.record, good, { reason, at }))];
   }
 
   #getState(name: string): RecordIn<'fleet-states'> {

@@ -90,7 +90,7 @@ describe('runHandler() with child tasks', () => {
 
   test('names a child that has no mock', async () => {
     const { error } = await runHandler(total, ['a']);
-    expect(error).toMatchObject({ message: 'No mock for child task "size"' });
+    expect(error?.message).toMatch(/^No mock for child task "size"\. Add it to "children"/);
   });
 });
 

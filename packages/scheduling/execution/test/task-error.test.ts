@@ -1,5 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from '@jest/globals';
+import { ReeveError } from '@reeve/sdk';
 import { decodeStatus, encodeStatus, type TaskError } from '@reeve/tasks';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { clipTaskError, toTaskError } from '../src/attempt/task-error.ts';
@@ -11,6 +12,12 @@ function stored(error: TaskError): TaskError | undefined {
 }
 
 describe('toTaskError()', () => {
+  test('keeps the advice of a ReeveError, also in a cause', () => {
+    const cause = new ReeveError({ code: 'refused', advice: 'Ask for the role.' }, 'Not allowed');
+    expect(stored(toTaskError(cause))?.message).toBe('Not allowed. Ask for the role.');
+    expect(toTaskError(new Error('sync failed', { cause })).cause?.message).toBe('Not allowed. Ask for the role.');
+  });
+
   test('keeps the code and the chain of causes, in fields and in the stack', () => {
     const cause = new TypeError('fetch failed', { cause: coded('refused', 'ECONNREFUSED') });
     const error = toTaskError(Object.assign(new Error('sync failed', { cause }), { code: 11_000 }));

@@ -73,7 +73,7 @@ export function readRetryAfter(thrown: unknown): Pick<RetryAfter, 'delayMs' | 'k
 /** A readable message for any thrown value. */
 export function describeThrown(thrown: unknown): string {
   const message = read(thrown, 'message');
-  if (typeof message === 'string' && message !== '') return message;
+  if (typeof message === 'string' && message !== '') return withAdvice(message, thrown);
   try {
     if (!isError(thrown)) return describeValue(thrown);
     if (message !== '' && message !== undefined) return describeValue(message);
@@ -84,6 +84,13 @@ export function describeThrown(thrown: unknown): string {
   } catch {
     return 'The thrown value cannot be displayed';
   }
+}
+
+/** Reeve's own errors keep the fix in `facts.advice`, which a stored error has no field for. */
+function withAdvice(message: string, thrown: unknown): string {
+  const advice = read(read(thrown, 'facts'), 'advice');
+  if (typeof advice !== 'string' || message.includes(advice)) return message;
+  return `${message}${/[.!?]$/.test(message) ? '' : '.'} ${advice}`;
 }
 
 interface Walk {

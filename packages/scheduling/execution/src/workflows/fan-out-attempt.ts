@@ -1,9 +1,9 @@
-import { messageOf } from '@reeve/base';
 import type { BroadcastHosts, ChildRequest } from '@reeve/sdk/in-handler';
 import { FAN_OUT_ITEMS_MAX, HOST_LABEL, RECORD_BYTES_MAX, type Shard, type TaskError } from '@reeve/tasks';
 import { type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
 import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
 import type { SaveAnswer } from '../attempt/messages.ts';
+import { describeThrown } from '../attempt/task-error.ts';
 import { fanOut } from './fan-out.ts';
 import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
 import { RetryingRequester } from './retrying-requester.ts';
@@ -115,7 +115,7 @@ export class FanOutAttempt {
       return { outcome: status.outcome, taskId, result: status.result, message: status.error?.message };
     } catch (error) {
       this.#options.signal.throwIfAborted();
-      return { outcome: 'failed', message: messageOf(error) };
+      return { outcome: 'failed', message: describeThrown(error) };
     }
   }
 

@@ -33,6 +33,7 @@ import {
   WorkflowState,
 } from '@reeve/workflows';
 import { type AttemptResult, abortError } from '../attempt/attempt-result.ts';
+import { describeThrown } from '../attempt/task-error.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import type { Journal } from '../journal/journal.ts';
 import { fanOut } from './fan-out.ts';
@@ -381,7 +382,7 @@ export class WorkflowAttempt {
 }
 
 function failedToStart(key: string, error: unknown): TaskFailure {
-  const message = messageOf(error);
+  const message = describeThrown(error);
   return { kind: 'failed', key, message, started: false, diagnostics: { error: message } };
 }
 

@@ -11,6 +11,7 @@ import {
 } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
+import { describeThrown } from '../attempt/task-error.ts';
 import { Suspender } from '../durable/suspender.ts';
 import { clampFraction, toProgressNote } from '../handler/progress-reporter.ts';
 import { JournalClient } from '../journal/journal-client.ts';
@@ -54,7 +55,7 @@ export class WorkflowExecutor implements Executor {
     this.#running.set(spec, running);
     void this.#run(spec, running)
       .catch((error: unknown) =>
-        failed('handler_failed', `The workflow cannot continue: ${messageOf(error)}`, 'policy'),
+        failed('handler_failed', `The workflow cannot continue: ${describeThrown(error)}`, 'policy'),
       )
       .then((result) => this.#finish(spec, result));
     return true;

@@ -10,7 +10,7 @@ import {
   type WorkerProcess,
   workerLabels,
 } from '@reeve/fleets';
-import { type Devices, HOST_LABEL } from '@reeve/tasks';
+import { type Devices, HOST_LABEL, toGivenResources } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
 import { isAlive } from './process-identity.ts';
 import { type Launch, STATUS_FILE, type StopLimits, SupervisedWorker } from './supervised-worker.ts';
@@ -180,7 +180,7 @@ function workerArgs({
 }
 
 function resourceArgs({ resources = {} }: FleetSpec, devices: Devices): readonly string[] {
-  return Object.entries(resources).flatMap(([name, amount]) =>
+  return Object.entries(toGivenResources(resources)).flatMap(([name, amount]) =>
     Object.hasOwn(devices, name)
       ? ['--devices', `${name}=${devices[name]?.join(',')}`]
       : ['--resource', `${name}=${amount}`],

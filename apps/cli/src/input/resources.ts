@@ -1,5 +1,12 @@
 import type { Devices, Resources } from '@reeve/tasks';
-import { NEEDS_MAX, parseOffer, parseResources, RESOURCES_MAX, type Validated } from '@reeve/tasks/resources';
+import {
+  NEEDS_MAX,
+  parseGivenResources,
+  parseOffer,
+  RESOURCES_MAX,
+  toGivenResources,
+  type Validated,
+} from '@reeve/tasks/resources';
 import { type Command, InvalidArgumentError } from 'commander';
 
 /** The parsed flags of `withResources`. */
@@ -21,7 +28,7 @@ export const addNeed = addAmount(NEEDS_MAX);
 function addAmount(namesMax: number): (text: string, before?: Resources) => Resources {
   return (text, before = {}) => {
     const [name, amount] = split(text, before, 'NAME=AMOUNT, such as cpu=4 or memory=16G');
-    return unwrap(parseResources({ ...before, [name]: amount }, namesMax));
+    return unwrap(parseGivenResources({ ...toGivenResources(before), [name]: amount }, namesMax));
   };
 }
 

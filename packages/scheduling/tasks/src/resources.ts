@@ -10,6 +10,9 @@ const AMOUNT_MAX = 1e9;
 /** Amounts are added in thousandths, so that ten times 0.1 is exactly 1. */
 const UNITS = 1_000;
 
+/** A smaller `memory` without a unit was meant in GiB. */
+const BARE_MEMORY_MIN = 256;
+
 const NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 /** Covers indexes, and the UUIDs of GPUs and their partitions. */
 const DEVICE_ID = /^[\w.:/-]{1,128}$/;
@@ -39,6 +42,21 @@ export function parseResources(given: unknown, namesMax: number): Validated<Reso
     resources[name] = amount.value;
   }
   return { value: resources };
+}
+
+/** Like `parseResources`, for amounts that a user wrote: a small `memory` requires a unit. */
+export function parseGivenResources(given: unknown, namesMax: number): Validated<Resources> {
+  const parsed = parseResources(given, namesMax);
+  if ('problem' in parsed) return parsed;
+  const memory = Number((given as ResourceAmounts).memory);
+  if (!(memory < BARE_MEMORY_MIN)) return parsed;
+  return { problem: `The amount ${memory} of memory has no unit. Write ${memory}G, or ${memory}M if you mean MiB.` };
+}
+
+/** Converts parsed amounts back to a form that `parseGivenResources` accepts. */
+export function toGivenResources(resources: Resources): ResourceAmounts {
+  const { memory = BARE_MEMORY_MIN } = resources;
+  return memory < BARE_MEMORY_MIN ? { ...resources, memory: `${memory}M` } : resources;
 }
 
 function parseAmount(name: string, given: unknown): Validated<number> {

@@ -1,5 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
-import { DevicePool, explainWaiting, NEEDS_MAX, parseOffer, parseResources, ResourceBudget } from '@reeve/tasks';
+import {
+  DevicePool,
+  explainWaiting,
+  NEEDS_MAX,
+  parseGivenResources,
+  parseOffer,
+  parseResources,
+  ResourceBudget,
+  toGivenResources,
+} from '@reeve/tasks';
 import { specOf, workerOf } from './fixtures.ts';
 
 describe('parseResources()', () => {
@@ -19,6 +28,22 @@ describe('parseResources()', () => {
     [Object.fromEntries([...'abcdefghi'].map((name) => [name, 1]))],
   ])('rejects %j', (given) => {
     expect(parseResources(given, NEEDS_MAX)).toHaveProperty('problem');
+  });
+});
+
+describe('parseGivenResources()', () => {
+  test.each([16, '16', ' 0.5 ', 255])('rejects the memory %j, which lacks a unit', (memory) => {
+    expect(parseGivenResources({ memory }, NEEDS_MAX)).toEqual({ problem: expect.stringMatching(/Write [\d.]+G/) });
+  });
+
+  test.each([
+    ['16M', 16],
+    ['16G', 16_384],
+    [256, 256],
+  ])('accepts the memory %j, also after a round trip', (memory, mebibytes) => {
+    const value = { cpu: 16, memory: mebibytes };
+    expect(parseGivenResources({ cpu: 16, memory }, NEEDS_MAX)).toEqual({ value });
+    expect(parseGivenResources(toGivenResources(value), NEEDS_MAX)).toEqual({ value });
   });
 });
 

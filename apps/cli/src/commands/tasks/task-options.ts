@@ -1,5 +1,6 @@
 import type { SubmitOptions, TaskOptions } from '@reeve/sdk';
 import { TASK_OPTIONS } from '@reeve/sdk/options';
+import { toGivenResources } from '@reeve/tasks/resources';
 import { FAN_OUT_ITEMS_MAX, MEMORY_MB_MAX, PRIORITY_MAX, RETRIES_MAX } from '@reeve/tasks/task';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
@@ -142,7 +143,7 @@ const TASK_FLAGS = {
       'Resource to hold while the task runs, such as cpu=4, memory=16G or gpu=1 (repeatable)',
       addNeed,
     ),
-    value: (raw) => raw.needs,
+    value: (raw) => raw.needs && toGivenResources(raw.needs),
   },
   shards: {
     flags: flag(

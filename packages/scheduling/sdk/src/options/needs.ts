@@ -1,10 +1,10 @@
-import { NEEDS_MAX, parseResources, parseWorkflowName, type TaskSpec, type Work } from '@reeve/tasks';
+import { NEEDS_MAX, parseGivenResources, parseWorkflowName, type TaskSpec, type Work } from '@reeve/tasks';
 import { invalid } from '../submit/invalid-task.ts';
 
 /** Converts the `needs` option to its stored form. @throws ReeveError `invalid_task` */
 export function parseNeeds(needs: unknown, work: Work): Pick<TaskSpec, 'needs'> {
   if (needs === undefined) return {};
-  const parsed = parseResources(needs, NEEDS_MAX);
+  const parsed = parseGivenResources(needs, NEEDS_MAX);
   if ('problem' in parsed) throw invalid(`needs: ${parsed.problem}`);
   if (Object.keys(parsed.value).length === 0) return {};
   if (work.kind === 'handler' && parseWorkflowName(work.handler) !== undefined)

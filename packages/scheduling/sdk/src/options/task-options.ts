@@ -2,6 +2,7 @@
 import type { NewTask } from '@reeve/tasks';
 import { isDebounceLimitKey } from '@reeve/tasks/debounce';
 import { readAttemptOptions } from '@reeve/tasks/handler-defaults';
+import { toGivenResources } from '@reeve/tasks/resources';
 import type * as zod from 'zod';
 import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptionAliases, TaskOptions } from './submit-options.ts';
 
@@ -157,7 +158,7 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     description: 'Counted resources that the task holds while it runs, such as {"cpu": 4, "memory": "16G", "gpu": 1}.',
     schema: (z) => z.record(z.string(), z.union([z.number(), z.string()], 'must be a number, or a size such as "16G"')),
     scope: 'any',
-    onRerun: ({ spec }) => spec.needs,
+    onRerun: ({ spec }) => spec.needs && toGivenResources(spec.needs),
   },
   shards: {
     description: 'Number of shards; the task runs once for each.',

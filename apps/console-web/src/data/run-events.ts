@@ -47,7 +47,7 @@ export function earliestStart({ spec, retry }: TaskReport): number {
   return Math.max(spec.notBefore, retry?.notBefore ?? 0);
 }
 
-export function countAttempts({ status, assignment, retry }: TaskReport): number {
+function countAttempts({ status, assignment, retry }: TaskReport): number {
   return status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
 }
 

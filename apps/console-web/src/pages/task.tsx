@@ -1,5 +1,6 @@
 import type { WorkflowReport } from '@reeve/console/answers';
 import type { TaskReport } from '@reeve/sdk';
+import { splitAttempts } from '@reeve/tasks/resumptions';
 import { useState } from 'preact/hooks';
 import { workflowName } from '../components/format.ts';
 import { GuardedButton } from '../components/guarded-button.tsx';
@@ -11,7 +12,7 @@ import { Section } from '../components/section.tsx';
 import { StatusBadge } from '../components/status.tsx';
 import { shortId } from '../components/task-name.ts';
 import { Empty } from '../components/text.tsx';
-import { countAttempts, runStart, toStatusFields } from '../data/run-events.ts';
+import { runStart, toStatusFields } from '../data/run-events.ts';
 import { statusOf } from '../data/task-status.ts';
 import { type Run, useRun } from '../data/use-run.ts';
 import { RetryStepDialog } from '../run/retry-step-dialog.tsx';
@@ -55,7 +56,7 @@ function Report({ run, reload }: ReportProps) {
   const [notice, setNotice] = useState('');
   const { task, journal, family, workflow } = run;
   const { work, parent } = task.spec;
-  const attempts = countAttempts(task);
+  const { attempts, resumptions } = splitAttempts(task);
   const finish = (text: string) => {
     setNotice(text);
     reload();
@@ -76,7 +77,8 @@ function Report({ run, reload }: ReportProps) {
       {workflow && workflow.steps.length > 1 && <Graph run={run} workflow={workflow} />}
       <RunTimeline run={run} reload={reload} />
       <InputAndResult task={task} />
-      {attempts > 0 && !isHidden(task) && <TaskLog taskId={task.taskId} attempts={attempts} />}
+      {/* Each resumption begins a new log. */}
+      {attempts > 0 && !isHidden(task) && <TaskLog key={resumptions} taskId={task.taskId} attempts={attempts} />}
       <RunFacts task={task} />
     </article>
   );

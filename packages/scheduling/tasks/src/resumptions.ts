@@ -31,14 +31,32 @@ export function splitAttempts({ status, assignment, retry }: AttemptRecords): {
   return { attempts: started - resumptions, resumptions };
 }
 
-/** Returns the displayed number of a recorded attempt. */
-export function numberAttempt(
-  task: AttemptRecords & { readonly attempts: readonly Pick<PastAttempt, 'attempt'>[] },
-  attempt: number,
-): number {
+type NumberedTask = AttemptRecords & { readonly attempts: readonly Pick<PastAttempt, 'attempt'>[] };
+
+/** Returns the displayed number of a recorded attempt, or of the one that will start next. */
+export function numberAttempt(task: NumberedTask, attempt: number): number {
   const { attempts, resumptions } = splitAttempts(task);
+  if (attempt > attempts + resumptions) return isSuspended(task) ? attempts : attempts + 1;
   if (resumptions === 0) return attempt;
   // The history omits suspended attempts and may have lost its oldest entries, so count back from the latest attempt.
-  const numbers = new Set([...task.attempts.map((past) => past.attempt), attempts + resumptions]);
-  return attempts - [...numbers].filter((number) => number > attempt).length;
+  return attempts + 1 - listLastResumptions(task).filter((number) => number >= attempt).length;
+}
+
+/** Returns the recorded number of the last resumption of a displayed attempt. */
+export function findRecordedAttempt(task: NumberedTask, displayed: number): number {
+  const { attempts, resumptions } = splitAttempts(task);
+  if (resumptions === 0 || displayed > attempts) return displayed + resumptions;
+  // An attempt that the history has lost keeps its number, which is lower than any that the history has.
+  return listLastResumptions(task)[attempts - displayed] ?? displayed;
+}
+
+/** Whether the task will resume its latest attempt. */
+export function isSuspended({ status, assignment, retry }: AttemptRecords): boolean {
+  return status === undefined && assignment === undefined && retry?.suspended !== undefined;
+}
+
+/** The recorded number with which each displayed attempt has ended, or has got so far. Newest first. */
+function listLastResumptions(task: NumberedTask): readonly number[] {
+  const { attempts, resumptions } = splitAttempts(task);
+  return [...new Set([attempts + resumptions, ...task.attempts.map((past) => past.attempt)])].sort((a, b) => b - a);
 }

@@ -7,6 +7,7 @@ import {
   decodeStatus,
   encodeRetry,
   encodeStatus,
+  findRecordedAttempt,
   numberAttempt,
   pastAttempts,
   type RetryRecord,
@@ -62,4 +63,15 @@ describe('resumptions', () => {
     expect(task.attempts.map(({ attempt }) => numberAttempt(task, attempt))).toEqual([1, 2]);
     expect(numberAttempt(run('suspend', end, 'suspend'), 2)).toBe(1);
   });
+});
+
+test('displayed and recorded attempt numbers convert into each other', () => {
+  const ends = ['suspend', 'suspend', 'fail', 'fail', 'suspend'] as const;
+  const number = (task: ReturnType<typeof run>) => [1, 2, 3, 4, 5, 6].map((attempt) => numberAttempt(task, attempt));
+  expect(number(run(...ends))).toEqual([1, 1, 1, 2, 3, 3]);
+  expect(number(run(...ends, 'succeed'))).toEqual([1, 1, 1, 2, 3, 3]);
+  expect(numberAttempt(run('suspend'), 2)).toBe(1);
+  expect(numberAttempt(run('suspend', 'fail'), 3)).toBe(2);
+  expect([1, 2, 3].map((attempt) => findRecordedAttempt(run(...ends, 'succeed'), attempt))).toEqual([3, 4, 6]);
+  expect([1, 2].map((attempt) => findRecordedAttempt(run('fail', 'succeed'), attempt))).toEqual([1, 2]);
 });

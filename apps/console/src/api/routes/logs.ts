@@ -3,6 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import type { TaskReport } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
+import { findRecordedAttempt, numberAttempt, splitAttempts } from '@reeve/tasks';
 import * as z from 'zod';
 import { readArchivedLog } from '../../task-logs/archived-log.ts';
 import { AttemptLogs, countStartedAttempts, locateAttempt } from '../../task-logs/attempt-logs.ts';
@@ -22,7 +23,7 @@ const query = z.strictObject({
     .int()
     .min(1)
     .optional()
-    .meta({ description: 'Attempt number. Default: the latest attempt.' }),
+    .meta({ description: 'Attempt number. Resumptions do not count. Default: the latest attempt.' }),
   from: byte.optional().meta({ description: 'Offset of the first byte. A negative offset counts from the end.' }),
   to: byte.min(0).optional().meta({ description: 'Offset after the last byte.' }),
   follow: z.enum(['', 'true', 'false']).optional().meta({
@@ -47,11 +48,12 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const report = await readRequestedTask(context);
       const { attempt: wanted, from } = context.query;
-      const started = countStartedAttempts(report);
+      const started = splitAttempts(report).attempts;
       if (wanted !== undefined && wanted > started) throw noSuchAttempt(started);
       const attempt = wanted ?? Math.max(1, started);
-      const parts = readOutput(context, { attempt, from });
-      const headers = { 'x-log-attempt': attempt, 'x-log-state': locateAttempt(report, attempt).state };
+      const recorded = findRecordedAttempt(report, attempt);
+      const parts = readOutput(context, { attempt: recorded, from });
+      const headers = { 'x-log-attempt': attempt, 'x-log-state': locateAttempt(report, recorded).state };
       // Send the headers of a followed log without waiting for the first output.
       if (follows(context)) return new TextResponse(headers, upTo(context.query.to, parts));
       const first = await parts.next();
@@ -93,7 +95,7 @@ function noSuchAttempt(started: number): ApiError {
   return new ApiError({ code: 'not_found' }, `No such attempt. The task has had ${had}.`);
 }
 
-/** Yields the output attempt by attempt. */
+/** Yields the output attempt by attempt, numbered as in the records, where each resumption has its own log. */
 async function* readOutput(
   context: LogRequest,
   { attempt: first, from }: { readonly attempt: number; readonly from: number | undefined },
@@ -111,7 +113,8 @@ async function* readOutput(
     const until = follows(context) ? 'to its end' : 'so far';
     const report = yield* onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, ...start }));
     const isFinished = report?.status !== undefined && attempt >= countStartedAttempts(report);
-    if (report === undefined || !follows(context) || wanted.attempt !== undefined || isFinished) return;
+    if (report === undefined || !follows(context) || isFinished) return;
+    if (wanted.attempt !== undefined && numberAttempt(report, attempt + 1) !== wanted.attempt) return;
   }
 }
 

@@ -38,11 +38,20 @@ const joiner = durableHandler({
   },
 });
 
+/** Suspends once, and then logs. */
+const approval = durableHandler({
+  name: 'approval',
+  run: async (_: null, { waitForSignal, log }) => {
+    await waitForSignal('approve');
+    log('approved');
+  },
+});
+
 let cluster: TestReeve;
 let api: TestConsole;
 
 beforeAll(async () => {
-  cluster = await startReeve({ handlers: { refund, joiner, echo: (payload: unknown) => payload } });
+  cluster = await startReeve({ handlers: { refund, joiner, approval, echo: (payload: unknown) => payload } });
   atTestEnd(cluster.stop);
   api = await startConsole(cluster.connect);
 }, 90_000);
@@ -56,6 +65,12 @@ async function cli(...words: readonly string[]): Promise<string> {
 function untilWaiting(task: DurableTaskHandle): Promise<unknown> {
   const isWaiting = async () => (await task.steps()).entries.some(({ state }) => state === 'pending');
   return eventually(isWaiting, { what: 'the task waits' });
+}
+
+async function sendWith(may: readonly string[], path: string, body?: object) {
+  const { key } = await api.ask<{ key: string }>('/tokens', { name: `key-${crypto.randomUUID()}`, may });
+  const headers = { authorization: `Bearer ${key}`, ...(body && { 'content-type': 'application/json' }) };
+  return api.send(`/api/v1${path}`, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
 }
 
 async function readAudit({ taskId }: DurableTaskHandle): Promise<AuditLog['entries']> {
@@ -100,6 +115,25 @@ describe('the CLI', () => {
     expect(executed.filter((step) => step.endsWith(' a'))).toEqual(['quote a', 'release a', 'quote a']);
   });
 
+  test('lists what a suspended task waits for, and numbers its logs without resumptions', async () => {
+    const task = await cluster.reeve.submit(approval, null);
+    const { taskId } = task;
+    const isSuspended = async () => (await task.describe()).reason?.code === 'awaiting_signal';
+    await eventually(isSuspended, { what: 'the task is suspended', deadlineMs: 60_000 });
+    expect(await cli('tasks', 'list', '--state', 'waiting')).toMatch(/approval .*awaiting signal approve\n/);
+    const logs = (...words: readonly string[]) =>
+      new TestProcess(reeve('tasks', 'logs', taskId, '--json', ...words, '--connect', cluster.connect), {});
+    const follower = logs('--attempt', '1', '--follow');
+    await task.sendSignal('approve');
+    expect(await task.finished()).toMatchObject({ attempts: 2, resumptions: 1 });
+    expect(await follower.exited).toMatchObject({ code: 0 });
+    expect(JSON.parse(follower.stdout)).toEqual({ taskId, attempt: 1, text: 'approved\n' });
+    expect(await sendWith(['read', 'payloads'], `/tasks/${taskId}/logs?attempt=1`)).toMatchObject({
+      body: 'approved\n',
+    });
+    expect(await sendWith(['read', 'payloads'], `/tasks/${taskId}/logs?attempt=2`)).toMatchObject({ status: 404 });
+  });
+
   test('runs a workflow file with signal and sleep steps', async () => {
     const file = join(temporaryDirectory(), 'release.yaml');
     const steps = [
@@ -125,12 +159,6 @@ describe('the CLI', () => {
 });
 
 describe('the HTTP API', () => {
-  async function sendWith(may: readonly string[], path: string, body?: object) {
-    const { key } = await api.ask<{ key: string }>('/tokens', { name: `key-${crypto.randomUUID()}`, may });
-    const headers = { authorization: `Bearer ${key}`, ...(body && { 'content-type': 'application/json' }) };
-    return api.send(`/api/v1${path}`, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
-  }
-
   test('requires the right to submit for a signal, audits it, and hides values from a reader', async () => {
     const task = await submitRefund('b');
     const path = `/tasks/${task.taskId}`;

@@ -129,10 +129,8 @@ describe('the waiting reasons of status()', () => {
     expect(reasons).toMatchObject([
       { code: 'handler_not_loaded', message: 'no worker of queue default has handler scan', tasks: 200 },
       { code: 'handler_not_loaded', message: 'no worker of queue default has handler print', tasks: 100 },
-      { code: 'not_due', message: expect.stringMatching(/^not due yet; earliest: it starts at /), tasks: 3 },
+      { code: 'not_due', message: expect.stringMatching(/^not due yet; earliest: starts in 2[34] h /), tasks: 3 },
     ]);
-    const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
-    expect(reasons[2]?.message).toContain(tomorrow);
   });
 
   test('cover all waiting tasks, however many have finished', async () => {

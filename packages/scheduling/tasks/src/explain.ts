@@ -1,6 +1,7 @@
 import { describeBusyResources, describeUnofferedNeeds } from './explain-resources.ts';
 import { describeShare, type HeldShare } from './fairness.ts';
 import { toSpecVersion } from './features.ts';
+import { formatWait } from './format-wait.ts';
 import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
 import { splitAttempts } from './resumptions.ts';
@@ -90,7 +91,7 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   const notBefore = Math.max(task.spec.notBefore, task.retry?.notBefore ?? 0);
   const suspended = task.retry?.suspended;
   if (notBefore > now && task.isWoken !== true)
-    return suspended === undefined ? notDue(notBefore, task.retry) : describeSuspension(suspended);
+    return suspended === undefined ? notDue(notBefore, task.retry, now) : describeSuspension(suspended, now);
   return describeDue(task, workers, now);
 }
 
@@ -99,7 +100,7 @@ function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], no
   const obstacle = task.retry === undefined ? undefined : describeDue(task, workers, now);
   const isBlocked = obstacle !== undefined && obstacle.code !== 'next_in_line';
   const detail = isBlocked ? ` after any clean-up steps, which "cancel --force" skips; ${obstacle.message}` : '';
-  return { code: 'cancel_requested', message: `it ${isBlocked ? 'will' : 'is about to'} be cancelled${detail}` };
+  return { code: 'cancel_requested', message: `${isBlocked ? 'will' : 'about to'} be cancelled${detail}` };
 }
 
 function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
@@ -126,26 +127,31 @@ function describeRateOrCapacity(task: WaitingTask, workers: readonly BusyWorker[
   return isKnown || isUnexplained ? describeThrottle(throttle, now) : capacity;
 }
 
-function notDue(notBefore: number, retry: RetryRecord | undefined): WaitingReason {
-  const at = dateText(notBefore);
-  const again = retry !== undefined && retry.notBefore === notBefore;
-  const cause = retry?.lastError?.code === 'deferred' ? 'deferred by its handler: ' : '';
-  const message = again
-    ? `${cause}attempt ${splitAttempts({ retry }).attempts + 1} starts at ${at}`
-    : `it starts at ${at}`;
-  return { code: 'not_due', message };
+function notDue(notBefore: number, retry: RetryRecord | undefined, now: number): WaitingReason {
+  const start = `starts in ${formatWait(notBefore - now)}`;
+  if (retry?.notBefore !== notBefore) return { code: 'not_due', message: start };
+  const cause = retry.lastError?.code === 'deferred' ? 'deferred by its handler: ' : '';
+  return { code: 'not_due', message: `${cause}attempt ${splitAttempts({ retry }).attempts + 1} ${start}` };
 }
 
-function describeSuspension({ until, signals = [], anyOf = [], allOf = [] }: WakeConditions): WaitingReason {
-  const deadline = until === undefined ? '' : ` until ${dateText(until)}`;
+function describeSuspension(
+  { until, signals = [], anyOf = [], allOf = [] }: WakeConditions,
+  now: number,
+): WaitingReason {
+  const wait = until === undefined ? undefined : formatWait(until - now);
+  const timeout = wait === undefined ? '' : `: timeout in ${wait}`;
   if (signals.length > 0) {
     const names = signals.length > 5 ? [...signals.slice(0, 5), `${signals.length - 5} more`] : signals;
-    return { code: 'awaiting_signal', message: `it waits for the signal ${names.join(' or ')}${deadline}` };
+    return { code: 'awaiting_signal', message: `awaiting signal ${names.join(' or ')}${timeout}` };
   }
   const [first, ...others] = new Set([...anyOf, ...allOf]);
-  if (first === undefined) return { code: 'sleeping', message: `it sleeps${deadline}` };
+  if (first === undefined)
+    return { code: 'sleeping', message: wait === undefined ? 'sleeping' : `sleep ends in ${wait}` };
   const children = others.length === 0 ? `child task ${first}` : `${others.length + 1} child tasks`;
-  return { code: 'awaiting_children', message: `it waits for ${children}${deadline}` };
+  return {
+    code: 'awaiting_children',
+    message: `awaiting ${children}${wait === undefined ? '' : `: next timer in ${wait}`}`,
+  };
 }
 
 function pauseMessage(what: string, { since, by, reason }: QueuePause): string {
@@ -234,7 +240,7 @@ function describeCapacity(
   if (!isBusy && limit !== undefined) return { code: 'queue_limited', message: limitMessage(spec.queue, limit) };
   const serialKey = isBusy ? undefined : spec.keys?.find(isSerialKey);
   if (serialKey !== undefined)
-    return { code: 'next_in_line', message: `it starts when the earlier tasks with key ${serialKey} have finished` };
+    return { code: 'next_in_line', message: `starts when the earlier tasks with key ${serialKey} have finished` };
   const unless = spec.needs === undefined ? '' : ', unless its resources are reserved for an earlier task';
   if (!isBusy) return { code: 'next_in_line', message: `a slot is free: it is about to be assigned${unless}` };
   const which = slots === 1 ? 'the only slot is' : `all ${slots} slots are`;

@@ -1,4 +1,4 @@
-import { UNSTORED_MS_MAX } from './rate.ts';
+import { formatWait } from './format-wait.ts';
 import type { RateTarget } from './rate-limits.ts';
 
 /** The rate limit or hold that delays a task the longest. */
@@ -18,12 +18,4 @@ export function describeThrottle({ kind, name, isHold, nextAt }: Throttle, now: 
   const next = `next start in ${formatWait((nextAt ?? now) - now)}`;
   if (isHold) return { code: 'key_held', message: `key ${name} is held after a RetryAfter: ${next}` };
   return { code: `${kind}_rate_limited`, message: `rate limit of ${kind} ${name}: ${next}` };
-}
-
-function formatWait(ms: number): string {
-  if (ms < UNSTORED_MS_MAX) return 'under 1 s';
-  const seconds = Math.round(ms / 1_000);
-  if (seconds < 120) return `${seconds} s`;
-  const minutes = Math.round(seconds / 60);
-  return minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { type BusyWorker, explainWaiting, type TaskId, type WaitingTask } from '@reeve/tasks';
+import { type BusyWorker, explainWaiting, type TaskId, type WaitingTask, type WakeConditions } from '@reeve/tasks';
 import { specOf, workerOf } from './fixtures.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
@@ -23,17 +23,25 @@ const fullOf = (limit: number) => ({
 
 describe('explainWaiting()', () => {
   test.each<[string, WaitingTask, readonly BusyWorker[], string]>([
-    ['cancel_requested', { ...plain, cancel: 'requested' }, [idle], 'it is about to be cancelled'],
-    ['cancel_requested', { ...retried, cancel: 'requested' }, [idle], 'it is about to be cancelled'],
+    ['cancel_requested', { ...plain, cancel: 'requested' }, [idle], 'about to be cancelled'],
+    ['cancel_requested', { ...retried, cancel: 'requested' }, [idle], 'about to be cancelled'],
     [
       'cancel_requested',
       { ...retried, cancel: 'requested' },
       [],
-      'it will be cancelled after any clean-up steps, which "cancel --force" skips; no worker is running',
+      'will be cancelled after any clean-up steps, which "cancel --force" skips; no worker is running',
     ],
-    ['not_due', { spec: specOf({ notBefore: NOW + 1_000 }) }, [idle], 'it starts at 2030-01-01T00:00:01.000Z'],
-    ['not_due', { spec: specOf({ notBefore: 9e15 }) }, [idle], 'it starts at a date too far in the future'],
-    ['not_due', retried, [idle], 'attempt 2 starts at 2030-01-01T00:00:01.000Z'],
+    ['not_due', { spec: specOf({ notBefore: NOW + 1_000 }) }, [idle], 'starts in 1 s'],
+    ['not_due', { spec: specOf({ notBefore: NOW + 12_000_000 }) }, [idle], 'starts in 3 h 20 min'],
+    ['sleeping', suspended({ until: NOW + 4_000 }), [idle], 'sleep ends in 4 s'],
+    ['awaiting_signal', suspended({ signals: ['yes'] }), [idle], 'awaiting signal yes'],
+    [
+      'awaiting_signal',
+      suspended({ signals: ['yes', 'no'], until: NOW + 3 * 86_400_000 - 5_000 }),
+      [idle],
+      'awaiting signal yes or no: timeout in 3 d 0 h',
+    ],
+    ['not_due', retried, [idle], 'attempt 2 starts in 1 s'],
     ['no_worker', plain, [], 'no worker is running'],
     [
       'queue_paused',
@@ -122,3 +130,7 @@ describe('explainWaiting()', () => {
     expect(explainWaiting(task, workers, NOW)).toEqual({ code, message });
   });
 });
+
+function suspended(wake: WakeConditions): WaitingTask {
+  return { spec: specOf({}), retry: { attempts: 1, workersLost: 1, notBefore: wake.until ?? 9e15, suspended: wake } };
+}

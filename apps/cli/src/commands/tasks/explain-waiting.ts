@@ -31,7 +31,7 @@ export async function explainWaiting(
     const why = await fetchReason(waited, over, onReport);
     if (over.aborted) return;
     // A countdown alone is no news.
-    const cause = why.replace(/: next start in .*/, '');
+    const cause = why.replace(/ in (under )?\d+ (s|min|h|d)\b.*/, '');
     if (cause !== lastPrinted && (why !== '' || lastPrinted !== ''))
       output.note(`${name()} ${why === '' ? 'is running' : why}`);
     lastPrinted = cause;

@@ -1,4 +1,4 @@
-import type { TaskState, TaskSummary } from '@reeve/sdk';
+import type { Reeve, TaskState, TaskSummary } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -36,7 +36,7 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
       const { tasks, next, incomplete } = await reeve.list(query);
       if (incomplete !== undefined && !hasWarned) output.note(`Warning: ${incomplete.message}`);
       hasWarned ||= incomplete !== undefined;
-      await print(output, tasks);
+      await print(context, reeve, tasks);
       left -= tasks.length;
       before = next;
       if (before === undefined) return undefined;
@@ -46,9 +46,17 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
   });
 }
 
-async function print(output: Output, tasks: readonly TaskSummary[]): Promise<void> {
+async function print({ output, signal }: Context, reeve: Reeve, tasks: readonly TaskSummary[]): Promise<void> {
   if (output.format === 'json') for (const task of tasks) await output.json(task);
-  else if (tasks.length > 0) await output.line(renderTable(buildColumns(output, tasks, Date.now()), tasks, output));
+  else if (tasks.length > 0) {
+    const waiting = tasks.filter(({ state }) => state === 'waiting');
+    const reasons =
+      waiting.length === 0
+        ? undefined
+        : await (await import('./list-reasons.ts')).readWaitingReasons(reeve, waiting, signal);
+    const details = { head: 'DETAILS', text: (task: TaskSummary) => reasons?.get(task.taskId) ?? formatDetails(task) };
+    await output.line(renderTable([...buildColumns(output, tasks, Date.now()), details], tasks, output));
+  }
 }
 
 function buildColumns({ colors }: Output, tasks: readonly TaskSummary[], now: number): readonly Column<TaskSummary>[] {
@@ -69,7 +77,6 @@ function buildColumns({ colors }: Output, tasks: readonly TaskSummary[], now: nu
       widthMax: COLUMN_WIDTH_MAX,
     },
     ...(haveTags ? [tags] : []),
-    { head: 'DETAILS', text: formatDetails },
   ];
 }
 

@@ -52,7 +52,7 @@ export abstract class HandlerRunner {
       onUnattributed: (context, { stack, message }) => this.logUncaught(context, stack ?? message),
       onStuck: (error) => options.reporter.report({ kind: 'stuck', error }),
     });
-    trackCurrentAttempt(this.context, (kind, { message: { n } }) => options.reporter.report({ kind, n }));
+    trackCurrentAttempt(this.context);
   }
 
   protected abstract accept(message: RunMessage): void;
@@ -88,11 +88,14 @@ export abstract class HandlerRunner {
 
   protected createAttempt(message: RunMessage): RunningAttempt {
     const { reporter } = this.options;
-    return new RunningAttempt(
+    const attempt = new RunningAttempt(
       message,
       (request) => reporter.sendNow(request),
       (record) => reporter.sendNow({ kind: 'log', record }),
     );
+    attempt.onWait = (kind) => reporter.report({ kind, n: message.n });
+    attempt.tracksReachability = true;
+    return attempt;
   }
 
   /** Calls the handler. Pass the result to `finish`. */

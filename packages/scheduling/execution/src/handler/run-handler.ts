@@ -97,6 +97,6 @@ function toSuccess(result: unknown): AttemptResult {
   return { kind: 'succeeded', result };
 }
 
-function isThenable(value: unknown): value is PromiseLike<unknown> {
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function';
 }

@@ -21,6 +21,9 @@ import { ProgressReporter } from './progress-reporter.ts';
 import { StateSaver } from './state-saver.ts';
 import { createTaskLogger, type LogRecord } from './task-logger.ts';
 
+/** `blocked`: the attempt waits for another task. */
+export type WaitState = 'blocked' | 'resumed';
+
 /**
  * A started attempt of a handler, and the context that the handler receives. Its helpers are created on first use, because most
  * handlers need none of them. The context functions are getters, so that handlers can destructure them.
@@ -41,6 +44,10 @@ export class RunningAttempt implements MiddlewareContext {
   onAbort: ((error: TaskError) => void) | undefined;
   /** Called with the result before the worker receives it. */
   onEnd: ((result: AttemptResult) => void) | undefined;
+  /** Called when the attempt starts or stops waiting for other tasks. */
+  onWait: ((state: WaitState) => void) | undefined;
+  /** Whether `isUnreachable` works. It costs a weak reference for each attempt. */
+  tracksReachability = false;
   /** The `onError` hook. Cleared when it has been called. */
   onFailure: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
   readonly #send: (message: HandlerMessage) => void;
@@ -60,6 +67,7 @@ export class RunningAttempt implements MiddlewareContext {
   #resolve: ((result: AttemptResult) => void) | undefined;
   #result: AttemptResult | undefined;
   #continuation: WeakRef<object> | undefined;
+  #waits = 0;
 
   constructor(
     message: RunMessage,
@@ -177,10 +185,20 @@ export class RunningAttempt implements MiddlewareContext {
     if (timeoutMs > 0) this.#timeoutTimer = setTimeout(() => this.#abort(timeoutError(timeoutMs)), timeoutMs);
   }
 
+  /** Counts a wait for another task, until the returned function is called. */
+  beginWait(): () => void {
+    this.#waits += 1;
+    if (this.#waits === 1 && !this.ended) this.onWait?.('blocked');
+    return () => {
+      this.#waits -= 1;
+      if (this.#waits === 0 && !this.ended) this.onWait?.('resumed');
+    };
+  }
+
   /** Ends the attempt when the handler's promise settles. */
   endWith<T>(promise: PromiseLike<T>, toResult: (value: T) => AttemptResult): void {
     const continuation = (value: T) => this.end(toResult(value));
-    this.#continuation = new WeakRef(continuation);
+    if (this.tracksReachability) this.#continuation = new WeakRef(continuation);
     promise.then(continuation, (thrown) => this.endWithThrown(thrown));
   }
 

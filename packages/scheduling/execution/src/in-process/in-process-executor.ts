@@ -5,7 +5,7 @@ import type { TaskError } from '@reeve/tasks';
 import { type AttemptResult, encodeValue, toFailure } from '../attempt/attempt-result.ts';
 import { type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
-import { trackCurrentAttempt, type WaitState } from '../handler/current-attempt.ts';
+import { trackCurrentAttempt } from '../handler/current-attempt.ts';
 import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { collectRunOptions } from '../handler/run-options.ts';
 import { handlerNames, RunningAttempt } from '../handler/running-attempt.ts';
@@ -29,8 +29,7 @@ type Host = Pick<ExecutorHost, 'requests' | 'handlers' | 'finished' | 'waitChang
 
 // Shared by all workers in the process, because the SDK has a single notion of the current task.
 const currentAttempt = new AsyncLocalStorage<RunningAttempt>();
-const waitListeners = new WeakMap<RunningAttempt, (state: WaitState) => void>();
-trackCurrentAttempt(currentAttempt, (state, attempt) => waitListeners.get(attempt)?.(state));
+trackCurrentAttempt(currentAttempt);
 
 /**
  * Runs handlers concurrently in the application's process. Code cannot be killed here: an attempt that ignores its abort
@@ -69,7 +68,7 @@ export class InProcessExecutor implements Executor {
       graceTimer = setTimeout(() => this.#abandon(attempt, error), this.#options.graceMs);
     };
     this.#attempts.set(spec, attempt);
-    waitListeners.set(attempt, (state) => this.#host.waitChanged(spec, state));
+    attempt.onWait = (state) => this.#host.waitChanged(spec, state);
     if (this.#options.detectsStalls !== false) this.#stalls.start();
     currentAttempt.run(attempt, runHandler, attempt, this.#options.handlers);
     void Promise.resolve(attempt.result()).then((result) => {

@@ -2,6 +2,7 @@ import { CodedError, type Logger, messageOf, silent } from '@reeve/base';
 import { ReeveError, resolveNamespace, resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
 import type { AttemptContext, Handler, HandlerFunction, WorkerDefinition } from '@reeve/sdk/handlers';
 import { abortError } from '../attempt/attempt-result.ts';
+import { isThenable } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
@@ -108,13 +109,18 @@ class WorkerProblem extends CodedError<{ readonly code: string }> {}
 /** Wraps handlers so that `onError` receives what they throw. */
 function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnError): ReadonlyMap<string, Handler> {
   const wrapped = [...handlers].map(([name, one]) => {
-    const run: HandlerFunction = async (payload, context) => {
+    const report = (error: unknown, context: AttemptContext): never => {
+      const { taskId, attempt } = context;
+      if (!isAbortedByShutdown(context)) onError(error, { event: 'handler_failed', taskId, handler: name, attempt });
+      throw error;
+    };
+    // Not async, so that a synchronous handler still needs no promise.
+    const run: HandlerFunction = (payload, context) => {
       try {
-        return await one.run(payload, context);
+        const value = one.run(payload, context);
+        return isThenable(value) ? Promise.resolve(value).catch((error: unknown) => report(error, context)) : value;
       } catch (error) {
-        const { taskId, attempt } = context;
-        if (!isAbortedByShutdown(context)) onError(error, { event: 'handler_failed', taskId, handler: name, attempt });
-        throw error;
+        return report(error, context);
       }
     };
     return [name, { ...one, run }] as const;

@@ -3,8 +3,8 @@ import { type AttemptResult, abortError, toFailure, unknownHandlerFailure } from
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import { monotonicMs } from '../attempt/monotonic-clock.ts';
-import type { WaitState } from '../handler/current-attempt.ts';
 import type { RunOptionsByHandler } from '../handler/run-options.ts';
+import type { WaitState } from '../handler/running-attempt.ts';
 import type { Executor, ExecutorGroup, ExecutorHost, Supervisor } from './executor.ts';
 import { HandlerCatalog } from './handler-catalog.ts';
 import { StartGate } from './start-gate.ts';
@@ -184,7 +184,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
 
   /** One dispatch covers all changes within a turn of the event loop. */
   wake(): void {
-    if (this.#isDispatchScheduled) return;
+    if (this.#isDispatchScheduled || !this.#hasDispatchWork()) return;
     this.#isDispatchScheduled = true;
     setImmediate(() => {
       this.#isDispatchScheduled = false;
@@ -193,6 +193,10 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
       if (!this.#isStopped && monotonicMs() < this.#leaseMs) this.#dispatch();
       for (const resolve of this.#idleWaiters.splice(0)) resolve();
     });
+  }
+
+  #hasDispatchWork(): boolean {
+    return this.#queue.size + this.#idleWaiters.length > 0 || this.#requeuesWaiting || this.#supervisor !== undefined;
   }
 
   /** A durable handler is left to suspend itself, because it may be running a step as well. */

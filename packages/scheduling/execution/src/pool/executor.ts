@@ -1,8 +1,8 @@
 import type { AttemptResult } from '../attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
-import type { WaitState } from '../handler/current-attempt.ts';
 import type { RunOptionsByHandler } from '../handler/run-options.ts';
+import type { WaitState } from '../handler/running-attempt.ts';
 import type { HandlerCatalog } from './handler-catalog.ts';
 
 /**

@@ -25,6 +25,16 @@ const SQLITE_WASM: Plugin = {
   },
 };
 
+/** Zod's namespace keeps all of its translations alive, which doubles its size. Reeve's messages are in English. */
+const ZOD_IN_ENGLISH: Plugin = {
+  name: 'zod-in-english',
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({
+      contents: "export { default as en } from './en.js';",
+    }));
+  },
+};
+
 /** Writes the JavaScript bundles and returns their metafiles. */
 export async function bundle(): Promise<readonly Metafile[]> {
   const common = {
@@ -35,18 +45,19 @@ export async function bundle(): Promise<readonly Metafile[]> {
     target: 'node20',
     tsconfig: PROJECT,
     external: dependencies(),
+    plugins: [ZOD_IN_ENGLISH],
     minifySyntax: true,
     legalComments: 'none',
     metafile: true,
     logLevel: 'warning',
-  } as const satisfies BuildOptions;
+  } satisfies BuildOptions;
   const modules = { ...common, format: 'esm', banner: { js: REQUIRE } } as const;
   const built = await Promise.all([
     build({
       ...modules,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
-      plugins: [SQLITE_WASM],
+      plugins: [...common.plugins, SQLITE_WASM],
       define: { $chunkDirectory: 'import.meta.dirname' },
       chunkNames: 'chunks/[name]-[hash]',
     }),

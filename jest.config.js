@@ -6,6 +6,8 @@ const project = {
   moduleFileExtensions: ['ts', 'js', 'mjs', 'cjs', 'json', 'node'],
   moduleNameMapper: {
     '^fast-check$': '<rootDir>/test/jest/seeded-fast-check.js',
+    // Jest loads every module again for each test file, and zod imports sixty translations.
+    '^\\.\\./locales/index\\.js$': '<rootDir>/test/jest/zod-locales.js',
     // Source code that runs inside a test takes its pages and child processes from the bundle.
     '^#test-server$': '<rootDir>/dist/test-server.js',
     '^#console-pages/(.*)$': '<rootDir>/dist/pages/$1',

@@ -57,7 +57,18 @@ export function requireJava(): void {
  */
 export async function compileCases(): Promise<string> {
   const classes = temporaryDirectory();
-  const javac = await startProcess(['javac', '-nowarn', '-d', classes, '-cp', classPath, ...sources]);
+  const flags = javaFlags.map((flag) => `-J${flag}`);
+  const javac = await startProcess([
+    'javac',
+    ...flags,
+    '-nowarn',
+    '-proc:none',
+    '-d',
+    classes,
+    '-cp',
+    classPath,
+    ...sources,
+  ]);
   const { code } = await javac.exited;
   if (code !== 0) throw new TestkitError({ code: 'process_failed' }, `the cases do not compile:\n${javac.stderr}`);
   return classes;

@@ -4,6 +4,7 @@ import {
   atTestEnd,
   type EngineProcess,
   eventually,
+  IS_THOROUGH,
   startApacheZooKeeper,
   startReeveCoordinator,
   TestProcess,
@@ -11,6 +12,7 @@ import {
 import { reeve } from '../e2e/fleet.ts';
 
 const DAY = 86_400_000;
+const MANY_ZNODES = IS_THOROUGH ? 50_000 : 20_000;
 const superUser = ['--auth', 'digest:super:test'];
 const DIGEST_ACL: readonly Acl[] = [
   { perms: 31, id: { scheme: 'digest', id: 'bob:ikIaKsbtGweaHnb/jKn7OHqbunM=' } },
@@ -169,15 +171,15 @@ describe.each([
     );
   });
 
-  test('copies 50,000 znodes while they are being modified', async () => {
+  test(`copies ${MANY_ZNODES} znodes while they are being modified`, async () => {
     await atSource.create('/many', null);
     const patient = { timeoutMs: 60_000 };
     await Promise.all(
-      Array.from({ length: 50_000 }, (_, i) => atSource.create(`/many/${i}`, Buffer.from(`of ${i}`), patient)),
+      Array.from({ length: MANY_ZNODES }, (_, i) => atSource.create(`/many/${i}`, Buffer.from(`of ${i}`), patient)),
     );
     let writing = true;
     const changing = (async () => {
-      for (let i = 0; writing; i += 1) {
+      for (let i = 0; writing && i < MANY_ZNODES / 2; i += 1) {
         await Promise.all([
           atSource.setData(`/many/${i * 2}`, Buffer.from(`changed ${i}`)),
           atSource.delete(`/many/${i * 2 + 1}`),

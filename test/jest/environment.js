@@ -6,6 +6,10 @@ import { installCommonGlobals } from 'jest-util';
 /** Node's APIs return these types, so tests must see the same constructors. */
 const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];
 
+/** These projects download packages, so their processes may need the machine's extra certificates. */
+const ONLINE_PROJECTS = ['package', 'soak'];
+const { NODE_EXTRA_CA_CERTS } = process.env;
+
 /**
  * A replacement for `jest-environment-node` with an ordinary global object.
  *
@@ -15,6 +19,9 @@ const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];
 export default class PlainGlobalEnvironment {
   /** @param {{ projectConfig: import('jest').Config }} config */
   constructor({ projectConfig }) {
+    // Node 20 parses these certificates at startup, which takes longer than the rest of its startup.
+    if (!ONLINE_PROJECTS.includes(projectConfig.displayName?.name)) delete process.env.NODE_EXTRA_CA_CERTS;
+    else if (NODE_EXTRA_CA_CERTS !== undefined) process.env.NODE_EXTRA_CA_CERTS = NODE_EXTRA_CA_CERTS;
     const global = createContext(constants.DONT_CONTEXTIFY);
     for (const name of Object.getOwnPropertyNames(globalThis)) {
       if (!Object.hasOwn(global, name) && name !== 'jest-symbol-do-not-touch') defineLazily(global, name);

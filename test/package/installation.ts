@@ -44,10 +44,10 @@ export class Installation {
     return stdout;
   }
 
-  /** Starts a server on a free port, and resolves when it prints a line that matches `ready`. */
-  start(argv: readonly string[], ready: RegExp): Promise<TestProcess> {
+  /** Starts a server on a free port, and resolves when it prints a line that matches `ready`, if given. */
+  start(argv: readonly string[], ready?: RegExp): Promise<TestProcess> {
     const env = { ...this.#env, PORT: '0' };
-    return startProcess(asUser(argv), { cwd: this.directory, env, ready, readyDeadlineMs: 90_000 });
+    return startProcess(asUser(argv), { cwd: this.directory, env, ...(ready && { ready }), readyDeadlineMs: 90_000 });
   }
 
   /** Starts `reeve up` in the directory. Later commands connect to it. */

@@ -1,3 +1,5 @@
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, jest, test } from '@jest/globals';
 import { IS_THOROUGH, temporaryDirectory } from '@reeve/testkit';
@@ -46,11 +48,22 @@ describe('from a git URL', () => {
     expect(await sayHello(user)).toContain('hello');
   });
 
-  test('with install scripts disabled, the first command explains how to build it', async () => {
-    const user = new Installation();
-    await user.succeed(...npm, '--ignore-scripts', await repository());
-    const { code, stderr } = await user.run('npx', 'reeve', 'up');
-    expect(code).toBe(1);
-    expect(stderr).toContain('npm install --ignore-scripts=false');
-  });
+  // npm installs all development dependencies for this. The test below covers the message without them.
+  (IS_THOROUGH ? test : test.skip)(
+    'with install scripts disabled, the first command explains how to build it',
+    async () => {
+      const user = new Installation();
+      await user.succeed(...npm, '--ignore-scripts', await repository());
+      const { code, stderr } = await user.run('npx', 'reeve', 'up');
+      expect(code).toBe(1);
+      expect(stderr).toContain('npm install --ignore-scripts=false');
+    },
+  );
+});
+
+test('an installation that was not built explains how to build it', async () => {
+  const user = new Installation();
+  for (const name of ['bin', 'package.json']) cpSync(join(ROOT, name), join(user.directory, name), { recursive: true });
+  const stderr = expect.stringContaining('npm install --ignore-scripts=false');
+  expect(await user.run('node', 'bin/reeve.js', 'up')).toMatchObject({ code: 1, stderr });
 });

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { eventually, freePort, TestProcess } from '@reeve/testkit';
@@ -44,10 +44,17 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
   });
 
   test('opens a SQLite database, which needs the WebAssembly file', async () => {
-    // With no coordinator at this address, the command fails right after it has created the database.
+    // The command creates the database before it connects, so it needs no coordinator.
     const connect = `127.0.0.1:${await freePort()}`;
-    await user.run('npx', 'reeve', 'history', '--data-dir', 'own-history', '--port', '0', '--connect', connect);
-    expect(readFileSync(join(user.directory, 'own-history/history.db'), 'latin1')).toContain('reeve_runs');
+    const words = ['history', '--data-dir', 'own-history', '--port', '0', '--connect', connect];
+    const history = await user.start(['node_modules/.bin/reeve', ...words]);
+    const files = ['history.db', 'history.db-wal'].map((name) => join(user.directory, 'own-history', name));
+    const hasTables = (file: string) => existsSync(file) && readFileSync(file, 'latin1').includes('reeve_runs');
+    await eventually(() => files.some(hasTables), {
+      what: 'the tables exist',
+      deadlineMs: 60_000,
+    });
+    history.kill('SIGKILL');
   });
 
   test('runs a handler in TypeScript', async () => {
@@ -137,6 +144,7 @@ void entry0.connect({ conect: 'a typing error' });
       const options = [
         '--strict',
         '--noEmit',
+        '--skipDefaultLibCheck',
         '--target',
         'es2022',
         '--module',

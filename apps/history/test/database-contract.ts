@@ -1,4 +1,4 @@
-import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { type HistoryFilter, toCause } from '@reeve/task-index';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
@@ -8,6 +8,7 @@ import { HistoryWriter } from '../src/database/history-writer.ts';
 import { type DatabaseOptions, openDatabase } from '../src/database/open-database.ts';
 import type { NewRun } from '../src/database/rows.ts';
 import { migrateSchema } from '../src/database/schema.ts';
+import { recordPlans } from './query-plans.ts';
 import { idOf, makeRun, range, START } from './runs.ts';
 
 const TABLES = ['runs', 'tags', 'logs', 'aggregates', 'id_ranges', 'namespaces'];
@@ -142,6 +143,53 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     }
   });
 
+  test('list() follows the rarest condition, whichever comes first', async () => {
+    const toRun = (n: number) => makeRun(n, { spec: { tags: { plan: 'free', customer: n === 5 ? 'rare' : 'other' } } });
+    await writer.insert('a', range(1_600).map(toRun));
+    const query = jest.spyOn(driver, 'query');
+    const page = await reader.list({
+      filter: { queue: ['default'], tag: { plan: ['free'], customer: ['rare'] } },
+      limit: 1,
+    });
+    // One step: a scan per condition, the test of the candidates, and the read of the page.
+    expect([page, query.mock.calls.length]).toEqual([{ runs: [toRun(5)] }, 5]);
+    query.mockRestore();
+  });
+
+  test('list() ends a slow page early, and the next page continues from there', async () => {
+    await writer.insert(
+      'a',
+      range(600).map((n) => makeRun(n, { status: { host: n === 0 ? 'h' : 'other' } })),
+    );
+    let now = 0;
+    const clock = jest.spyOn(performance, 'now').mockImplementation(() => (now += 1_000));
+    const page = await reader.list({ filter: { host: ['h'] }, limit: 5 }).finally(() => clock.mockRestore());
+    expect(page).toEqual({ runs: [], next: idOf(100) });
+    const rest = await reader.list({ filter: { host: ['h'] }, limit: 5, before: page.next });
+    expect(rest).toMatchObject({ runs: [{ taskId: idOf(0) }] });
+  });
+
+  test('no statement sorts or scans a namespace, even one that the statistics do not know', async () => {
+    const runs = range(300).map((n) => makeRun(n, { spec: { tags: { plan: 'free' } }, logs: [LOG] }));
+    await writer.insert('old', runs);
+    // History never analyzes SQLite.
+    if (driver.kind === 'postgres') await driver.query('ANALYZE');
+    const { driver: recorded, scans } = recordPlans(driver);
+    const [writes, reads] = [new HistoryWriter(recorded), new HistoryReader(recorded, 'a')];
+    await writes.claim();
+    await writes.insert('a', runs);
+    await writes.insert('a', [makeRun(1, { status: { finishedAt: START + 9_000 } })]);
+    await reads.runs({ taskId: idOf(1) });
+    await reads.summarize();
+    const filter = { state: ['succeeded'], queue: ['default'], handler: ['echo'], tag: { plan: ['free'] } } as const;
+    for (const one of [{}, filter, { finishedSince: START }]) await reads.list({ filter: one, limit: 50 });
+    await writes.eraseTasks('a', range(100).map(idOf));
+    await writes.prune({ ...FOREVER, retainMs: 1 }, START + 200_000);
+    const isBounded = (scan: string) => /task_id ?= ?|task_id\) ?< ?|finished_at ?[<>]/.test(scan);
+    expect(scans.size).toBeGreaterThan(5);
+    expect([...scans].filter((scan) => !isBounded(scan))).toEqual([]);
+  });
+
   test('statistics() gives the same totals from hours as from minutes', async () => {
     const runs = range(30).map((n) => makeRun(n * 400, { spec: { queue: `q${n % 2}` } }));
     await writer.insert('a', runs.slice(0, 14));
@@ -154,6 +202,25 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
       expect(aggregates.reduce((sum, { succeeded }) => sum + succeeded, 0)).toBe(13);
       expect(aggregates.flatMap(({ run }) => run.counts).reduce((sum, count) => sum + count)).toBe(13);
     }
+  });
+
+  test('statistics() counts each row once when it reads in several steps', async () => {
+    const counts = { submitted: 1, due: 1, dequeued: 1, succeeded: 1, failed: 0, cancelled: 0 };
+    const histograms = { wait_histogram: '{"first":3,"counts":[1]}', run_histogram: '{"first":0,"counts":[]}' };
+    const toRow = (n: number) => ({
+      starts_at: START + (n % 100) * 60_000,
+      queue: 'q',
+      handler: `h${Math.floor(n / 100)}`,
+    });
+    const rows = range(5_300).map((n) => ({ namespace: 'a', span_ms: 60_000, ...toRow(n), ...counts, ...histograms }));
+    await driver.insert('reeve_aggregates', rows);
+    const { aggregates } = await reader.statistics({ from: START, to: START + 2 * HOUR_MS, stepMs: 1_800_000 });
+    const expected = [1_590, 1_590, 1_590, 530].map((n) => ({
+      queue: '',
+      succeeded: n,
+      wait: { first: 3, counts: [n] },
+    }));
+    expect(aggregates).toMatchObject(expected);
   });
 
   test('erasing removes every row of the tasks or of the namespace, and no other', async () => {

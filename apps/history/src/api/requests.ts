@@ -1,6 +1,7 @@
 import type { HistoryCalls } from '@reeve/task-index';
 import { isTaskId, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
+import { OUTCOMES } from '../database/rows.ts';
 
 const VALUES_MAX = 100;
 const TAGS_MAX = 16;
@@ -14,7 +15,7 @@ const values = z.array(z.string().max(1_024)).max(VALUES_MAX);
 
 const filter = z
   .strictObject({
-    state: z.array(z.enum(['succeeded', 'failed', 'cancelled', 'lost', 'expired'])).max(VALUES_MAX),
+    state: z.array(z.enum(OUTCOMES)).max(VALUES_MAX),
     queue: values,
     handler: values,
     command: values,

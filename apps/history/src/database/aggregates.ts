@@ -1,21 +1,28 @@
 import {
   type Aggregate,
+  createHistogram,
   createTotals,
   getDueAt,
   getFirstStartedAt,
+  type Histogram,
   type HistoryCalls,
   MinuteAggregates,
+  mergeHistogram,
   mergeTotals,
   type Totals,
 } from '@reeve/task-index';
-import { type Sql, toList } from './driver.ts';
+import { type Sql, toList, toTimeCondition } from './driver.ts';
 import { type NewRun, toIndexed, toTime } from './rows.ts';
 
 export const MINUTE_MS = 60_000;
 /** Hours are stored beside minutes, so that a chart of a month reads few rows. */
 const HOUR_MS = 60 * MINUTE_MS;
 export const SPANS_MS = [MINUTE_MS, HOUR_MS];
-const ROWS_PER_READ = 2_000;
+const ROWS_PER_READ = 5_000;
+const SUMS = [
+  ...['submitted', 'due', 'dequeued', 'succeeded', 'failed', 'cancelled'].map((name) => `sum(${name}) AS ${name}`),
+  ...['wait_histogram', 'run_histogram'].map((name) => `string_agg(${name}, ',') AS ${name}`),
+];
 
 type Request = HistoryCalls['statistics']['request'];
 
@@ -27,6 +34,9 @@ interface AggregateRow extends Omit<Totals, 'wait' | 'run'> {
   readonly wait_histogram: string;
   readonly run_histogram: string;
 }
+
+/** The rows of one step of a chart. Its histograms are lists. */
+type SumRow = Omit<AggregateRow, 'starts_at'> & { readonly step: number };
 
 /** Sums totals by interval, queue and handler. */
 class Sums {
@@ -62,12 +72,13 @@ export async function addToAggregates(sql: Sql, namespace: string, runs: readonl
     const sums = new Sums();
     for (const minute of minutes.since(0)) sums.add({ ...minute, at: floorTo(toTime(minute.at), spanMs) }, minute);
     const added = sums.list();
-    const [starts, queues] = [[...new Set(added.map(({ at }) => at))], [...new Set(added.map(({ queue }) => queue))]];
+    const starts = toTimeCondition([...new Set(added.map(({ at }) => at))]);
+    const queues = [...new Set(added.map(({ queue }) => queue))];
     const handlers = [...new Set(added.map(({ handler }) => handler ?? ''))];
     const stored = await sql.query<AggregateRow>(
-      `DELETE FROM reeve_aggregates WHERE namespace = ? AND span_ms = ? AND starts_at IN ${toList(starts)}
+      `DELETE FROM reeve_aggregates WHERE namespace = ? AND span_ms = ? AND ${starts.text}
         AND queue IN ${toList(queues)} AND handler IN ${toList(handlers)} RETURNING *`,
-      [namespace, spanMs, ...starts, ...queues, ...handlers],
+      [namespace, spanMs, ...starts.values, ...queues, ...handlers],
     );
     for (const row of stored) sums.add({ ...row, at: row.starts_at }, toTotals(row));
     await sql.insert(
@@ -82,7 +93,7 @@ export async function readAggregates(
   namespace: string,
   request: Request,
 ): Promise<HistoryCalls['statistics']['response']> {
-  const { from, to, stepMs, by } = request;
+  const { from, to, stepMs } = request;
   const sums = new Sums();
   const [firstHour, afterHours] = [floorTo(from + HOUR_MS - 1, HOUR_MS), floorTo(to, HOUR_MS)];
   const ranges =
@@ -94,36 +105,50 @@ export async function readAggregates(
         ]
       : [{ spanMs: MINUTE_MS, from, to }];
   for (const range of ranges) {
-    for await (const row of scanRows(sql, namespace, { ...request, ...range })) {
-      const key = { queue: by === 'queue' ? row.queue : '', handler: by === 'handler' ? row.handler : undefined };
-      sums.add({ ...key, at: floorTo(row.starts_at, stepMs) }, toTotals(row));
+    for await (const row of scanSums(sql, namespace, { ...request, ...range })) {
+      const totals = { ...row, wait: mergeAll(row.wait_histogram), run: mergeAll(row.run_histogram) };
+      sums.add({ ...row, at: row.step * stepMs }, totals);
     }
   }
-  const [first] = await sql.query<{ since: number | null }>(
-    'SELECT min(starts_at) AS since FROM reeve_aggregates WHERE namespace = ? AND span_ms = ?',
+  const [first] = await sql.query<{ since: number }>(
+    'SELECT starts_at AS since FROM reeve_aggregates WHERE namespace = ? AND span_ms = ? ORDER BY starts_at LIMIT 1',
     [namespace, MINUTE_MS],
   );
-  return { aggregates: sums.list(), ...(typeof first?.since === 'number' && { since: first.since }) };
+  return { aggregates: sums.list(), ...first };
 }
 
-async function* scanRows(
+/** The database adds up the counts, because reading a row costs far more than adding it. It works in short steps. */
+async function* scanSums(
   sql: Sql,
   namespace: string,
-  { spanMs, from, to, queue, handler }: Request & { readonly spanMs: number },
-): AsyncGenerator<AggregateRow> {
-  // No queue has an empty name, so this key precedes every row at `from`.
-  let after = [from, '', ''];
-  for (;;) {
-    const rows = await sql.query<AggregateRow>(
-      `SELECT * FROM reeve_aggregates WHERE namespace = ? AND span_ms = ? AND (starts_at, queue, handler) > (?, ?, ?)
-        AND starts_at < ? ORDER BY starts_at, queue, handler LIMIT ${ROWS_PER_READ}`,
-      [namespace, spanMs, ...after, to],
+  request: Request & { readonly spanMs: number },
+): AsyncGenerator<SumRow> {
+  const { spanMs, to, stepMs, by } = request;
+  const names = ['queue', 'handler'] as const;
+  const keys = names.map((name) => `${name === by ? name : "''"} AS ${name}`);
+  const filters = names.flatMap((name) => (request[name] ? `AND ${name} || '' IN ${toList(request[name])}` : []));
+  const values = names.flatMap((name) => request[name]?.map(toIndexed) ?? []);
+  const rows = 'FROM reeve_aggregates WHERE namespace = ? AND span_ms = ?';
+  for (let { from } = request; from < to; ) {
+    const [cut] = await sql.query<{ starts_at: number }>(
+      `SELECT starts_at ${rows} AND starts_at > ? AND starts_at < ? ORDER BY starts_at LIMIT 1 OFFSET ${ROWS_PER_READ}`,
+      [namespace, spanMs, from, to],
     );
-    yield* rows.filter((row) => (queue?.includes(row.queue) ?? true) && (handler?.includes(row.handler) ?? true));
-    const last = rows[ROWS_PER_READ - 1];
-    if (last === undefined) return;
-    after = [last.starts_at, last.queue, last.handler];
+    const end = cut?.starts_at ?? to;
+    yield* await sql.query<SumRow>(
+      `SELECT starts_at / CAST(? AS BIGINT) AS step, ${keys}, ${SUMS} ${rows} AND starts_at >= ? AND starts_at < ?
+        ${filters.join(' ')} GROUP BY 1, 2, 3 ORDER BY 1`,
+      [stepMs, namespace, spanMs, from, end, ...values],
+    );
+    from = end;
   }
+}
+
+/** Merges histograms in JSON that are separated by commas. */
+function mergeAll(histograms: string): Histogram {
+  const sum = createHistogram();
+  for (const histogram of JSON.parse(`[${histograms}]`) as Histogram[]) mergeHistogram(sum, histogram);
+  return sum;
 }
 
 function toTotals(row: AggregateRow): Totals {

@@ -26,6 +26,18 @@ export function toList(values: readonly unknown[]): string {
   return values.length === 0 ? '(NULL)' : `(${values.map(() => '?').join(',')})`;
 }
 
+/** A part of a statement, with the values of its placeholders. */
+export interface Clause {
+  readonly text: string;
+  readonly values: readonly SqlValue[];
+}
+
+/** Matches rows by `starts_at`. The range bounds the scan when PostgreSQL applies the list only as a filter. */
+export function toTimeCondition(starts: readonly number[]): Clause {
+  const text = `starts_at IN ${toList(starts)} AND starts_at BETWEEN ? AND ?`;
+  return { text, values: [...starts, Math.min(...starts), Math.max(...starts)] };
+}
+
 const UNSTORABLE = /[\0\p{Surrogate}]/gu;
 
 /** Replaces the characters that a text column cannot hold: NUL and unpaired surrogates. */

@@ -5,6 +5,9 @@ import { listRuns, readLatestRuns } from './list-runs.ts';
 import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from './rows.ts';
 
 const RUNS_MAX = 20;
+/** The earliest finish time of a namespace. Unlike `min()`, this form always reads one index entry. */
+export const OLDEST_FINISH =
+  '(SELECT finished_at FROM reeve_runs WHERE namespace = ? AND finished_at >= 0 ORDER BY finished_at LIMIT 1)';
 
 type Request<Call extends keyof HistoryCalls> = HistoryCalls[Call]['request'];
 type Response<Call extends keyof HistoryCalls> = Promise<HistoryCalls[Call]['response']>;
@@ -29,7 +32,7 @@ export class HistoryReader {
       [this.#namespace, taskId],
     );
     const logs = await this.#driver.query<ArchivedLog & { run: number }>(
-      'SELECT run, attempt, state, bytes FROM reeve_logs WHERE namespace = ? AND task_id = ? AND run >= ? ORDER BY attempt',
+      'SELECT run, attempt, state, bytes FROM reeve_logs WHERE namespace = ? AND task_id = ? AND run >= ? ORDER BY run, attempt',
       [this.#namespace, taskId, rows.at(-1)?.run ?? 0],
     );
     const listLogs = (run: number) => logs.filter((log) => log.run === run).map(({ run: _, ...log }) => log);
@@ -55,8 +58,7 @@ export class HistoryReader {
   /** Returns the number of runs and the earliest finish time. */
   async summarize(): Promise<{ readonly runs: number; readonly oldestFinishedAt?: number }> {
     const [found] = await this.#driver.query<{ runs: number; oldest: number | null }>(
-      `SELECT runs, (SELECT min(finished_at) FROM reeve_runs WHERE namespace = ?) AS oldest
-        FROM reeve_namespaces WHERE namespace = ?`,
+      `SELECT runs, ${OLDEST_FINISH} AS oldest FROM reeve_namespaces WHERE namespace = ?`,
       [this.#namespace, this.#namespace],
     );
     return { runs: found?.runs ?? 0, ...(typeof found?.oldest === 'number' && { oldestFinishedAt: found.oldest }) };

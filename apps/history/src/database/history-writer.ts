@@ -3,7 +3,7 @@ import type { HistoryCursor, TaskId } from '@reeve/tasks';
 import { HistoryError } from '../history-error.ts';
 import { addToAggregates, SPANS_MS } from './aggregates.ts';
 import { type Driver, type Sql, type SqlValue, toList } from './driver.ts';
-import { measureDatabase } from './history-reader.ts';
+import { measureDatabase, OLDEST_FINISH } from './history-reader.ts';
 import { addToIdRanges } from './id-ranges.ts';
 import { type NewRun, toLogRows, toRunRow, toTagRows, toTime } from './rows.ts';
 
@@ -196,8 +196,8 @@ async function deleteSummaries(sql: Sql, namespace: string, before: number): Pro
   // A range must outlive its runs, and expired runs are deleted in steps.
   await sql.query(
     `DELETE FROM reeve_id_ranges WHERE namespace = ? AND event IN ('submitted', 'finished') AND starts_at < ?
-      AND last_finished_at < (SELECT coalesce(min(finished_at), ?) FROM reeve_runs WHERE namespace = ?)`,
-    [namespace, before, before + 1, namespace],
+      AND last_finished_at < coalesce(${OLDEST_FINISH}, ?)`,
+    [namespace, before, namespace, before + 1],
   );
 }
 

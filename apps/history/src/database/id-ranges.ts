@@ -5,7 +5,7 @@
 
 import type { HistoryFilter } from '@reeve/task-index';
 import { floorTo, MINUTE_MS } from './aggregates.ts';
-import { type Sql, toList } from './driver.ts';
+import { type Sql, toTimeCondition } from './driver.ts';
 import { type NewRun, toTime } from './rows.ts';
 
 interface RangeRow {
@@ -28,10 +28,10 @@ export async function addToIdRanges(sql: Sql, namespace: string, runs: readonly 
       const at = floorTo(toTime(event === 'submitted' ? spec.submittedAt : status.finishedAt), MINUTE_MS);
       widen(ranges, { starts_at: at, first_id: taskId, last_id: taskId, last_finished_at: toTime(status.finishedAt) });
     }
-    const starts = [...ranges.keys()];
+    const starts = toTimeCondition([...ranges.keys()]);
     const stored = await sql.query<RangeRow>(
-      `DELETE FROM reeve_id_ranges WHERE namespace = ? AND event = ? AND starts_at IN ${toList(starts)} RETURNING *`,
-      [namespace, event, ...starts],
+      `DELETE FROM reeve_id_ranges WHERE namespace = ? AND event = ? AND ${starts.text} RETURNING *`,
+      [namespace, event, ...starts.values],
     );
     for (const row of stored) widen(ranges, row);
     await sql.insert(

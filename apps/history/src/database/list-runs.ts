@@ -1,12 +1,12 @@
 import { type HistoryCalls, type HistoryFilter, searchable } from '@reeve/task-index';
 import type { TaskId } from '@reeve/tasks';
-import { type Sql, type SqlValue, toList, toStorable } from './driver.ts';
+import { type Clause, type Sql, toList, toStorable } from './driver.ts';
+import { findCandidates, type IndexSearch } from './find-candidates.ts';
 import { findIdRange } from './id-ranges.ts';
-import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun, toIndexed } from './rows.ts';
+import { OUTCOMES, STORED_RUN_COLUMNS, type StoredRun, toArchivedRun, toIndexed } from './rows.ts';
 
-const IDS_PER_STEP = 500;
-/** The maximum number of tasks to examine for one page. */
-const SCANNED_MAX = 50_000;
+/** A page ends with the step that passes this time, even if it is not full. */
+const SEARCH_MS = 100;
 const PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
 const COLUMNS = {
@@ -26,6 +26,18 @@ const COLUMNS = {
 
 type ListField = keyof typeof COLUMNS;
 
+const INDEXED_FIELDS = [
+  'state',
+  'queue',
+  'handler',
+  'command',
+  'schedule',
+  'parent',
+  'retryOf',
+  'cause',
+  'errorCode',
+] as const;
+
 const TIMES = {
   since: 'submitted_at >= ?',
   until: 'submitted_at < ?',
@@ -33,14 +45,9 @@ const TIMES = {
   finishedUntil: 'finished_at <= ?',
 } as const;
 
-interface Clause {
-  readonly text: string;
-  readonly values: readonly SqlValue[];
-}
-
 /**
- * Lists the latest runs of matching tasks by descending id. It walks one index in steps and tests the other conditions
- * on each step's ids. So no statement runs long, whichever plan the database picks.
+ * Lists the latest runs of matching tasks by descending id. It finds candidates in the indexes in steps, and tests all
+ * conditions on each step's ids. So no statement runs long.
  */
 export async function listRuns(
   sql: Sql,
@@ -49,7 +56,7 @@ export async function listRuns(
 ): Promise<HistoryCalls['list']['response']> {
   const range = await findIdRange(sql, namespace, filter);
   if (range === undefined) return { runs: [] };
-  const [sources, conditions] = [chooseSources(filter), toConditions(filter)];
+  const [searches, conditions] = [toSearches(filter), toConditions(filter)];
   const page: TaskId[] = [];
   // Appending any character makes the inclusive bound an exclusive one.
   let below: string = before !== undefined && before <= range.last ? before : `${range.last}~`;
@@ -58,22 +65,32 @@ export async function listRuns(
     runs: await readLatestRuns(sql, namespace, page),
     ...(next !== undefined && { next: next as TaskId }),
   });
-  for (let scanned = 0; scanned < SCANNED_MAX; scanned += IDS_PER_STEP * Math.max(1, sources.length)) {
-    const { ids, isLast } = await scanStep(sql, sources, [namespace, range.first, below]);
-    const matches = await sql.query<{ task_id: TaskId; bytes: number }>(
-      `SELECT task_id, bytes FROM reeve_runs r WHERE namespace = ? AND task_id IN ${toList(ids)} AND is_latest = 1
-        ${conditions.map(({ text }) => `AND ${text}`).join(' ')} ORDER BY task_id DESC`,
-      [namespace, ...ids, ...conditions.flatMap(({ values }) => values)],
-    );
+  const deadline = performance.now() + SEARCH_MS;
+  do {
+    const step = await findCandidates(sql, searches, { namespace, first: range.first, below });
+    const matches = await readMatches(sql, namespace, { ids: step.ids, conditions, limit: limit + 1 - page.length });
     for (const match of matches) {
       if (page.length === limit || bytes > PAGE_BYTES_MAX) return finish(page.at(-1));
       page.push(match.task_id);
       bytes += match.bytes;
     }
-    if (isLast) return finish(undefined);
-    below = ids.at(-1) ?? below;
-  }
+    if (step.floor === undefined) return finish(undefined);
+    below = step.floor;
+  } while (performance.now() < deadline);
   return finish(below);
+}
+
+async function readMatches(
+  sql: Sql,
+  namespace: string,
+  { ids, conditions, limit }: { ids: readonly string[]; conditions: readonly Clause[]; limit: number },
+): Promise<readonly { readonly task_id: TaskId; readonly bytes: number }[]> {
+  if (ids.length === 0) return [];
+  return sql.query(
+    `SELECT task_id, bytes FROM reeve_runs r WHERE namespace = ? AND task_id IN ${toList(ids)} AND is_latest = 1
+      ${conditions.map(({ text }) => `AND ${text}`).join(' ')} ORDER BY task_id DESC LIMIT ?`,
+    [namespace, ...ids, ...conditions.flatMap(({ values }) => values), limit],
+  );
 }
 
 /** Reads the latest run of each task, by descending id. */
@@ -86,60 +103,32 @@ export async function readLatestRuns(sql: Sql, namespace: string, taskIds: reado
   return rows.map(toArchivedRun);
 }
 
-/** Merges the next ids of all sources. `bounds` holds the namespace, the lowest id and the exclusive highest id. */
-async function scanStep(sql: Sql, sources: readonly Clause[], bounds: readonly SqlValue[]) {
-  const found = new Set<string>();
-  let isLast = true;
-  // A source that was cut off may have more ids below its last one.
-  let floor = '';
-  for (const { text, values } of sources) {
-    const rows = await sql.query<{ task_id: string }>(
-      `SELECT task_id FROM ${text} namespace = ? AND task_id >= ? AND task_id < ? ORDER BY task_id DESC LIMIT ${IDS_PER_STEP}`,
-      [...values, ...bounds],
-    );
-    for (const { task_id } of rows) found.add(task_id);
-    const last = rows[IDS_PER_STEP - 1]?.task_id;
-    if (last !== undefined) isLast = false;
-    if (last !== undefined && last > floor) floor = last;
-  }
-  const ids = [...found].filter((id) => id >= floor).sort();
-  return { ids: ids.reverse().slice(0, IDS_PER_STEP), isLast: isLast && ids.length <= IDS_PER_STEP };
+/** Returns one search per indexed condition. Without any, the index of outcomes finds every task. */
+function toSearches(filter: HistoryFilter): readonly IndexSearch[] {
+  const byColumn = (column: string, values: readonly string[]): IndexSearch => ({
+    from: { text: 'reeve_runs WHERE', values: [] },
+    column,
+    values: values.map(toIndexed),
+  });
+  const searches = [
+    ...INDEXED_FIELDS.flatMap((field) => (filter[field] === undefined ? [] : byColumn(COLUMNS[field], filter[field]))),
+    ...Object.entries(filter.tag ?? {}).map(([name, values]) => ({
+      ...byColumn('value', values),
+      from: { text: 'reeve_tags WHERE name = ? AND', values: [toIndexed(name)] },
+    })),
+  ];
+  return searches.length > 0 ? searches : [byColumn(COLUMNS.state, OUTCOMES)];
 }
 
-/** Picks the index that is likely to be the most selective, and returns one scan per accepted value. */
-function chooseSources(filter: HistoryFilter): readonly Clause[] {
-  const byColumn = (fields: readonly ListField[]) => {
-    const field = fields.find((name) => filter[name] !== undefined);
-    if (field === undefined) return undefined;
-    return filter[field]?.map((value) => ({
-      text: `reeve_runs WHERE ${COLUMNS[field]} = ? AND`,
-      values: [toIndexed(value)],
-    }));
-  };
-  const [name, values] = Object.entries(filter.tag ?? {})[0] ?? [''];
-  const byTag = values?.map((value) => ({
-    text: 'reeve_tags WHERE name = ? AND value = ? AND',
-    values: [toIndexed(name), toIndexed(value)],
-  }));
-  const rareState = filter.state?.includes('succeeded') === false ? (['state'] as const) : [];
-  return (
-    byColumn(['retryOf', 'parent']) ??
-    byTag ??
-    byColumn(['cause', 'errorCode', 'schedule', ...rareState, 'command', 'handler', 'queue']) ?? [
-      { text: 'reeve_runs WHERE', values: [] },
-    ]
-  );
-}
-
+/** The conditions are expressions, so that the database finds the rows by id and uses no other index. */
 function toConditions(filter: HistoryFilter): readonly Clause[] {
   const clauses: Clause[] = [];
   for (const [field, column] of Object.entries(COLUMNS)) {
     const values = filter[field as ListField]?.map(toIndexed);
-    if (values !== undefined) clauses.push({ text: `${column} IN ${toList(values)}`, values });
+    if (values !== undefined) clauses.push({ text: `${column} || '' IN ${toList(values)}`, values });
   }
   for (const [field, text] of Object.entries(TIMES)) {
     const time = filter[field as keyof typeof TIMES];
-    // The expression keeps the database from scanning the index of finish times.
     if (time !== undefined) clauses.push({ text: `0 + ${text}`, values: [time] });
   }
   for (const [name, values] of Object.entries(filter.tag ?? {})) {

@@ -13,6 +13,12 @@ const BEGIN = `BEGIN;
   SET LOCAL idle_in_transaction_session_timeout = ${STATEMENT_MS_MAX};
   SELECT pg_advisory_xact_lock(${WRITE_LOCK})`;
 
+/**
+ * Every statement is written for one index, in that index's order. These settings keep missing or stale statistics from
+ * choosing another plan. A plan that needs a disabled step gets a huge cost, which would trigger the JIT compiler.
+ */
+const PLANNER = 'SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_sort = off; SET jit = off';
+
 /** Creates a pool, which connects on first use and again after an outage. */
 export function openPostgres(url: string): Driver {
   const types = new pg.TypeOverrides();
@@ -26,6 +32,7 @@ export function openPostgres(url: string): Driver {
     query_timeout: STATEMENT_MS_MAX,
     keepAlive: true,
     types,
+    onConnect: (client) => client.query(PLANNER),
   });
   // A broken connection also fails its next statement, where the caller handles it.
   pool.on('error', () => {});

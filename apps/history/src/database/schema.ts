@@ -1,12 +1,26 @@
 import { randomUUID } from 'node:crypto';
 import type { Driver } from './driver.ts';
 
-/** The columns of `reeve_runs` that most rows leave empty. Each has a partial index. */
-const SPARSE_COLUMNS = ['error_code', 'cause', 'parent', 'retry_of', 'schedule', 'command', 'handler'];
+/** The columns of `reeve_runs` by which lists are filtered. */
+const LISTED_COLUMNS = [
+  'queue',
+  'outcome',
+  'error_code',
+  'cause',
+  'parent',
+  'retry_of',
+  'schedule',
+  'command',
+  'handler',
+];
 
 /**
  * The statements of each schema version. A version may only add tables, indexes and optional columns, because users
  * query these tables, and an older process keeps running during an upgrade. See docs/reference/history-schema.md.
+ *
+ * Each statement of history can use only one index, so that no plan depends on statistics. A planner that has not seen
+ * a namespace takes it for tiny, and would scan all of it. So the primary keys start with the task id, and the other
+ * indexes are partial, even on required columns: a statement can use one only if it compares that column.
  */
 function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
   // Ids must sort by their bytes, whatever the locale of the database.
@@ -20,20 +34,17 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
         schedule ${key}, worker_id TEXT, host TEXT, worker_release TEXT, repeat_mode TEXT NOT NULL,
         attempts INTEGER NOT NULL, submitted_at BIGINT NOT NULL, started_at BIGINT, finished_at BIGINT NOT NULL,
         bytes BIGINT NOT NULL, search_text TEXT NOT NULL, spec TEXT NOT NULL, status TEXT NOT NULL, steps TEXT,
-        PRIMARY KEY (namespace, task_id, run))`,
-      'CREATE INDEX reeve_runs_finished_at ON reeve_runs (namespace, finished_at)',
-      ...['queue', 'outcome'].map(
-        (name) => `CREATE INDEX reeve_runs_${name} ON reeve_runs (namespace, ${name}, task_id)`,
-      ),
-      ...SPARSE_COLUMNS.map(
+        PRIMARY KEY (task_id, namespace, run))`,
+      'CREATE INDEX reeve_runs_finished_at ON reeve_runs (namespace, finished_at) WHERE finished_at IS NOT NULL',
+      ...LISTED_COLUMNS.map(
         (name) =>
           `CREATE INDEX reeve_runs_${name} ON reeve_runs (namespace, ${name}, task_id) WHERE ${name} IS NOT NULL`,
       ),
       `CREATE TABLE reeve_tags (${run}, name ${key} NOT NULL, value ${key} NOT NULL,
-        PRIMARY KEY (namespace, task_id, run, name)) ${clustered}`,
-      'CREATE INDEX reeve_tags_value ON reeve_tags (namespace, name, value, task_id)',
+        PRIMARY KEY (task_id, namespace, run, name)) ${clustered}`,
+      'CREATE INDEX reeve_tags_value ON reeve_tags (namespace, name, value, task_id) WHERE value IS NOT NULL',
       `CREATE TABLE reeve_logs (${run}, attempt INTEGER NOT NULL, state TEXT NOT NULL, bytes BIGINT NOT NULL,
-        text TEXT NOT NULL, PRIMARY KEY (namespace, task_id, run, attempt))`,
+        text TEXT NOT NULL, PRIMARY KEY (task_id, namespace, run, attempt))`,
       `CREATE TABLE reeve_aggregates (namespace ${key} NOT NULL, span_ms INTEGER NOT NULL, starts_at BIGINT NOT NULL,
         queue ${key} NOT NULL, handler ${key} NOT NULL, submitted BIGINT NOT NULL, due BIGINT NOT NULL,
         dequeued BIGINT NOT NULL, succeeded BIGINT NOT NULL, failed BIGINT NOT NULL, cancelled BIGINT NOT NULL,

@@ -50,7 +50,7 @@ export interface HistoryCalls {
   };
   /**
    * The latest run of each matching task, by descending id. A page can be shorter than `limit` (1 to 1000), or empty,
-   * and still have `next`, because its size and its scan are bounded. No match lies between its last task and `next`.
+   * and still have `next`, because its size and its time are bounded. No match lies between its last task and `next`.
    */
   readonly list: {
     readonly request: { readonly filter?: HistoryFilter; readonly limit: number; readonly before?: TaskId | undefined };

@@ -10,6 +10,7 @@ export { PHASES, type Phase } from './phases.ts';
 export * from './rates.ts';
 export { searchedSince, stillFitting } from './row-filter.ts';
 export * from './statistics/aggregate.ts';
+export { createHistogram, type Histogram, mergeHistogram } from './statistics/histogram.ts';
 export * from './statistics/minute-aggregates.ts';
 export * from './statistics/time-series.ts';
 export * from './survey.ts';

@@ -11,8 +11,9 @@ type Context = RequestContext<unknown, unknown>;
 type Summary = TaskSummary & { readonly taskId: TaskId };
 
 const PAGE_MAX = 1_000;
-/** Maximum number of queries for the children of one archived task. */
-const CHILD_PAGES_MAX = 10;
+const SEARCH_QUERIES_MAX = 4;
+/** Maximum number of children that are read for one archived task. */
+const CHILDREN_MAX = 10_000;
 
 /**
  * Queries history. Returns undefined if there is none, which costs no request to the coordinator.
@@ -41,7 +42,7 @@ export async function listTasks(
   try {
     // Only the summaries are shared, because a page of runs can have megabytes.
     const archived = await readShared(context, `history ${JSON.stringify(request)}`, async ({ signal }) => {
-      const page = await queryHistory({ state, signal }, 'list', request as HistoryCalls['list']['request']);
+      const page = await searchHistory({ state, signal }, request as HistoryCalls['list']['request']);
       return page && { tasks: indexArchived(page.runs).page({}, range).tasks, next: page.next };
     });
     if (archived === undefined) return live;
@@ -49,6 +50,21 @@ export async function listTasks(
   } catch (error) {
     return { ...live, ...toIncomplete(error) };
   }
+}
+
+/** History limits the time of each query, so a search without an index needs several to fill a page. */
+async function searchHistory(
+  context: Parameters<typeof queryHistory>[0],
+  request: HistoryCalls['list']['request'],
+): Promise<HistoryCalls['list']['response'] | undefined> {
+  let page = await queryHistory(context, 'list', request);
+  for (let queries = 1; queries < SEARCH_QUERIES_MAX; queries += 1) {
+    if (page?.next === undefined || page.runs.length >= request.limit) break;
+    const { runs, next: before } = page;
+    const more = await queryHistory(context, 'list', { ...request, limit: request.limit - runs.length, before });
+    page = more && { ...more, runs: [...runs, ...more.runs] };
+  }
+  return page;
 }
 
 /** Returns the archived runs of tasks that are not in the tree. */
@@ -80,7 +96,7 @@ export async function summarizeByIds(context: Context, taskIds: readonly TaskId[
 export async function indexArchivedChildren(context: Context, parent: TaskId): Promise<TaskIndex | undefined> {
   let index: TaskIndex | undefined;
   let before: TaskId | undefined;
-  for (let pages = 0; pages < CHILD_PAGES_MAX; pages += 1) {
+  while ((index?.size ?? 0) < CHILDREN_MAX) {
     const page = await queryHistory(context, 'list', { filter: { parent: [parent] }, limit: PAGE_MAX, before });
     if (page !== undefined && page.runs.length > 0) index = indexArchived(page.runs, index);
     before = page?.next;

@@ -1,6 +1,6 @@
 import { AccessRules, withRoleCheck } from '@reeve/access';
 import { type Clock, ignoreCodes, type Logger, messageOf, SingleFlight } from '@reeve/base';
-import { setInterval, setTimeout } from '@reeve/base/timers';
+import { setInterval } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, isFinal } from '@reeve/client';
 import { LeaderElection } from '@reeve/recipes';
 import { initialise, readAll } from '@reeve/task-store';
@@ -20,8 +20,6 @@ import { Registrar, type Registration } from './registrar.ts';
 
 /** Finds changes that no watch reports, such as new roles. */
 const RECONCILE_INTERVAL_MS = 5_000;
-/** A new namespace inherits its roles right after it is created. */
-const ROLES_DELAY_MS = 250;
 
 export interface SessionOptions {
   readonly connection: Omit<ClientOptions, 'aclOf'>;
@@ -56,6 +54,7 @@ export class HistorySession {
       ...options,
       client: withRoleCheck(this.client, options.root),
       access: this.#access,
+      onChanged: () => this.#reconcileSoon(),
     });
     this.ended = new Promise((resolve) => {
       this.#end = resolve;
@@ -86,10 +85,7 @@ export class HistorySession {
     await this.#access.follow(client, root);
     if ((await client.exists(new Layout(root).primary)) === undefined) await initialise(client, new Layout(root));
     for (const folder of [paths.servers, paths.archivers]) await this.#checkOthers(folder);
-    await client.watch(namespacesFolder(root), 'persistent', () => {
-      this.#reconcileSoon();
-      setTimeout(() => this.#reconcileSoon(), ROLES_DELAY_MS).unref();
-    });
+    await client.watch(namespacesFolder(root), 'persistent', () => this.#reconcileSoon());
     await this.#reconciling.run();
     this.#timer = setInterval(() => this.#reconcileSoon(), RECONCILE_INTERVAL_MS).unref();
     const election = new LeaderElection(client, { path: paths.archivers, data: encodeHistoryRecord(record) });

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { AccessRules } from '@reeve/access';
 import { codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
+import type { Coordination, Watch } from '@reeve/client';
 import { NamespaceStore, readAll } from '@reeve/task-store';
 import {
   encodeHistoryRecord,
@@ -24,6 +24,8 @@ export interface RegistrarOptions {
   readonly root: string;
   readonly record: HistoryServerRecord;
   readonly logger: Logger;
+  /** Called when the record of a namespace changes: it has inherited its roles, or is being deleted. */
+  readonly onChanged: () => void;
 }
 
 /** Creates the history znodes of every namespace, and registers one session in each. */
@@ -31,6 +33,7 @@ export class Registrar {
   readonly registrations = new Map<string, Registration>();
   readonly #options: RegistrarOptions;
   readonly #refused = new Set<string>();
+  readonly #watches = new Map<string, Watch>();
 
   constructor(options: RegistrarOptions) {
     this.#options = options;
@@ -38,12 +41,23 @@ export class Registrar {
 
   /** Idempotent. Calls must not overlap. */
   async reconcile(): Promise<void> {
-    const { client, root, logger } = this.#options;
+    const { client, root, logger, onChanged } = this.#options;
     const store = new NamespaceStore(client, root);
     const names = await store.names();
     for (const name of this.registrations.keys()) if (!names.includes(name)) this.registrations.delete(name);
+    for (const [name, watch] of this.#watches) {
+      if (names.includes(name)) continue;
+      this.#watches.delete(name);
+      await watch.close();
+    }
     for (const name of names) {
       try {
+        if (name !== NAMESPACE_DEFAULT && !this.#watches.has(name)) {
+          this.#watches.set(
+            name,
+            await client.watch(namespaceRoot({ root, namespace: name }), 'persistent', onChanged),
+          );
+        }
         const record = (await store.read(name))?.record;
         // Znodes that are created before the roles are inherited would be open to everyone.
         if (record?.phase === 'in_use' && record.roles === undefined) await this.#register(name);

@@ -2,12 +2,15 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
+import { AccessRules } from '@reeve/access';
+import { silent } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { type HistoryOptions, runHistory } from '@reeve/history';
-import { HistoryStore, NamespaceStore } from '@reeve/task-store';
+import { HistoryStore, initialise, NamespaceStore } from '@reeve/task-store';
 import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
+import { Registrar } from '../src/registrar.ts';
 import { finish, startCoordinator } from './cluster.ts';
 import { idOf, makeRun } from './runs.ts';
 
@@ -61,6 +64,39 @@ test('each namespace is archived, queried with its own token, and erased only by
   await erase({ namespace: 'images' });
   expect(await call('list', { limit: 5 })).toMatchObject({ runs: [{ taskId: idOf(2) }] });
   await images.holds(0);
+});
+
+test('a namespace whose znodes are being deleted is not reported as stalled', async () => {
+  const warn = jest.fn();
+  const { root, open, layout, holds } = await start({ logger: { ...silent, warn } });
+  const namespaces = new NamespaceStore(client, root);
+  await namespaces.create('images');
+  await namespaces.rolesInherited('images');
+  const images = open('images');
+  await finish(client, images.layout, [makeRun(1)]);
+  await images.holds(1);
+  await client.delete(`${images.layout.root}/history/erasures`);
+  // The archiver serves every namespace between these two runs.
+  for (const n of [1, 2]) {
+    await finish(client, layout, [makeRun(n)]);
+    await holds(n);
+  }
+  expect(warn).not.toHaveBeenCalled();
+});
+
+test('Registrar reports when a new namespace has inherited its roles, and registers only then', async () => {
+  const [root, onChanged] = [`/history-${++roots}`, jest.fn()];
+  await initialise(client, new Layout(root));
+  const namespaces = new NamespaceStore(client, root);
+  await namespaces.create('images');
+  const record = { address: 'http://history', host: 'h', pid: 1, startedAt: 0, database: 'sqlite' } as const;
+  const registrar = new Registrar({ client, root, record, access: new AccessRules(), logger: silent, onChanged });
+  await registrar.reconcile();
+  expect([...registrar.registrations.keys()]).toEqual(['default']);
+  await namespaces.rolesInherited('images');
+  await eventually(() => onChanged.mock.calls.length > 0, { what: 'the change is reported' });
+  await registrar.reconcile();
+  expect([...registrar.registrations.keys()]).toEqual(['default', 'images']);
 });
 
 test('invalid requests are rejected, and a second database is refused', async () => {

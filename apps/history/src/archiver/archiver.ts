@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks';
 import { describeFailure } from '../database/open-database.ts';
@@ -104,6 +104,11 @@ export class Archiver {
     } catch (error) {
       // After a lost connection the step is repeated, and after a lost session the term ends.
       if (client.state !== 'connected' || this.#stopping.signal.aborted) return 'done';
+      // The namespace is being deleted. The registrar soon drops it, or creates the missing znode again.
+      if (archiver !== root && codeOf(error) === 'no_node') {
+        member.retryAt = clock.now() + IDLE_MS;
+        return 'done';
+      }
       const reason = describeFailure(error);
       if (member.failures === 0) {
         logger.warn({ event: 'history_stalled', namespace: name, reason }, 'cannot archive finished tasks; retrying');

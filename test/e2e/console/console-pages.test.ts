@@ -296,6 +296,16 @@ described('console pages', () => {
     await page.getByText('connect failed (EHOSTUNREACH)').first().waitFor();
   });
 
+  test('offer to search on when an empty page has a next one', async () => {
+    const { tasks } = await it.ask<TaskPage>('/tasks?handler=resize');
+    const page = await open('/tasks?handler=resize');
+    const isFirstPage = (url: URL) => url.pathname === '/api/v1/tasks' && !url.searchParams.has('before');
+    await page.route(isFirstPage, (route) => route.fulfill({ json: { tasks: [], next: tasks[0]?.taskId } }));
+    await page.reload();
+    await page.getByRole('link', { name: 'Search older tasks' }).click();
+    await page.locator(`tr[data-task="${tasks[1]?.taskId}"]`).waitFor();
+  });
+
   test('jump to a typed time and put it in a shareable URL', async () => {
     const { tasks } = await it.ask<TaskPage>('/tasks?handler=resize');
     const page = await open('/tasks?handler=resize', { timezoneId: 'America/New_York' });

@@ -56,7 +56,7 @@ export function TasksPage() {
           Submitted before <Time at={start} />
         </p>
       )}
-      {page?.tasks.length === 0 && (before === null ? <NoTasks filter={filter} /> : <Empty title="No older tasks" />)}
+      {page?.tasks.length === 0 && <EmptyPage filter={filter} before={before} next={page.next} />}
       {page !== undefined && page.tasks.length > 0 && (
         <TaskTable tasks={page.tasks} filter={filter} selection={{ selected, select }} />
       )}
@@ -108,6 +108,24 @@ function useStableRows(path: string, data: TaskPage | undefined) {
     rerender({});
   };
   return { ...still, show };
+}
+
+interface EmptyPageProps {
+  readonly filter: Filter;
+  readonly before: string | null;
+  readonly next: string | undefined;
+}
+
+/** History searches a limited number of tasks per page, so an empty page can have a next one. */
+function EmptyPage({ filter, before, next }: EmptyPageProps) {
+  if (next === undefined) return before === null ? <NoTasks filter={filter} /> : <Empty title="No older tasks" />;
+  return (
+    <Empty title="No match so far">
+      <a class="button" href={`${tasksHref(filter)}&before=${next}`}>
+        Search older tasks
+      </a>
+    </Empty>
+  );
 }
 
 function NoTasks({ filter }: { readonly filter: Filter }) {

@@ -1,5 +1,6 @@
 # Alert rules for Reeve. Add to prometheus.yml: rule_files: [reeve.rules.yaml]
-# They require metrics from all masters, workers, consoles and coordinators. Adjust the thresholds to your service levels.
+# They require metrics from all masters, workers, consoles, coordinators and history processes.
+# Adjust the thresholds to your service levels.
 groups:
   - name: reeve
     rules:
@@ -80,6 +81,23 @@ groups:
         annotations:
           summary: No host has capacity for {{ $value }} workers of fleet {{ $labels.fleet }}
           description: Add a host with "reeve agent", or lower the worker count of the fleet.
+
+      # A history process that is down reports nothing. Watch its `up` series, as for any other target.
+      - alert: ReeveHistoryFailing
+        expr: max by (reeve_namespace) (reeve_history_stalled) == 1 or max(reeve_history_database_up) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: History cannot archive finished tasks{{ with $labels.reeve_namespace }} in namespace {{ . }}{{ end }}
+          description: Tasks are deleted unarchived once twice the retention is used. "reeve history status" shows the cause.
+
+      - alert: ReeveHistoryBehind
+        expr: max by (reeve_namespace) (reeve_history_lag_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Finished tasks wait {{ $value | humanizeDuration }} to be archived
+          description: Tasks are deleted unarchived once twice the retention is used. Check the database and "reeve history status".
 
       - alert: ReeveCoordinatorMissing
         expr: quorum_size - 1 - synced_followers > 0

@@ -70,7 +70,7 @@ async function scrape(): Promise<readonly (readonly [series: string, value: numb
 /** Replays the current metrics. Returns promtool's report if the expectation fails, otherwise an empty string. */
 async function replay({ alerts, redPanels = [], isStalled = false }: Expectation): Promise<string> {
   const series = (await scrape()).map(([name, value]) => {
-    const isAge = name.startsWith('reeve_queue_oldest_ready_seconds') && value > 0;
+    const isAge = /^reeve_(queue_oldest_ready|history_lag)_seconds/.test(name) && value > 0;
     const growth = isAge ? 60 : name.includes('_total{') && !isStalled ? value : 0;
     return { series: name, values: `${value}+${growth}x70` };
   });
@@ -122,6 +122,15 @@ async function expectEventually(expectation: Expectation): Promise<void> {
   test('a healthy cluster fires no alert', async () => {
     await (await reeve.submitCommand(['true'])).finished();
     await expectEventually({ alerts: [] });
+  });
+
+  test('history that cannot write fires the failure and lag alerts', async () => {
+    const words = ['--data-dir', temporaryDirectory(), '--min-free', '900000G', '--port', '0', '--json'];
+    const argv = command('history', '--connect', ensemble.connect, ...words);
+    const history = await startProcess(argv, { ready: /"port":\d+/, readyDeadlineMs: 60_000 });
+    urls.push(`http://127.0.0.1:${/"port":(\d+)/.exec(history.stdout)?.[1]}/metrics`);
+    await expectEventually({ alerts: ['ReeveHistoryFailing', 'ReeveHistoryBehind'] });
+    await history.stop(20_000);
   });
 
   test('a queue without a worker fires the worker, latency and progress alerts', async () => {

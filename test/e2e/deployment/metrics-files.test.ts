@@ -88,6 +88,12 @@ async function ask(prometheus: string, query: string): Promise<readonly number[]
   return data.result.map(({ value }) => Number(value[1]));
 }
 
+async function serveHistory(): Promise<string> {
+  const words = ['--connect', ensemble.connect, '--data-dir', temporaryDirectory(), '--min-free', '0', '--port', '0'];
+  const { stdout } = await startProcess(reeve('history', ...words, '--json'), { ready: /"port":\d+/ });
+  return `http://127.0.0.1:${/"port":(\d+)/.exec(stdout)?.[1]}/metrics`;
+}
+
 beforeAll(async () => {
   const ports = await Promise.all([freePort(), freePort(), freePort()]);
   const ofCoordinators = ports.map((port) => `http://127.0.0.1:${port}/metrics`);
@@ -98,7 +104,7 @@ beforeAll(async () => {
     return reeve('coordinator', '--config', configFile);
   };
   ensemble = await startEnsemble({ name: 'Reeve', command });
-  const ofOthers = await Promise.all([served('master'), served('worker', '--commands')]);
+  const ofOthers = await Promise.all([served('master'), served('worker', '--commands'), serveHistory()]);
   urls = [...ofCoordinators, ...ofOthers];
   // Exercise every feature, because most metrics have labels only after their first event.
   await run('submit', '--wait', '--', 'true');

@@ -1,131 +1,83 @@
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@reeve/client';
-import { type DatabaseOptions, HistoryWriter, openDatabase } from '@reeve/history';
+import type { DatabaseOptions } from '@reeve/history';
 import { HistoryStore } from '@reeve/task-store';
-import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import type { TaskId } from '@reeve/tasks';
 import { FaultProxy, freePort } from '@reeve/testkit';
 import { drain } from './drain.ts';
 import { Fleet } from './fleet.ts';
+import { fillHistory, toCustomer } from './history-fill.ts';
 import { Measured } from './processes.ts';
 
-const BATCH = 1_000;
-const LOOKUPS = 50;
-const ROWS_PER_CUSTOMER = 20;
-const FILLED_MS = 20 * 86_400_000;
+const LOOKUPS = 20;
+const PAGE = 50;
+const HOUR_MS = 3_600_000;
 const ARCHIVE_MS_MAX = 600_000;
 
 type Say = (line: string) => void;
-type Call = (name: string, body: object) => Promise<{ readonly runs: number | readonly unknown[] }>;
+type Call = (name: string, body: object) => Promise<Reply>;
+
+/** The fields of history's replies that are read here. */
+interface Reply {
+  readonly runs?: number | readonly unknown[];
+  readonly next?: TaskId;
+  readonly aggregates?: readonly unknown[];
+  readonly lag?: { readonly runs: number };
+}
 
 export interface HistoryBench {
   /** The tasks that run through the cluster. */
   readonly tasks: number;
   /** The runs that the database holds before that. */
   readonly rows: number;
-  /** An empty PostgreSQL database on this machine. Default: SQLite. */
-  readonly url: string | undefined;
+  readonly reps: number;
+  /** A directory for SQLite, or the URL of a PostgreSQL database on this machine. Default: a temporary directory. */
+  readonly database: string | undefined;
+  /** Some of `archiving`, `lookups` and `outage`. Default: all. */
+  readonly only: readonly string[] | undefined;
 }
 
 /** Measures how fast history archives a backlog into a full database, its lookups, and scheduling during an outage. */
-export async function benchHistory({ tasks, rows, url }: HistoryBench, say: Say): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'reeve-bench-'));
-  const proxy = url === undefined ? undefined : await openProxy(url);
-  const database = proxy === undefined ? ['--data-dir', directory] : ['--database', proxy.url];
-  const start = (fleet: Fleet) =>
-    new Measured('history', [
-      'history',
-      '--connect',
-      fleet.connect,
-      '--port',
-      '0',
-      '--retain-size',
-      '100G',
-      ...database,
-    ]);
+export async function benchHistory({ tasks, rows, reps, database, only }: HistoryBench, say: Say): Promise<void> {
+  const place = database ?? mkdtempSync(join(tmpdir(), 'reeve-bench-'));
+  const options: DatabaseOptions = /^postgres(ql)?:/.test(place)
+    ? { kind: 'postgres', url: place }
+    : { kind: 'sqlite', directory: place };
+  const isWanted = (part: string) => only?.includes(part) ?? true;
   try {
-    const sample = await fill(url === undefined ? { kind: 'sqlite', directory } : { kind: 'postgres', url }, rows, say);
-    await withFleet(tasks, async (fleet) => {
-      say(`scheduling without history: ${describeDrain(await drain(fleet, tasks))}`);
-      await withHistory(start(fleet), async (history) => {
-        const call = await openApi(fleet);
-        await measureArchiving({ history, call, runs: rows + tasks, tasks }, say);
-        await measureLookups(call, sample, say);
-        say(`history process: ${Math.round(history.peakMb)} MiB at its peak`);
-      });
-    });
-    await withFleet(tasks, (fleet) =>
-      withHistory(start(fleet), async (history) => {
-        const measure = async () => say(`scheduling during an outage: ${describeDrain(await drain(fleet, tasks))}`);
-        // An embedded database fails together with its process.
-        await (proxy === undefined ? history.frozen(measure) : proxy.server.refuse().then(measure));
-      }),
-    );
+    const sample = await fillHistory(options, { rows, samples: LOOKUPS });
+    if (isWanted('lookups')) {
+      await withFleet(tasks, (fleet) => withHistory(fleet, options, (_, call) => measureLookups(call, sample, say)));
+    }
+    for (let rep = 0; rep < reps && isWanted('archiving'); rep += 1) say(await measureArchiving(options, tasks));
+    for (let rep = 0; rep < reps && isWanted('outage'); rep += 1) say(await measureOutage(options, tasks));
   } finally {
-    await proxy?.server.refuse();
-    rmSync(directory, { recursive: true, force: true });
+    if (database === undefined) rmSync(place, { recursive: true, force: true });
   }
 }
 
-async function openProxy(url: string): Promise<{ readonly server: FaultProxy; readonly url: string }> {
-  const target = new URL(url);
-  const server = new FaultProxy(Number(target.port || 5432), { host: '127.0.0.1', port: await freePort() });
-  await server.accept();
-  target.host = server.address;
-  return { server, url: target.href };
-}
-
-async function withFleet(retainMax: number, work: (fleet: Fleet) => Promise<void>): Promise<void> {
+async function withFleet<T>(retainMax: number, work: (fleet: Fleet) => Promise<T>): Promise<T> {
   const fleet = await Fleet.start({ masters: 1, slots: 500, worker: 'shared', retainMax });
-  await work(fleet).finally(() => fleet.stop());
+  return work(fleet).finally(() => fleet.stop());
 }
 
-async function withHistory(history: Measured, work: (history: Measured) => Promise<void>): Promise<void> {
-  await history
-    .logged(/History started/)
-    .then(work)
-    .finally(() => history.stop());
-}
-
-function describeDrain({ finishedPerS, cpuUs }: Awaited<ReturnType<typeof drain>>): string {
-  const cpu = [...cpuUs].map(([name, us]) => `${name} ${Math.round(us)} µs`).join(', ');
-  return `${Math.round(finishedPerS)} tasks/s; CPU per task: ${cpu}`;
-}
-
-/** Stores runs with 200-byte payloads and two tags, spread over 20 days. Returns some of their ids. */
-async function fill(options: DatabaseOptions, rows: number, say: Say): Promise<readonly TaskId[]> {
-  const { driver } = await openDatabase(options);
-  const writer = new HistoryWriter(driver);
-  await writer.claim();
-  const [started, from] = [performance.now(), Date.now() - FILLED_MS];
-  const customers = Math.ceil(rows / ROWS_PER_CUSTOMER);
-  const sample: TaskId[] = [];
-  for (let first = 0; first < rows; first += BATCH) {
-    const runs = Array.from({ length: Math.min(BATCH, rows - first) }, (_, at) => {
-      const n = first + at;
-      const submittedAt = from + Math.floor((n / rows) * FILLED_MS);
-      const taskId = newTaskId(submittedAt, randomBytes(10));
-      if (n % Math.ceil(rows / LOOKUPS) === 0) sample.push(taskId);
-      const work = { kind: 'handler', handler: `handler-${n % 5}`, payload: { text: 'x'.repeat(180) } } as const;
-      const spec = { work, ...SPEC_DEFAULTS, submittedAt, tags: { customer: `${n % customers}`, plan: 'free' } };
-      const status = {
-        outcome: 'succeeded',
-        attempts: 1,
-        startedAt: submittedAt,
-        finishedAt: submittedAt + 5,
-      } as const;
-      return { taskId, run: 0, spec, status };
-    });
-    await writer.insert('default', runs);
+async function withHistory<T>(
+  fleet: Fleet,
+  options: DatabaseOptions,
+  work: (history: Measured, call: Call) => Promise<T>,
+): Promise<T> {
+  const database = options.kind === 'sqlite' ? ['--data-dir', options.directory] : ['--database', options.url];
+  const words = ['history', '--connect', fleet.connect, '--port', '0', '--retain-size', '100G', ...database];
+  const history = new Measured('history', words);
+  try {
+    await history.logged(/History started/);
+    return await work(history, await openApi(fleet));
+  } finally {
+    await history.stop();
   }
-  // Autovacuum would have collected the planner's statistics long ago in a database of this age.
-  if (options.kind === 'postgres') await driver.query('ANALYZE');
-  await driver.close();
-  say(`${options.kind}: stored ${rows} runs in ${((performance.now() - started) / 1_000).toFixed(1)} s`);
-  return sample;
 }
 
 async function openApi(fleet: Fleet): Promise<Call> {
@@ -139,40 +91,108 @@ async function openApi(fleet: Fleet): Promise<Call> {
     };
     const response = await fetch(`${state?.servers[0]?.address}/v1/namespaces/default/${name}`, request);
     if (!response.ok) throw new RangeError(`${name} failed: ${await response.text()}`);
-    return (await response.json()) as Awaited<ReturnType<Call>>;
+    return (await response.json()) as Reply;
   };
 }
 
-async function measureArchiving(
-  { history, call, runs, tasks }: { history: Measured; call: Call; runs: number; tasks: number },
-  say: Say,
-): Promise<void> {
-  const [started, cpuBefore] = [performance.now(), history.cpuS];
-  while (((await call('status', {})).runs as number) < runs) {
-    if (performance.now() - started > ARCHIVE_MS_MAX) throw new RangeError('history did not catch up');
-    await sleep(100);
-  }
-  const [seconds, cpuS] = [(performance.now() - started) / 1_000, history.cpuS - cpuBefore];
-  say(
-    `archived ${tasks} tasks: ${Math.round(tasks / seconds)} per second, ${Math.round((cpuS / tasks) * 1e6)} µs of CPU each`,
-  );
+/** History starts after the tasks have finished, and archives them as one backlog. */
+function measureArchiving(options: DatabaseOptions, tasks: number): Promise<string> {
+  return withFleet(tasks, async (fleet) => {
+    await drain(fleet, tasks);
+    return withHistory(fleet, options, async (history, call) => {
+      const [started, cpuBefore] = [performance.now(), history.cpuS];
+      const before = (await call('status', {})).runs as number;
+      for (;;) {
+        const { runs, lag } = await call('status', {});
+        const [count, seconds] = [(runs as number) - before, (performance.now() - started) / 1_000];
+        if (count > 0 && lag?.runs === 0) {
+          const costs = `${Math.round(((history.cpuS - cpuBefore) / count) * 1e6)} µs of CPU each, ${Math.round(history.peakMb)} MiB`;
+          return `archived ${count} tasks beside ${before}: ${Math.round(count / seconds)} per second, ${costs} at the peak`;
+        }
+        if (seconds * 1_000 > ARCHIVE_MS_MAX) throw new RangeError('history did not catch up');
+        await sleep(100);
+      }
+    });
+  });
+}
+
+/** Drains the same backlog without history, and with a history process whose database is down. */
+async function measureOutage(options: DatabaseOptions, tasks: number): Promise<string> {
+  const measure = async (fleet: Fleet) => (await drain(fleet, tasks)).finishedPerS;
+  const without = await withFleet(tasks, measure);
+  const during = await withFleet(tasks, async (fleet) => {
+    let rate = 0;
+    if (options.kind === 'sqlite') {
+      // An embedded database fails together with its process.
+      await withHistory(fleet, options, (history) => history.frozen(async () => (rate = await measure(fleet))));
+      return rate;
+    }
+    const url = new URL(options.url);
+    const proxy = new FaultProxy(Number(url.port || 5432), { host: '127.0.0.1', port: await freePort() });
+    await proxy.accept();
+    url.host = proxy.address;
+    const work = () => proxy.refuse().then(() => measure(fleet));
+    return withHistory(fleet, { ...options, url: url.href }, work).finally(() => proxy.refuse());
+  });
+  const rates = `${Math.round(during)} tasks/s during an outage, ${Math.round(without)} without history`;
+  return `scheduling: ${rates}, ratio ${(during / without).toFixed(2)}`;
+}
+
+/** Returns the queries of `tasks get`, `tasks list` and the console about the `n`th sampled task. */
+function listLookups(taskId: TaskId, n: number): Readonly<Record<string, readonly [call: string, body: object]>> {
+  const list = (filter: object) => ['list', { limit: PAGE, filter, ...(n % 2 === 1 && { before: taskId }) }] as const;
+  const chart = (hours: number, stepMs: number) =>
+    ['statistics', { from: Date.now() - hours * HOUR_MS, to: Date.now(), stepMs, by: 'handler' }] as const;
+  const [customer, plan] = [[toCustomer(n * 350)], ['free']];
+  return {
+    id: ['get', { taskIds: [taskId] }],
+    'rare tag': list({ tag: { customer } }),
+    'common tag': list({ tag: { plan } }),
+    'common and rare tag': list({ tag: { plan, customer } }),
+    'two common tags': list({ tag: { plan, region: ['eu'] } }),
+    'common tag and rare state': list({ tag: { plan }, state: ['failed'] }),
+    'rare tag and common state': list({ tag: { customer }, state: ['succeeded'] }),
+    'no filter': list({}),
+    'queue and handler': list({ queue: ['queue-1'], handler: ['handler-3'] }),
+    'submitted a week ago': list({ until: Date.now() - 168 * HOUR_MS }),
+    'two common tags, no match': list({ tag: { plan, region: ['us'] } }),
+    'queue and rare state, no match': list({ queue: ['queue-0'], state: ['failed'] }),
+    'payload text, no match': list({ text: ['absent'] }),
+    'chart of 24 hours': chart(24, HOUR_MS / 4),
+    'chart of 30 days': chart(720, 6 * HOUR_MS),
+  };
+}
+
+/** Returns the number of results. With `follows`, it continues a short page until it is full or the last. */
+async function lookUp(
+  call: Call,
+  [name, body]: readonly [string, object],
+  { follows }: { follows: boolean },
+): Promise<number> {
+  let found = 0;
+  let before: TaskId | undefined;
+  do {
+    const { runs, aggregates, next }: Reply = await call(name, { ...body, ...(before && { before }) });
+    found += ((runs ?? aggregates) as readonly unknown[]).length;
+    before = next;
+  } while (follows && before !== undefined && found < PAGE);
+  return found;
 }
 
 async function measureLookups(call: Call, sample: readonly TaskId[], say: Say): Promise<void> {
-  const lookups: Readonly<Record<string, (taskId: TaskId, n: number) => ReturnType<Call>>> = {
-    id: (taskId) => call('get', { taskIds: [taskId] }),
-    'rare tag': (_, n) => call('list', { limit: 50, filter: { tag: { customer: [`${n}`] } } }),
-    'common tag': () => call('list', { limit: 50, filter: { tag: { plan: ['free'] } } }),
-  };
-  for (const [name, lookup] of Object.entries(lookups)) {
-    const times: number[] = [];
-    for (const [n, taskId] of sample.entries()) {
+  say(`lookups among ${(await call('status', {})).runs} runs:`);
+  const times = new Map<string, number[]>();
+  for (const [n, taskId] of sample.entries()) {
+    for (const [name, request] of Object.entries(listLookups(taskId, n))) {
       const started = performance.now();
-      const { runs } = await lookup(taskId, n);
-      times.push(performance.now() - started);
-      if (!Array.isArray(runs) || runs.length === 0) throw new RangeError(`the lookup by ${name} found nothing`);
+      const found = await lookUp(call, request, { follows: !name.endsWith('no match') });
+      times.set(name, [...(times.get(name) ?? []), performance.now() - started]);
+      if ((found === 0) !== name.endsWith('no match') && !name.includes('week'))
+        throw new RangeError(`wrong result: ${name}`);
     }
-    times.sort((a, b) => a - b);
-    say(`lookup by ${name}: median ${times[times.length >> 1]?.toFixed(1)} ms, slowest ${times.at(-1)?.toFixed(1)} ms`);
+  }
+  for (const [name, all] of times) {
+    all.sort((a, b) => a - b);
+    say(`  ${name}: median ${all[all.length >> 1]?.toFixed(1)} ms, slowest ${all.at(-1)?.toFixed(1)} ms`);
   }
 }

@@ -32,7 +32,7 @@ npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- durable [--tasks 100000]
-npm run bench -- history [--tasks 50000] [--rows 5000000] [--database postgres://HOST/EMPTY_DATABASE]
+npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,lookups,outage] [--reps 3] [--database DIR|postgres://HOST/NAME]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
 
@@ -64,6 +64,7 @@ console measures the web console's memory use, response times, and recovery afte
 durable compares steps with save(), and measures the memory of sleeping tasks, signal latency and the replays of a fan-out.
 
 history fills a database with --rows runs, then measures archiving, lookups, memory, and scheduling during an outage.
+With --database, the rows are kept, and the next run continues with them. The default is SQLite in a temporary directory.
 
 tabs counts the coordinator requests that one and twenty open console pages cause.
 
@@ -118,7 +119,8 @@ else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
 else if (what === 'durable') await benchDurable(Number(options.tasks), say);
 else if (what === 'history') {
-  await benchHistory({ tasks: Number(options.tasks), rows: Number(options.rows), url: options.database }, say);
+  const sizes = { tasks: Number(options.tasks), rows: Number(options.rows), reps: Number(options.reps) };
+  await benchHistory({ ...sizes, database: options.database, only: options.only?.split(',') }, say);
 } else if (what === 'tabs') await benchTabs(say);
 else if (what === 'fairness') await benchFairness(Number(options.tasks), say);
 else if (what === 'services') await measureServices();

@@ -58,17 +58,19 @@ describe('an in-process worker', () => {
     expect(results).toEqual(tasks.map(() => ({ pid: process.pid, at: '1970-01-01T00:00:00.000Z' })));
   });
 
-  test("reports a handler's error unchanged", async () => {
-    const thrown = new TypeError('no such customer');
-    const bill = handler({
-      name: 'bill',
-      run: () => {
-        throw thrown;
-      },
-    });
+  const thrown = new TypeError('no such customer');
+  const fail = () => {
+    throw thrown;
+  };
+
+  test.each([
+    ['synchronous', fail],
+    ['asynchronous', async () => fail()],
+  ])("reports a handler's %s error unchanged", async (queue, run) => {
+    const bill = handler({ name: 'bill', run });
     const told: unknown[] = [];
-    await work('told', { handlers: { bill }, onError: (error, facts) => told.push([error, facts]) });
-    const task = await reeve.submit(bill, null, { queue: 'told' });
+    await work(queue, { handlers: { bill }, onError: (error, facts) => told.push([error, facts]) });
+    const task = await reeve.submit(bill, null, { queue });
     await expect(task.result()).rejects.toThrow('no such customer');
     const { taskId } = task;
     expect(told).toEqual([[thrown, { event: 'handler_failed', taskId, handler: 'bill', attempt: 1 }]]);

@@ -81,11 +81,11 @@ export class ChildSubmitter implements ChildCalls {
   }
 
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown> {
-    return withCallLimits(() => this.#send(request, false), limits);
+    return withCallLimits(() => this.#send(request, { isAbortable: false }), limits);
   }
 
   callUntilAborted(request: ChildRequest): Promise<unknown> {
-    return this.#send(request, true);
+    return this.#send(request, { isAbortable: true });
   }
 
   #sendSubmit(request: SubmitRequest, signal: AbortSignal | undefined): Promise<ChildPlacement> {
@@ -96,7 +96,7 @@ export class ChildSubmitter implements ChildCalls {
     return traced.then(([placement]) => placement as ChildPlacement);
   }
 
-  #send(request: ChildRequest, isAbortable: boolean): Promise<unknown> {
+  #send(request: ChildRequest, { isAbortable }: Pick<PendingCall, 'isAbortable'>): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (this.#attempt.ended || (isAbortable && this.#attempt.signal.aborted)) throw parentStoppedError();
       this.#calls += 1;

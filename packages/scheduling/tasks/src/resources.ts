@@ -1,5 +1,8 @@
 import { parseMebibytes } from '@reeve/base';
+import { BARE_MEMORY_MIN } from './memory-unit.ts';
 import type { Devices, Resources, WorkerRecord } from './task.ts';
+
+export { toGivenResources } from './memory-unit.ts';
 
 /** Maximum number of resources that a task may need. */
 export const NEEDS_MAX = 8;
@@ -9,9 +12,6 @@ const DEVICES_MAX = 256;
 const AMOUNT_MAX = 1e9;
 /** Amounts are added in thousandths, so that ten times 0.1 is exactly 1. */
 const UNITS = 1_000;
-
-/** A smaller `memory` without a unit was meant in GiB. */
-const BARE_MEMORY_MIN = 256;
 
 const NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 /** Covers indexes, and the UUIDs of GPUs and their partitions. */
@@ -51,12 +51,6 @@ export function parseGivenResources(given: unknown, namesMax: number): Validated
   const memory = Number((given as ResourceAmounts).memory);
   if (!(memory < BARE_MEMORY_MIN)) return parsed;
   return { problem: `The amount ${memory} of memory has no unit. Write ${memory}G, or ${memory}M if you mean MiB.` };
-}
-
-/** Converts parsed amounts back to a form that `parseGivenResources` accepts. */
-export function toGivenResources(resources: Resources): ResourceAmounts {
-  const { memory = BARE_MEMORY_MIN } = resources;
-  return memory < BARE_MEMORY_MIN ? { ...resources, memory: `${memory}M` } : resources;
 }
 
 function parseAmount(name: string, given: unknown): Validated<number> {

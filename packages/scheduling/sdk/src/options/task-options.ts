@@ -2,7 +2,7 @@
 import type { NewTask } from '@reeve/tasks';
 import { isDebounceLimitKey } from '@reeve/tasks/debounce';
 import { readAttemptOptions } from '@reeve/tasks/handler-defaults';
-import { toGivenResources } from '@reeve/tasks/resources';
+import { toGivenResources } from '@reeve/tasks/memory-unit';
 import type * as zod from 'zod';
 import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptionAliases, TaskOptions } from './submit-options.ts';
 

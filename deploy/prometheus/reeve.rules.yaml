@@ -84,7 +84,7 @@ groups:
 
       # A history process that is down reports nothing. Watch its `up` series, as for any other target.
       - alert: ReeveHistoryFailing
-        expr: max by (reeve_namespace) (reeve_history_stalled) == 1 or max(reeve_history_database_up) == 0
+        expr: reeve_history_stalled == 1 or reeve_history_database_up == 0
         for: 2m
         labels: { severity: warning }
         annotations:

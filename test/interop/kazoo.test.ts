@@ -20,7 +20,8 @@ const cases = readFileSync(new URL('./kazoo/cases.txt', import.meta.url), 'utf8'
 const stopping = cases.filter((name) => name.includes('::test_request_queuing_'));
 /** Single-server tests that are repeated against an ensemble. */
 const calm = IS_THOROUGH ? cases.filter((name) => !stopping.includes(name)) : [];
-const reconfigurations = ['no_super_auth', 'add_remove_observer', 'bad_input'].map(
+/** These share one process, because an ensemble refuses a reconfiguration while another is in progress. */
+const reconfigurations = ['no_super_auth', 'bad_input', 'add_remove_observer'].map(
   (name) => `test_client.py::TestReconfig::test_${name}`,
 );
 const severalServers = [
@@ -52,7 +53,7 @@ async function onEnsembles(running: Running): Promise<void> {
   const readOnly = ['readonlymode.enabled=true', 'localSessionsEnabled=true', 'localSessionsUpgradingEnabled=true'];
   const shaken = startReeveEnsemble({ ...settings, config: [...settings.config, ...readOnly] });
   const quiet = startReeveEnsemble({ ...settings, observers: 1, faults: 'none' });
-  const undisturbed = shares([...reconfigurations, ...calm]).map((share) => run(running, quiet, share));
+  const undisturbed = [reconfigurations, ...shares(calm)].map((share) => run(running, quiet, share));
   await Promise.all([run(running, shaken, [...severalServers, ...stopping]), ...undisturbed]);
 }
 

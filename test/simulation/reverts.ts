@@ -195,7 +195,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'wait-for-deleted-task': {
     bug: 'finished() waits for ever for a task that retention has deleted',
-    patches: [remove('this.#monitor.add(wait);')],
+    patches: [remove('this.#monitor.start();')],
     profile: 'retention',
     rules: ['call-hangs'],
   },

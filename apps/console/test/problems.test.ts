@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { TaskIndex } from '@reeve/task-index';
+import { newTaskId, SPEC_DEFAULTS } from '@reeve/tasks';
 import { findProblems } from '../src/overview/problems.ts';
 
 type Sources = Parameters<typeof findProblems>[0];
@@ -72,6 +73,26 @@ test.each([
   expect(problems.at(-1)).toMatchObject({ message: last, since: 4 });
 });
 
+test.each([
+  [5, expect.stringMatching(/^handler-\d failed: broken$/)],
+  [6, '2 more tasks failed with 2 other causes'],
+])('findProblems() reports %i causes of failure in five lines', (causes, last) => {
+  const [index, now] = [new TaskIndex(), 1_766_000_000_000];
+  for (let at = 0; at < causes; at += 1) {
+    const taskId = newTaskId(now, new Uint8Array(10).fill(at));
+    const work = { kind: 'handler', handler: `handler-${at}`, payload: null } as const;
+    index.submitted(taskId);
+    index.takeUnread(1);
+    index.learnSpec(taskId, { ...SPEC_DEFAULTS, work, submittedAt: now });
+    const error = { code: 'handler_failed', message: 'broken' } as const;
+    index.ended(taskId, { outcome: 'failed', attempts: 1, finishedAt: now, error });
+  }
+  const cluster = { at: now, value: QUIET } as unknown as Sources['cluster'];
+  const problems = findProblems({ index, cluster, schedules: [], waiting: [], now, coordinators: undefined });
+  expect(problems).toHaveLength(5);
+  expect(problems.at(-1)?.message).toEqual(last);
+});
+
 test('findProblems() ignores a concurrency limit, but reports slots held by parents', () => {
   expect(problemsWith(1, 'key_limited')).toEqual([]);
   expect(problemsWith(1, 'slots_held_by_parents')).toMatchObject([{ code: 'cannot_start' }]);
@@ -105,12 +126,14 @@ test('findProblems() reports pauses and drains older than an hour', () => {
     'Handler resize is paused by ada: new disk',
     'Host h7 is drained by ada: new disk',
   ]);
+  expect(told.map(({ page }) => page)).toEqual(['/queues/images', '/handlers/resize', '/machines']);
 });
 
 test('findProblems() reports a queue that exceeds its latency threshold', () => {
   const wishes = [3_600_000, 30_000, 600_000].map((lateMs, at) => [`q${at}`, lateMs] as const);
   const problems = problemsWith(4, 'slots_busy', new Map(wishes));
   expect(problems[0]?.advice).toBe('Reason: no worker serves queue q1.');
+  expect(problems[0]?.page).toBe('/queues/q1');
   expect(problems.map(({ code, message }) => `${code}: ${message}`)).toEqual([
     'late: Queue q1 has high latency: its oldest task has waited more than 30s, its configured threshold',
     'late: Queue q2 has high latency: its oldest task has waited more than 10m, its configured threshold',

@@ -119,7 +119,7 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
 
 /** Derives a page's name from its path: /machines is "Machines". */
 function pageName(page: string): string {
-  return `${page.charAt(1).toUpperCase()}${page.slice(2)}`;
+  return page.lastIndexOf('/') > 0 ? 'View details' : `${page.charAt(1).toUpperCase()}${page.slice(2)}`;
 }
 
 /** Summarizes the cluster in one line. */

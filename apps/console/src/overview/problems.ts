@@ -26,6 +26,8 @@ export interface ScheduleHealth {
   readonly reason?: { readonly code: string; readonly message: string };
 }
 
+type CountedProblem = Problem & { readonly tasks: number };
+
 interface Sources {
   readonly index: TaskIndex;
   readonly cluster: Cached<ClusterMembership>;
@@ -125,7 +127,7 @@ const INTENTIONAL_REASONS: ReadonlySet<string> = new Set([
 ]);
 
 function unstartableTasks({ waiting, now }: Sources): readonly Problem[] {
-  const found = new Map<string, Problem & { readonly tasks: number; readonly since: number }>();
+  const found = new Map<string, CountedProblem & { readonly since: number }>();
   for (const { reason, ready, readySince = now, kind } of waiting) {
     if (!PERSISTENT_REASONS.has(reason.code) || now - readySince < START_MS) continue;
     const known = found.get(reason.message);
@@ -166,15 +168,14 @@ function earliestSince(problems: readonly { readonly since: number }[]): number 
 
 function failing({ index, now }: Sources): readonly Problem[] {
   const causes = failuresSince(index.rows, { since: now - FAILURES_MS, now }).filter(({ tasks }) => tasks > 0);
-  const shown = causes.slice(0, SHOWN).map((cause) => toFailureProblem(cause));
-  const others = causes.slice(SHOWN);
-  if (others.length === 0) return shown;
-  const tasks = others.reduce((sum, cause) => sum + cause.tasks, 0);
-  const message = `${numberText(tasks)} more tasks failed with ${others.length} other ${others.length === 1 ? 'cause' : 'causes'}`;
-  return [...shown, { code: 'failing', severity: 'warning', message, tasks, page: '/failures' }];
+  return summarizeTail(causes.map(toFailureProblem), (others) => {
+    const tasks = others.reduce((sum, problem) => sum + problem.tasks, 0);
+    const message = `${numberText(tasks)} more tasks failed with ${others.length} other causes`;
+    return { code: 'failing', severity: 'warning', message, tasks, page: '/failures' };
+  });
 }
 
-function toFailureProblem({ cause, work, tasks, firstAt, common }: FailureGroup): Problem {
+function toFailureProblem({ cause, work, tasks, firstAt, common }: FailureGroup): CountedProblem {
   const name = work.handler ?? work.command ?? 'a task';
   const times = tasks === 1 ? '' : ` ${numberText(tasks)} times`;
   const places = [common.host && `host ${common.host}`, common.release && `release ${common.release}`].filter(Boolean);
@@ -214,7 +215,7 @@ function highLatency({ waiting, cluster, now }: Sources): readonly Problem[] {
       since,
       advice: `Reason: ${why}.`,
       filter: { state: 'waiting', queue },
-      page: '/queues',
+      page: toDetailPath('queues', queue),
     }));
   return summarizeTail(all, (others) => {
     const message = `${others.length} other queues have high latency`;
@@ -230,7 +231,7 @@ function waitText(waitedMs: number, thresholdMs: number | undefined): string {
 
 function scheduleProblems({ schedules, now }: Sources): readonly Problem[] {
   return schedules.flatMap(({ name, paused, reason }): readonly Problem[] => {
-    const page = '/schedules';
+    const page = toDetailPath('schedules', name);
     if (paused !== undefined && now - paused.since > HOUR_MS) {
       return [
         { code: 'paused', severity: 'warning', message: `Schedule ${name} is paused`, since: paused.since, page },
@@ -246,8 +247,16 @@ function longPauses({ cluster, now }: Sources): readonly Problem[] {
   const { pauses, handlerPauses, workers } = cluster.value;
   const drains = new Map(workers.flatMap(({ record, drain }) => (drain && record ? [[record.host, drain]] : [])));
   const held = [
-    ...[...pauses].map(([queue, hold]) => ({ hold, what: `Queue ${queue} is paused`, page: '/queues' })),
-    ...[...handlerPauses].map(([name, hold]) => ({ hold, what: `Handler ${name} is paused`, page: '/failures' })),
+    ...[...pauses].map(([queue, hold]) => ({
+      hold,
+      what: `Queue ${queue} is paused`,
+      page: toDetailPath('queues', queue),
+    })),
+    ...[...handlerPauses].map(([name, hold]) => ({
+      hold,
+      what: `Handler ${name} is paused`,
+      page: toDetailPath('handlers', name),
+    })),
     ...[...drains].map(([host, hold]) => ({ hold, what: `Host ${host} is drained`, page: '/machines' })),
   ];
   return held.flatMap(({ hold: { since, by, reason }, what, page }) => {
@@ -255,6 +264,10 @@ function longPauses({ cluster, now }: Sources): readonly Problem[] {
     const message = `${what}${by === undefined ? '' : ` by ${by}`}${reason === undefined ? '' : `: ${reason}`}`;
     return [{ code: 'paused', severity: 'warning' as const, message, since, page }];
   });
+}
+
+function toDetailPath(section: 'queues' | 'handlers' | 'schedules', name: string): string {
+  return `/${section}/${encodeURIComponent(name)}`;
 }
 
 function numberText(count: number): string {

@@ -33,6 +33,7 @@ describe('describeStatus()', () => {
       { outcome: 'lost', attempts: 1, finishedAt: 1, error: { code: 'worker_lost', message: 'gone' } },
       'worker_lost: gone',
     ],
+    [{ ...status, error: { code: 'timed_out', message: 'Too slow.' } }, 'timed_out: Too slow, took 2.5 s'],
     [{ outcome: 'cancelled', attempts: 0, finishedAt: 1 }, ''],
   ])('formats %j as %s', (given, text) => {
     expect(describeStatus(given)).toBe(text);

@@ -93,7 +93,10 @@ export function describeStatus(status: TaskStatus): string {
     took === undefined ? undefined : `took ${formatDuration(took)}`,
     attempts > 1 ? `${attempts} attempts` : undefined,
   ];
-  return parts.filter((part) => part !== undefined).join(', ');
+  // An error message may be a sentence, whose full stop must not precede the comma.
+  return parts
+    .filter((part) => part !== undefined)
+    .reduce((line, part) => (line === '' ? part : `${line.replace(/\.$/, '')}, ${part}`), '');
 }
 
 function inOneLine(text: string): string {

@@ -1,0 +1,78 @@
+import { expect, test } from '@jest/globals';
+import { connect, type Reeve, type TaskId } from '@reeve/sdk';
+import {
+  atTestEnd,
+  eventually,
+  startApacheZooKeeper,
+  startProcess,
+  TestProcess,
+  temporaryDirectory,
+} from '@reeve/testkit';
+import { startCoordinator } from '../../apps/history/test/cluster.ts';
+import { Member, reeve } from '../e2e/fleet.ts';
+
+const RETAINED = 5;
+const SOON = { deadlineMs: 60_000 };
+
+/** Starts history, a master that retains few tasks, and a worker. */
+async function startCluster(address: string, dataDir: string) {
+  const argv = reeve('history', '--connect', address, '--data-dir', dataDir, '--port', '0');
+  const history = await startProcess(argv, { ready: /History started/, readyDeadlineMs: 60_000 });
+  const members = [
+    new Member('master', 'm', ['--connect', address, '--retain-max', `${RETAINED}`]),
+    new Member('worker', 'w', ['--connect', address, '--commands']),
+  ];
+  for (const member of members) member.start();
+  atTestEnd(async () => void (await Promise.all(members.map((member) => member.stop()))));
+  await Promise.all(members.map((member) => member.ready()));
+  const sdk = await connect({ connect: address });
+  atTestEnd(() => sdk.close());
+  const stop = async () => {
+    await Promise.all([sdk.close(), ...members.map((member) => member.stop())]);
+    await history.stop(20_000);
+  };
+  return { sdk, stop };
+}
+
+/** Runs tasks that print their number. They stay below twice the retention, beyond which history may have a gap. */
+async function runTasks(sdk: Reeve, numbers: readonly number[]): Promise<readonly TaskId[]> {
+  const taskIds: TaskId[] = [];
+  for (const number of numbers) {
+    const task = await sdk.submitCommand(['echo', `${number}`]);
+    await task.result();
+    taskIds.push(task.taskId);
+  }
+  return taskIds;
+}
+
+function waitUntilOnlyArchived(sdk: Reeve, taskId: TaskId | undefined): Promise<unknown> {
+  const isOnlyArchived = async () => (await sdk.task(taskId ?? '').describe()).archived;
+  return eventually(isOnlyArchived, { what: 'retention has deleted the task', ...SOON });
+}
+
+test('history archives on Apache ZooKeeper, and continues in the same database after a migration', async () => {
+  const [dataDir, zooKeeper] = [temporaryDirectory(), await startApacheZooKeeper()];
+  const before = await startCluster(zooKeeper.address, dataDir);
+  const earlier = await runTasks(before.sdk, [0, 1, 2, 3, 4, 5, 6, 7]);
+  await waitUntilOnlyArchived(before.sdk, earlier[2]);
+  await before.stop();
+
+  const address = `127.0.0.1:${(await startCoordinator()).port}`;
+  const migration = new TestProcess(
+    reeve('migrate', '--from', zooKeeper.address, '--to', address, '--all-persistent'),
+    {},
+  );
+  expect(await migration.exited).toMatchObject({ code: 0 });
+
+  const { sdk } = await startCluster(address, dataDir);
+  const later = await runTasks(sdk, [8, 9, 10, 11]);
+  await waitUntilOnlyArchived(sdk, earlier[6]);
+  const taskIds = [...earlier, ...later];
+  expect((await sdk.list()).tasks.map(({ taskId }) => taskId)).toEqual(taskIds.toReversed());
+  for (const [number, taskId] of taskIds.entries()) {
+    expect(await sdk.task(taskId).result()).toMatchObject({ stdout: `${number}\n` });
+  }
+  const status = new TestProcess(reeve('history', 'status', '--connect', address, '--json'), {});
+  await status.exited;
+  expect(JSON.parse(status.stdout)).toMatchObject({ gaps: [] });
+}, 180_000);

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -81,6 +81,12 @@ export class Engine {
   get rssMiB(): number {
     const status = readFileSync(`/proc/${this.#child?.pid}/status`, 'utf8');
     return Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0) / KIB_PER_MIB;
+  }
+
+  /** Runs a full garbage collection in a JVM, and returns the size of the objects that survive it. */
+  measureLiveHeapMiB(): number {
+    const histogram = execFileSync('jcmd', [`${this.#child?.pid}`, 'GC.class_histogram'], { encoding: 'utf8' });
+    return Math.round(Number(/^Total\s+\d+\s+(\d+)/m.exec(histogram)?.[1]) / 2 ** 20);
   }
 
   /**

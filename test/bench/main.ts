@@ -18,6 +18,7 @@ import { benchTabs } from './tabs.ts';
 import { benchTenants } from './tenants.ts';
 import { benchWaiting } from './waiting.ts';
 import { compareWorkloads } from './workloads/compare.ts';
+import { benchZooKeeperHeap } from './zookeeper-heap.ts';
 
 const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,zookeeper] [--reps 3] [--bullmq DIR|none] [--checkout DIR]
 npm run bench -- failover [--rounds 9] [--engines reeve,zookeeper]
@@ -28,6 +29,7 @@ npm run bench -- crash [--rounds 9]
 npm run bench -- fairness [--tasks 50000]
 npm run bench -- backlog [--tasks 1000000]
 npm run bench -- sizing [--tasks 50000]
+npm run bench -- zookeeper-heap [--tasks 50000]
 npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
@@ -54,6 +56,8 @@ crash kills primaries and workers and measures the time until tasks run again.
 backlog measures an idle worker, then the memory use and drain rate of a large backlog.
 
 sizing measures the memory per waiting, sleeping and finished task.
+
+zookeeper-heap measures the live heap of a default Apache ZooKeeper under tasks with 200 KB payloads and results.
 
 tenants measures priorities and fair scheduling behind a large backlog, before and after a failover.
 
@@ -114,6 +118,7 @@ else if (what === 'failover') {
 else if (what === 'crash') await benchCrash(Number(options.rounds), say);
 else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
 else if (what === 'sizing') await benchSizing(Number(options.tasks), say);
+else if (what === 'zookeeper-heap') await benchZooKeeperHeap(Number(options.tasks), say);
 else if (what === 'tenants') await benchTenants(Number(options.tasks), say);
 else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);

@@ -15,6 +15,7 @@ import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
 import { CrashWatch } from '../../processes/crash-watch.ts';
 import { interruptible } from '../../processes/interruptible.ts';
+import { optimizeEarly } from '../../processes/optimize-early.ts';
 import { serve } from '../../processes/serve.ts';
 import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
 import { withSettings } from '../../settings.ts';
@@ -120,6 +121,7 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
     await running.stop().finally(() => served?.stop());
     watch.stop();
   };
+  optimizeEarly();
   return serve(context, { facts, message, stop, stopMsMax: STOP_MS_MAX });
 }
 

@@ -6,6 +6,7 @@ import { duration } from '../../input/duration.ts';
 import { port } from '../../input/numbers.ts';
 import { createLogger } from '../../logger.ts';
 import { interruptible } from '../../processes/interruptible.ts';
+import { optimizeEarly } from '../../processes/optimize-early.ts';
 import { serve } from '../../processes/serve.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
@@ -74,6 +75,7 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const places = [port === 0 ? [] : [`${host}:${port}`], securePort === 0 ? [] : [`${secureHost}:${securePort} (TLS)`]];
   const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
   const { failed } = coordinator;
+  optimizeEarly();
   return serve(context, { facts, message, failed, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
 }
 

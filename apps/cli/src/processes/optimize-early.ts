@@ -1,0 +1,14 @@
+import { setFlagsFromString } from 'node:v8';
+
+/** The V8 of Node.js 20. Later versions have no such flag, and their mid-tier compiler has the same effect. */
+const V8_WITHOUT_MID_TIER = '11.';
+/** A third of the default. Lower values gain little more, and slow down the first burst of tasks. */
+const INTERRUPT_BUDGET = '--interrupt-budget=20000';
+
+/**
+ * Makes V8 optimize functions after fewer calls. With one task in flight, most code runs once per task, and would stay
+ * unoptimized for thousands of tasks. Call it after start-up, because a changed flag invalidates V8's code caches.
+ */
+export function optimizeEarly(v8Version: string = process.versions.v8, setFlags = setFlagsFromString): void {
+  if (v8Version.startsWith(V8_WITHOUT_MID_TIER)) setFlags(INTERRUPT_BUDGET);
+}

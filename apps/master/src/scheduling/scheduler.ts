@@ -10,7 +10,7 @@ import type {
   TaskRecords,
   WorkerView,
 } from '@reeve/scheduler';
-import { surveyTenants, type TenantSurvey } from '@reeve/scheduler';
+import { SubmitLinger, surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import { countSlots, type RecordResult, type WorkerRecord } from '@reeve/tasks';
 import type { Controller, EventType } from '../controllers/controller.ts';
@@ -83,6 +83,7 @@ export class Scheduler {
   readonly #logger: Logger;
   readonly #lookahead: number;
   readonly #limits: PlanLimits;
+  readonly #linger: SubmitLinger;
   readonly #repairs: RepairRunner;
   readonly #janitor: Janitor;
   readonly #sweeping: NodeJS.Timeout;
@@ -110,6 +111,7 @@ export class Scheduler {
     };
     this.#onFailure = onFailure;
     this.#onCount = onCount;
+    this.#linger = new SubmitLinger(state);
     this.#repairs = new RepairRunner({ state, store, assigner, clock, logger, onCount });
     this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys });
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
@@ -173,6 +175,8 @@ export class Scheduler {
   }
 
   #runPass(): void {
+    const lingersUntil = this.#linger.findEnd(this.#clock.now());
+    if (lingersUntil !== undefined) return this.#wakeAt(lingersUntil);
     this.#loadUncounted();
     this.#assign();
     // Specs found in the cache can be assigned immediately.
@@ -180,7 +184,8 @@ export class Scheduler {
     this.#loadWorkers();
     this.#runRepairs();
     this.#runControllers();
-    this.#setTimer();
+    const dueTimes = this.#controllers.map((controller) => controller.dueAt ?? NEVER);
+    this.#wakeAt(Math.min(this.#state.dueAt ?? NEVER, ...dueTimes));
   }
 
   /** Reads the specs of tasks assigned in an earlier term, to count them towards concurrency limits. */
@@ -195,8 +200,10 @@ export class Scheduler {
 
   #assign(): void {
     while (this.#assigns < ASSIGNS_IN_FLIGHT) {
-      const { decisions } = this.#state.plan(this.#limits, this.#clock.now());
+      const now = this.#clock.now();
+      const { decisions } = this.#state.plan(this.#limits, now);
       if (decisions.length === 0) return;
+      this.#linger.assigned(now);
       this.#assigns += 1;
       this.#run(async () => {
         await this.#assigner.assign(decisions);
@@ -279,13 +286,8 @@ export class Scheduler {
     }
   }
 
-  /** Sets a timer for the next delayed task or controller deadline. */
-  #setTimer(): void {
+  #wakeAt(dueAt: number): void {
     clearTimeout(this.#timer);
-    const dueAt = Math.min(
-      this.#state.dueAt ?? NEVER,
-      ...this.#controllers.map((controller) => controller.dueAt ?? NEVER),
-    );
     if (dueAt === NEVER) return;
     this.#timer = setTimeout(() => this.wake(), Math.min(SWEEP_MS, Math.max(1, dueAt - this.#clock.now())));
   }

@@ -1,6 +1,7 @@
 /** The scheduling decisions of the primary: cluster state, backlog, placement and retention. */
 export { PendingTask, type Stage } from './backlog/pending-task.ts';
 export type { ReadyQueue } from './backlog/ready-queue.ts';
+export { SubmitLinger } from './backlog/submit-linger.ts';
 export { TimerHeap } from './backlog/timer-heap.ts';
 export { ClusterState, type ClusterStateListener, type Folder, type JournalFolder } from './cluster/cluster-state.ts';
 export type { GivenBatch } from './cluster/open-batches.ts';

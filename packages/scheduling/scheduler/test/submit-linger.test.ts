@@ -34,15 +34,14 @@ test('SubmitLinger delays nothing until a task is submitted', () => {
 });
 
 test.each([
-  ['a task finishes', { finished: 8 }, NOW],
-  ['enough tasks wait', { unread: LINGER_TASKS_MAX }, NOW],
-  ['ready tasks compete for slots', { served: 1 }, NOW],
-  ['the clock is set back', {}, NOW - 1],
-])('SubmitLinger ends for good when %s', (_, change, now) => {
+  ['a task finishes', { finished: 8 }],
+  ['enough tasks wait', { unread: LINGER_TASKS_MAX }],
+  ['ready tasks compete for slots', { served: 1 }],
+])('SubmitLinger ends for good when %s', (_, change) => {
   const { linger, counts } = startLinger();
   const before = { ...counts };
   Object.assign(counts, change);
-  expect(linger.findEnd(now)).toBeUndefined();
+  expect(linger.findEnd(NOW)).toBeUndefined();
   Object.assign(counts, before);
   expect(linger.findEnd(NOW)).toBeUndefined();
 });

@@ -38,10 +38,8 @@ export class SubmitLinger {
     if (this.#startedAt === undefined) return undefined;
     const { unread, served, finished } = this.#source.counts;
     const end = this.#startedAt + LINGER_MS;
-    // `now` is before the start if the clock was set back.
-    const isInTime = now >= this.#startedAt && now < end;
     // A new task may outrank the ready ones, so it must not wait while they compete for slots.
-    if (isInTime && served === 0 && unread < LINGER_TASKS_MAX && finished === this.#finishedAtStart) {
+    if (now < end && served === 0 && unread < LINGER_TASKS_MAX && finished === this.#finishedAtStart) {
       return unread > 0 ? end : undefined;
     }
     this.#startedAt = undefined;

@@ -100,6 +100,8 @@ class Upgrade {
     const load = new Load({ programs, directory: this.#directory, random: seededRandom(this.#tasks.length) });
     await sleep(REST_MS);
     await act();
+    // The gap of the last step ends with the next finished task, which must not belong to the next load.
+    await sleep(REST_MS);
     this.#faults.push(...(await load.stop()));
     const { tasks, faults } = await load.finished(client, reader);
     this.#tasks.push(...tasks);

@@ -79,7 +79,7 @@ test('a key pays the cost of its tasks, and its own limit outlives that of its f
   expect(await reeve.rates.list()).toEqual([own]);
   expect(await run('submit defer -p {} --key llm:a/b --cost llm=99 --wait')).toMatchObject({ code: 0 });
   const next = await reeve.submit('defer', {}, { keys: [own.name], cost: { [own.name]: 51 } });
-  await waitsFor(next, 'key_rate_limited', /^rate limit of key llm:a\/b: next start in (11 h 5\d|12 h 0) min$/);
+  await waitsFor(next, 'key_rate_limited', /^rate limit of key llm:a\/b: next start in (11 h 5\d min|12 h)$/);
   await next.cancel();
 });
 

@@ -156,9 +156,12 @@ export class Zab {
     member.advanceClock(Math.max(member.nowMs, nowMs));
     const { epochs, history, membership, tally } = member;
     const { servingSinceMs } = tally;
-    const role = this.#role?.status() ?? { role: 'looking', phase: 'electing', leader: undefined, learners: [] };
+    const { role = 'looking', phase = 'electing', leader, learners = [] } = this.#role?.status() ?? {};
     return {
-      ...role,
+      role,
+      phase,
+      leader,
+      learners,
       epoch: epochs.currentEpoch,
       acceptedEpoch: epochs.acceptedEpoch,
       lastLogged: history.last,

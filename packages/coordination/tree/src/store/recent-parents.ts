@@ -12,7 +12,7 @@ const FACTOR = 59;
  * directories, so consecutive requests rarely have the same parent. A lookup copies no string.
  */
 export class RecentParents {
-  readonly #paths: string[] = Array.from({ length: SLOTS }, () => '');
+  readonly #paths: string[] = new Array<string>(SLOTS).fill('');
   readonly #ids = new Int32Array(SLOTS);
 
   /** Returns the cached id of the first `end` characters of `path`, or 0 on a miss. */

@@ -17,7 +17,7 @@ const { imul } = Math;
  * per string.
  */
 export class RecentPaths {
-  readonly #paths: string[] = Array.from({ length: SLOTS }, () => '');
+  readonly #paths: string[] = new Array<string>(SLOTS).fill('');
   readonly #ids = new Int32Array(SLOTS);
 
   /** Returns the cached id, or 0 on a miss. */

@@ -18,19 +18,33 @@ export function checkBusyMachine(world: World, leader: Member, random: SeededRan
   const stall = random.pick(['all processes', 'one follower', "the leader's disk"] as const);
   world.note(leader, `recovery check: a stall of ${stall}`);
   if (stall === "the leader's disk") {
-    const untilMs = world.timeline.nowMs + DISK_STALL_MS;
-    leader.disk.setCondition('stuck');
-    if (!writes(world, '/stalled', DISK_STALL_MS)) world.report('progress', "a write waited for the leader's disk");
-    world.pass(Math.max(0, untilMs - world.timeline.nowMs));
+    stallDisk(world, leader);
   } else {
     const followers = members.filter((member) => member !== leader);
     for (const member of stall === 'all processes' ? members : [random.pick(followers)]) member.pause();
     world.pass(STALL_MS);
   }
-  leader.disk.setCondition('well');
   for (const member of members) if (member.isPaused) member.resume();
   if (!waitUntilHealthy(world, `a stall of ${stall}`)) return;
   if (searches() !== before) world.report('no-needless-election', `a stall of ${stall} deposed leader ${leader.id}`);
+}
+
+/**
+ * A write commits without the leader's disk. The start of an epoch cannot, because the leader must remember its
+ * promise, so a write that meets a rollover of the zxid counter must commit as soon as the disk resumes.
+ */
+function stallDisk(world: World, leader: Member): void {
+  const untilMs = world.timeline.nowMs + DISK_STALL_MS;
+  leader.disk.setCondition('stuck');
+  const isWritten = writes(world, '/stalled', DISK_STALL_MS);
+  world.pass(Math.max(0, untilMs - world.timeline.nowMs));
+  const { epoch, acceptedEpoch } = leader.replica?.status().zab ?? {};
+  leader.disk.setCondition('well');
+  if (isWritten) return;
+  if (epoch === acceptedEpoch) world.report('progress', "a write waited for the leader's disk");
+  else if (!writes(world, '/stalled', TIMING.leaderTimeoutMs)) {
+    world.report('progress', "a rollover did not finish after the leader's disk resumed");
+  }
 }
 
 /** Silences the leader without closing a connection. Writes must resume in time, and its clients must be released. */

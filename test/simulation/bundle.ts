@@ -9,6 +9,15 @@ const ENTRY_POINTS = {
   coordinator: 'packages/testing/simulator/src/main.ts',
 } as const;
 
+/** A simulation runs much code briefly, so V8's defaults spend more CPU time on compiling and collecting than they save. */
+export const NODE_FLAGS = [
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--single-threaded-gc',
+  '--no-turbo-inlining',
+  '--no-flush-bytecode',
+] as const;
+
 export type Simulator = keyof typeof ENTRY_POINTS;
 
 /** Replaces the one occurrence of `find` in the source files of the bundle. Whitespace need not match. */

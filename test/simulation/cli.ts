@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { bundle, type Simulator } from './bundle.ts';
+import { bundle, NODE_FLAGS, type Simulator } from './bundle.ts';
 import { REVERTS } from './reverts.ts';
 
 const USAGE = `Usage: npm run sim -- [tasks | coordinator] [options]
@@ -26,7 +26,8 @@ async function simulate(simulator: Simulator, args: string[]): Promise<number> {
   const file = join(directory, 'simulator.mjs');
   try {
     await bundle(file, { simulator, patches });
-    return spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' }).status ?? 1;
+    const flags = simulator === 'tasks' ? NODE_FLAGS : [];
+    return spawnSync(process.execPath, [...flags, file, ...args], { stdio: 'inherit' }).status ?? 1;
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { NODE_FLAGS } from './bundle.ts';
 import type { RunResult } from './run.ts';
 import { SimulationError } from './simulation-error.ts';
 
@@ -13,7 +14,8 @@ export const TIMEOUT_MS = 600_000;
 /** Runs a bundled task simulator and returns its runs. */
 export function simulate(bundle: string, args: readonly (string | number)[]): ReportedRun[] {
   const options = { encoding: 'utf8', timeout: TIMEOUT_MS, maxBuffer: 2 ** 28 } as const;
-  const { stdout, stderr, status } = spawnSync(process.execPath, [bundle, '--json', ...args.map(String)], options);
+  const command = [...NODE_FLAGS, bundle, '--json', ...args.map(String)];
+  const { stdout, stderr, status } = spawnSync(process.execPath, command, options);
   const runs = stdout.split('\n').flatMap((line): ReportedRun[] => (line === '' ? [] : [JSON.parse(line)]));
   if (status === 0 || (status === 1 && runs.length > 0)) return runs;
   throw new SimulationError(

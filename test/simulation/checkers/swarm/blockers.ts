@@ -45,6 +45,7 @@ export function listBuckets(subject: Subject, atMs: number): Bucket[] {
 export function listLimits(subject: string, period: Period, { limitChanges, calm }: Evidence): number[] {
   if (subject === `queue ${LIMITS.queue}`) return [LIMITS.perQueue];
   if (subject === `key ${LIMITS.keyFamily}`) return [LIMITS.perKey];
+  if (limitChanges.length === 0) return [NEVER];
   const changes = [{ limit: NEVER, start: { atMs: 0 } }, ...limitChanges.filter((one) => one.subject === subject)];
   const ends = limitChanges.filter((one) => one.subject === subject).map(({ end }) => calm.noticedBy(timeOf(end)));
   return changes
@@ -118,11 +119,14 @@ export function* listOtherBlockers(subject: Subject, window: Period, evidence: E
   const assigned = others.filter(({ assignments }) => assignments.some((period) => overlap(period, window)));
   for (const atMs of [window.from, window.to]) {
     for (const { subject: name, blocker, counts } of listConcurrencyLimits(subject, atMs)) {
-      if (assigned.filter(counts).length >= Math.min(...listLimits(name, window, evidence))) yield blocker;
+      const limit = Math.min(...listLimits(name, window, evidence));
+      if (assigned.length >= limit && assigned.filter(counts).length >= limit) yield blocker;
     }
   }
-  if (others.some((other) => keepsSerialPlace({ other, subject, evidence }, window))) yield 'serial';
-  if (listHolds(evidence).some((hold) => subject.keys.includes(hold.key) && overlap(hold, window))) yield 'hold';
+  const isSerial = listSerialKeys(subject).length > 0;
+  if (isSerial && others.some((other) => keepsSerialPlace({ other, subject, evidence }, window))) yield 'serial';
+  if (subject.args.pair && listHolds(evidence).some((hold) => subject.keys.includes(hold.key) && overlap(hold, window)))
+    yield 'hold';
   yield* listWorkerBlockers({ subject, others, window }, evidence);
 }
 

@@ -1,5 +1,5 @@
 /* Which features have acted on a task. An option counts only where it changed what happened. */
-import { listBlockers } from './blockers.ts';
+import { type Blocker, listBlockers } from './blockers.ts';
 import { listWaits } from './due.ts';
 import { type Evidence, findReplaced, type Subject } from './subject.ts';
 
@@ -13,14 +13,25 @@ const waitedFor =
   (subject, evidence) =>
     listWaits(subject, evidence).some((wait) => wait.cause === cause);
 
-const blockedBy =
-  (...names: readonly string[]): HasActed =>
-  (subject, evidence) =>
-    listWaits(subject, evidence).some(({ from, due, to }) => {
+const blockersBySubject = new WeakMap<Subject, readonly Blocker[]>();
+
+/** The blockers at the start of each wait that lasted. */
+function listFirstBlockers(subject: Subject, evidence: Evidence): readonly Blocker[] {
+  const blockers =
+    blockersBySubject.get(subject) ??
+    listWaits(subject, evidence).flatMap(({ from, due, to }) => {
       const ready = Math.max(from, due.to);
       const window = { from: ready, to: ready + BLOCKED_MS };
-      return window.to < to && [...listBlockers(subject, window, evidence)].some((name) => names.includes(name));
+      return window.to < to ? [...listBlockers(subject, window, evidence)] : [];
     });
+  blockersBySubject.set(subject, blockers);
+  return blockers;
+}
+
+const blockedBy =
+  (...names: readonly Blocker[]): HasActed =>
+  (subject, evidence) =>
+    listFirstBlockers(subject, evidence).some((name) => names.includes(name));
 
 const called =
   (kind: string): HasActed =>

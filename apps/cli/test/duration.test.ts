@@ -15,7 +15,7 @@ describe('durations', () => {
     expect(parseDuration(text)).toBe(ms);
   });
 
-  test.each(['', '5', 'five minutes', '5 m', '-1s', '10s!', 's', '1h30'])('rejects %j with a valid example', (text) => {
+  test.each(['', '5', 'five minutes', '5M', '-1s', '10s!', 's', '1h30'])('rejects %j with a valid example', (text) => {
     expect(() => parseDuration(text)).toThrow(
       expect.objectContaining({
         code: 'usage',

@@ -15,7 +15,7 @@ describe('time filters', () => {
     expect(sinceOf(text)).toBe(time);
   });
 
-  test.each(['yesterday 1', '2026', 'Jan 5', '2026-02-30T00:00:00Z', '2 weeks', ''])(
+  test.each(['yesterday 1', '2026', 'Jan 5', '2026-02-30T00:00:00Z', '2 moons', ''])(
     'is refused where it is "%s"',
     (text) => {
       expect(sinceOf(text)).toBeUndefined();

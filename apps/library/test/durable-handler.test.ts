@@ -392,7 +392,7 @@ describe('misuse fails the task at once and names the step', () => {
     ['too much data', 'step_limit', many(17, 'a'.repeat(250_000))],
     ['a sleep of two years', 'step_limit', ({ sleep }) => sleep('x', '730d')],
     ['a sleep without a duration', 'step_invalid', ({ sleep }) => sleep('x', undefined as never)],
-    ['an invalid duration', 'step_invalid', ({ sleep }) => sleep('x', '3 days')],
+    ['an invalid duration', 'step_invalid', ({ sleep }) => sleep('x', '3 moons')],
     ['a time without a zone', 'step_invalid', ({ sleepUntil }) => sleepUntil('x', '2030-01-31 09:00')],
     ['a time in seconds', 'step_invalid', ({ sleepUntil }) => sleepUntil('x', 1_900_000_000)],
     ['an invalid Date', 'step_invalid', ({ sleepUntil }) => sleepUntil('x', new Date(Number.NaN))],

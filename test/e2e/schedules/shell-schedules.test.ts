@@ -151,7 +151,7 @@ describe('reeve schedules', () => {
     [['--cron', '@daily', '--from', 'soon', '--', 'x'], '2026-12-31'],
     [['--cron', '@daily', '--from', '2030-01-02', '--to', '2030-01-01', '--', 'x'], 'must be after'],
     [['--cron', '“30 2 * * *”', '--', 'x'], 'remove the quotes'],
-    [['--every', '2d', '--', 'x'], 'cron expression'],
+    [['--every', '2y', '--', 'x'], 'cron expression'],
     [['--every', '1h'], 'requires a task'],
     [['--', 'x'], 'requires --cron'],
   ])('put %j is refused with advice', async (words, advice) => {

@@ -1,7 +1,7 @@
 import { dirname, isAbsolute, posix, resolve } from 'node:path';
 import type { FleetSpec } from '@reeve/fleets';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
-import { parseGivenResources, RESOURCES_MAX } from '@reeve/tasks/resources';
+import { omitZeros, parseGivenResources, RESOURCES_MAX } from '@reeve/tasks/resources';
 import * as z from 'zod';
 import { quote, usageError } from '../cli-error.ts';
 import { durationField, memoryField, type Parsed, readAs } from '../input/task-object.ts';
@@ -40,7 +40,7 @@ const DIGEST = /^(?:sha256:)?([0-9a-f]{64})$/i;
 
 const resourcesField = z.unknown().transform((input, context) => {
   const parsed = parseGivenResources(input, RESOURCES_MAX);
-  if ('value' in parsed) return parsed.value;
+  if ('value' in parsed) return omitZeros(parsed.value);
   context.issues.push({ code: 'custom', message: parsed.problem, input });
   return z.NEVER;
 });

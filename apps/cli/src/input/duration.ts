@@ -1,11 +1,12 @@
-import { DURATION_MS_MAX, DURATION_UNITS, parseDurationMs } from '@reeve/base';
+import { DURATION_MS_MAX, DURATION_UNITS, isNegativeDuration, parseDurationMs } from '@reeve/base';
 import { quote, usageError } from '../cli-error.ts';
 import { optionValue } from './option-value.ts';
 
 /** Parses a duration to milliseconds: `500ms`, `10s`, `5m`, `2h`, `1d`, a combination such as `1h30m`, or `0`. */
 export function parseDuration(text: string): number {
   const ms = parseDurationMs(text);
-  if (ms === undefined) throw usageError(`Invalid duration ${quote(text)}`, 'Examples: 500ms, 10s, 5m, 2h, 1h30m.');
+  if (ms === undefined)
+    throw usageError(`Invalid duration ${quote(text)}`, 'Examples: 500ms, 10s, 5m, 1h30m, 7d, 2w, 6mo, 1y.');
   if (ms > DURATION_MS_MAX)
     throw usageError(`Duration ${quote(text)} exceeds the maximum of ten years`, 'Use a shorter duration.');
   return ms;
@@ -28,6 +29,9 @@ function pad(count: number): string {
 }
 
 export const duration = optionValue(parseDuration);
+
+/** Parser for a delay, which a script may have computed from a time that has passed. */
+export const delayDuration = optionValue((text) => (isNegativeDuration(text) ? 0 : parseDuration(text)));
 
 /** Parser for a deadline option. Elsewhere 0 means no limit, but a deadline of 0 would end every task at once. */
 export const deadlineDuration = optionValue((text) => {

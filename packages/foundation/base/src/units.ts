@@ -1,24 +1,59 @@
-/** Milliseconds per duration unit. */
+// The console's pages bundle this module, so it imports nothing.
+
+/** Milliseconds per unit in which durations are formatted. */
 export const DURATION_UNITS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
-const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/gy;
+const UNIT_SPELLINGS: readonly (readonly [RegExp, number])[] = [
+  [/^(ms|msecs?|millis|milliseconds?)$/i, DURATION_UNITS.ms],
+  [/^(s|secs?|seconds?)$/i, DURATION_UNITS.s],
+  // Not "M", which may mean a month.
+  [/^m$/, DURATION_UNITS.m],
+  [/^(mins?|minutes?)$/i, DURATION_UNITS.m],
+  [/^(h|hrs?|hours?)$/i, DURATION_UNITS.h],
+  [/^(d|days?)$/i, DURATION_UNITS.d],
+  [/^(w|wks?|weeks?)$/i, 7 * DURATION_UNITS.d],
+  [/^(mos?|months?)$/i, 30 * DURATION_UNITS.d],
+  [/^(y|yrs?|years?)$/i, 365 * DURATION_UNITS.d],
+];
 
-/** Parses a duration such as `500ms`, `10s`, `1h30m` or `0` into milliseconds. Returns undefined if it is invalid. */
+const DURATION_PART = /(\d+(?:\.\d+)?|\.\d+)\s*([a-z]+)\s*/giy;
+
+/**
+ * Parses a duration such as `500ms`, `5min`, `1h 30m`, `2 weeks` or `0` into milliseconds. A month is 30 days, and a year
+ * 365. Returns undefined if it is invalid.
+ */
 export function parseDurationMs(text: string): number | undefined {
-  if (text === '0') return 0;
+  const trimmed = text.trim();
+  if (trimmed === '0') return 0;
   let ms = 0;
   let length = 0;
-  for (const [part, count, unit] of text.matchAll(DURATION_PART)) {
-    ms += Number(count) * DURATION_UNITS[unit as keyof typeof DURATION_UNITS];
+  for (const [part, count, unit = ''] of trimmed.matchAll(DURATION_PART)) {
+    const [, unitMs] = UNIT_SPELLINGS.find(([spellings]) => spellings.test(unit)) ?? [];
+    if (unitMs === undefined) return undefined;
+    ms += Number(count) * unitMs;
     length += part.length;
   }
-  return length === text.length && length > 0 ? Math.round(ms) : undefined;
+  return length === trimmed.length && length > 0 ? Math.round(ms) : undefined;
 }
 
-/** Parses a size such as `512`, `512M` or `1.5 GiB` into mebibytes. Returns undefined if it is invalid. */
+/** Whether a duration is below zero, as `dueAt - now` is once that time has passed. */
+export function isNegativeDuration(value: unknown): boolean {
+  if (typeof value === 'string') return value.startsWith('-') && parseDurationMs(value.slice(1)) !== undefined;
+  return typeof value === 'number' && value < 0 && Number.isFinite(value);
+}
+
+/** A bare "k" is left out, because it may mean a thousand. */
+const SIZE = /^(\d+(?:\.\d+)?|\.\d+)\s*(B|KB|KiB?|[MGT]i?B?)?$/i;
+const MEBIBYTES = { B: 2 ** -20, K: 2 ** -10, M: 1, G: 2 ** 10, T: 2 ** 20 } as const;
+
+/**
+ * Parses a size such as `512`, `512M`, `1.5 GiB` or `1T` into whole mebibytes. Returns undefined if it is invalid, or would
+ * be rounded to 0, which often means no limit.
+ */
 export function parseMebibytes(text: string): number | undefined {
-  const [, count, unit = 'M'] = /^(\d+(?:\.\d+)?)\s*([MG])?i?B?$/i.exec(text) ?? [];
-  return count === undefined ? undefined : Math.round(Number(count) * (unit.toUpperCase() === 'G' ? 1024 : 1));
+  const [, count, unit = 'M'] = SIZE.exec(text.trim()) ?? [];
+  const mebibytes = Number(count) * MEBIBYTES[unit.charAt(0).toUpperCase() as keyof typeof MEBIBYTES];
+  return mebibytes === 0 || mebibytes >= 0.5 ? Math.round(mebibytes) : undefined;
 }
 
 /** Longer durations are almost certainly typos. */

@@ -12,6 +12,9 @@ test.each([
   ['1/100ms', '1/100ms', 1],
   ['0.5/s', '1/2s', 1],
   ['2.5/s', '2.5/s', 2],
+  ['1,000/h', '1000/h', 1],
+  ['1.125/s', '1.125/s', 1],
+  ['7 per 1h 30min', '7/90m', 1],
   ['1000/24h', '1000/d', 1],
 ])('parseRate(%j) is %s with a burst of %i', (text, formatted, burst) => {
   const rate = parseRate(text) as Rate;
@@ -29,7 +32,10 @@ test.each([
   '0.5/d',
   '10/M',
   '10/month',
-  '1,000/s',
+  '1,5/s',
+  '0,500/s',
+  '10.000/d',
+  '1.500/h',
   '1e3/s',
   '10/s/s',
   '9999999999/s',

@@ -17,8 +17,14 @@ describe('parseResources()', () => {
     expect(JSON.stringify(parsed)).toBe('{"value":{"cpu":0.25,"disk":512,"gpu":1,"memory":1536}}');
   });
 
+  test.each(['300m', '.3', 3 * 0.1])('reads the cpu %j as 0.3', (cpu) => {
+    expect(parseResources({ cpu }, NEEDS_MAX)).toEqual({ value: { cpu: 0.3 } });
+  });
+
   test.each<[unknown]>([
-    ...[0, -1, 0.0001, Number.NaN, '', 'many', '500m', '1,5', null, true, 1e10].map((cpu): [unknown] => [{ cpu }]),
+    ...[-1, 0.0001, Number.NaN, '', 'many', '500M', '1,5', null, true, 1e10].map((cpu): [unknown] => [{ cpu }]),
+    [{ gpu: '500m' }],
+    [{ tokens: '2000k' }],
     [{ CPU: 1 }],
     [{ '': 1 }],
     [['cpu=1']],
@@ -36,7 +42,15 @@ describe('parseGivenResources()', () => {
     expect(parseGivenResources({ memory }, NEEDS_MAX)).toEqual({ problem: expect.stringMatching(/Write [\d.]+G/) });
   });
 
+  test('rejects a memory in bytes without a unit', () => {
+    expect(parseGivenResources({ memory: 2 ** 29 }, NEEDS_MAX)).toEqual({
+      problem: expect.stringContaining('536870912B'),
+    });
+  });
+
   test.each([
+    [0, 0],
+    ['64T', 2 ** 26],
     ['16M', 16],
     ['16G', 16_384],
     [256, 256],
@@ -50,7 +64,7 @@ describe('parseGivenResources()', () => {
 describe('parseOffer()', () => {
   test('counts devices as a resource', () => {
     const value = { resources: { cpu: 4, gpu: 2 }, devices: { gpu: ['0', 'GPU-8f6d'] } };
-    expect(parseOffer({ cpu: 4 }, { gpu: [0, 'GPU-8f6d'] })).toEqual({ value });
+    expect(parseOffer({ cpu: 4, fpga: 0 }, { gpu: [0, 'GPU-8f6d'] })).toEqual({ value });
   });
 
   test.each([[[0, '0']], [[]], [['']], [['0,1']], [2], [[0, 1, 2]]])('rejects the devices %j beside gpu=2', (gpu) => {

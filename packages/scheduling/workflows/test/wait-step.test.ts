@@ -11,7 +11,7 @@ describe('checkWorkflow()', () => {
   });
 
   test.each<[object, string]>([
-    [{ sleep: '3 days' }, 'steps.a.sleep: must be a duration'],
+    [{ sleep: '3 moons' }, 'steps.a.sleep: must be a duration'],
     [{ sleep: '400d' }, 'at most one year'],
     [{ sleep: { $from: 'input' } }, 'must be a duration'],
     [{ signal: [] }, 'must be a signal name'],

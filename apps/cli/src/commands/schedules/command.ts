@@ -44,7 +44,7 @@ function addPut(schedules: Command, act: Act, command: readonly string[] | undef
     .option('--workflow <file>', 'Workflow file to run instead of a handler')
     .option('--input <json>', 'Workflow input: JSON or @FILE')
     .option('--cron <expression>', "Cron expression, such as '30 2 * * *' or @daily (repeatable)", addText)
-    .option('--every <duration>', 'Interval instead of --cron: 1s to 1d, aligned to the Unix epoch', duration)
+    .option('--every <duration>', 'Interval instead of --cron: 1s to 1y, aligned to the Unix epoch', duration)
     .addOption(
       nameOption('time_zone', '-z, --zone <name>', 'Time zone of --cron, such as Europe/Berlin (default: UTC)'),
     )

@@ -6,7 +6,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
 import { addCost } from '../../input/cost.ts';
-import { deadlineDuration, duration } from '../../input/duration.ts';
+import { deadlineDuration, delayDuration, duration } from '../../input/duration.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addOnce, addTag, type Pairs } from '../../input/pairs.ts';
@@ -78,7 +78,7 @@ const TASK_FLAGS = {
     value: (raw) => raw.fairnessKey,
   },
   delayMs: {
-    flags: flag('--delay <duration>', 'Delay before the task can start, such as 30s', duration),
+    flags: flag('--delay <duration>', 'Delay before the task can start, such as 30s', delayDuration),
     value: (raw) => raw.delay,
   },
   runAt: {

@@ -1,9 +1,10 @@
+import { parseDurationMs } from '@reeve/base/units';
+
 const DAY_MS = 86_400_000;
 const UNITS = { s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS } as const;
 /** The largest timestamp that fits into a task id. */
 const TIME_MAX = 2 ** 48 - 1;
 
-const DURATION = /^(\d{1,6}) ?([smhd])$/;
 const AGO = / ago$/;
 const CLOCK = String.raw`(\d{1,2}:\d\d)(:\d\d(?:\.\d{1,3})?)?`;
 /** A "+" in a query string is decoded as a space, so accept both. */
@@ -35,8 +36,9 @@ export function isRelativeTime(text: string): boolean {
 
 /** Parses a duration such as `30s` or `2h` to milliseconds. Returns `undefined` for invalid text. */
 export function parseDuration(text: string): number | undefined {
-  const [, amount, unit] = DURATION.exec(text.trim()) ?? [];
-  return amount === undefined ? undefined : Number(amount) * UNITS[unit as keyof typeof UNITS];
+  // A bare 0 is a timestamp.
+  const ms = text.trim() === '0' ? undefined : parseDurationMs(text);
+  return ms !== undefined && ms <= TIME_MAX ? ms : undefined;
 }
 
 /** Formats a duration in the largest unit that divides it. */

@@ -1,6 +1,6 @@
 /** Validates the arguments of a durable handler's calls, which may come from JavaScript. */
 import { types } from 'node:util';
-import { isNestedDeeper, messageOf, NESTING_MAX, nearest, parseDurationMs } from '@reeve/base';
+import { isNegativeDuration, isNestedDeeper, messageOf, NESTING_MAX, nearest, parseDurationMs } from '@reeve/base';
 import type { SignalWaitOptions, StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue, toTimestamp } from '@reeve/sdk/in-handler';
 import type { RetryPolicy } from '@reeve/tasks';
@@ -123,7 +123,7 @@ function findNonJson(value: unknown): string | undefined {
 
 /** A wait that is computed from a time, as in `dueAt - Date.now()`, is negative if a crash or a backlog has delayed it. */
 function toWaitMs(name: string, option: string, value: unknown): number {
-  return typeof value === 'number' && value < 0 && Number.isFinite(value) ? 0 : toMs(name, option, value);
+  return isNegativeDuration(value) ? 0 : toMs(name, option, value);
 }
 
 function toMs(name: string, option: string, value: unknown): number {

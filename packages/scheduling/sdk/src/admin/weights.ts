@@ -60,7 +60,7 @@ export class TenantWeights {
 
   /** Sets the weight of a tenant, from 0.01 to 10000. It applies to the next free slot. */
   async set(
-    fairnessKey: string,
+    fairnessKey: string | number,
     weight: number,
     { by = 'sdk', ...options }: WeightOptions = {},
   ): Promise<ChangedWeight> {
@@ -70,11 +70,11 @@ export class TenantWeights {
       await setSetting(client, this.#layout, { key, value: weight, by, ...request });
       return warnAboutOldMasters(client, this.#layout, { feature: 'fairness', subject: 'weights', ...request });
     }, options);
-    return { fairnessKey, weight, warnings };
+    return { fairnessKey: `${fairnessKey}`, weight, warnings };
   }
 
   /** Restores the default weight of a tenant, and returns whether it had another. */
-  async remove(fairnessKey: string, { by = 'sdk', ...options }: WeightOptions = {}): Promise<boolean> {
+  async remove(fairnessKey: string | number, { by = 'sdk', ...options }: WeightOptions = {}): Promise<boolean> {
     const key = requireSetting(fairnessKey);
     return await this.#connection.run(
       (client, request) => removeSetting(client, this.#layout, { key, by, ...request }),
@@ -115,7 +115,8 @@ export class TenantWeights {
 }
 
 /** @throws ReeveError `invalid_argument` */
-function requireSetting(fairnessKey: string): string {
+function requireSetting(given: string | number): string {
+  const fairnessKey = Number.isSafeInteger(given) ? `${given}` : given;
   if (isFairnessKey(fairnessKey)) return toWeightSetting(fairnessKey);
   throw invalidArgument(`Invalid fairness key ${quoteValue(fairnessKey)}. Use ${FAIRNESS_KEY_RULE}.`);
 }

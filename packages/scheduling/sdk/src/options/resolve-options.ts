@@ -1,4 +1,4 @@
-import { DURATION_MS_MAX, nearest, parseDurationMs, parseMebibytes } from '@reeve/base';
+import { DURATION_MS_MAX, isNegativeDuration, nearest, parseDurationMs, parseMebibytes } from '@reeve/base';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
@@ -33,7 +33,11 @@ const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
 export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, keyof TaskOptionAliases> {
   let resolved: Record<string, unknown> | undefined;
   for (const name in options) {
-    const value: unknown = options[name];
+    const value = normalize(name, options[name]);
+    if (value !== options[name]) {
+      resolved ??= { ...options } as Record<string, unknown>;
+      resolved[name] = value;
+    }
     if (CANONICAL.has(name) || value === undefined) continue;
     if (!isAlias(name)) {
       warnOnce(`Unknown task option ${quoteValue(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
@@ -55,19 +59,27 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
   return (resolved ?? options) as Omit<T, keyof TaskOptionAliases>;
 }
 
+/** Converts computed values to their stored form: fractions of milliseconds, a delay that is over, a tenant's numeric id. */
+function normalize(name: string, value: unknown): unknown {
+  if ((name === 'delay' || name === 'delayMs') && isNegativeDuration(value)) return 0;
+  if (typeof value !== 'number') return value;
+  if (name === 'fairnessKey') return Number.isSafeInteger(value) ? `${value}` : value;
+  return value > 0 && (name.endsWith('Ms') || name === 'runAt') ? Math.ceil(value) : value;
+}
+
 /** A sentence that names the option that was probably meant; empty when none is close. */
 export function suggestOption(name: string, known: readonly string[]): string {
   const similar = nearest(name.slice(0, 200), known);
   return BULLMQ_ADVICE.get(name) ?? (similar === undefined ? '' : `Did you mean "${similar}"?`);
 }
 
-/** Converts a duration to milliseconds. @throws ReeveError `invalid_task` */
+/** Converts a duration to whole milliseconds. @throws ReeveError `invalid_task` */
 export function parseDurationOption(value: unknown, name: string): number {
   const ms = typeof value === 'string' ? parseDurationMs(value) : value;
-  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= 0 && ms <= DURATION_MS_MAX) return ms;
+  if (typeof ms === 'number' && ms >= 0 && ms <= DURATION_MS_MAX) return Math.ceil(ms);
   throw invalid(
     `Invalid ${name} ${quoteValue(value)}.`,
-    "Use a duration of at most ten years, such as '30s', '5m' or '1h30m', or whole milliseconds.",
+    "Use a duration of at most ten years, such as '30s', '5m' or '1h30m', or milliseconds.",
   );
 }
 

@@ -1,7 +1,7 @@
 import type { ResourceAmounts, Tags } from '@reeve/tasks';
 import type { UniqueOptions } from '../submit/unique-options.ts';
 
-/** A number of milliseconds, or a string such as `'500ms'`, `'30s'`, `'5m'`, `'1h30m'` or `'3d'`. */
+/** A number of milliseconds, or a string such as `'500ms'`, `'30s'`, `'5min'`, `'1h 30m'` or `'2w'`. */
 export type Duration = number | string;
 
 /** Collapses submits in quick succession into one run with the last payload. */

@@ -20,7 +20,7 @@ interface OptionDefinition<Name extends keyof TaskOptions> {
   readonly onRerun: (task: NewTask) => TaskOptions[Name] | undefined;
 }
 
-const milliseconds = (z: Zod) => z.int().min(0);
+const milliseconds = (z: Zod) => z.number().min(0);
 const duration = (z: Zod) => z.union([z.string(), milliseconds(z)], 'must be a duration such as "5s", or milliseconds');
 const strings = (z: Zod) => z.record(z.string(), z.string('must be a string; put the value in quotes'));
 const omit = () => undefined;
@@ -47,11 +47,17 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
   },
   fairnessKey: {
     description: 'Tenant for fair scheduling: tenants with waiting tasks share the slots by weight.',
-    schema: (z) => z.string('must be a string; put the value in quotes'),
+    // `resolveOptions` converts an integer.
+    schema: (z) => z.union([z.string(), z.int()], 'must be a string or an integer') as zod.ZodType<string>,
     scope: 'any',
     onRerun: ({ spec }) => spec.fairnessKey,
   },
-  delayMs: { description: 'Delay before the task can start.', schema: milliseconds, scope: 'submit', onRerun: omit },
+  delayMs: {
+    description: 'Delay before the task can start.',
+    schema: (z) => z.number(),
+    scope: 'submit',
+    onRerun: omit,
+  },
   runAt: {
     description: 'Earliest start: ISO 8601 with an offset, or milliseconds since the epoch.',
     schema: (z) => z.union([z.string(), milliseconds(z)]),
@@ -251,7 +257,7 @@ export function buildOptionSchemas(z: Zod): OptionSchemas {
       return [name, schema(z).exactOptional().describe(`${description}${unit}`)];
     }
     const { of, kind } = OPTION_ALIASES[name];
-    const schema = kind === 'once' ? z.boolean() : z.union([z.string(), z.int().min(0)]);
+    const schema = kind === 'once' ? z.boolean() : z.union([z.string(), TASK_OPTIONS[of].schema(z)]);
     return [name, schema.exactOptional().describe(`${TASK_OPTIONS[of].description}${ALIAS_FORMS[kind]}`)];
   });
   return Object.fromEntries(schemas) as OptionSchemas;

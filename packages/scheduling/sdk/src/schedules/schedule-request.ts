@@ -18,7 +18,7 @@ export type ScheduledTaskRequest = Omit<HandlerRequest, SubmitOnlyOption> | Omit
 export interface ScheduleRequest {
   /** One or more cron expressions, with five fields or with six (seconds first). */
   readonly cron?: string | readonly string[];
-  /** An interval such as `'10m'`, from one second to one day, aligned to the epoch. */
+  /** An interval such as `'10m'`, from one second to one year, aligned to the epoch. */
   readonly every?: Duration;
   /** `every` in milliseconds. */
   readonly everyMs?: number;
@@ -91,11 +91,12 @@ const SCHEDULE_OPTIONS = {
 
 const DAY_MS = 86_400_000;
 const EVERY_MIN_MS = 1_000;
+const EVERY_MAX_MS = 365 * DAY_MS;
 const EXPRESSIONS_MAX = 20;
 const EXCEPT_MAX = 366;
 const FAILURES_MAX = 1_000;
 const NAME = /^[A-Za-z0-9._-]{1,128}$/;
-const EVERY = /^@every\s+((?:\d+(?:ms|[smhd]))+)$/i;
+const EVERY = /^@every\s+((?:\d+(?:ms|[smhdw]))+)$/i;
 
 /** Validates a request and fills in the defaults. @throws ReeveError `invalid_schedule` */
 export async function buildSchedule(name: string, given: AnyScheduleRequest): Promise<Schedule> {
@@ -217,12 +218,12 @@ function parseRule({
       throw invalid(`The schedule has ${texts.length} cron expressions; the limit is ${EXPRESSIONS_MAX}.`);
     return { cron: texts.map((text) => text.trim()), everyMs: 0, phaseMs: 0 };
   }
-  if (distance > DAY_MS)
-    throw invalid('The interval must be at most one day.', 'Use a cron expression for longer periods.');
+  if (distance > EVERY_MAX_MS)
+    throw invalid('The interval must be at most one year.', 'Use a cron expression for calendar dates.');
   return {
     cron: [],
-    everyMs: within(distance, { name: 'everyMs', min: EVERY_MIN_MS, max: DAY_MS }),
-    phaseMs: within(phaseMs, { name: 'phaseMs', min: 0, max: DAY_MS }),
+    everyMs: within(distance, { name: 'everyMs', min: EVERY_MIN_MS, max: EVERY_MAX_MS }),
+    phaseMs: within(phaseMs, { name: 'phaseMs', min: 0, max: Math.max(DAY_MS, distance) }),
   };
 }
 

@@ -134,7 +134,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
 
 function parseFairnessKey(key: unknown): string {
   if (isFairnessKey(key)) return key;
-  const advice = typeof key === 'number' ? `Use a string, such as '${key}'.` : `Use ${FAIRNESS_KEY_RULE}.`;
+  const advice = typeof key === 'number' ? 'Use a string, or an integer below 2^53.' : `Use ${FAIRNESS_KEY_RULE}.`;
   throw invalid(`Invalid fairness key ${quoteValue(key)}.`, advice);
 }
 

@@ -16,32 +16,27 @@ export const RATE_AMOUNT_MAX = 1_000_000_000;
 /** The longest period. */
 export const RATE_PERIOD_MS_MAX = DURATION_UNITS.d;
 
-const RATE = /^(\d+(?:\.\d+)?)\s*(?:\/|\sper\s)\s*(\S.*)$/i;
-const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
-  [/^(s|secs?|seconds?)$/i, 's'],
-  // Not "M", which may mean a month.
-  [/^(mins?|minutes?)$/i, 'm'],
-  [/^(h|hrs?|hours?)$/i, 'h'],
-  [/^(d|days?)$/i, 'd'],
-];
+const RATE = /^([1-9]\d{0,2}(?:[,_]\d{3})+|\d+(?:\.\d+)?)\s*(?:\/|\sper\s)\s*(\S.*)$/i;
+/** Many languages write ten thousand as 10.000. A computed fraction, such as 1.125, never ends in 0. */
+const DOTTED_THOUSANDS = /^[1-9]\d{0,2}\.\d\d0$/;
 
-/** Parses a rate such as `10/s`, `100/min` or `5/30s`. Returns the problem, phrased as advice, if it is invalid. */
+/** Parses a rate such as `10/s`, `1,000/hour` or `5/30s`. Returns the problem, phrased as advice, if it is invalid. */
 export function parseRate(text: string): Rate | string {
-  const [, count, period] = RATE.exec(text.trim()) ?? [];
+  const [, digits = '', period] = RATE.exec(text.trim()) ?? [];
+  const count = Number(digits.replaceAll(/[,_]/g, ''));
+  if (DOTTED_THOUSANDS.test(digits)) return `${digits} is ambiguous. Write ${digits.replace('.', '')} or ${count}.`;
   const parsedMs = period === undefined ? undefined : parsePeriodMs(period);
   if (parsedMs === undefined || parsedMs === 0) return 'Use a number per period, such as 10/s, 100/m, 5/30s or 1000/d.';
-  if (Number(count) === 0) return 'The number must be greater than 0. To stop tasks, pause their queue or handler.';
-  const limit = Math.max(1, Number(count));
-  const periodMs = Math.round((parsedMs * limit) / Number(count));
+  if (count === 0) return 'The number must be greater than 0. To stop tasks, pause their queue or handler.';
+  const limit = Math.max(1, count);
+  const periodMs = Math.round((parsedMs * limit) / count);
   if (limit > RATE_AMOUNT_MAX) return `The number must be at most ${RATE_AMOUNT_MAX}.`;
   if (periodMs > RATE_PERIOD_MS_MAX) return 'The period must be at most one day, as in 1000/d.';
   return { limit, periodMs, burst: defaultBurst({ limit, periodMs }) };
 }
 
 function parsePeriodMs(text: string): number | undefined {
-  const [, count = '', word] = /^([\d.]*)\s*([a-z]+)$/i.exec(text) ?? [];
-  if (word === undefined) return parseDurationMs(text);
-  return parseDurationMs(`${count || 1}${UNIT_WORDS.find(([words]) => words.test(word))?.[1] ?? word}`);
+  return parseDurationMs(/^[a-z]+$/i.test(text) ? `1${text}` : text);
 }
 
 /** One second's worth, or one period's if that is shorter; at least 1. */

@@ -1,6 +1,6 @@
 import { parseMebibytes } from '@reeve/base';
 import type { Devices, Resources, WorkerRecord } from '../records/task.ts';
-import { BARE_MEMORY_MIN } from './memory-unit.ts';
+import { BARE_MEMORY_MAX, BARE_MEMORY_MIN } from './memory-unit.ts';
 
 export { toGivenResources } from './memory-unit.ts';
 
@@ -14,6 +14,10 @@ const AMOUNT_MAX = 1e9;
 const UNITS = 1_000;
 
 const NAME = /^[a-z][a-z0-9_-]{0,31}$/;
+const NUMBER = /^(?:\d+(?:\.\d+)?|\.\d+)$/;
+/** Kubernetes reads `500m` as a half, and Docker as 500 MiB, so the name of the resource has to decide. */
+const LOWERCASE_M = /^(\d+(?:\.\d+)?|\.\d+)\s*m$/;
+const SIZE_NAME = /mem|ram(?![a-z])|heap|shm|swap|cache|disk|ssd|storage|space|scratch|tmp/;
 /** Covers indexes, and the UUIDs of GPUs and their partitions. */
 const DEVICE_ID = /^[\w.:/-]{1,128}$/;
 
@@ -44,28 +48,40 @@ export function parseResources(given: unknown, namesMax: number): Validated<Reso
   return { value: resources };
 }
 
-/** Like `parseResources`, for amounts that a user wrote: a small `memory` requires a unit. */
+/** Like `parseResources`, for amounts that a user wrote: a very small or large `memory` requires a unit. */
 export function parseGivenResources(given: unknown, namesMax: number): Validated<Resources> {
   const parsed = parseResources(given, namesMax);
   if ('problem' in parsed) return parsed;
   const memory = Number((given as ResourceAmounts).memory);
-  if (!(memory < BARE_MEMORY_MIN)) return parsed;
+  if (memory > BARE_MEMORY_MAX)
+    return {
+      problem: `The amount ${memory} of memory has no unit. Write ${memory}B for bytes, or a size such as 16G.`,
+    };
+  if (!(memory > 0 && memory < BARE_MEMORY_MIN)) return parsed;
   return { problem: `The amount ${memory} of memory has no unit. Write ${memory}G, or ${memory}M if you mean MiB.` };
+}
+
+/** Leaves out the amounts of 0, which are never stored. */
+export function omitZeros(resources: Resources): Resources {
+  return Object.fromEntries(Object.entries(resources).filter(([, amount]) => amount > 0));
 }
 
 function parseAmount(name: string, given: unknown): Validated<number> {
   const amount = typeof given === 'string' ? parseText(name, given.trim()) : given;
-  const isValid = typeof amount === 'number' && amount > 0 && amount <= AMOUNT_MAX;
-  if (isValid && toUnits(amount) / UNITS === amount) return { value: amount };
-  const size = name === 'cpu' ? '' : ', or a size such as 512M or 16G';
-  const advice = `Use a positive number with at most three decimals, such as 4 or 0.5${size}.`;
+  const isValid = typeof amount === 'number' && amount >= 0 && amount <= AMOUNT_MAX;
+  // Tolerates the rounding error of a computed amount, such as 3 * 0.1.
+  if (isValid && Math.abs(toUnits(amount) / UNITS - amount) <= amount * 1e-14)
+    return { value: toUnits(amount) / UNITS };
+  const other = name === 'cpu' ? 'millicores such as 500m' : 'a size with an uppercase unit, such as 512M or 16G';
+  const advice = `Use a number with at most three decimals, such as 4 or 0.5, or ${other}.`;
   return { problem: `Invalid amount ${quote(given)} of resource ${name}. ${advice}` };
 }
 
-/** `cpu=500m` means half a core in Kubernetes, so it must not be read as a size. */
 function parseText(name: string, text: string): number | undefined {
-  if (/^\d*\.?\d+$/.test(text)) return Number(text);
-  return name === 'cpu' ? undefined : parseMebibytes(text);
+  if (NUMBER.test(text)) return Number(text);
+  const [, count] = LOWERCASE_M.exec(text) ?? [];
+  if (name === 'cpu') return count === undefined ? undefined : Number(count) / UNITS;
+  return count === undefined || SIZE_NAME.test(name) ? parseMebibytes(text) : undefined;
 }
 
 /** Validates what a worker or a host offers. Each kind of device also becomes a resource, with the number of its ids. */
@@ -82,9 +98,13 @@ export function parseOffer(resources: unknown = {}, devices: unknown = {}): Vali
       };
     all[name] = length;
   }
+  const offered = omitZeros(all);
   const hasDevices = Object.keys(ids.value).length > 0;
   return {
-    value: { ...(Object.keys(all).length > 0 && { resources: all }), ...(hasDevices && { devices: ids.value }) },
+    value: {
+      ...(Object.keys(offered).length > 0 && { resources: offered }),
+      ...(hasDevices && { devices: ids.value }),
+    },
   };
 }
 

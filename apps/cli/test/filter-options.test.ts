@@ -9,6 +9,8 @@ function given(...words: readonly string[]) {
 
 test.each([
   [[], undefined],
+  [['--awaiting-signal', '--fairness-key', 'acme'], { awaitingSignal: ['*'], fairnessKey: ['acme'] }],
+  [['--awaiting-signal', 'a', '--awaiting-signal', 'b'], { awaitingSignal: ['a', 'b'] }],
   [['--state', 'failed', '-s', 'lost', '--handler', 'resize'], { state: ['failed', 'lost'], handler: ['resize'] }],
   [
     ['--tag', 'customer=42', '--tag', 'customer=a=b', '--tag', 'region=eu'],

@@ -75,6 +75,17 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     expect(await new HistoryReader(driver, 'b').get({ taskIds: [idOf(1)] })).toEqual({ runs: [] });
   });
 
+  test('list() matches the fairness key of a task, and not the same text in a payload', async () => {
+    const fairnessKey = 'a"c%me';
+    const work = { kind: 'handler', handler: 'echo', payload: { fairnessKey, nul: '\0' } } as const;
+    const specs = [{ fairnessKey }, { fairnessKey: fairnessKey.toUpperCase() }, { work }, { work, fairnessKey }];
+    await writer.insert(
+      'a',
+      specs.map((spec, n) => makeRun(n, { spec })),
+    );
+    expect(await listAll({ fairnessKey: [fairnessKey] }, 1)).toEqual([idOf(3), idOf(0)]);
+  });
+
   test('insert() stores and counts a repeated run once, even under another run number', async () => {
     expect(await writer.insert('a', [makeRun(1, { run: 2 }), makeRun(2)])).toBe(2);
     expect(await writer.insert('a', [makeRun(1), makeRun(2), makeRun(3)])).toBe(1);

@@ -25,6 +25,7 @@ type CallName =
 
 const HOURLY = { everyMs: 3_600_000, task: { argv: ['true'] } };
 const NOBODY = { queue: 'nobody' };
+const CANCELLED = { ...NOBODY, state: 'cancelled' } as const;
 const REQUESTS = [{ argv: ['true'], ...NOBODY }];
 const AN_HOUR_AGO = () => ({ from: Date.now() - 3_600_000, until: Date.now() });
 
@@ -60,6 +61,12 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   ],
   'workflows.get': ['vswmo', ({ session }) => session.workflows.get(WORKFLOW)],
   'workflows.retry': ['o', ({ session }) => session.workflows.retry(WORKFLOW)],
+  'tasks.list': ['vswmo', ({ session }) => session.tasks.list(NOBODY)],
+  'tasks.count': ['vswmo', ({ session }) => session.tasks.count(NOBODY)],
+  'tasks.move': ['o', ({ session }) => session.tasks.move(NOBODY, { to: 'elsewhere', limit: 1 })],
+  'tasks.cancel': ['smo', ({ session }) => session.tasks.cancel(NOBODY, { limit: 2 })],
+  'tasks.retry': ['o', ({ session }) => session.tasks.retry(CANCELLED, { limit: 1 })],
+  'tasks.delete': ['mo', ({ session }) => session.tasks.delete(CANCELLED, { limit: 1 })],
   'weights.list': ['vswmo', ({ session }) => session.weights.list()],
   'weights.shares': ['vswmo', ({ session }) => session.weights.shares()],
   'weights.set': ['o', ({ session }) => session.weights.set('acme', 3)],

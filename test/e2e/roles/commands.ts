@@ -92,6 +92,7 @@ const PROCESSES: readonly CommandRow[] = [
 const TASKS: readonly CommandRow[] = [
   ['submit', 'smo', '--queue nobody -- true'],
   ['tasks list', ALL],
+  ['tasks count', ALL],
   ['tasks get', ALL, '{waiting}'],
   ['tasks logs', ALL, '{done}'],
   ['tasks watch', ALL, '{done}'],

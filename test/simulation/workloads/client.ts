@@ -8,7 +8,7 @@ import {
   type TaskHandle,
   type TaskId,
 } from '@reeve/sdk';
-import { changeTasks } from '@reeve/sdk/changing';
+import { changeTasks, getSession } from '@reeve/sdk/changing';
 import type { Call, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
@@ -81,7 +81,7 @@ export class Client {
     const stillFitting = async (taskIds: readonly TaskId[]) => taskIds;
     const order = { do: method, to, by: 'simulator', taskIds: [task.taskId], stillFitting };
     return this.#record(method, task, async () => {
-      for await (const _ of changeTasks(this.reeve, order, { signal: new AbortController().signal }));
+      for await (const _ of changeTasks(getSession(this.reeve), order, { signal: new AbortController().signal }));
     });
   }
 

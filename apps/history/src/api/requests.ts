@@ -24,6 +24,7 @@ const filter = z
     retryOf: values,
     cause: values,
     errorCode: values,
+    fairnessKey: values,
     worker: values,
     host: values,
     release: values,

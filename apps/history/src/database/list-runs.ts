@@ -62,7 +62,9 @@ export async function listRuns(
   let below: string = before !== undefined && before <= range.last ? before : `${range.last}~`;
   let bytes = 0;
   const finish = async (next: string | undefined) => ({
-    runs: await readLatestRuns(sql, namespace, page),
+    runs: (await readLatestRuns(sql, namespace, page)).filter(
+      ({ spec }) => filter.fairnessKey?.some((key) => key === spec.fairnessKey) ?? true,
+    ),
     ...(next !== undefined && { next: next as TaskId }),
   });
   const deadline = performance.now() + SEARCH_MS;
@@ -137,9 +139,15 @@ function toConditions(filter: HistoryFilter): readonly Clause[] {
     clauses.push({ text, values: [name, ...values].map(toIndexed) });
   }
   if (filter.repeat !== undefined) clauses.push({ text: 'repeat_mode = ?', values: [filter.repeat] });
-  if (filter.text !== undefined) {
-    const values = filter.text.map((text) => `%${toStorable(searchable(text)).replace(/[!%_]/g, '!$&')}%`);
-    clauses.push({ text: `(${['1 = 0', ...values.map(() => "search_text LIKE ? ESCAPE '!'")].join(' OR ')})`, values });
-  }
+  if (filter.text !== undefined) clauses.push(containsAny('search_text', filter.text.map(searchable)));
+  // No column holds the key, and PostgreSQL cannot parse JSON with a NUL in it. A payload can contain the same text, so
+  // `listRuns` also compares the parsed spec.
+  const members = filter.fairnessKey?.map((key) => `"fairnessKey":${JSON.stringify(key)}`);
+  if (members !== undefined) clauses.push(containsAny('spec', members));
   return clauses;
+}
+
+function containsAny(column: string, texts: readonly string[]): Clause {
+  const values = texts.map((text) => `%${toStorable(text).replace(/[!%_]/g, '!$&')}%`);
+  return { text: `(${['1 = 0', ...values.map(() => `${column} LIKE ? ESCAPE '!'`)].join(' OR ')})`, values };
 }

@@ -34,6 +34,14 @@ export type {
   StepSummary,
   TaskWorkflow as Workflow,
 } from '@reeve/workflows';
+export type {
+  BulkCancelOptions,
+  BulkMoveOptions,
+  BulkOptions,
+  BulkResult,
+  BulkRetryOptions,
+  Tasks,
+} from './admin/tasks.ts';
 export type { ChangedWeight, TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { AsJson } from './handlers/as-json.ts';
@@ -51,7 +59,8 @@ export type {
 export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
 export type { SlotShare } from './query/slot-shares.ts';
-export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task-list.ts';
+export type { AnyOf, FilterTime, TaskFilter, TaskPhase, TaskState } from './query/task-filter.ts';
+export type { ListOptions, PageOptions, TaskPage, TaskSummary } from './query/task-list.ts';
 export type { RateLimit, SetRateLimit } from './rates/rate-settings.ts';
 export type { RateOptions, RateSubject, Rates, SetRateOptions } from './rates/rates.ts';
 export * from './reeve.ts';

@@ -3,16 +3,17 @@ import { type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import { Tasks } from './admin/tasks.ts';
 import { TenantWeights } from './admin/weights.ts';
 import type { CallOptions } from './connection/call.ts';
 import { resolveSecurity } from './connection/connection-security.ts';
 import { resolveNamespace, resolveTarget } from './connection/connection-target.ts';
 import { ReconnectingClient } from './connection/reconnecting-client.ts';
-import { keepSession } from './connection/session-access.ts';
+import { keepSession, type ReeveSession } from './connection/session-access.ts';
 import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler } from './handlers/handler.ts';
 import { HistoryClient } from './history/history-client.ts';
-import { addArchived } from './history/list-archived.ts';
+import { listLive, listWithArchived } from './history/list-archived.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
 import { mergeDefaults } from './options/handler-defaults.ts';
 import type { HostResults } from './options/submit-options.ts';
@@ -20,7 +21,8 @@ import { warnUnknownOptions } from './options/warnings.ts';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
 import { OverviewReader } from './query/overview-reader.ts';
-import { type ListOptions, TaskLister, type TaskPage } from './query/task-list.ts';
+import { FILTER_FIELDS, toIndexFilter } from './query/task-filter.ts';
+import type { ListOptions, TaskPage } from './query/task-list.ts';
 import { Rates } from './rates/rates.ts';
 import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
@@ -83,9 +85,11 @@ export class Reeve {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #submitter: Submitter;
-  readonly #history: HistoryClient;
+  readonly #session: ReeveSession;
   readonly #handles: HandleContext;
   readonly #middleware: readonly SubmitMiddleware[];
+  /** Lists, counts and changes tasks by filter. */
+  readonly tasks: Tasks;
   /** Manages cron and interval schedules. */
   readonly schedules: Schedules;
   /** Manages the rate limits of queues, handlers and keys. */
@@ -104,8 +108,9 @@ export class Reeve {
     middleware: readonly SubmitMiddleware[] = [],
   ) {
     const history = new HistoryClient(connection, layout);
-    keepSession(this, { connection, layout, history });
-    this.#history = history;
+    this.#session = { connection, layout, history };
+    keepSession(this, this.#session);
+    this.tasks = new Tasks(this.#session);
     this.#connection = connection;
     this.#layout = layout;
     this.#middleware = middleware;
@@ -117,7 +122,7 @@ export class Reeve {
       layout,
       submit: (handler, payload, options) => this.submit(handler, payload, options),
       task: (taskId) => this.task(taskId),
-      list: (options) => this.#listLive(options),
+      list: (options) => this.#list(listLive, options),
       listWithArchived: (options) => this.list(options),
     });
     this.weights = new TenantWeights(connection, layout);
@@ -203,14 +208,12 @@ export class Reeve {
 
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
   async list(options: ListOptions & CallOptions = {}): Promise<TaskPage> {
-    return addArchived(this.#history, await this.#listLive(options), options);
+    warnUnknownOptions(options, { of: 'list()', known: [...FILTER_FIELDS, 'limit', 'before', 'signal', 'timeoutMs'] });
+    return this.#list(listWithArchived, options);
   }
 
-  #listLive({ signal, timeoutMs, ...query }: ListOptions & CallOptions): Promise<TaskPage> {
-    return this.#connection.run((client, request) => new TaskLister(client, this.#layout, request).page(query), {
-      signal,
-      timeoutMs,
-    });
+  #list(read: typeof listLive, { signal, timeoutMs, limit, before, ...filter }: ListOptions & CallOptions) {
+    return read(this.#session, { filter: toIndexFilter(filter), limit, before }, { signal, timeoutMs });
   }
 
   /** Streams the state changes of all tasks or of `taskIds`, until `signal` is aborted. */

@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import type { IndexFilter } from '@reeve/task-index';
 import { encodeRetry } from '@reeve/tasks';
+import { getSession } from '../src/connection/session-access.ts';
 import type { Reeve } from '../src/index.ts';
 import { MatchingTasks } from '../src/query/matching-tasks.ts';
 import { Stage } from './stage.ts';
@@ -30,7 +31,7 @@ test.each<[IndexFilter, number]>([
 ])('MatchingTasks filters waiting tasks by past attempts: %j finds %i', async (conditions, count) => {
   const filter: IndexFilter = { state: ['waiting'], ...conditions };
   const found: string[] = [];
-  for await (const index of new MatchingTasks(reeve, filter).all(new AbortController().signal))
+  for await (const index of new MatchingTasks(getSession(reeve), filter).all(new AbortController().signal))
     found.push(...index.ids(filter));
   expect([found.length, found.includes(again)]).toEqual([count, count > 0]);
 });

@@ -3,6 +3,7 @@ import { chosenBy } from '@reeve/task-index';
 import { workflowHandler } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { MatchingTasks, RetryScope } from '../src/changing.ts';
+import { getSession } from '../src/connection/session-access.ts';
 import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
 import type { Reeve, TaskId } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -35,9 +36,9 @@ async function finished(
 async function leftOut({ includeOnce = false } = {}) {
   const { signal } = new AbortController();
   const chosen = chosenBy({ do: 'retry', filter: {}, upTo: Date.now() + 1_000, once: includeOnce ? 'too' : undefined });
-  const scope = new RetryScope(reeve, { chosen, includeOnce });
+  const scope = new RetryScope(getSession(reeve), { chosen, includeOnce });
   const selected: TaskId[] = [];
-  for await (const index of new MatchingTasks(reeve, {}).all(signal)) {
+  for await (const index of new MatchingTasks(getSession(reeve), {}).all(signal)) {
     scope.add(index);
     selected.push(...index.ids(chosen));
   }

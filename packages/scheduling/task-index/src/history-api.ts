@@ -28,7 +28,7 @@ export interface ArchivedRun {
 }
 
 /** Selects tasks by their latest archived run. Values within a field are ORed, and fields are ANDed. */
-export interface HistoryFilter extends Omit<IndexFilter, 'state' | 'phase' | 'key'> {
+export interface HistoryFilter extends Omit<IndexFilter, 'state' | 'phase' | 'key' | 'awaitingSignal'> {
   readonly state?: readonly Outcome[] | undefined;
   readonly errorCode?: readonly string[] | undefined;
 }

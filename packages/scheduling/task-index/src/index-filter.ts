@@ -1,6 +1,9 @@
 import type { Phase } from './phases.ts';
 import type { IndexedState } from './task-row.ts';
 
+/** Matches every name in `awaitingSignal`. It is not a valid signal name. */
+export const ANY_SIGNAL = '*';
+
 /** Selects tasks. Values within a field are ORed, and fields are ANDed. */
 export interface IndexFilter {
   readonly state?: readonly IndexedState[] | undefined;
@@ -17,6 +20,9 @@ export interface IndexFilter {
   readonly cause?: readonly string[] | undefined;
   /** Unfinished, with one of these concurrency keys. */
   readonly key?: readonly string[] | undefined;
+  readonly fairnessKey?: readonly string[] | undefined;
+  /** Suspended until a signal with one of these names arrives. See `ANY_SIGNAL`. */
+  readonly awaitingSignal?: readonly string[] | undefined;
   readonly worker?: readonly string[] | undefined;
   readonly host?: readonly string[] | undefined;
   /** Last ran on a worker with one of these releases. */

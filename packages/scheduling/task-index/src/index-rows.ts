@@ -56,6 +56,8 @@ export class IndexRows {
   readonly keys = new Interned<readonly string[]>((keys) => keys.join('\n'), OTHER_KEYS);
   /** The fairness keys of unfinished tasks. */
   readonly tenants = new Interned<string>((key) => key, OTHER_TENANTS);
+  /** The signals that suspended tasks wait for. A task's whole list is one value. */
+  readonly signals = new Interned<readonly string[]>((names) => names.join('\n'), OTHER_KEYS);
   /** Searchable tags and task links. */
   readonly tags = new RowTexts(TEXT_BYTES_MAX);
   /** The searchable start of each payload. */
@@ -126,8 +128,16 @@ export class IndexRows {
     if (fairnessKey !== undefined) this.columns.tenant[row] = this.tenants.numberOf(fairnessKey);
   }
 
+  /** Stores the names of the signals that a task waits for, in place of the earlier ones. */
+  learnSignals(row: number, names: readonly string[]): void {
+    if (this.signals.isFull && this.#droppedKeys >= DROPPED_KEYS_MIN) this.#compactKeys();
+    if (this.columns.signals[row] !== 0) this.#droppedKeys += 1;
+    this.columns.signals[row] = names.length === 0 ? 0 : this.signals.numberOf(names);
+  }
+
   /** Drops the keys of a task that has finished or is removed. */
   dropKeys(row: number): void {
+    this.learnSignals(row, []);
     const { keys, tenant } = this.columns;
     if (keys[row] === 0 && tenant[row] === 0) return;
     keys[row] = 0;
@@ -223,6 +233,7 @@ export class IndexRows {
     const at = columns.at[row] as number;
     const tookMs = columns.tookMs[row] as number;
     const tags = decodeTags(this.tags.at(row) ?? '');
+    const signals = this.signals.at(columns.signals[row] as number);
     const hasEnded = state !== 'waiting' && state !== 'running' && at > 0;
     return {
       taskId: this.idOf(row),
@@ -234,6 +245,7 @@ export class IndexRows {
       attempts: columns.attempts[row] as number,
       ...(state === 'waiting' && at > 0 && { notBefore: at }),
       ...(state === 'waiting' && columns.suspended[row] === 1 && { suspended: true }),
+      ...(signals && { signals }),
       ...(state === 'running' && at > 0 && { startedAt: at }),
       ...(hasEnded && { finishedAt: at, ...(tookMs >= 0 && { startedAt: at - Math.round(tookMs) }) }),
       ...(cause && { cause }),
@@ -252,6 +264,7 @@ export class IndexRows {
   #compactKeys(): void {
     compactTable(this.keys, this.columns.keys.subarray(0, this.length));
     compactTable(this.tenants, this.columns.tenant.subarray(0, this.length));
+    compactTable(this.signals, this.columns.signals.subarray(0, this.length));
     this.#droppedKeys = 0;
   }
 }

@@ -1,12 +1,12 @@
 import type { TaskId } from '@reeve/tasks';
 import { compareWords, WORDS, writeWords } from './id-words.ts';
-import type { IndexFilter } from './index-filter.ts';
+import { ANY_SIGNAL, type IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import type { Interned } from './interned.ts';
 import { searchable } from './payload-text.ts';
 import { inPhases } from './phases.ts';
 import { RowSelection, type RowTest, withinRange, withValue } from './row-selection.ts';
-import { encodeLink, encodeTag } from './tag-text.ts';
+import { encodeLink, encodeTag, encodeTenant } from './tag-text.ts';
 import { NO_CELL } from './task-cells.ts';
 import { STATE_NUMBERS, STATES } from './task-row.ts';
 
@@ -14,9 +14,12 @@ import { STATE_NUMBERS, STATES } from './task-row.ts';
  * Returns the submission time from which the tags or payloads that a filter searches are retained, or `undefined` if
  * they are retained for all tasks.
  */
-export function searchedSince(rows: IndexRows, { tag, parent, retryOf, text }: IndexFilter): number | undefined {
+export function searchedSince(
+  rows: IndexRows,
+  { tag, parent, retryOf, fairnessKey, text }: IndexFilter,
+): number | undefined {
   const { tags, payloads } = rows;
-  const isByTags = (tag ?? parent ?? retryOf) !== undefined;
+  const isByTags = (tag ?? parent ?? retryOf ?? fairnessKey) !== undefined;
   const until = Math.max(isByTags ? tags.missingUntil : 0, text === undefined ? 0 : payloads.missingUntil);
   if (until === 0) return undefined;
   const [oldest] = rows.oldestFirst();
@@ -91,10 +94,17 @@ function compileFilter(rows: IndexRows, filter: IndexFilter): readonly RowTest[]
     const taskIds = filter[link];
     if (taskIds !== undefined) tests.push(rows.tags.having(taskIds.map((taskId) => encodeLink(link, taskId))));
   }
+  if (filter.fairnessKey !== undefined) tests.push(rows.tags.having(filter.fairnessKey.map(encodeTenant)));
+  if (filter.awaitingSignal !== undefined) tests.push(awaitingAny(rows, filter.awaitingSignal));
   if (filter.text !== undefined) tests.push(rows.payloads.having(filter.text.map(searchable)));
   const ends = finishRange(filter);
   if (ends !== undefined) tests.push(withinRange(columns.at, ends));
   return tests;
+}
+
+function awaitingAny({ columns, signals }: IndexRows, names: readonly string[]): RowTest {
+  const mask = signals.fitting((awaited) => names.some((name) => name === ANY_SIGNAL || awaited.includes(name)));
+  return withValue(columns.signals, mask);
 }
 
 type Predicate<T> = ((value: T) => boolean) | undefined;

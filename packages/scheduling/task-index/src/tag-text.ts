@@ -4,17 +4,20 @@ import { isTag, TAGS_MAX, type Tags, type TaskSpec } from '@reeve/tasks';
 const DELIMITER = '\n';
 /** The prefix for each kind of link to another task. No tag starts with these. */
 const LINKS = { parent: '^', retryOf: '~' } as const satisfies Partial<Record<keyof TaskSpec, string>>;
+/** The prefix of the fairness key. */
+const TENANT = '@';
 
 /** A link to another task: its parent, or the task that it retries. */
 export type TaskLink = keyof typeof LINKS;
 const LINK_NAMES = Object.keys(LINKS) as readonly TaskLink[];
 
-/** Encodes a task's tags and links as one search text, which is empty if it has none. */
-export function encodeTags(spec: Pick<TaskSpec, 'tags' | TaskLink>): string {
+/** Encodes a task's tags, links and fairness key as one search text, which is empty if it has none. */
+export function encodeTags(spec: Pick<TaskSpec, 'tags' | 'fairnessKey' | TaskLink>): string {
   // Records written by other clients may contain invalid tags.
   const all = Object.entries(spec.tags ?? {}).filter(([name, value]) => isTag(name, value));
   const texts = all.slice(0, TAGS_MAX).map(([name, value]) => `${name}=${value}`);
   for (const link of LINK_NAMES) if (spec[link] !== undefined) texts.push(`${LINKS[link]}${spec[link]}`);
+  if (spec.fairnessKey !== undefined) texts.push(encodeTenant(spec.fairnessKey).slice(1, -1));
   return texts.length === 0 ? '' : `${DELIMITER}${texts.join(DELIMITER)}${DELIMITER}`;
 }
 
@@ -28,8 +31,14 @@ export function encodeLink(link: TaskLink, taskId: string): string {
   return `${DELIMITER}${LINKS[link]}${taskId}${DELIMITER}`;
 }
 
+/** Returns the substring that matches this fairness key. JSON escapes any delimiter in it. */
+export function encodeTenant(fairnessKey: string): string {
+  return `${DELIMITER}${TENANT}${JSON.stringify(fairnessKey)}${DELIMITER}`;
+}
+
 export function decodeTags(text: string): Tags {
-  const isTagText = (one: string) => one !== '' && !LINK_NAMES.some((link) => one.startsWith(LINKS[link]));
+  const isTagText = (one: string) =>
+    one !== '' && !one.startsWith(TENANT) && !LINK_NAMES.some((link) => one.startsWith(LINKS[link]));
   const texts = text.split(DELIMITER).filter(isTagText);
   return Object.fromEntries(texts.map((one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)]));
 }

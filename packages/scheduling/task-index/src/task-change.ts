@@ -57,7 +57,8 @@ const POSSIBLE: Readonly<Record<Change, ReadonlySet<IndexedState>>> = {
 export function chosenBy({ do: what, filter, upTo, once }: ChangeChoice): IndexFilter {
   const state = (filter.state ?? DEFAULT_STATES[what]).filter((one) => POSSIBLE[what].has(one));
   const repeat = skipsAtMostOnce({ do: what, once }) ? { repeat: 'repeatable' as const } : {};
-  const later = what === 'retry' || what === 'delete' ? { finishedUntil: upTo } : {};
+  const later =
+    what === 'retry' || what === 'delete' ? { finishedUntil: Math.min(filter.finishedUntil ?? upTo, upTo) } : {};
   const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, upTo + 1);
   return { ...filter, state, ...repeat, ...later, until };
 }

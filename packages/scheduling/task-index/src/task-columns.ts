@@ -14,6 +14,7 @@ const NUMBER_COLUMNS = [
   'attempts',
   'keys',
   'tenant',
+  'signals',
   'at',
   'tookMs',
   'dueAfterMs',
@@ -22,7 +23,7 @@ const NUMBER_COLUMNS = [
 
 type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One typed array per task attribute: 50 bytes per task. */
+/** One typed array per task attribute: 52 bytes per task. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
@@ -41,6 +42,8 @@ export class TaskColumns {
   readonly keys: Uint16Array;
   /** The interned fairness key, while the task is unfinished. */
   readonly tenant: Uint16Array;
+  /** The interned names of the signals that a suspended task waits for. */
+  readonly signals: Uint16Array;
   /** The due, start or finish time, depending on the state. */
   readonly at: Float64Array;
   /** The duration of the last attempt. Negative if unknown. */
@@ -61,6 +64,7 @@ export class TaskColumns {
     this.attempts = new Uint16Array(capacity);
     this.keys = new Uint16Array(capacity);
     this.tenant = new Uint16Array(capacity);
+    this.signals = new Uint16Array(capacity);
     this.at = new Float64Array(capacity);
     this.tookMs = new Float32Array(capacity);
     this.dueAfterMs = new Float32Array(capacity);

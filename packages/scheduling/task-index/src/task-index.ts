@@ -84,6 +84,7 @@ export class TaskIndex {
     const row = this.#touchRow(taskId);
     this.rows.change(row, { state: STATE_NUMBERS.running, worker: this.rows.workerOf(worker) });
     this.rows.columns.at[row] = since;
+    this.rows.learnSignals(row, []);
   }
 
   /** Records that a task left its worker unfinished, and waits for another attempt. */
@@ -185,6 +186,7 @@ export class TaskIndex {
       this.rows.change(row, { cause: this.rows.causeOf(lastError) });
     if (this.rows.stateAt(row) !== STATE_NUMBERS.waiting) return;
     columns.at[row] = record.notBefore;
+    this.rows.learnSignals(row, record.suspended?.signals ?? []);
     const last = record.history?.at(-1);
     if (last !== undefined) this.rows.change(row, { worker: this.rows.workerOf(last) });
   }

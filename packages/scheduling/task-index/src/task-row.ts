@@ -46,6 +46,8 @@ export interface IndexedTask {
   readonly notBefore?: number;
   /** Present while it waits for a timer, a signal or its children. */
   readonly suspended?: true;
+  /** The signals that it waits for. */
+  readonly signals?: readonly string[];
   readonly startedAt?: number;
   readonly finishedAt?: number;
   /** Why the last attempt failed. */

@@ -1,7 +1,7 @@
 import { setTimeout } from '@reeve/base/timers';
-import type { Reeve, TaskId } from '@reeve/sdk';
-import type { ChangeProgress } from '@reeve/sdk/changing';
-import type { Change, ChangeChoice, ChangeCounts, IndexFilter, TaskIdList } from '@reeve/task-index';
+import type { Reeve } from '@reeve/sdk';
+import type { ChangeProgress, Selection } from '@reeve/sdk/changing';
+import type { Change, ChangeChoice } from '@reeve/task-index';
 import { usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -58,63 +58,37 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
   const once = raw.includeOnce === true ? { once: 'too' as const } : {};
   const choice: ChangeChoice = { do: what, filter, upTo: raw.upTo ?? Date.now(), ...once };
   return withReeve(context, async (reeve) => {
-    const { chosenBy } = await import('@reeve/task-index');
-    const chosen = chosenBy(choice);
-    const { taskIds, counts } = await countTasks(context, reeve, { choice, chosen });
-    const { limit = Number.POSITIVE_INFINITY } = raw;
+    const selection = await scanTasks(context, reeve, { ...choice, limit: raw.limit });
+    const { taskIds, counts, incomplete } = selection;
+    if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
     if (raw.dryRun === true) await output.show({ ...counts, upTo: choice.upTo }, () => countsText(counts, output));
     else if (output.format === 'text') await output.line(countsText(counts, output));
     if (raw.dryRun === true || (counts.tasks === 0 && output.format === 'text')) return EXIT_CODES.ok;
-    const tasks = Math.min(taskIds.length, limit);
     if (
       raw.yes === undefined &&
-      !(await confirm(context, formatQuestion(what, { ...raw, tasks, all: taskIds.length })))
+      !(await confirm(context, formatQuestion(what, { ...raw, tasks: taskIds.length, all: counts.tasks })))
     )
       return EXIT_CODES.ok;
-    const some = { length: tasks, slice: (start: number, end: number) => taskIds.slice(start, Math.min(end, tasks)) };
-    return changeAll(context, reeve, { raw, what, chosen, taskIds: some });
+    return changeAll(context, reeve, { raw, what, ...selection });
   });
 }
 
-interface Chosen {
-  readonly choice: ChangeChoice;
-  readonly chosen: IndexFilter;
-}
-
-async function countTasks(
+async function scanTasks(
   { output, signal }: Context,
   reeve: Reeve,
-  { choice, chosen }: Chosen,
-): Promise<{ readonly taskIds: TaskIdList; readonly counts: ChangeCounts }> {
-  const [{ addArchivedMatches, MatchingTasks, RetryScope }, { ChangeCount, TaskIdList }] = await Promise.all([
-    import('@reeve/sdk/changing'),
-    import('@reeve/task-index'),
-  ]);
-  const counted = new ChangeCount(choice);
-  const taskIds = new TaskIdList();
-  const scope =
-    choice.do === 'retry' ? new RetryScope(reeve, { chosen, includeOnce: choice.once !== undefined }) : undefined;
-  const scanned = scope === undefined ? chosen : { ...chosen, state: undefined, until: undefined };
+  { limit, ...choice }: ChangeChoice & { readonly limit: number | undefined },
+): Promise<Selection> {
+  const { getSession, selectTasks } = await import('@reeve/sdk/changing');
   const progress = showProgress({ label: 'tasks scanned', total: 0, stream: barStream(output) });
   try {
-    for await (const index of new MatchingTasks(reeve, scanned).all(signal)) {
-      counted.add(index.rows);
-      scope?.add(index);
-      for (const taskId of index.ids(chosen)) taskIds.add(taskId);
-      progress.advance(index.size);
-    }
-    if (choice.do === 'delete') {
-      const { incomplete } = await addArchivedMatches(reeve, { chosen, counted, taskIds }, signal);
-      if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
-    }
+    return await selectTasks(getSession(reeve), choice, {
+      signal,
+      limit,
+      onScanned: (tasks) => progress.advance(tasks),
+    });
   } finally {
     progress.stop();
   }
-  const leftOut = await scope?.findLeftOut(taskIds, signal);
-  if (leftOut === undefined || leftOut.size === 0) return { taskIds, counts: counted.counts };
-  const remaining = new TaskIdList();
-  for (const taskId of taskIds) if (!leftOut.has(taskId)) remaining.add(taskId);
-  return { taskIds: remaining, counts: counted.leaveOut(leftOut.values()).counts };
 }
 
 interface Confirmation {
@@ -134,36 +108,28 @@ async function confirm({ output, signal }: Context, question: string): Promise<b
   return false;
 }
 
-interface BulkChange {
+interface BulkChange extends Selection {
   readonly raw: RawChange;
   readonly what: Change;
-  readonly chosen: IndexFilter;
-  readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
 }
 
 async function changeAll(
   context: Context,
   reeve: Reeve,
-  { raw, what, chosen, taskIds }: BulkChange,
+  { raw, what, taskIds, stillFitting }: BulkChange,
 ): Promise<ExitCode> {
   const { output, signal: stop } = context;
-  const { MatchingTasks, changeTasks } = await import('@reeve/sdk/changing');
-  const now = new MatchingTasks(reeve, chosen);
+  const { getSession, changeTasks } = await import('@reeve/sdk/changing');
   const late = new AbortController();
   stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
   const { signal } = late;
-  const stillFitting = async (some: readonly TaskId[]) => {
-    const index = await now.read(some, signal);
-    const archived = what === 'delete' ? some.filter((taskId) => index.get(taskId) === undefined) : [];
-    return [...index.ids(chosen), ...archived];
-  };
   const { to, perSecond, reason, cascade, force, fresh } = raw;
   const order = { do: what, to, perSecond, reason, cascade, force, fresh, by: localIdentity(), taskIds, stillFitting };
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });
   let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: taskIds.length };
   const processed = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;
   try {
-    for await (const update of changeTasks(reeve, order, { signal, stop })) {
+    for await (const update of changeTasks(getSession(reeve), order, { signal, stop })) {
       progress.advance(processed(update) - processed(last));
       last = update;
       if (output.format === 'json') await output.json(update);

@@ -1,14 +1,13 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
 import { duration } from '../../input/duration.ts';
 import { queueName } from '../../input/names.ts';
 import { wholeNumber } from '../../input/numbers.ts';
-import { addTag } from '../../input/pairs.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawChange } from './change-matching.ts';
 import type { RawCancel, RawMove } from './change-tasks.ts';
-import { TASK_STATES, withFilter } from './filter-options.ts';
+import { type RawFilter, withFilter } from './filter-options.ts';
 import type { RawList } from './list-tasks.ts';
 import type { RawSignal } from './signal-task.ts';
 import type { RawTaskLogs } from './task-logs.ts';
@@ -19,6 +18,7 @@ export function addTasks(program: Command, act: Act): void {
     .summary('List, watch, start, signal, cancel, retry, move and delete tasks')
     .description('Inspect and manage tasks, by id or in bulk by filter.');
   addList(tasks, act);
+  addCount(tasks, act);
   addGet(tasks, act);
   addLogs(tasks, act);
   addWatch(tasks, act);
@@ -32,14 +32,7 @@ export function addTasks(program: Command, act: Act): void {
 
 function addList(tasks: Command, act: Act): void {
   withSettings(
-    tasks
-      .command('list')
-      .description('List tasks, newest first, including archived ones.')
-      .addOption(new Option('-s, --state <state>', 'Filter by state').choices(TASK_STATES))
-      .addOption(nameOption('task_queue', '-q, --queue <name>', 'Filter by queue').argParser(queueName))
-      .addOption(nameOption('task', '--parent <id>', 'Filter by parent task'))
-      .option('--tag <name=value>', 'Filter by tag, such as customer=42 (repeatable)', addTag)
-      .option('--since <time>', 'Submitted at or after this time: 30d, "yesterday 14:00", 2026-01-31T08:00:00Z')
+    withFilter(tasks.command('list').description('List tasks, newest first, including archived ones.'))
       .option('-n, --limit <number>', 'Maximum number of tasks to list', wholeNumber({ min: 1, max: 1_000_000 }), 20)
       .addOption(nameOption('task', '--before <id>', 'List tasks submitted before this one, for pagination')),
   )
@@ -53,6 +46,14 @@ function addList(tasks: Command, act: Act): void {
     )
     .action((raw: RawList, self: Command) =>
       act(self, async (context) => (await import('./list-tasks.ts')).listTasks(context, raw)),
+    );
+}
+
+function addCount(tasks: Command, act: Act): void {
+  withSettings(withFilter(tasks.command('count').description('Count tasks, without those that exist only in history.')))
+    .addHelpText('after', examples('reeve tasks count --fairness-key acme --awaiting-signal approve'))
+    .action((raw: RawFilter, self: Command) =>
+      act(self, async (context) => (await import('./list-tasks.ts')).countTasks(context, raw)),
     );
 }
 

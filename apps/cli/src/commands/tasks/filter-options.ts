@@ -4,7 +4,7 @@ import { quote, usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
 import { queueName } from '../../input/names.ts';
 
-export const TASK_STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
+const TASK_STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
 const PHASES: readonly Phase[] = ['ready', 'delayed', 'retrying', 'sleeping'];
 
 /** Parsed filter options. Repeating an option matches any of its values. */
@@ -19,6 +19,8 @@ export interface RawFilter {
   readonly retryOf?: readonly string[];
   readonly cause?: readonly string[];
   readonly key?: readonly string[];
+  readonly fairnessKey?: readonly string[];
+  readonly awaitingSignal?: readonly string[];
   readonly worker?: readonly string[];
   readonly host?: readonly string[];
   readonly release?: readonly string[];
@@ -27,10 +29,11 @@ export interface RawFilter {
   readonly since?: string;
   readonly until?: string;
   readonly finishedSince?: string;
+  readonly finishedUntil?: string;
 }
 
 /** Fails to compile when `IndexFilter` gains a condition that has no flag. */
-const OPTIONS: Readonly<Record<Exclude<keyof IndexFilter, 'repeat' | 'finishedUntil'>, true>> = {
+const OPTIONS: Readonly<Record<Exclude<keyof IndexFilter, 'repeat'>, true>> = {
   state: true,
   phase: true,
   queue: true,
@@ -41,6 +44,8 @@ const OPTIONS: Readonly<Record<Exclude<keyof IndexFilter, 'repeat' | 'finishedUn
   retryOf: true,
   cause: true,
   key: true,
+  fairnessKey: true,
+  awaitingSignal: true,
   worker: true,
   host: true,
   release: true,
@@ -49,6 +54,7 @@ const OPTIONS: Readonly<Record<Exclude<keyof IndexFilter, 'repeat' | 'finishedUn
   since: true,
   until: true,
   finishedSince: true,
+  finishedUntil: true,
 };
 
 /** The filter keys of `RawFilter`. */
@@ -75,6 +81,12 @@ export function withFilter(command: Command): Command {
     .addOption(nameOption('task', '--retry-of <id>', 'Filter for edited reruns of this task').argParser(addText))
     .option('--cause <id>', 'Filter by failure cause: the "cause" id of an error in the HTTP API', addText)
     .option('--key <key>', 'Filter by concurrency key, such as customer:42', addText)
+    .option('--fairness-key <key>', 'Filter by fairness key (tenant)', addText)
+    .addOption(
+      new Option('--awaiting-signal [name]', 'Filter for tasks that are suspended for this signal, or for any')
+        .preset('*')
+        .argParser(addText),
+    )
     .option('--worker <id>', 'Filter by current or last worker', addText)
     .addOption(nameOption('host', '--host <name>', 'Filter by the host on which the task finished').argParser(addText))
     .option('--release <name>', 'Filter by the release of the last worker', addText)
@@ -82,7 +94,8 @@ export function withFilter(command: Command): Command {
     .option('--text <text>', 'Filter by text in the payload or command', addText)
     .option('--since <time>', 'Submitted at or after this time: 2h, 02:47, "yesterday 14:00", 2026-01-31T08:00:00Z')
     .option('--until <time>', 'Submitted before this time')
-    .option('--finished-since <time>', 'Finished at or after this time');
+    .option('--finished-since <time>', 'Finished at or after this time')
+    .option('--finished-until <time>', 'Finished at or before this time');
 }
 
 /** Builds the filter, or returns undefined if no filter option is set. @throws CliError `usage` */
@@ -93,7 +106,7 @@ export async function toFilter(raw: RawFilter): Promise<IndexFilter | undefined>
     import('@reeve/console/moment'),
     import('@reeve/sdk/requests'),
   ]);
-  const parseTime = (name: 'since' | 'until' | 'finishedSince') => {
+  const parseTime = (name: 'since' | 'until' | 'finishedSince' | 'finishedUntil') => {
     const text = raw[name];
     if (text === undefined) return {};
     const span = parseSpan(text, { now: Date.now(), clocks: 'local' });
@@ -106,7 +119,15 @@ export async function toFilter(raw: RawFilter): Promise<IndexFilter | undefined>
     ...(raw.retryOf && { retryOf: raw.retryOf.map(taskIdOf) }),
   };
   const phase = raw.phase && { phase: { among: raw.phase, at: Date.now() } };
-  return { ...named, ...ids, ...phase, ...parseTime('since'), ...parseTime('until'), ...parseTime('finishedSince') };
+  return {
+    ...named,
+    ...ids,
+    ...phase,
+    ...parseTime('since'),
+    ...parseTime('until'),
+    ...parseTime('finishedSince'),
+    ...parseTime('finishedUntil'),
+  };
 }
 
 function repeatable<T>(parse: (text: string) => T): (text: string, before?: readonly T[]) => readonly T[] {

@@ -1,20 +1,15 @@
-import type { Reeve, TaskState, TaskSummary } from '@reeve/sdk';
+import type { Reeve, TaskSummary } from '@reeve/sdk';
+import { getSession, listWithArchived, MatchingTasks } from '@reeve/sdk/changing';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
-import type { Pairs } from '../../input/pairs.ts';
 import { ago, describeStatus, describeWork, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
-import { toFilter } from './filter-options.ts';
+import { type RawFilter, toFilter } from './filter-options.ts';
 
 /** Parsed options of `reeve tasks list`. */
-export interface RawList {
-  readonly state?: TaskState;
-  readonly queue?: string;
-  readonly parent?: string;
-  readonly tag?: Pairs;
-  readonly since?: string;
+export interface RawList extends RawFilter {
   readonly limit: number;
   readonly before?: string;
 }
@@ -25,15 +20,13 @@ const COLUMN_WIDTH_MAX = 40;
 
 export async function listTasks(context: Context, raw: RawList): Promise<ExitCode | undefined> {
   const { output, signal } = context;
-  const { state, queue, tag: tags } = raw;
-  const parent = raw.parent === undefined ? undefined : taskIdOf(raw.parent);
+  const filter = (await toFilter(raw)) ?? {};
   let before = raw.before === undefined ? undefined : taskIdOf(raw.before);
-  const since = raw.since === undefined ? undefined : (await toFilter({ since: raw.since }))?.since;
   let hasWarned = false;
   return withReeve(context, async (reeve) => {
     for (let left = raw.limit; left > 0 && !signal.aborted; ) {
-      const query = { state, queue, parent, tags, since, limit: Math.min(left, PAGE_MAX), before, signal };
-      const { tasks, next, incomplete } = await reeve.list(query);
+      const query = { filter, limit: Math.min(left, PAGE_MAX), before };
+      const { tasks, next, incomplete } = await listWithArchived(getSession(reeve), query, { signal });
       if (incomplete !== undefined && !hasWarned) output.note(`Warning: ${incomplete.message}`);
       hasWarned ||= incomplete !== undefined;
       await print(context, reeve, tasks);
@@ -44,6 +37,12 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
     output.note(output.colors.dim(`More tasks exist. Pass --before ${before}, or increase --limit.`));
     return undefined;
   });
+}
+
+export async function countTasks(context: Context, raw: RawFilter): Promise<undefined> {
+  const filter = (await toFilter(raw)) ?? {};
+  const tasks = await withReeve(context, (reeve) => new MatchingTasks(getSession(reeve), filter).count(context.signal));
+  await context.output.show({ tasks }, () => String(tasks));
 }
 
 async function print({ output, signal }: Context, reeve: Reeve, tasks: readonly TaskSummary[]): Promise<void> {

@@ -1,4 +1,5 @@
 import { addArchivedMatches, changeTasks, RetryScope } from '@reeve/sdk/changing';
+import { getSession } from '@reeve/sdk/following';
 import { ChangeCount, chosenBy, type LeftOutTask, stillFitting } from '@reeve/task-index';
 import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
@@ -69,13 +70,15 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
       const leftOut =
         body.do === 'retry'
-          ? await new RetryScope(state.reeve, { chosen, includeOnce }).add(index).findLeftOut(selected, signal)
+          ? await new RetryScope(getSession(state.reeve), { chosen, includeOnce })
+              .add(index)
+              .findLeftOut(selected, signal)
           : new Map<TaskId, LeftOutTask>();
       const archived: TaskId[] = [];
       const collected = counted === undefined ? { add: (taskId: TaskId) => void archived.push(taskId) } : undefined;
       const partial =
         body.do === 'delete'
-          ? await addArchivedMatches(state.reeve, { chosen, counted, taskIds: collected }, signal)
+          ? await addArchivedMatches(getSession(state.reeve), { chosen, counted, taskIds: collected }, signal)
           : {};
       if (counted !== undefined) {
         const { counts } = counted.leaveOut(leftOut.values());
@@ -92,7 +95,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
           ...(archived.length === 0 ? [] : taskIds.filter((taskId) => index.get(taskId) === undefined)),
         ],
       };
-      return changeTasks(state.reeve, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
+      return changeTasks(getSession(state.reeve), { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
     },
   }),
 ];

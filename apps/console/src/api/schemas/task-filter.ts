@@ -52,6 +52,11 @@ export const filterFields = {
   retryOf: ids.meta({ description: 'Id of the task that this one is an edited rerun of.' }),
   cause: names.meta({ description: 'Failure cause, as in "error.cause" of a task summary.' }),
   key: names.meta({ description: 'Concurrency key. Matches only unfinished tasks.' }),
+  fairnessKey: name
+    .refine(isSearchable, `must have 1 to ${SEARCHED_MAX} keys`)
+    .optional()
+    .meta({ description: 'Fairness key (tenant).' }),
+  awaitingSignal: names.meta({ description: 'Name of a signal that the task is suspended for, or * for any.' }),
   worker: names.describe('Id of the worker that ran the latest attempt.'),
   host: names.describe('Host that ran the latest attempt.'),
   release: names.meta({ description: 'The "release" label of the worker that ran the latest attempt.' }),
@@ -71,7 +76,8 @@ export const filterFields = {
   }),
   until: time.meta({ description: 'Submitted before this time.' }),
   finishedSince: time.meta({ description: 'Finished at or after this time.' }),
-};
+  finishedUntil: time.meta({ description: 'Finished at or before this time.' }),
+} satisfies Record<Exclude<keyof IndexFilter, 'repeat'>, z.ZodType>;
 
 /** Collects flat `tag.customer=42` fields into a `tag` object. */
 export function withTags(given: unknown): unknown {

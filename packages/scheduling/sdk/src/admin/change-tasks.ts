@@ -4,9 +4,8 @@ import type { RequestOptions } from '@reeve/client';
 import type { Change } from '@reeve/task-index';
 import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
-import { getSession } from '../connection/session-access.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
-import type { Reeve } from '../reeve.ts';
 
 /** The number of tasks changed between two progress reports. */
 const STEP = 200;
@@ -32,7 +31,7 @@ export interface ChosenTasks {
   /** Fixed before the first change, so tasks that are submitted meanwhile are not affected. */
   readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
   /** Returns those that still match. A rate-limited change can take hours, and tasks change meanwhile. */
-  readonly stillFitting: (taskIds: readonly TaskId[]) => Promise<readonly TaskId[]>;
+  readonly stillFitting: (taskIds: readonly TaskId[], signal: AbortSignal) => Promise<readonly TaskId[]>;
 }
 
 export interface ChangeProgress {
@@ -56,20 +55,20 @@ export interface ChangeSignals {
  * matching.
  */
 export async function* changeTasks(
-  reeve: Reeve,
+  session: ReeveSession,
   { taskIds, stillFitting, ...order }: ChangeOrder & ChosenTasks,
   { signal, stop = signal }: ChangeSignals,
 ): AsyncGenerator<ChangeProgress> {
   const counts = { done: 0, skipped: 0, failed: 0 };
-  const retrier = new TaskRetrier(getSession(reeve));
+  const retrier = new TaskRetrier(session);
   const { perSecond = Number.POSITIVE_INFINITY } = order;
   const size = Math.min(STEP, perSecond);
   for (let start = 0; start < taskIds.length && !stop.aborted; start += size) {
     const startedAt = performance.now();
     const chosen = taskIds.slice(start, start + size);
-    const fitting = await stillFitting(chosen);
+    const fitting = await stillFitting(chosen, signal);
     counts.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ reeve, retrier, taskIds: fitting, order, signal, stop, counts });
+    await CHANGES[order.do]({ session, retrier, taskIds: fitting, order, signal, stop, counts });
     yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
@@ -78,7 +77,7 @@ export async function* changeTasks(
 }
 
 interface Step extends Required<ChangeSignals> {
-  readonly reeve: Reeve;
+  readonly session: ReeveSession;
   readonly retrier: TaskRetrier;
   readonly taskIds: readonly TaskId[];
   readonly order: ChangeOrder;
@@ -120,8 +119,8 @@ async function moveAll(step: Step): Promise<void> {
 }
 
 /** Also erases the tasks from history, including those that exist only there. */
-async function deleteAll({ reeve, taskIds, signal, counts }: Step): Promise<void> {
-  const { connection, layout, history } = getSession(reeve);
+async function deleteAll({ session, taskIds, signal, counts }: Step): Promise<void> {
+  const { connection, layout, history } = session;
   const removed = await connection.runGuarded(
     (client, request) => new TaskChangesStore(client, layout).remove(taskIds, request),
     { signal },
@@ -138,8 +137,8 @@ async function deleteAll({ reeve, taskIds, signal, counts }: Step): Promise<void
 
 type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
 
-async function inStore({ reeve, taskIds, signal, counts }: Step, work: StoreWork): Promise<void> {
-  const { connection, layout } = getSession(reeve);
+async function inStore({ session, taskIds, signal, counts }: Step, work: StoreWork): Promise<void> {
+  const { connection, layout } = session;
   const changed = await connection.runGuarded(
     (client, request) => work(new TaskChangesStore(client, layout), request),
     {

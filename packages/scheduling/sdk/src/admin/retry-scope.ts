@@ -3,8 +3,7 @@ import type { Znode } from '@reeve/client';
 import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
 import { readAll } from '@reeve/task-store';
 import { decodeRetried, decodeSpec, isWorkflow, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { getSession } from '../connection/session-access.ts';
-import type { Reeve } from '../reeve.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
 
 const READ_MAX = 1_000;
 
@@ -28,7 +27,7 @@ interface Selection {
  * descendants must not be retried as well, and it would start their at-most-once work again.
  */
 export class RetryScope {
-  readonly #reeve: Reeve;
+  readonly #session: ReeveSession;
   readonly #selection: Selection;
   /** Selected tasks that may have a parent, with their finish times. */
   readonly #children = new Map<TaskId, number>();
@@ -36,8 +35,8 @@ export class RetryScope {
   readonly #once = new Map<TaskId, boolean>();
   readonly #members = new Map<TaskId, Member | undefined>();
 
-  constructor(reeve: Reeve, selection: Selection) {
-    this.#reeve = reeve;
+  constructor(session: ReeveSession, selection: Selection) {
+    this.#session = session;
     this.#selection = selection;
   }
 
@@ -109,7 +108,7 @@ export class RetryScope {
   }
 
   async #readWithAncestors(taskIds: readonly TaskId[], signal: AbortSignal): Promise<void> {
-    const { connection, layout } = getSession(this.#reeve);
+    const { connection, layout } = this.#session;
     for (let unread = [...new Set(taskIds)]; unread.length > 0; ) {
       for (const some of chunk(unread, READ_MAX)) {
         const paths = some.map((taskId) => layout.task(taskId));

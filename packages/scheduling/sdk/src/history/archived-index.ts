@@ -7,16 +7,21 @@ import {
   TaskIndex,
 } from '@reeve/task-index';
 import type { Outcome, TaskId } from '@reeve/tasks';
-import { getSession } from '../connection/session-access.ts';
-import type { Reeve } from '../reeve.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
 import { type Incomplete, toIncomplete } from './history-client.ts';
 
 const PAGE_SIZE = 1_000;
 
 /** Returns undefined if the filter matches only unfinished tasks. */
-export function toHistoryFilter({ state, phase, key, ...rest }: IndexFilter): HistoryFilter | undefined {
+export function toHistoryFilter({
+  state,
+  phase,
+  key,
+  awaitingSignal,
+  ...rest
+}: IndexFilter): HistoryFilter | undefined {
   const outcomes = state?.filter((one): one is Outcome => one !== 'waiting' && one !== 'running');
-  if (phase !== undefined || key !== undefined || outcomes?.length === 0) return undefined;
+  if ((phase ?? key ?? awaitingSignal) !== undefined || outcomes?.length === 0) return undefined;
   return { ...rest, state: outcomes };
 }
 
@@ -37,11 +42,11 @@ interface Matches {
 
 /** Counts and collects the tasks of a bulk deletion that exist only in history. */
 export async function addArchivedMatches(
-  reeve: Reeve,
+  session: ReeveSession,
   { chosen, counted, taskIds }: Matches,
   signal: AbortSignal,
 ): Promise<{ readonly incomplete?: Incomplete }> {
-  const { history } = getSession(reeve);
+  const { history } = session;
   const filter = toHistoryFilter(chosen);
   if (filter === undefined) return {};
   try {

@@ -1,33 +1,37 @@
-import type { HistoryFilter } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
 import {
+  findOnlyParent,
   LIMIT_DEFAULT,
-  type ListOptions,
-  parseSince,
+  type PageQuery,
   rankTask,
+  TaskLister,
   type TaskPage,
   type TaskSummary,
 } from '../query/task-list.ts';
-import { type HistoryClient, toIncomplete } from './history-client.ts';
+import { toHistoryFilter } from './archived-index.ts';
+import { toIncomplete } from './history-client.ts';
 import { mergePages, type Page } from './merge-pages.ts';
 
-/** Adds archived tasks to a page from the tree. The tree is read first, so a task that is deleted meanwhile is found. */
-export async function addArchived(
-  history: HistoryClient,
-  live: TaskPage,
-  { state, queue, parent, tags = {}, since, before, limit = LIMIT_DEFAULT, ...options }: ListOptions & CallOptions,
+/** Lists the tasks in the tree. */
+export function listLive(session: ReeveSession, query: PageQuery, options: CallOptions): Promise<TaskPage> {
+  return session.connection.run((client, request) => new TaskLister(session, query).page(client, request), options);
+}
+
+/** Lists the tasks in the tree and in history. The tree is read first, so a task that is deleted meanwhile is found. */
+export async function listWithArchived(
+  session: ReeveSession,
+  query: PageQuery,
+  options: CallOptions,
 ): Promise<TaskPage> {
-  if (state === 'waiting' || state === 'running') return live;
-  const tag = Object.entries(tags).map(([name, value]) => [name, [value]] as const);
-  const filter: HistoryFilter = {
-    state: state && [state],
-    queue: queue === undefined ? undefined : [queue],
-    parent: parent && [parent],
-    tag: tag.length === 0 ? undefined : Object.fromEntries(tag),
-    since: parseSince(since),
-  };
+  const { history } = session;
+  const { before, limit = LIMIT_DEFAULT } = query;
+  const live = await listLive(session, query, options);
+  const filter = toHistoryFilter(query.filter);
+  if (filter === undefined) return live;
+  const parent = findOnlyParent(query.filter);
   const pages: Page<TaskSummary>[] = [live];
   try {
     for (const range of splitRange(parent, before)) {

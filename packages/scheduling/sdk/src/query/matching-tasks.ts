@@ -2,9 +2,9 @@ import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type IndexFilter, TaskIndex } from '@reeve/task-index';
 import { buckets, type TaskId, taskIdTime } from '@reeve/tasks';
-import { getSession, type ReeveSession } from '../connection/session-access.ts';
-import type { Reeve } from '../reeve.ts';
-import { readUnread } from './read-unread.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
+import { MembershipReader } from './membership-reader.ts';
+import { type ReadRecords, readUnread } from './read-unread.ts';
 import { type Bucket, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
 
 /** The number of tasks per read. */
@@ -20,9 +20,14 @@ interface ToRead {
   readonly request: RequestOptions;
 }
 
+/** Indexed tasks, and the ids of the specs that were read. */
+interface Batch extends ReadRecords {
+  readonly index: TaskIndex;
+  readonly taskIds: readonly TaskId[];
+}
+
 /** Reads the candidates for a filter into a series of small indexes, so that memory stays bounded. */
 export class MatchingTasks {
-  readonly #reeve: Reeve;
   readonly #session: ReeveSession;
   readonly #filter: IndexFilter;
   readonly #wants: { readonly open: boolean; readonly ended: boolean };
@@ -31,16 +36,15 @@ export class MatchingTasks {
   #running: { readonly at: number; readonly tasks: Running } | undefined;
   #releases: ReadonlyMap<string, string> | undefined;
 
-  constructor(reeve: Reeve, filter: IndexFilter) {
-    this.#reeve = reeve;
-    this.#session = getSession(reeve);
+  constructor(session: ReeveSession, filter: IndexFilter) {
+    this.#session = session;
     this.#filter = filter;
-    const { state, phase, cause, worker, host, release } = filter;
-    this.#needsRetryRecords = (phase ?? cause ?? worker ?? host ?? release) !== undefined;
+    const { state, phase, awaitingSignal, key, finishedSince, finishedUntil, cause, worker, host, release } = filter;
+    this.#needsRetryRecords = (phase ?? awaitingSignal ?? cause ?? worker ?? host ?? release) !== undefined;
     const isOpen = (one: string) => one === 'waiting' || one === 'running';
     this.#wants = {
-      open: state === undefined || state.some(isOpen),
-      ended: state === undefined || !state.every(isOpen),
+      open: (state === undefined || state.some(isOpen)) && (finishedSince ?? finishedUntil) === undefined,
+      ended: (state === undefined || !state.every(isOpen)) && (phase ?? awaitingSignal ?? key) === undefined,
     };
   }
 
@@ -53,7 +57,7 @@ export class MatchingTasks {
         async (client, request) => {
           const found: TaskId[] = [];
           for await (const bucket of scanBuckets(client, { layout, request }, names)) {
-            const some = this.#preselect(bucket);
+            const some = this.preselect(bucket);
             found.push(...some);
             for (const taskId of some) if (!bucket.finished.has(taskId)) open.add(taskId);
           }
@@ -65,18 +69,28 @@ export class MatchingTasks {
     }
   }
 
+  async count(signal: AbortSignal): Promise<number> {
+    let tasks = 0;
+    for await (const index of this.all(signal)) tasks += index.count(this.#filter);
+    return tasks;
+  }
+
   /** Indexes the current state of these tasks. Skips reading the status of those in `open`, which are unfinished. */
   async read(
     taskIds: readonly TaskId[],
     signal: AbortSignal,
     open: ReadonlySet<TaskId> = new Set(),
   ): Promise<TaskIndex> {
-    await this.#loadReleases(signal);
     const { connection } = this.#session;
-    return connection.run((client, request) => this.#read(client, { taskIds, open, request }), { signal });
+    const batch = await connection.run((client, request) => this.readBatch(client, { taskIds, open, request }), {
+      signal,
+    });
+    return batch.index;
   }
 
-  async #read(client: Coordination, { taskIds, open, request }: ToRead): Promise<TaskIndex> {
+  /** Like `read`, within a running operation. */
+  async readBatch(client: Coordination, { taskIds, open, request }: ToRead): Promise<Batch> {
+    await this.#loadReleases(client, request);
     const { layout } = this.#session;
     const index = new TaskIndex();
     for (const taskId of taskIds) {
@@ -85,18 +99,19 @@ export class MatchingTasks {
       else index.endedSomehow(taskId);
       if (this.#wants.open && this.#needsRetryRecords) index.triedBefore(taskId);
     }
-    const running = this.#wants.open ? await this.#runningNow(client, request) : new Map<TaskId, string>();
-    await readUnread(client, { index, unread: index.takeUnread(taskIds.length), layout, request });
+    const running = this.#wants.open ? await this.readRunning(client, request) : new Map<TaskId, string>();
+    const unread = index.takeUnread(taskIds.length);
+    const records = await readUnread(client, { index, unread, layout, request });
     for (const taskId of taskIds) {
       const workerId = running.get(taskId);
       if (workerId !== undefined && index.stateOf(taskId) === 'waiting') index.assigned(taskId, { workerId }, 0);
     }
     for (const [workerId, release] of this.#releases ?? []) index.learnRelease(workerId, release);
-    return index;
+    return { index, taskIds: unread.map(({ taskId }) => taskId), ...records };
   }
 
   /** Preselects a bucket's tasks by finished state and submit time, without reading them. */
-  #preselect({ asked, finished }: Bucket): readonly TaskId[] {
+  preselect({ asked, finished }: Bucket): readonly TaskId[] {
     const { open, ended } = this.#wants;
     const { since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = this.#filter;
     return asked.filter((taskId) => {
@@ -105,7 +120,7 @@ export class MatchingTasks {
     });
   }
 
-  async #runningNow(client: Coordination, request: RequestOptions): Promise<Running> {
+  async readRunning(client: Coordination, request: RequestOptions): Promise<Running> {
     const now = performance.now();
     if (this.#running === undefined || now - this.#running.at > RUNNING_AGE_MS_MAX) {
       this.#running = { at: now, tasks: await scanAssignments(client, { layout: this.#session.layout, request }) };
@@ -113,9 +128,9 @@ export class MatchingTasks {
     return this.#running.tasks;
   }
 
-  async #loadReleases(signal: AbortSignal): Promise<void> {
+  async #loadReleases(client: Coordination, request: RequestOptions): Promise<void> {
     if (this.#filter.release === undefined || this.#releases !== undefined) return;
-    const workers = await this.#reeve.workers({ signal });
+    const workers = await new MembershipReader(client, this.#session.layout, request).workers();
     const releases = workers.flatMap(({ workerId, record }) => {
       const release = record?.labels.release;
       return release === undefined ? [] : [[workerId, release] as const];

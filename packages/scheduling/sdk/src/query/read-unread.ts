@@ -1,7 +1,7 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import type { TaskIndex, UnreadPart, UnreadTask } from '@reeve/task-index';
 import { readAll, runNumber, TaskStore, toSpecResult } from '@reeve/task-store';
-import type { Layout, RecordResult, TaskId, TaskSpec } from '@reeve/tasks';
+import type { Layout, RecordResult, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
 
 interface Unread {
   readonly index: TaskIndex;
@@ -10,8 +10,17 @@ interface Unread {
   readonly request: RequestOptions;
 }
 
+/** The records that were read, in the order of the tasks that needed them. */
+export interface ReadRecords {
+  readonly specs: readonly RecordResult<TaskSpec>[];
+  readonly statuses: readonly RecordResult<TaskStatus>[];
+}
+
 /** Reads the records that an index is missing, and adds them to it. */
-export async function readUnread(client: Coordination, { index, unread, layout, request }: Unread): Promise<void> {
+export async function readUnread(
+  client: Coordination,
+  { index, unread, layout, request }: Unread,
+): Promise<ReadRecords> {
   const idsNeeding = (part: UnreadPart) =>
     unread.filter(({ parts }) => parts.includes(part)).map(({ taskId }) => taskId);
   const wanted = { spec: idsNeeding('spec'), status: idsNeeding('status'), retry: idsNeeding('retry') };
@@ -25,13 +34,13 @@ export async function readUnread(client: Coordination, { index, unread, layout, 
     store.readStatuses(wanted.status, request),
     store.readRetries(wanted.retry, request),
   ]);
-  each(wanted.spec, specs.map(toSpecResult), (taskId, spec, at) =>
-    index.learnSpec(taskId, spec, findRerunTime(specs[at], spec)),
-  );
+  const decoded = specs.map(toSpecResult);
+  each(wanted.spec, decoded, (taskId, spec, at) => index.learnSpec(taskId, spec, findRerunTime(specs[at], spec)));
   each(wanted.retry, retries, (taskId, record) => index.learnRetry(taskId, record));
   each(wanted.status, statuses, (taskId, status) => {
     if (status !== undefined) index.learnStatus(taskId, status);
   });
+  return { specs: decoded, statuses };
 }
 
 /** A manual retry rewrites the spec, so the znode's modification time is when the new run became due. */

@@ -1,17 +1,16 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { type TaskDescription, TaskStore } from '@reeve/task-store';
-import { type Layout, type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
+import type { IndexFilter } from '@reeve/task-index';
+import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
-import { parseTags, taskIdOf } from '../submit/task-request.ts';
-import { type Bucket, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
+import { MatchingTasks } from './matching-tasks.ts';
+import type { TaskFilter, TaskState } from './task-filter.ts';
+import { scanBuckets } from './task-scan.ts';
 
-/** The state of a task: `waiting`, `running` (including about to start), or its outcome. */
-export type TaskState = TaskDescription['state'];
-
-/** Filters and pagination for listing tasks. */
-export interface ListOptions {
+/** Filters and pagination for `reeve.list()`. */
+export interface ListOptions extends TaskFilter, PageOptions {
   /** Filter by state. */
   readonly state?: TaskState | undefined;
   /** Filter by queue. */
@@ -22,6 +21,10 @@ export interface ListOptions {
   readonly tags?: Tags | undefined;
   /** Only tasks submitted at or after this time, as a `Date` or in milliseconds since the epoch. */
   readonly since?: Date | number | undefined;
+}
+
+/** Selects a page of a list. */
+export interface PageOptions {
   /** The page size, from 1 to 1000. Defaults to 50. */
   readonly limit?: number | undefined;
   /** The pagination cursor: `next` from the previous page. */
@@ -59,30 +62,30 @@ const LIMIT_MAX = 1_000;
 /** The number of tasks per read. */
 const READ_BATCH = 200;
 
+/** A request for one page. */
+export interface PageQuery extends PageOptions {
+  readonly filter: IndexFilter;
+}
+
 /** Lists tasks by scanning the buckets, without involving a master. */
 export class TaskLister {
-  readonly #client: Coordination;
-  readonly #layout: Layout;
-  readonly #request: RequestOptions;
+  readonly #session: ReeveSession;
+  readonly #query: PageQuery;
+  readonly #matching: MatchingTasks;
 
-  constructor(client: Coordination, layout: Layout, request: RequestOptions) {
-    this.#client = client;
-    this.#layout = layout;
-    this.#request = request;
+  constructor(session: ReeveSession, query: PageQuery) {
+    this.#session = session;
+    this.#query = query;
+    this.#matching = new MatchingTasks(session, query.filter);
   }
 
   /** Returns one page of matching tasks, newest first. */
-  async page(options: ListOptions): Promise<TaskPage> {
-    const limit = checkedLimit(options.limit ?? LIMIT_DEFAULT);
-    checkState(options.state);
-    if (options.parent !== undefined) taskIdOf(options.parent);
-    if (options.tags !== undefined) parseTags(options.tags);
-    const running = await scanAssignments(this.#client, { layout: this.#layout, request: this.#request });
-    const taskIds = await this.#newestIds(options, running);
+  async page(client: Coordination, request: RequestOptions): Promise<TaskPage> {
+    const limit = checkedLimit(this.#query.limit ?? LIMIT_DEFAULT);
+    const taskIds = await this.#newestIds(client, request);
     const tasks: TaskSummary[] = [];
     for (let start = 0; start < taskIds.length; start += READ_BATCH) {
-      for (const task of await this.#read(taskIds.slice(start, start + READ_BATCH), running)) {
-        if (!matches(task, options)) continue;
+      for (const task of await this.#readMatches(client, taskIds.slice(start, start + READ_BATCH), request)) {
         if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
         tasks.push(task);
       }
@@ -91,38 +94,34 @@ export class TaskLister {
   }
 
   /** Finds the newest candidate ids without reading any task. */
-  async #newestIds(options: ListOptions, running: Running): Promise<readonly TaskId[]> {
-    const { state } = options;
-    const newest = new Newest(options);
-    if (state === 'running') newest.add(running.keys());
-    else {
-      const scan = { layout: this.#layout, request: this.#request };
-      for await (const bucket of scanBuckets(this.#client, scan)) newest.add(preselect(bucket, running, state));
+  async #newestIds(client: Coordination, request: RequestOptions): Promise<readonly TaskId[]> {
+    const newest = new Newest(this.#query);
+    if (this.#query.filter.state?.every((state) => state === 'running')) {
+      newest.add((await this.#matching.readRunning(client, request)).keys());
+    } else {
+      const scan = { layout: this.#session.layout, request };
+      for await (const bucket of scanBuckets(client, scan)) newest.add(this.#matching.preselect(bucket));
     }
     return newest.take();
   }
 
-  async #read(taskIds: readonly TaskId[], running: Running): Promise<readonly TaskSummary[]> {
-    const store = new TaskStore(this.#client, this.#layout);
-    const [specs, statuses] = await Promise.all([
-      store.readSpecs(taskIds, this.#request),
-      store.readStatuses(taskIds, this.#request),
-    ]);
-    return taskIds.flatMap((taskId, at): readonly TaskSummary[] => {
-      const spec = specs[at];
-      const status = statuses[at];
-      if (spec === undefined || status === undefined || spec.kind === 'missing') return [];
-      const problem = [spec, status].find((read) => read.kind === 'unreadable')?.error.message;
-      const workerId = running.get(taskId);
-      const unfinished = workerId === undefined ? 'waiting' : 'running';
+  async #readMatches(client: Coordination, taskIds: readonly TaskId[], request: RequestOptions) {
+    const { index, ...read } = await this.#matching.readBatch(client, { taskIds, open: new Set(), request });
+    const matches = new Set(index.ids(this.#query.filter));
+    return taskIds.flatMap((taskId): readonly TaskSummary[] => {
+      const task = matches.has(taskId) ? index.get(taskId) : undefined;
+      if (task === undefined) return [];
+      const at = read.taskIds.indexOf(taskId);
+      const [spec, status] = [read.specs[at], read.statuses[at]];
+      const problem = [spec, status].find((record) => record?.kind === 'unreadable')?.error.message;
       return [
         {
           taskId,
-          state: status.kind === 'found' ? status.value.outcome : unfinished,
-          ...(spec.kind === 'found' ? { spec: spec.value } : {}),
-          ...(status.kind === 'found' ? { status: status.value } : {}),
-          ...(workerId === undefined || status.kind === 'found' ? {} : { workerId }),
-          ...(problem === undefined ? {} : { problem }),
+          state: task.state,
+          ...(spec?.kind === 'found' && { spec: spec.value }),
+          ...(status?.kind === 'found' && { status: status.value }),
+          ...(task.state === 'running' && task.worker && { workerId: task.worker.workerId }),
+          ...(problem !== undefined && { problem }),
         },
       ];
     });
@@ -139,11 +138,10 @@ const FIRST = '~';
 class Newest {
   readonly #before: string | undefined;
   readonly #parent: TaskId | undefined;
-  readonly #since: number | undefined;
   #ranks: string[] = [];
 
-  constructor({ before, parent, since }: ListOptions) {
-    this.#since = parseSince(since);
+  constructor({ before, filter }: PageQuery) {
+    const parent = findOnlyParent(filter);
     this.#parent = parent;
     this.#before = before && rankTask(before, parent);
   }
@@ -152,7 +150,6 @@ class Newest {
     for (const taskId of taskIds) {
       // A child is younger than its parent.
       if (this.#parent !== undefined && taskId <= this.#parent) continue;
-      if (this.#since !== undefined && taskIdTime(taskId) < this.#since) continue;
       const rank = rankTask(taskId, this.#parent);
       if (this.#before === undefined || rank < this.#before) this.#ranks.push(rank);
     }
@@ -173,46 +170,13 @@ export function rankTask(taskId: TaskId, parent: TaskId | undefined): string {
   return parent !== undefined && taskIdTime(taskId) === childTime(parent) ? `${FIRST}${taskId}` : taskId;
 }
 
-/** @throws ReeveError `invalid_argument` */
-export function parseSince(since: ListOptions['since']): number | undefined {
-  const ms = since instanceof Date ? since.getTime() : since;
-  if (ms === undefined || Number.isFinite(ms)) return ms && Math.max(0, Math.ceil(ms));
-  const message = `Invalid \`since\` ${quoteValue(since)}: expected a Date, such as new Date('2026-01-31').`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
-}
-
-function preselect(bucket: Bucket, running: Running, state: TaskState | undefined): Iterable<TaskId> {
-  if (state === undefined) return bucket.asked;
-  if (state === 'waiting') return bucket.asked.filter((id) => !bucket.finished.has(id) && !running.has(id));
-  return bucket.finished;
-}
-
-function matches(task: TaskSummary, { state, queue, parent, tags = {} }: ListOptions): boolean {
-  if (state !== undefined && task.state !== state) return false;
-  if (parent !== undefined && task.spec?.parent !== parent) return false;
-  if (Object.entries(tags).some(([name, value]) => task.spec?.tags?.[name] !== value)) return false;
-  return queue === undefined || task.spec?.queue === queue;
+/** Returns the parent, if a filter lists the children of one task. */
+export function findOnlyParent({ parent }: IndexFilter): TaskId | undefined {
+  return parent?.length === 1 ? (parent[0] as TaskId) : undefined;
 }
 
 function nextAfter(taskId: TaskId | undefined): { readonly next?: TaskId } {
   return taskId === undefined ? {} : { next: taskId };
-}
-
-const STATES: Readonly<Record<TaskState, true>> = {
-  waiting: true,
-  running: true,
-  succeeded: true,
-  failed: true,
-  cancelled: true,
-  lost: true,
-  expired: true,
-};
-
-/** For JavaScript callers, because an unknown state would silently match nothing. */
-function checkState(state: TaskState | undefined): void {
-  if (state === undefined || Object.hasOwn(STATES, state)) return;
-  const message = `Invalid \`state\` ${quoteValue(state)}: expected one of ${Object.keys(STATES).join(', ')}.`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
 function checkedLimit(limit: number): number {

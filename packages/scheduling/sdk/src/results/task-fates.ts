@@ -2,7 +2,7 @@ import type { Coordination } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { MembershipReader } from '../query/membership-reader.ts';
-import type { TaskState } from '../query/task-list.ts';
+import type { TaskState } from '../query/task-filter.ts';
 import { type Running, type ScanOptions, scanAssignments } from '../query/task-scan.ts';
 import { reasonOfEach, type Waiting } from '../query/waiting-reasons.ts';
 

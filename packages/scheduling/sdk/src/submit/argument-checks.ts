@@ -1,4 +1,5 @@
 /** Runtime checks for JavaScript callers. They reject values that would otherwise be misread or ignored. */
+import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
 /** @throws ReeveError `invalid_argument` unless it is a number of milliseconds */
@@ -30,6 +31,18 @@ export function requireBoolean(value: unknown, name: string): void {
 export function requireOptions(value: unknown, advice: string): void {
   if (typeof value === 'object' && value !== null) return;
   throw invalidArgument(`Expected an options object; got ${quoteValue(value)}.`, { advice });
+}
+
+/** @throws ReeveError `invalid_argument` unless the value is a positive integer or undefined */
+export function requireCount(value: unknown, name: string): void {
+  if (value === undefined || (Number.isSafeInteger(value) && (value as number) >= 1)) return;
+  throw invalidArgument(`\`${name}\` must be an integer of at least 1; got ${quoteValue(value)}.`);
+}
+
+/** @throws ReeveError `invalid_argument` unless the value is a queue name */
+export function requireQueueName(value: unknown, name: string): void {
+  if (isQueueName(value)) return;
+  throw invalidArgument(`\`${name}\` must be a queue name (${QUEUE_NAME_RULE}); got ${quoteValue(value)}.`);
 }
 
 function isObject(value: unknown, member: string): boolean {

@@ -1,0 +1,62 @@
+import { type ChangeChoice, ChangeCount, type ChangeCounts, chosenBy, TaskIdList } from '@reeve/task-index';
+import type { TaskId } from '@reeve/tasks';
+import type { ReeveSession } from '../connection/session-access.ts';
+import { addArchivedMatches } from '../history/archived-index.ts';
+import type { Incomplete } from '../history/history-client.ts';
+import { MatchingTasks } from '../query/matching-tasks.ts';
+import type { ChosenTasks } from './change-tasks.ts';
+import { RetryScope } from './retry-scope.ts';
+
+/** The tasks of a bulk change. `counts` ignores the limit. */
+export interface Selection extends ChosenTasks {
+  readonly counts: ChangeCounts;
+  readonly incomplete?: Incomplete;
+}
+
+interface SelectOptions {
+  readonly signal: AbortSignal;
+  /** Selects only this many tasks, newest first. */
+  readonly limit?: number | undefined;
+  readonly onScanned?: (tasks: number) => void;
+}
+
+/** Finds the tasks of a bulk change by scanning, for callers that keep no index. */
+export async function selectTasks(
+  session: ReeveSession,
+  choice: ChangeChoice,
+  { signal, limit = Number.POSITIVE_INFINITY, onScanned }: SelectOptions,
+): Promise<Selection> {
+  const chosen = chosenBy(choice);
+  const counted = new ChangeCount(choice);
+  let taskIds = new TaskIdList();
+  const scope =
+    choice.do === 'retry' ? new RetryScope(session, { chosen, includeOnce: choice.once !== undefined }) : undefined;
+  // A retry also depends on descendants, whatever their state.
+  const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release };
+  for await (const index of new MatchingTasks(session, scanned).all(signal)) {
+    counted.add(index.rows);
+    scope?.add(index);
+    for (const taskId of index.ids(chosen)) taskIds.add(taskId);
+    onScanned?.(index.size);
+  }
+  const partial = choice.do === 'delete' ? await addArchivedMatches(session, { chosen, counted, taskIds }, signal) : {};
+  const leftOut = await scope?.findLeftOut(taskIds, signal);
+  if (leftOut !== undefined && leftOut.size > 0) {
+    const remaining = new TaskIdList();
+    for (const taskId of taskIds) if (!leftOut.has(taskId)) remaining.add(taskId);
+    taskIds = remaining;
+    counted.leaveOut(leftOut.values());
+  }
+  const length = Math.min(taskIds.length, limit);
+  const current = new MatchingTasks(session, chosen);
+  return {
+    ...partial,
+    counts: counted.counts,
+    taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
+    stillFitting: async (some: readonly TaskId[], abort: AbortSignal) => {
+      const index = await current.read(some, abort);
+      const archived = choice.do === 'delete' ? some.filter((taskId) => !index.has(taskId)) : [];
+      return [...index.ids(chosen), ...archived];
+    },
+  };
+}

@@ -1,0 +1,179 @@
+import { type Change, chosenBy, type IndexFilter } from '@reeve/task-index';
+import { CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
+import { listWithArchived } from '../history/list-archived.ts';
+import { MatchingTasks } from '../query/matching-tasks.ts';
+import { FILTER_FIELDS, requireFields, type TaskFilter, toIndexFilter } from '../query/task-filter.ts';
+import type { PageOptions, TaskPage } from '../query/task-list.ts';
+import { ReeveError } from '../reeve-error.ts';
+import {
+  invalidArgument,
+  requireBoolean,
+  requireCount,
+  requireQueueName,
+  requireText,
+} from '../submit/argument-checks.ts';
+import { changeTasks } from './change-tasks.ts';
+import { selectTasks } from './select-tasks.ts';
+
+/** Options of every bulk change. It has no overall deadline; each of its requests has the connection's timeout. */
+export interface BulkOptions extends Pick<CallOptions, 'signal'> {
+  /** Counts the tasks without changing them. */
+  readonly dryRun?: boolean | undefined;
+  /** Changes only this many tasks, newest first. */
+  readonly limit?: number | undefined;
+  /** Maximum number of changes per second. */
+  readonly perSecond?: number | undefined;
+}
+
+/** Options for `tasks.cancel()`. */
+export interface BulkCancelOptions extends BulkOptions {
+  /** Who cancels the tasks. Default: `sdk`. */
+  readonly by?: string | undefined;
+  readonly reason?: string | undefined;
+  /** Also cancels their descendants, except detached ones. */
+  readonly cascade?: boolean | undefined;
+  /** Skips the clean-up steps of durable handlers and workflows. */
+  readonly force?: boolean | undefined;
+}
+
+/** Options for `tasks.retry()`. */
+export interface BulkRetryOptions extends BulkOptions {
+  /** Who retries the tasks. Default: `sdk`. */
+  readonly by?: string | undefined;
+  /** Discards the recorded steps and pending signals of durable tasks. */
+  readonly fresh?: boolean | undefined;
+  /** Also retries at-most-once tasks, which may already have done their work. */
+  readonly includeOnce?: boolean | undefined;
+}
+
+/** Options for `tasks.move()`. */
+export interface BulkMoveOptions extends BulkOptions {
+  /** The target queue. */
+  readonly to: string;
+}
+
+/** The result of a bulk change. */
+export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
+  /** The number of selected tasks. */
+  readonly tasks: number;
+  /** How many of them were changed. */
+  readonly done: number;
+  /** How many no longer qualified when their turn came. */
+  readonly skipped: number;
+  /** How many could not be retried, because their deduplication key is held or they cannot resume. */
+  readonly failed: number;
+  /** The matches that a retry did not select: at-most-once work, and children that their parent runs again. */
+  readonly leftOut: { readonly once: number; readonly children: number };
+}
+
+type AnyOptions = BulkCancelOptions & BulkRetryOptions & Partial<BulkMoveOptions>;
+
+const OWN_OPTIONS: Readonly<Record<Change, readonly (keyof AnyOptions)[]>> = {
+  cancel: ['by', 'reason', 'cascade', 'force'],
+  retry: ['by', 'fresh', 'includeOnce'],
+  move: ['to'],
+  delete: [],
+};
+
+/** Lists, counts and changes tasks by filter. Each call reads the candidates, so `state` and `since` make it faster. */
+export class Tasks {
+  readonly #session: ReeveSession;
+
+  constructor(session: ReeveSession) {
+    this.#session = session;
+  }
+
+  /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
+  async list(filter: TaskFilter = {}, options: PageOptions & CallOptions = {}): Promise<TaskPage> {
+    requireFields(options, 'option', ['limit', 'before', 'signal', 'timeoutMs']);
+    const { limit, before, ...call } = options;
+    return listWithArchived(this.#session, { filter: parseFilter(filter), limit, before }, call);
+  }
+
+  /** Counts the matching tasks, without those that exist only in history. */
+  async count(filter: TaskFilter = {}, options: Pick<CallOptions, 'signal'> = {}): Promise<number> {
+    requireFields(options, 'option', ['signal']);
+    return new MatchingTasks(this.#session, parseFilter(filter)).count(options.signal ?? new AbortController().signal);
+  }
+
+  /**
+   * Requests the cancellation of waiting and running tasks.
+   *
+   * @example
+   * const { done } = await reeve.tasks.cancel({ queue: 'mail', fairnessKey: 'acme' });
+   */
+  cancel(filter: TaskFilter, options: BulkCancelOptions = {}): Promise<BulkResult> {
+    return this.#change('cancel', filter, options);
+  }
+
+  /** Reruns finished tasks: the failed, lost and expired ones, unless the filter has a `state`. */
+  retry(filter: TaskFilter, options: BulkRetryOptions = {}): Promise<BulkResult> {
+    return this.#change('retry', filter, options);
+  }
+
+  /** Moves waiting tasks that have no attempts to another queue. */
+  move(filter: TaskFilter, options: BulkMoveOptions): Promise<BulkResult> {
+    return this.#change('move', filter, options);
+  }
+
+  /** Deletes finished tasks with their payloads, results and logs, also from history. */
+  delete(filter: TaskFilter, options: BulkOptions = {}): Promise<BulkResult> {
+    return this.#change('delete', filter, options);
+  }
+
+  async #change(action: Change, given: TaskFilter, options: AnyOptions): Promise<BulkResult> {
+    const filter = parseChangeFilter(action, given);
+    checkOptions(action, options);
+    const { signal = new AbortController().signal, dryRun, limit, includeOnce, by = 'sdk', ...rest } = options;
+    const choice = { do: action, filter, upTo: Date.now(), once: includeOnce ? ('too' as const) : undefined };
+    const { counts, incomplete, ...selected } = await selectTasks(this.#session, choice, { signal, limit });
+    let progress = { tasks: selected.taskIds.length, done: 0, skipped: 0, failed: 0 };
+    const order = { ...rest, ...selected, do: action, by };
+    if (dryRun !== true) for await (const update of changeTasks(this.#session, order, { signal })) progress = update;
+    if (signal.aborted)
+      throw new ReeveError({ code: 'aborted' }, `Aborted after ${progress.done} of ${progress.tasks} tasks.`);
+    return { ...progress, leftOut: counts.leftOut, ...(incomplete && { incomplete }) };
+  }
+}
+
+function parseFilter(filter: TaskFilter): IndexFilter {
+  requireFields(filter, 'filter', FILTER_FIELDS);
+  return toIndexFilter(filter);
+}
+
+function parseChangeFilter(action: Change, given: TaskFilter): IndexFilter {
+  const filter = parseFilter(given);
+  // With `{ queue, fairnessKey: user.tenant }`, a missing tenant must not select the tasks of all tenants.
+  const unset = FILTER_FIELDS.find((name) => name in given && given[name] === undefined);
+  if (unset !== undefined)
+    throw invalidArgument(`The filter \`${unset}\` of tasks.${action}() is undefined.`, {
+      advice: 'Give it a value, or leave it out.',
+    });
+  if (Object.keys(filter).length === 0)
+    throw invalidArgument(`tasks.${action}() requires a filter.`, {
+      advice: "Example: { queue: 'mail' }. To select all tasks, pass { since: 0 }.",
+    });
+  const states = filter.state ?? ((filter.phase ?? filter.awaitingSignal) ? (['waiting'] as const) : []);
+  if (states.length > 0 && chosenBy({ do: action, filter: { state: states }, upTo: 0 }).state?.length === 0)
+    throw invalidArgument(`tasks.${action}() does not apply to ${states.join(' or ')} tasks.`, {
+      advice: 'Cancel unfinished tasks, move waiting ones, and retry or delete finished ones.',
+    });
+  return filter;
+}
+
+function checkOptions(action: Change, options: AnyOptions): void {
+  requireFields(options, 'option', [...OWN_OPTIONS[action], 'dryRun', 'limit', 'perSecond', 'signal']);
+  for (const name of ['dryRun', 'cascade', 'force', 'fresh', 'includeOnce'] as const)
+    requireBoolean(options[name], name);
+  for (const name of ['limit', 'perSecond'] as const) requireCount(options[name], name);
+  for (const name of ['by', 'reason'] as const) {
+    requireText(options[name], name);
+    if ((options[name]?.length ?? 0) > CANCEL_REASON_MAX)
+      throw invalidArgument(`\`${name}\` must have at most ${CANCEL_REASON_MAX} characters.`);
+  }
+  if (action === 'move') requireQueueName(options.to, 'to');
+  if (options.to === NOTICE_QUEUE)
+    throw invalidArgument(`Queue "${NOTICE_QUEUE}" is reserved for Reeve's notifications.`);
+}

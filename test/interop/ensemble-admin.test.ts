@@ -20,7 +20,7 @@ interface Side {
 }
 
 async function side(command: (configFile: string) => readonly string[]): Promise<Side> {
-  const seats = await Promise.all(
+  const servers = await Promise.all(
     (['participant', 'participant', 'participant', 'observer'] as const).map(async (votes, at) => {
       const [peer, election, clientPort, adminPort] = await Promise.all(Array.from({ length: 4 }, freePort));
       const ports = [peer, election] as [number, number];
@@ -29,11 +29,11 @@ async function side(command: (configFile: string) => readonly string[]): Promise
     }),
   );
   const lines = ['initLimit=20', 'syncLimit=5', 'admin.enableServer=true', 'admin.serverAddress=127.0.0.1'];
-  const members = seats.map((seat) => {
-    const peerType = seat.votes === 'observer' ? ['peerType=observer'] : [];
-    const config = [...lines, ...peerType, `admin.serverPort=${seat.adminPort}`, ...seats.map(({ line }) => line)];
-    const options = { memberId: seat.id, config };
-    return new EnsembleMember(seat, { name: `member ${seat.id}`, port: seat.clientPort, options, command });
+  const members = servers.map((server) => {
+    const peerType = server.votes === 'observer' ? ['peerType=observer'] : [];
+    const config = [...lines, ...peerType, `admin.serverPort=${server.adminPort}`, ...servers.map(({ line }) => line)];
+    const options = { memberId: server.id, config };
+    return new EnsembleMember(server, { name: `member ${server.id}`, port: server.clientPort, options, command });
   });
   const ensemble = new Ensemble({ name: 'ensemble', members, network: undefined });
   await ensemble.start();
@@ -44,7 +44,7 @@ async function side(command: (configFile: string) => readonly string[]): Promise
   const follower = members.find((member) => member !== leader && member.votes === 'participant') as EnsembleMember;
   const roles = { leader, follower, observer: members[3] as EnsembleMember };
   const ask = async (role: Role, name: string) => {
-    const port = seats[roles[role].id - 1]?.adminPort;
+    const port = servers[roles[role].id - 1]?.adminPort;
     return (await (await fetch(`http://127.0.0.1:${port}/commands/${name}`)).json()) as Fields;
   };
   return { members: roles, ask };

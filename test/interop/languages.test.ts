@@ -135,11 +135,11 @@ describe.each(languages)('workers in $name', (language: Language) => {
     expect(first.stderr.match(/is registered/g)).toHaveLength(1);
 
     first.kill('SIGKILL');
-    const heir = await start('heir', link, settings);
+    const successor = await start('successor', link, settings);
     const results = await Promise.all(tasks.map((task) => task.result()));
     expect(results).toEqual(tasks.map(() => 60_000));
-    heir.kill('SIGTERM');
-    await heir.exited;
+    successor.kill('SIGTERM');
+    await successor.exited;
   }, 150_000);
 
   test('fail over from proxies that answer with an error or a web page', async () => {

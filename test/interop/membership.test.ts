@@ -84,14 +84,14 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       const earlier = await open(proxy.address, SESSION_MS);
       const lives = member(earlier, 'w1', 'earlier');
       await lives.start();
-      const heir = member(await open(engine.address), 'w1', 'later');
-      const starting = heir.start();
+      const successor = member(await open(engine.address), 'w1', 'later');
+      const starting = successor.start();
       await proxy.refuse();
       await starting;
-      expect(String((await witness.getData(heir.path)).data)).toBe('later');
+      expect(String((await witness.getData(successor.path)).data)).toBe('later');
       const rival = member(await open(engine.address, SESSION_MS), 'w1', 'rival');
       await expect(rival.start()).rejects.toMatchObject({ code: 'name_taken' });
-      expect([heir.state, rival.state]).toEqual(['joined', 'lost']);
+      expect([successor.state, rival.state]).toEqual(['joined', 'lost']);
     });
 
     test('giving up on a name leaves its holder alone and leaks no watch', async () => {

@@ -46,7 +46,7 @@ export interface LockDescription {
   /** `fenced` if a holder is exclusive, so that the store can reject stale fencing tokens. */
   readonly store: 'fenced' | 'none';
   /** The number of concurrent holders of the same kind. Default: 1. */
-  readonly seats?: number;
+  readonly holdersMax?: number;
   /** Znodes below the root that are documented to remain. Default: none. */
   readonly retainedPaths?: readonly string[];
 }
@@ -91,12 +91,12 @@ export class ExclusionWorkload extends Workload {
 
   /** A client that gives up must leave nothing behind, even while another client holds the lock. */
   override async checkFinalState({ observer, rival, traces }: FinalCheckContext): Promise<void> {
-    const { seats = 1 } = this.#facts;
+    const { holdersMax = 1 } = this.#facts;
     const signal = AbortSignal.timeout(10_000);
     // A constant random value makes every client request the same kind of lock.
     const context = { name: 'witness', participants: 1, over: signal, random: () => 0.65 };
     const held: Held[] = [];
-    while (held.length < seats) held.push(await this.#ask({ ...context, client: observer }, { signal }));
+    while (held.length < holdersMax) held.push(await this.#ask({ ...context, client: observer }, { signal }));
     const before = await traces();
     const waited = await ignoreInjectedFaults(this.#ask({ ...context, client: rival }, { signal, timeoutMs: 300 }));
     if (waited !== undefined) this.recordViolation('a client acquired a lock that others hold');

@@ -46,7 +46,7 @@ export function exclusionWorkloads(): readonly Workload[] {
         return heldBy(await new Semaphore(client, { path, leases: LEASES }).acquire(waitOptions));
       },
       allowed: together.atMost(LEASES),
-      seats: LEASES,
+      holdersMax: LEASES,
       store: 'none',
       retainedPaths: ['/locks', '/leases'],
     }),

@@ -21,7 +21,7 @@ afterEach(async () => {
 type Complaints = { readonly message: string; readonly facts: object }[];
 
 /** An ensemble member that can be restarted on the same data directory. */
-class Seat {
+class TestMember {
   readonly dataDirectory = temporaryDirectory();
   readonly complaints: Complaints = [];
   readonly id: number;
@@ -69,15 +69,15 @@ class Seat {
 }
 
 async function party(membership: Membership, more: (id: number) => Partial<EnsembleConfig> = () => ({})) {
-  const seats = membership.members.map(({ id }) => new Seat(id));
-  await Promise.all(seats.map((seat) => seat.start(membership, more(seat.id))));
-  await Promise.all(seats.map((seat) => seat.serves()));
-  return seats;
+  const ensemble = membership.members.map(({ id }) => new TestMember(id));
+  await Promise.all(ensemble.map((member) => member.start(membership, more(member.id))));
+  await Promise.all(ensemble.map((member) => member.serves()));
+  return ensemble;
 }
 
 /** Reconfigures the ensemble and returns the new version. */
-async function reconfigured(seat: Seat, members: readonly EnsembleMember[]): Promise<number> {
-  const client = await RawClient.open(seat.coordinator?.port ?? 0);
+async function reconfigured(member: TestMember, members: readonly EnsembleMember[]): Promise<number> {
+  const client = await RawClient.open(member.coordinator?.port ?? 0);
   const newMembers = members.map(({ id, place }) => `server.${id}=${place}`).join(',');
   const lists = { joiningServers: '', leavingServers: '', newMembers, curConfigId: -1 };
   const { error, zxid } = await client.request('reconfig', lists);
@@ -116,8 +116,8 @@ describe('a dynamicConfigFile', () => {
     const place = join(temporaryDirectory(), 'members');
     mkdirSync(place);
     const membership = await membershipOf([1, 2, 3]);
-    const seats = await party(membership, (id) => ({ dynamicConfigFile: id === 1 ? place : undefined }));
-    const [first] = seats as [Seat];
+    const ensemble = await party(membership, (id) => ({ dynamicConfigFile: id === 1 ? place : undefined }));
+    const [first] = ensemble as [TestMember];
     const changed = await elsewhere(membership, 3);
     await first.knows(await reconfigured(first, changed));
     const complaint = first.complaints.find(({ message }) => message.includes('cannot update the dynamicConfigFile'));
@@ -129,10 +129,10 @@ describe('a dynamicConfigFile', () => {
 describe('a member whose configuration is older than the committed membership', () => {
   test('warns, and uses the committed membership and addresses', async () => {
     const membership = await membershipOf([1, 2, 3]);
-    const seats = await party(membership);
-    const [first, , third] = seats as [Seat, Seat, Seat];
+    const ensemble = await party(membership);
+    const [first, , third] = ensemble as [TestMember, TestMember, TestMember];
     const version = await reconfigured(first, await elsewhere(membership, 3));
-    for (const seat of seats) await seat.knows(version);
+    for (const member of ensemble) await member.knows(version);
     await third.stop();
     await third.start(membership);
     await third.serves();
@@ -141,7 +141,7 @@ describe('a member whose configuration is older than the committed membership', 
       facts: expect.objectContaining({ version: version.toString(16) }),
     });
     // The member can only take part in an election if it listens on its committed address.
-    for (const seat of [first, third]) await seat.stop();
+    for (const member of [first, third]) await member.stop();
     await first.start(membership);
     await third.start(membership);
     await first.serves();

@@ -12,7 +12,7 @@ import { membershipOf, wholeConfig } from './test-peer.ts';
 
 const eventOf = (facts: object) => (facts as { readonly event: string }).event;
 
-interface Seat {
+interface TestMember {
   readonly id: number;
   readonly dataDirectory: string;
 }
@@ -27,7 +27,7 @@ class DyingDisk extends HeldDisk {
 
 /** Starts a member that takes a snapshot every few writes. */
 async function start(
-  { id, dataDirectory }: Seat,
+  { id, dataDirectory }: TestMember,
   membership: Membership,
   options: CoordinatorOptions = {},
 ): Promise<Coordinator> {
@@ -42,26 +42,32 @@ const serves = (coordinator: Coordinator) =>
   eventually(() => coordinator.report().isServing, { what: 'the coordinator serves', deadlineMs: 20_000 });
 
 /** Starts two members and purges their logs, so that the third will need a snapshot. */
-async function twoAndALate(): Promise<{ readonly membership: Membership; readonly seats: readonly Seat[] }> {
+async function prepareLaggingMember(): Promise<{
+  readonly membership: Membership;
+  readonly ensemble: readonly TestMember[];
+}> {
   const membership = await membershipOf([1, 2, 3]);
-  const seats = [1, 2, 3].map((id) => ({ id, dataDirectory: temporaryDirectory() }));
-  const founders = await Promise.all(seats.slice(0, 2).map((seat) => start(seat, membership)));
+  const ensemble = [1, 2, 3].map((id) => ({ id, dataDirectory: temporaryDirectory() }));
+  const founders = await Promise.all(ensemble.slice(0, 2).map((member) => start(member, membership)));
   for (const founder of founders) await serves(founder);
   const client = await RawClient.open(founders[0]?.port ?? 0);
   for (let at = 0; at < 12; at += 1) expect((await client.create(`/${at}`)).error).toBe('ok');
   await client.destroy();
   for (const founder of founders) await founder.stop();
-  return { membership, seats };
+  return { membership, ensemble };
 }
 
 describe("a member that cannot install its leader's snapshot", () => {
   test('reports the failure if it cannot restart either, and can still be stopped', async () => {
-    const { membership, seats } = await twoAndALate();
+    const { membership, ensemble } = await prepareLaggingMember();
     const disk = new DyingDisk();
     const failures: unknown[] = [];
-    const late = await start(seats[2] as Seat, membership, { disk, onFailed: (error) => void failures.push(error) });
+    const late = await start(ensemble[2] as TestMember, membership, {
+      disk,
+      onFailed: (error) => void failures.push(error),
+    });
     disk.failingToMake = 'EROFS';
-    for (const seat of seats.slice(0, 2)) await start(seat, membership);
+    for (const member of ensemble.slice(0, 2)) await start(member, membership);
     await eventually(() => failures.length === 1, { what: 'the reload reports a failure', deadlineMs: 30_000 });
     expect(failures).toEqual([expect.objectContaining({ message: expect.stringContaining('EIO') })]);
     expect(late.report().isServing).toBe(false);
@@ -69,8 +75,8 @@ describe("a member that cannot install its leader's snapshot", () => {
   }, 60_000);
 
   test('retries with backoff, and follows once its disk works again', async () => {
-    const { membership, seats } = await twoAndALate();
-    for (const founder of await Promise.all(seats.slice(0, 2).map((seat) => start(seat, membership)))) {
+    const { membership, ensemble } = await prepareLaggingMember();
+    for (const founder of await Promise.all(ensemble.slice(0, 2).map((member) => start(member, membership)))) {
       await serves(founder);
     }
     const disk = new HeldDisk();
@@ -78,7 +84,7 @@ describe("a member that cannot install its leader's snapshot", () => {
     disk.failingFiles = /install\.tmp/;
     const tries: string[] = [];
     const logger: Logger = { ...silent, error: (facts) => void tries.push(eventOf(facts)) };
-    const late = await start(seats[2] as Seat, membership, { disk, logger });
+    const late = await start(ensemble[2] as TestMember, membership, { disk, logger });
     await eventually(() => tries.length > 1, { what: 'the reload is retried', deadlineMs: 30_000 });
     expect(new Set(tries)).toEqual(new Set(['synchronisation_failed']));
     disk.failing = undefined;
@@ -90,10 +96,13 @@ describe("a member that cannot install its leader's snapshot", () => {
 
 test('a member that cannot persist its epoch does not follow until a retry succeeds', async () => {
   const membership = await membershipOf([1, 2, 3]);
-  const [one, ...others] = [1, 2, 3].map((id) => ({ id, dataDirectory: temporaryDirectory() })) as [Seat, ...Seat[]];
+  const [one, ...others] = [1, 2, 3].map((id) => ({ id, dataDirectory: temporaryDirectory() })) as [
+    TestMember,
+    ...TestMember[],
+  ];
   const obstacle = join(one.dataDirectory, 'epochs.tmp');
   mkdirSync(obstacle);
-  for (const other of await Promise.all(others.map((seat) => start(seat, membership)))) await serves(other);
+  for (const other of await Promise.all(others.map((member) => start(member, membership)))) await serves(other);
   const complaints: string[] = [];
   const logger: Logger = { ...silent, error: (facts) => void complaints.push(eventOf(facts)) };
   const hindered = await start(one, membership, { logger });

@@ -153,6 +153,15 @@ describe('a snapshot', () => {
     await eventually(() => leader.links.includes('closed'), { what: 'the leader closes the link' });
     expect(isOver).toBe(true);
   });
+
+  test('arrives with a history behind it that exceeds the backlog limit', async () => {
+    const [leader, learner] = await linked({ parts: { backlogBytesMax: 1024 } });
+    const history = 'x'.repeat(4096);
+    leader.saySnapshot('before', { zxid: 1, slices: [Buffer.from('slice')], lastZxidSeen: () => 1 }, history);
+    leader.say('later');
+    await learner.hasHeard('later');
+    expect(leader.links).not.toContain('closed');
+  });
 });
 
 describe('a misbehaving member', () => {

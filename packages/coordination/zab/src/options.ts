@@ -34,7 +34,7 @@ export interface ZabOptions {
   /** Limits on the committed log kept in memory, from which briefly disconnected learners catch up. */
   readonly recentBytesMax: number;
   readonly recentEntriesMax: number;
-  /** Queued bytes for one learner above which it is disconnected. */
+  /** Queued bytes for one learner, besides the largest write, above which it is disconnected. */
   readonly learnerBacklogBytesMax: number;
   /** The zxid counter at which a leader starts rolling over to a new epoch, early enough to finish before 2^32. */
   readonly counterRollAt: number;

@@ -23,6 +23,7 @@ export class PeerLink implements StreamEnd {
   readonly peer: Address;
   readonly #owner: LinkOwner;
   #stream: Stream | undefined;
+  #largestWriteBytes = 0;
   /** Messages that are queued behind a snapshot. */
   #waiting: { readonly bytes: Buffer; readonly snapshot: OutgoingSnapshot | undefined }[] | undefined;
 
@@ -36,10 +37,10 @@ export class PeerLink implements StreamEnd {
     return this.#owner.id;
   }
 
-  /** Bytes that the peer has not received yet. */
+  /** Bytes that the peer has not received yet, besides the largest write, as the server counts them. */
   get backlogBytes(): number {
     const waiting = (this.#waiting ?? []).reduce((sum, { bytes }) => sum + bytes.length, 0);
-    return waiting + (this.#stream?.backlogBytes ?? 0);
+    return waiting + (this.#stream?.backlogBytes ?? 0) - this.#largestWriteBytes;
   }
 
   attach(stream: Stream): void {
@@ -61,6 +62,7 @@ export class PeerLink implements StreamEnd {
 
   /** Sends messages, with an optional snapshot between them. */
   send(bytes: Buffer, snapshot: OutgoingSnapshot | undefined): void {
+    this.#largestWriteBytes = Math.max(this.#largestWriteBytes, bytes.length);
     if (this.#waiting !== undefined) this.#waiting.push({ bytes, snapshot });
     else if (snapshot === undefined) this.#stream?.send(bytes);
     else this.#begin(bytes, snapshot);

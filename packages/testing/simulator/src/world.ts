@@ -45,7 +45,7 @@ export interface WorldOptions {
 
 /** The members, clients, network, disks and checkers of one run, on one thread and one virtual clock. */
 export class World implements MemberWorld, ClientWorld {
-  setup: Setup;
+  readonly setup: Setup;
   readonly timeline = new Timeline();
   readonly network: Network;
   readonly sabotage: Sabotage;

@@ -15,7 +15,7 @@ export interface LinkHost {
   readonly throttledLog: RateLimitedLog;
   readonly frames: SnapshotFrames;
   readonly frameBytesMax: number;
-  /** Above this many unsent bytes, the link is closed. */
+  /** Above this many unsent bytes, besides its largest write, the link is closed. */
   readonly backlogBytesMax: number;
   /** Processes one frame, `bytes[start, end)`. */
   message(link: Link, bytes: Buffer, range: { readonly start: number; readonly end: number }): void;
@@ -39,6 +39,8 @@ export class Link {
     if (!this.#isClosing) this.#host.message(this, bytes, { start, end });
   };
   #isClosing = false;
+  /** A leader writes its history at once. If that alone could close the link, every synchronization would fail. */
+  #largestWriteBytes = 0;
 
   constructor(
     { peer, socket }: AuthenticatedPeer,
@@ -86,10 +88,11 @@ export class Link {
   send(writer: Writer, snapshot: OutgoingSnapshot | undefined): void {
     if (this.#isClosing) return;
     this.#traffic.sent += 1;
+    this.#largestWriteBytes = Math.max(this.#largestWriteBytes, writer.length);
     this.#output.send(writer, snapshot);
     const { backlogBytes } = this.#output;
     const { backlogBytesMax, throttledLog } = this.#host;
-    if (backlogBytes <= backlogBytesMax) return;
+    if (backlogBytes - this.#largestWriteBytes <= backlogBytesMax) return;
     throttledLog.warn(
       { event: 'member_too_slow', member: this.peer, backlogBytes, backlogBytesMax },
       'disconnected a member that reads too slowly; it can reconnect and resynchronize',

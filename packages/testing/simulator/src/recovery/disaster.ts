@@ -1,4 +1,3 @@
-import { ZAB_DEFAULTS } from '@reeve/zab';
 import { dumpState } from '../checkers/equal-members.ts';
 import { EMPTY_DISK } from '../lose-data.ts';
 import type { Member } from '../member.ts';
@@ -26,8 +25,6 @@ export function checkDisaster(world: World, leader: Member, random: SeededRandom
   if (!writeAndAcknowledge(world)) return;
 
   world.mayFork = true;
-  // An empty member is sent the whole log at once, which the tiny limit of some runs would never allow.
-  world.setup = { ...world.setup, learnerBacklogBytesMax: ZAB_DEFAULTS.learnerBacklogBytesMax };
   for (const member of members) member.kill();
   for (const [{ disk }, copy] of copies) {
     if (loss === 'empty disks') disk.replace(EMPTY_DISK);

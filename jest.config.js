@@ -25,8 +25,13 @@ const SOAK = '\\.soak\\.test\\.ts$';
 /** The end-to-end pass of `npm test`: the CLI submits tasks, real workers run them, and the cluster survives `kill -9`. */
 const SMOKE = ['test/e2e/cli/cli.test.ts', 'test/e2e/tasks/crash.test.ts'];
 
+const COORDINATOR_SIMULATOR = 'packages/testing/simulator/test/';
+
 /** Reverts past fixes one at a time, and checks that the simulator finds each bug. */
 const REVERTS = 'test/simulation/reverts.test.ts';
+
+/** Installs with pnpm and from git, which builds the project again each time. */
+const INSTALLERS = 'test/package/other-ways.test.ts';
 
 /** Slow tests of other projects' clients and servers. */
 const THIRD_PARTY = [
@@ -50,22 +55,27 @@ export default {
   testSequencer: '<rootDir>/test/jest/sequencer.js',
   projects: [
     // npm test
-    defineProject('unit', [
-      'packages/*/*/test/**/*.test.ts',
-      'apps/*/test/**/*.test.ts',
-      'tools/test/**/*.test.ts',
-      'test/{bench,upgrade}/**/*.test.ts',
-    ]),
-    defineProject('simulation', ['test/simulation/**/*.test.ts'], [SOAK, REVERTS]),
+    defineProject(
+      'unit',
+      [
+        'packages/*/*/test/**/*.test.ts',
+        'apps/*/test/**/*.test.ts',
+        'tools/test/**/*.test.ts',
+        'test/{bench,upgrade}/**/*.test.ts',
+      ],
+      [SOAK, COORDINATOR_SIMULATOR],
+    ),
     defineProject('smoke', SMOKE),
     // .ci/run adds
+    defineProject('simulation', ['test/simulation/**/*.test.ts', `${COORDINATOR_SIMULATOR}*.test.ts`], [SOAK, REVERTS]),
     defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE]),
     defineProject('promises', ['test/promises/**/*.test.ts']),
     defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY]),
-    defineProject('package', ['test/package/**/*.test.ts']),
+    defineProject('package', ['test/package/**/*.test.ts'], [SOAK, INSTALLERS]),
     // npm run test:long adds
     defineProject('reverts', [REVERTS]),
     defineProject('third-party', THIRD_PARTY),
+    defineProject('installers', [INSTALLERS]),
     defineProject('soak', ['{apps,packages,test}/**/*.soak.test.ts'], []),
   ],
 };

@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
 /** These steps run Jest, so a missing report is a failure. */
-const JEST_STEPS = ['test', 'integration', 'package'];
+const JEST_STEPS = ['test', 'simulation', 'integration', 'package'];
 const SLOWEST_SHOWN = 10;
 
 const hasFailed = ({ status }) => status === 'failed';

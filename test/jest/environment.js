@@ -7,7 +7,7 @@ import { installCommonGlobals } from 'jest-util';
 const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];
 
 /** These projects download packages, so their processes may need the machine's extra certificates. */
-const ONLINE_PROJECTS = ['package', 'soak'];
+const ONLINE_PROJECTS = ['package', 'installers', 'soak'];
 const { NODE_EXTRA_CA_CERTS } = process.env;
 
 /**

@@ -2,7 +2,7 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, jest, test } from '@jest/globals';
-import { IS_THOROUGH, temporaryDirectory } from '@reeve/testkit';
+import { temporaryDirectory } from '@reeve/testkit';
 import { pack } from '../../tools/package/pack.ts';
 import { INSTALL_MS_MAX, Installation, ROOT } from './installation.ts';
 
@@ -35,8 +35,7 @@ describe('from a git URL', () => {
     expect(await sayHello(user)).toContain('hello');
   });
 
-  // This builds the whole project a second time.
-  (IS_THOROUGH ? test : test.skip)('pnpm installs it when its build script is allowed', async () => {
+  test('pnpm installs it when its build script is allowed', async () => {
     const user = new Installation();
     const url = await repository();
     const refused = await user.run(...pnpm, url);
@@ -48,17 +47,13 @@ describe('from a git URL', () => {
     expect(await sayHello(user)).toContain('hello');
   });
 
-  // npm installs all development dependencies for this. The test below covers the message without them.
-  (IS_THOROUGH ? test : test.skip)(
-    'with install scripts disabled, the first command explains how to build it',
-    async () => {
-      const user = new Installation();
-      await user.succeed(...npm, '--ignore-scripts', await repository());
-      const { code, stderr } = await user.run('npx', 'reeve', 'up');
-      expect(code).toBe(1);
-      expect(stderr).toContain('npm install --ignore-scripts=false');
-    },
-  );
+  test('with install scripts disabled, the first command explains how to build it', async () => {
+    const user = new Installation();
+    await user.succeed(...npm, '--ignore-scripts', await repository());
+    const { code, stderr } = await user.run('npx', 'reeve', 'up');
+    expect(code).toBe(1);
+    expect(stderr).toContain('npm install --ignore-scripts=false');
+  });
 });
 
 test('an installation that was not built explains how to build it', async () => {

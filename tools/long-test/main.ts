@@ -1,5 +1,5 @@
 // `npm run test:long`: runs everything that CI leaves out, with a random seed.
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { formatSummary, runStages } from './run-stages.ts';
@@ -63,11 +63,14 @@ if (help) print(formatUsage(stages));
 else {
   print(`Seed: ${seed}`);
   const env = { ...process.env, REEVE_SEED: seed, REEVE_THOROUGH: '1' };
-  const run = ([program = '', ...args]: readonly string[]): boolean =>
-    spawnSync(program, args, { env, stdio: ['ignore', 'inherit', 'inherit'], timeout: COMMAND_TIMEOUT_MS }).status ===
-    0;
+  const run = ([program = '', ...args]: readonly string[]): Promise<boolean> =>
+    new Promise((resolve) => {
+      spawn(program, args, { env, stdio: ['ignore', 'inherit', 'inherit'], timeout: COMMAND_TIMEOUT_MS })
+        .on('error', (error) => print(error.message))
+        .on('close', (code) => resolve(code === 0));
+    });
   const selected = stages.filter(({ name }) => names.length === 0 || names.includes(name));
-  const results = runStages([SETUP, ...selected], { run, print, now: () => performance.now() });
+  const results = await runStages([SETUP, ...selected], { run, print, now: () => performance.now() });
   print(`\n${formatSummary(results, Number(seed))}`);
   process.exitCode = results.every(({ hasPassed }) => hasPassed) ? 0 : 1;
 }

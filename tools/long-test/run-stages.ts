@@ -9,19 +9,21 @@ export interface StageResult {
 /** The I/O of a run. */
 export interface Runner {
   /** Runs a command to its end, and returns whether it succeeded. */
-  run(command: readonly string[]): boolean;
+  run(command: readonly string[]): Promise<boolean>;
   print(line: string): void;
   now(): number;
 }
 
 /** Runs every command of every stage. A failure does not stop the others. */
-export function runStages(stages: readonly Stage[], runner: Runner): readonly StageResult[] {
-  return stages.map(({ name, description, commands }) => {
+export async function runStages(stages: readonly Stage[], runner: Runner): Promise<readonly StageResult[]> {
+  const results: StageResult[] = [];
+  for (const { name, description, commands } of stages) {
     runner.print(`\n=== ${name}: ${description}`);
     const startedAt = runner.now();
-    const outcomes = commands.map((command) => runner.run(command));
-    return { name, hasPassed: outcomes.every(Boolean), durationMs: runner.now() - startedAt };
-  });
+    const outcomes = await Promise.all(commands.map((command) => runner.run(command)));
+    results.push({ name, hasPassed: outcomes.every(Boolean), durationMs: runner.now() - startedAt });
+  }
+  return results;
 }
 
 /** Formats a table of the stages, the seed, and the command that repeats the failed stages. */

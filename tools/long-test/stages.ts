@@ -1,4 +1,4 @@
-/** A part of the long test. Its commands run one after another, also after a failure. */
+/** A part of the long test. Its commands run in parallel. */
 export interface Stage {
   readonly name: string;
   readonly description: string;
@@ -33,6 +33,16 @@ export function listStages({ seed, runs }: { readonly seed: number; readonly run
       name: 'third-party',
       description: "Other projects' clients and test suites, on Reeve and on Apache ZooKeeper",
       commands: [jest('--selectProjects', 'third-party')],
+    },
+    {
+      name: 'installers',
+      description: 'Installation with pnpm and from a git URL',
+      commands: [jest('--selectProjects', 'installers')],
+    },
+    {
+      name: 'node-lts',
+      description: 'The installed package on the newest LTS release of Node.js',
+      commands: [['bash', '.ci/test-node-lts']],
     },
     {
       name: 'soak',

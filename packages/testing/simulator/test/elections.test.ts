@@ -1,35 +1,30 @@
 import { describe, expect, test } from '@jest/globals';
 import { runElections } from '@reeve/simulator';
+import { TEST_SEED } from '@reeve/testkit';
 
 const cluster = { masters: 4, namespaces: 6 };
-const TIMEOUT_MS = 60_000;
+/** Not every seed exposes a broken master. */
+const SEEDS = Array.from({ length: 30 }, (_, at) => TEST_SEED + at);
 
 describe('elections of several namespaces with killed and paused masters', () => {
-  test.each([
-    ['sound', 3],
-    ['sound', 6],
-    // The fence makes deposed writers harmless.
-    ['confused', 3],
-    ['confused', 6],
-  ] as const)(
-    'keep one writer and elect the lowest rank with %s masters (seed %i)',
-    (behaviour, seed) => {
-      const { violations, terms } = runElections({ seed, behaviour, ...cluster });
-      expect(violations).toEqual([]);
-      expect(terms).toBeGreaterThan(cluster.namespaces);
+  // The fence makes the deposed writers of `confused` harmless.
+  test.each(['sound', 'confused'] as const)(
+    'keep one writer and elect the lowest rank with %s masters',
+    (behaviour) => {
+      for (const seed of SEEDS.slice(0, 2)) {
+        const { violations, terms } = runElections({ seed, behaviour, ...cluster });
+        expect(violations).toEqual([]);
+        expect(terms).toBeGreaterThan(cluster.namespaces);
+      }
     },
-    TIMEOUT_MS,
   );
 
   test.each([
-    ['confused-without-fence', 3, 'one-writer'],
-    ['never-steps-back', 6, 'right-primary'],
-  ] as const)(
-    'report a violation with %s masters',
-    (behaviour, seed, rule) => {
-      const { violations } = runElections({ seed, behaviour, ...cluster });
-      expect(violations.map((violation) => violation.rule)).toContain(rule);
-    },
-    TIMEOUT_MS,
-  );
+    ['confused-without-fence', 'one-writer'],
+    ['never-steps-back', 'right-primary'],
+  ] as const)('report a violation with %s masters', (behaviour, rule) => {
+    const violates = (seed: number) =>
+      runElections({ seed, behaviour, ...cluster }).violations.some((violation) => violation.rule === rule);
+    expect(SEEDS.some(violates)).toBe(true);
+  });
 });

@@ -35,6 +35,16 @@ describe('primary', () => {
     await fleet.isGone(fleet.layout.retry(taskId));
   });
 
+  test('assigns a task that it has preloaded as a standby', async () => {
+    const fleet = await stage();
+    const first = await fleet.master('first');
+    const taskId = await fleet.submit();
+    const second = await fleet.master('second');
+    await eventually(async () => second.report().preloaded === 1, { what: 'the standby has read the task' });
+    await first.stop();
+    await (await fleet.worker('w')).has(taskId);
+  });
+
   test('embeds the spec in the assignment', async () => {
     const fleet = await stage();
     const master = await fleet.master('m');

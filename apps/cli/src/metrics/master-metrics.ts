@@ -67,6 +67,7 @@ export class MasterMetrics implements ProcessMetrics {
         }
       },
     });
+    this.#watchStandby(master);
     this.#watchTerm(master);
     this.#watchQueues(master);
     new Gauge({
@@ -86,6 +87,18 @@ export class MasterMetrics implements ProcessMetrics {
     const role = this.#master?.report().role;
     if (role === undefined) return { status: 'unavailable', reason: 'starting' };
     return role === 'away' ? { status: 'unavailable', reason: 'not connected to a coordinator' } : { status: 'ok' };
+  }
+
+  #watchStandby(master: RunningMaster): void {
+    new Gauge({
+      name: 'reeve_master_tasks_preloaded',
+      help: 'Waiting tasks that this master has read as a standby, in all namespaces',
+      registers: [this.registry],
+      collect() {
+        const reports = [master.report(), ...master.namespaces().values()];
+        this.set(reports.reduce((sum, { preloaded = 0 }) => sum + preloaded, 0));
+      },
+    });
   }
 
   /** A standby does not export these gauges. */

@@ -6,7 +6,7 @@ import { setTimeout } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { FleetPaths } from '@reeve/fleets';
 import { type ElectionEvent, LeaderElection } from '@reeve/recipes';
-import { ClusterState, SchedulerState, type TaskView } from '@reeve/scheduler';
+import { ClusterState, type PreloadedSpecs, SchedulerState, type TaskView } from '@reeve/scheduler';
 import { SchedulePaths } from '@reeve/schedules';
 import {
   addFolders,
@@ -17,6 +17,7 @@ import {
   PrimaryStore,
   readBatches,
   SpecCache,
+  TaskStore,
 } from '@reeve/task-store';
 import { FleetStore, readDrainedHosts } from '@reeve/task-store/fleets';
 import {
@@ -45,6 +46,7 @@ import { RestoreGuard } from '../restore/restore-guard.ts';
 import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
+import { Preloader } from '../scheduling/preloader.ts';
 import { chooseRetentionLimits } from '../scheduling/retention-limits.ts';
 import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
 import { checkCapacity } from '../scheduling/server-capacity.ts';
@@ -68,6 +70,8 @@ export interface MasterReport {
   readonly role: MasterRole;
   /** Present while it is primary. */
   readonly term?: TermReport & FleetReport;
+  /** On a standby, the number of waiting tasks that it can schedule without reading them. */
+  readonly preloaded?: number;
 }
 
 export interface MasterSessionOptions {
@@ -112,6 +116,7 @@ export class MasterSession {
   #clock: Clock;
   #election: LeaderElection | undefined;
   #term: Scheduler | undefined;
+  #preloader: Preloader | undefined;
   #fleets: FleetController | undefined;
   #role: MasterRole = 'away';
   readonly #reconciliation = new SingleFlight(async () => {
@@ -186,7 +191,7 @@ export class MasterSession {
     const role = this.#client.state === 'connected' ? this.#role : 'away';
     const term = this.#term?.report();
     return term === undefined
-      ? { role }
+      ? { role, ...(this.#preloader && { preloaded: this.#preloader.count }) }
       : { role, term: { ...term, missingWorkers: this.#fleets?.missing ?? new Map() } };
   }
 
@@ -259,8 +264,22 @@ export class MasterSession {
     // Joining after a stop would leave a candidate znode behind for the rest of the session.
     if (this.#isStopped) return;
     if (this.#election === undefined) await this.#joinElection();
-    if (this.#election?.state !== 'leading') return this.#become('backup');
+    if (this.#election?.state !== 'leading') return this.#standBy();
     if (this.#term === undefined) await this.#beginTerm();
+  }
+
+  #standBy(): void {
+    this.#become('backup');
+    if (this.#isStopped || this.#term !== undefined || !this.#watcher.isSynced) return;
+    const { clock, logger } = this.#settings;
+    const store = new TaskStore(this.#client, this.#layout);
+    this.#preloader ??= new Preloader({ cluster: this.#cluster, store, clock, logger });
+  }
+
+  #stopPreloading(): PreloadedSpecs | undefined {
+    const preloaded = this.#preloader?.stop();
+    this.#preloader = undefined;
+    return preloaded;
   }
 
   #reconcileFailed(error: unknown): void {
@@ -319,7 +338,7 @@ export class MasterSession {
     this.#clock = clock;
     // Restart their age, because the coordinator that created them may have had a different clock.
     for (const batch of batches) this.#cluster.give({ ...batch, since: clock.now() });
-    const state = new SchedulerState(this.#cluster, clock.now());
+    const state = new SchedulerState(this.#cluster, clock.now(), this.#stopPreloading());
     applyLimits(state, this.#limits.limits);
     const onFailure = (reason: unknown) => this.#termFailed(term, reason);
     const drains = new DrainController({ ...parts, state, logger }, drained);
@@ -374,12 +393,14 @@ export class MasterSession {
     return chooseRetentionLimits(this.#settings, server, await checkCapacity(query));
   }
 
+  /** Also discards the preloaded specs, because a spec may be rewritten unnoticed while the connection is lost. */
   #endTerm(reason: string): void {
+    this.#stopPreloading();
+    this.#cluster.ignore();
     const term = this.#term;
     if (term === undefined) return;
     this.#term = undefined;
     clearTimeout(this.#stableTimer);
-    this.#cluster.ignore();
     term.stop();
     this.#settings.logger.info({ event: 'primary_ended', epoch: term.epoch, reason }, 'stopped assigning tasks');
   }

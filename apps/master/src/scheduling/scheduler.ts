@@ -177,6 +177,7 @@ export class Scheduler {
   #runPass(): void {
     const lingersUntil = this.#linger.findEnd(this.#clock.now());
     if (lingersUntil !== undefined) return this.#wakeAt(lingersUntil);
+    if (this.#state.adoptPreloaded()) this.wake();
     this.#loadUncounted();
     this.#assign();
     // Specs found in the cache can be assigned immediately.

@@ -33,6 +33,7 @@ import type { WorkerLoad } from './placement/worker-load.ts';
 import { type HeldBack, WorkerLoads } from './placement/worker-loads.ts';
 import type { Repair } from './repair.ts';
 import { FinishedTasks } from './retention/finished-tasks.ts';
+import { PreloadedSpecs, type PreloadedTask } from './standby/preloaded-specs.ts';
 import { type QueueBacklog, summarizeBacklogs } from './statistics/queue-backlog.ts';
 import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
 import { QueueTally } from './statistics/queue-tally.ts';
@@ -106,12 +107,15 @@ export class SchedulerState implements ClusterStateListener {
   readonly submitted = new QueueTally();
   /** The specs of tasks that this primary is submitting. */
   readonly #submitting = new Map<TaskId, TaskSpec>();
+  /** Waiting tasks that this master read as a standby, and has yet to adopt. */
+  readonly #preloaded: PreloadedSpecs;
   #arrivals = 0;
   #now: number;
   #room: Plan['room'] = 'none';
 
-  constructor(cluster: ClusterState, now: number) {
+  constructor(cluster: ClusterState, now: number, preloaded = new PreloadedSpecs()) {
     this.#cluster = cluster;
+    this.#preloaded = preloaded;
     this.#now = now;
     this.#backlog = new TaskBacklog((readyQueue) => this.#workerLoads.admit(readyQueue));
     this.#workerLoads = new WorkerLoads(() => this.#backlog.readyQueues());
@@ -134,12 +138,13 @@ export class SchedulerState implements ClusterStateListener {
       ready += readyQueue.ready;
       if (readyQueue.workers.length > 0) served += readyQueue.ready;
     }
-    return { unread: this.#backlog.unread, ready, served, finished: this.finishedTasks.count };
+    const unread = this.#backlog.unread + this.#preloaded.count;
+    return { unread, ready, served, finished: this.finishedTasks.count };
   }
 
   /** Number of waiting and running tasks. */
   get unfinished(): number {
-    let count = this.#backlog.unread + this.#suspended.count;
+    let count = this.#backlog.unread + this.#preloaded.count + this.#suspended.count;
     for (const { ready, delayed, parked } of this.#backlog.readyQueues()) count += ready + delayed + parked;
     for (const { worker } of this.#workerLoads.all()) count += worker.tasks.size;
     return count;
@@ -189,6 +194,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Assigns ready tasks to workers; see `plan`. */
   plan(limits: PlanLimits, now: number): Plan {
     this.#now = now;
+    this.#adoptAll(this.#preloaded.takeRequested());
     this.#suspended.wakeDue(now);
     this.#backlog.wake(now);
     for (let task = this.#deadlines.takeDue(now); task !== undefined; task = this.#deadlines.takeDue(now))
@@ -221,7 +227,7 @@ export class SchedulerState implements ClusterStateListener {
 
   /** Sets the queue concurrency limits. Existing assignments are unaffected. */
   limitQueues(limits: QueueLimits): void {
-    this.#concurrency.limitQueues(limits, this.#cluster.tasks());
+    this.#concurrency.limitQueues(limits, this.#adoptedTasks());
   }
 
   /** Sets the per-key concurrency limits. Existing assignments are unaffected. */
@@ -341,12 +347,13 @@ export class SchedulerState implements ClusterStateListener {
   #learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.isUnreadArrival) this.submitted.add(spec.value.queue);
     this.#applySpec(task, spec);
-    if (task.keys.length > 0) this.#concurrency.keysSeen(this.#cluster.tasks());
+    if (task.keys.length > 0) this.#concurrency.keysSeen(this.#adoptedTasks());
   }
 
   #applySpec(task: PendingTask, spec: StoredSpec): void {
     this.#deadlines.learn(task, spec.value);
     this.#backlog.learnSpec(task, spec);
+    this.#preloaded.request(task.keys);
     this.cancellations.learnSpec(task.taskId, spec.value);
     const { parent } = spec.value;
     if (parent !== undefined) this.shares.markParent(this.#cluster.task(parent)?.pending);
@@ -455,6 +462,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   taskChanged(view: TaskView, before: Phase): void {
+    this.#preloaded.delete(view);
     this.#markDirty(view);
     this.#suspended.taskChanged(view);
     this.#onPhaseChange(view, before);
@@ -485,6 +493,7 @@ export class SchedulerState implements ClusterStateListener {
 
   /** Handles a task that was moved to another queue or promoted. If it is being assigned, the assignment stands. */
   specWritten(view: TaskView): void {
+    if (this.#preloaded.has(view)) this.taskChanged(view, view.phase);
     const task = view.pending;
     if (task === undefined) return;
     if (view.phase === 'assigned' || task.stage === 'reserved') task.spec = 'outdated';
@@ -564,10 +573,32 @@ export class SchedulerState implements ClusterStateListener {
     view.pending = undefined;
     // The request may have been replaced while this master missed events.
     view.setFlag('isForced', 'gone');
+    if (this.#preloaded.has(view)) return;
     this.#markDirty(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#now);
     if (view.phase === 'waiting') this.#onWaiting(view);
     if (view.phase === 'assigned') this.#inherited.push(ensurePending(view));
+  }
+
+  /** Adds the next slice of preloaded tasks to the backlog. Returns whether more are left. */
+  adoptPreloaded(): boolean {
+    this.#adoptAll(this.#preloaded.takeSlice());
+    return this.#preloaded.count > 0;
+  }
+
+  #adoptAll(tasks: readonly PreloadedTask[]): void {
+    for (const { view, spec } of tasks) {
+      const task = ensurePending(view);
+      if (task.retryUnread) task.inheritRetry();
+      this.#learnSpec(task, spec);
+      this.#onWaiting(view);
+      this.#checkDeadlines(task);
+      if (view.retried) this.#updateConcurrency(view);
+    }
+  }
+
+  *#adoptedTasks(): Iterable<TaskView> {
+    for (const view of this.#cluster.tasks()) if (view.pending !== undefined || view.phase === 'assigned') yield view;
   }
 
   #arrived(task: PendingTask): void {

@@ -69,6 +69,8 @@ const UNTRIED: AttemptHistory = {
 export interface StoredSpec {
   readonly value: TaskSpec;
   readonly czxid: number;
+  /** Set if the payload was dropped, on which a workflow's requirements depend. */
+  readonly requirements?: TaskRequirements;
 }
 
 /** The fields that most waiting tasks do not need. */
@@ -86,6 +88,7 @@ class Details {
   reservedFor: WorkerLoad | undefined = undefined;
   isOutdated = false;
   wasRead = false;
+  isRetryInherited = false;
   holdsSlot = false;
   isParent = false;
 }
@@ -151,6 +154,16 @@ export class PendingTask {
   /** Whether it was submitted in this term and its spec has never been read. */
   get isUnreadArrival(): boolean {
     return this.arrivedAs > 0 && this.requirements === undefined && !this.#details.wasRead;
+  }
+
+  /** Whether its unread records were written before this term. */
+  get isInherited(): boolean {
+    return (this.arrivedAs === 0 && this.requirements === undefined) || this.#details.isRetryInherited;
+  }
+
+  /** Marks the unread retry record of a preloaded task. */
+  inheritRetry(): void {
+    PendingTask.#edit(this).isRetryInherited = true;
   }
 
   /** When it is due, in milliseconds since the epoch; 0 without a delay. */
@@ -319,6 +332,7 @@ export class PendingTask {
   /** Applies the retry record as of `beginReading`; undefined if it no longer exists. */
   learnRetry(record: RetryRecord | undefined): void {
     const details = PendingTask.#edit(this);
+    details.isRetryInherited = false;
     const { keptKeys, isCleaningUp } = toTaskProgress(record);
     details.history = { ...details.history, readAt: details.history.readingAt, keptKeys, isCleaningUp };
     if (record === undefined) return;

@@ -154,7 +154,7 @@ export class TaskBacklog {
 
   learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.requirements !== undefined) return;
-    const readyQueue = this.#ensureQueue(toRequirements(spec.value));
+    const readyQueue = this.#ensureQueue(spec.requirements ?? toRequirements(spec.value));
     readyQueue.members += 1;
     task.learnSpec(spec, readyQueue.requirements);
     this.shares.enrol(task, spec.value);

@@ -1,3 +1,4 @@
+import { Heap } from '@reeve/base';
 import { NearlySortedQueue } from './nearly-sorted-queue.ts';
 import { isOlder, type PendingTask } from './pending-task.ts';
 
@@ -8,16 +9,22 @@ export type ReadPace = 'full' | 'background';
 const LAG_MIN = 10_000;
 /** The number of latest arrivals that may be read out of order while reading lags. */
 const LATEST_MAX = 500;
+/** The number of inherited tasks that are read out of order, if there are at least `LAG_MIN`. */
+const NEWEST_MAX = 4_000;
 
 /**
  * The waiting tasks whose spec or retry record must be read. New submissions and retries do not queue behind the tasks
  * that this primary inherited: while both kinds wait, batches alternate between them. Each kind is read oldest first.
  * A bulk submit can outrun the reads. Every other batch of new tasks then holds the latest arrivals, so that a task does
- * not queue behind that backlog either.
+ * not queue behind that backlog either. Likewise, the newest inherited tasks, which include those submitted during the
+ * failover, alternate with the oldest.
  */
 export class UnreadTasks {
   readonly #fresh = new NearlySortedQueue<PendingTask>(isOlder);
   readonly #inherited = new NearlySortedQueue<PendingTask>(isOlder);
+  /** Entries of `#inherited`. */
+  #newest = new Heap<PendingTask>(isOlder);
+  #inheritedEnd: 'oldest' | 'newest' = 'newest';
   #turn: 'fresh' | 'inherited' = 'inherited';
   /** Entries of `#fresh`, in order of arrival. */
   #latest: PendingTask[] = [];
@@ -31,12 +38,20 @@ export class UnreadTasks {
   add(task: PendingTask): void {
     task.stage = 'unread';
     this.#count += 1;
-    const isInherited = task.arrivedAs === 0 && task.requirements === undefined;
-    if (isInherited) return this.#inherited.push(task);
+    if (task.isInherited) return this.#addInherited(task);
     this.#fresh.push(task);
     if (this.#fresh.size < LAG_MIN) return;
     if (this.#latest.length === 2 * LATEST_MAX) this.#latest = this.#latest.slice(LATEST_MAX);
     this.#latest.push(task);
+  }
+
+  #addInherited(task: PendingTask): void {
+    this.#inherited.push(task);
+    if (this.#newest.size === NEWEST_MAX) {
+      if (!isOlder(this.#newest.peek() as PendingTask, task)) return;
+      this.#newest.pop();
+    }
+    this.#newest.push(task);
   }
 
   /** Marks a task as no longer unread. Its entry is removed lazily. */
@@ -67,7 +82,10 @@ export class UnreadTasks {
 
   #takeInherited(countMax: number): readonly PendingTask[] {
     this.#turn = 'fresh';
-    return this.#takeFrom(this.#inherited, countMax);
+    if (this.#inherited.size < LAG_MIN && this.#newest.size > 0) this.#newest = new Heap(isOlder);
+    this.#inheritedEnd = this.#inheritedEnd === 'oldest' ? 'newest' : 'oldest';
+    const newest = this.#inheritedEnd === 'newest' ? this.#takeFrom(this.#newest, countMax) : [];
+    return newest.length > 0 ? newest : this.#takeFrom(this.#inherited, countMax);
   }
 
   #takeFrom(tasks: { pop(): PendingTask | undefined }, countMax: number): readonly PendingTask[] {

@@ -61,7 +61,7 @@ export class ClusterState {
   readonly #doubles = new Map<TaskId, Set<string>>();
   /** The tasks assigned through batches. Only a primary tracks these. */
   readonly batches = new OpenBatches();
-  /** The primary's scheduler state. A standby has no listener. */
+  /** The state of the primary or the standby. */
   listener: ClusterStateListener = noListener;
 
   constructor(layout: Layout) {

@@ -1,0 +1,73 @@
+import { type Clock, type Logger, messageOf } from '@reeve/base';
+import { setInterval, setTimeout } from '@reeve/base/timers';
+import { type ClusterState, type PreloadedSpecs, StandbyState } from '@reeve/scheduler';
+import type { TaskStore } from '@reeve/task-store';
+import type { RecordResult, TaskSpec } from '@reeve/tasks';
+
+const TICK_MS = 1_000;
+const TASKS_PER_READ = 500;
+/** With more task changes per tick, reading competes with the cluster's work. */
+const BUSY_CHANGES_MIN = 1_000;
+/** The pause after a read in a busy cluster, as a multiple of the read's duration. */
+const BUSY_PAUSE_FACTOR = 19;
+
+export interface PreloaderOptions {
+  readonly cluster: ClusterState;
+  readonly store: Pick<TaskStore, 'readSpecs'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Reads the specs of waiting tasks on a standby, so that it need not read them when it takes over. */
+export class Preloader {
+  readonly #options: PreloaderOptions;
+  readonly #ticker = setInterval(() => this.#tick(), TICK_MS);
+  /** Created at the first tick, so that a master that is elected at once does not scan its tasks twice. */
+  #state: StandbyState | undefined;
+  #pause: NodeJS.Timeout | undefined;
+  #isReading = false;
+  #isClusterBusy = false;
+
+  constructor(options: PreloaderOptions) {
+    this.#options = options;
+  }
+
+  /** Number of waiting tasks whose specs are read. */
+  get count(): number {
+    return this.#state?.preloaded.count ?? 0;
+  }
+
+  /** Returns the specs read so far. They are current only until the next event. */
+  stop(): PreloadedSpecs | undefined {
+    clearInterval(this.#ticker);
+    clearTimeout(this.#pause);
+    const preloaded = this.#state?.preloaded;
+    this.#state = undefined;
+    return preloaded;
+  }
+
+  #tick(): void {
+    this.#state ??= new StandbyState(this.#options.cluster);
+    this.#isClusterBusy = this.#state.tick() >= BUSY_CHANGES_MIN;
+    if (!this.#isReading) void this.#read(this.#state);
+  }
+
+  /** Never rejects. The next tick repeats a read that failed. */
+  async #read(state: StandbyState): Promise<void> {
+    const { store, clock, logger } = this.#options;
+    const views = state.takeUnread(TASKS_PER_READ);
+    this.#isReading = views.length > 0;
+    if (!this.#isReading) return;
+    const startedAt = clock.now();
+    try {
+      const specs = await store.readSpecs(views.map(({ taskId }) => taskId));
+      if (state !== this.#state) return;
+      for (const [at, view] of views.entries()) state.learn(view, specs[at] as RecordResult<TaskSpec>);
+      const pauseMs = this.#isClusterBusy ? (clock.now() - startedAt) * BUSY_PAUSE_FACTOR : 0;
+      this.#pause = setTimeout(() => void this.#read(state), Math.max(0, Math.min(pauseMs, TICK_MS)));
+    } catch (error) {
+      this.#isReading = false;
+      logger.debug({ reason: messageOf(error) }, 'cannot preload waiting tasks; retrying');
+    }
+  }
+}

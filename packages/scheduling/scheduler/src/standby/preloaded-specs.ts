@@ -1,0 +1,133 @@
+import { isSerialKey, taskIdTime } from '@reeve/tasks';
+import type { StoredSpec } from '../backlog/pending-task.ts';
+import type { TaskView } from '../cluster/task-view.ts';
+
+/** The number of tasks that a new primary adopts in one pass. */
+export const ADOPTED_PER_PASS = 10_000;
+
+export interface PreloadedTask {
+  readonly view: TaskView;
+  readonly spec: StoredSpec;
+}
+
+const NONE: readonly never[] = [];
+
+/**
+ * The specs that a standby has read. Adding a million tasks to the backlog takes seconds, so a new primary adopts them in
+ * slices while it already assigns: the newest first, then the others by age. Tasks that can hold each other back through
+ * a key are always adopted together.
+ */
+export class PreloadedSpecs {
+  /** Oldest first. Undefined until the spec is read. */
+  readonly #specs = new Map<TaskView, StoredSpec | undefined>();
+  /** The tasks that may hold back others with the same key. Most keys have one task, and a set would triple its memory. */
+  readonly #byKey = new Map<string, TaskView | Set<TaskView>>();
+  readonly #requestedKeys = new Set<string>();
+  #newest: TaskView[] | undefined;
+  #count = 0;
+
+  /** Number of tasks with a spec. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Number of reserved places without a spec. */
+  get missing(): number {
+    return this.#specs.size - this.#count;
+  }
+
+  has(view: TaskView): boolean {
+    return this.#count > 0 && this.#specs.get(view) !== undefined;
+  }
+
+  isMissing(view: TaskView): boolean {
+    return this.#specs.has(view) && !this.has(view);
+  }
+
+  /** Reserves the next place in the order of adoption. */
+  reserve(view: TaskView): void {
+    this.#specs.set(view, undefined);
+  }
+
+  /** Stores the spec of a task for which `isMissing` holds. */
+  set(view: TaskView, spec: StoredSpec): void {
+    this.#specs.set(view, spec);
+    this.#count += 1;
+    for (const key of spec.value.keys ?? NONE) {
+      // A task that has run before may keep any of its keys while it waits.
+      if (!isSerialKey(key) && !view.retried) continue;
+      const others = this.#byKey.get(key);
+      if (others instanceof Set) others.add(view);
+      else this.#byKey.set(key, others === undefined ? view : new Set([others, view]));
+    }
+  }
+
+  /** Removes a task, and returns its spec if it had one. */
+  delete(view: TaskView): StoredSpec | undefined {
+    if (this.#specs.size === 0) return undefined;
+    const spec = this.#specs.get(view);
+    this.#specs.delete(view);
+    if (spec === undefined) return undefined;
+    this.#count -= 1;
+    for (const key of spec.value.keys ?? NONE) {
+      const views = this.#byKey.get(key);
+      if (views instanceof Set) views.delete(view);
+      if (views instanceof Set ? views.size === 0 : views === view) this.#byKey.delete(key);
+    }
+    return spec;
+  }
+
+  /** Has `takeRequested` return the tasks that may hold back a task with these keys. */
+  request(keys: readonly string[]): void {
+    for (const key of keys) if (this.#byKey.has(key)) this.#requestedKeys.add(key);
+  }
+
+  takeRequested(): readonly PreloadedTask[] {
+    if (this.#requestedKeys.size === 0) return NONE;
+    const taken: PreloadedTask[] = [];
+    this.#moveRequested(taken);
+    return sortByAge(taken, ({ view }) => view);
+  }
+
+  /** Takes the next slice, oldest first. */
+  takeSlice(): readonly PreloadedTask[] {
+    if (this.#specs.size === 0) return NONE;
+    this.#newest ??= [...this.#specs.keys()].slice(-ADOPTED_PER_PASS);
+    const taken: PreloadedTask[] = [];
+    while (this.#newest.length > 0 && taken.length < ADOPTED_PER_PASS) {
+      this.#move(this.#newest.pop() as TaskView, taken);
+      this.#moveRequested(taken);
+    }
+    taken.reverse();
+    const countMax = taken.length + ADOPTED_PER_PASS;
+    for (const view of this.#specs.keys()) {
+      if (taken.length >= countMax) break;
+      this.#move(view, taken);
+      this.#moveRequested(taken);
+    }
+    return sortByAge(taken, ({ view }) => view);
+  }
+
+  #move(view: TaskView, taken: PreloadedTask[]): void {
+    const spec = this.delete(view);
+    if (spec === undefined) return;
+    taken.push({ view, spec });
+    this.request(spec.value.keys ?? NONE);
+  }
+
+  /** The loop also visits the keys that the moved tasks request. */
+  #moveRequested(taken: PreloadedTask[]): void {
+    for (const key of this.#requestedKeys) {
+      const views = this.#byKey.get(key) ?? new Set();
+      for (const view of views instanceof Set ? views : [views]) this.#move(view, taken);
+      this.#requestedKeys.delete(key);
+    }
+  }
+}
+
+/** Sorts by submission time, and parses each id only once. */
+export function sortByAge<T>(items: readonly T[], viewOf: (item: T) => TaskView): readonly T[] {
+  const times = items.map((item) => taskIdTime(viewOf(item).taskId));
+  const order = items.map((_, at) => at).sort((a, b) => (times[a] as number) - (times[b] as number));
+  return order.map((at) => items[at] as T);
+}

@@ -1,0 +1,32 @@
+import { hasDeadline, type TaskSpec, toRequirements, type Work } from '@reeve/tasks';
+import type { StoredSpec } from '../backlog/pending-task.ts';
+
+const SHARED_MAX = 10_000;
+const ANY_COMMAND: Work = { kind: 'command', argv: [] };
+
+/** Reduces specs to what scheduling needs. Tasks that then have equal specs share one. */
+export class SpecTrimmer {
+  readonly #shared = new Map<string, object>();
+
+  trim({ value: spec, czxid }: StoredSpec): StoredSpec {
+    const { tags: _tags, trace: _trace, notify: _notify, schedule: _schedule, by: _by, ...kept } = spec;
+    const work = spec.work.kind === 'handler' ? { ...spec.work, payload: null } : ANY_COMMAND;
+    const { requirements, ...common } = this.#share({ requirements: toRequirements(spec), work, retry: spec.retry });
+    if (needsOwnSpec(spec)) return { value: { ...kept, ...common }, czxid, requirements };
+    return this.#share({ value: { ...kept, ...common, submittedAt: 0, position: 0 }, czxid: 0, requirements });
+  }
+
+  #share<T extends object>(value: T): T {
+    const key = JSON.stringify(value);
+    const known = this.#shared.get(key);
+    if (known !== undefined) return known as T;
+    if (this.#shared.size === SHARED_MAX) this.#shared.clear();
+    this.#shared.set(key, value);
+    return value;
+  }
+}
+
+/** Whether scheduling depends on when the task was submitted or committed. */
+function needsOwnSpec(spec: TaskSpec): boolean {
+  return spec.keys !== undefined || spec.unique !== undefined || hasDeadline(spec);
+}

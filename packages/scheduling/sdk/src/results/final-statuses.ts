@@ -8,6 +8,11 @@ import { SingleWatches } from './single-watches.ts';
 import { StatusFollower } from './status-follower.ts';
 import { WaitMonitor } from './wait-monitor.ts';
 
+/** Beyond this many tasks, one watch of all statuses is cheaper, provided that this client awaits a good part of them. */
+const FEW_WATCHES_MAX = 64;
+/** The limit once the statuses have turned out to belong mostly to other clients. */
+const WATCHES_MAX = 10_000;
+
 /** Waits for the final statuses of tasks. A wait fails if its task is deleted and not archived, or if it is deadlocked. */
 export class FinalStatuses {
   readonly #connection: ReconnectingClient;
@@ -15,11 +20,12 @@ export class FinalStatuses {
   readonly #watches: SingleWatches;
   readonly #follower: StatusFollower;
   readonly #monitor: WaitMonitor;
+  #watchesMax = FEW_WATCHES_MAX;
 
   constructor(connection: ReconnectingClient, layout: Layout, history?: HistoryClient) {
     this.#connection = connection;
     this.#watches = new SingleWatches(connection, layout, this.#waits);
-    this.#follower = new StatusFollower(connection, layout, this.#waits);
+    this.#follower = new StatusFollower({ connection, layout, waits: this.#waits, onWasteful: () => this.#watchSingly() });
     this.#monitor = new WaitMonitor({ connection, layout, history, waits: this.#waits });
   }
 
@@ -27,7 +33,19 @@ export class FinalStatuses {
   add(wait: Wait): void {
     this.#waits.add(wait);
     this.#monitor.start();
-    if (this.#follower.isFollowing || !this.#watches.tryWatch(wait.taskId)) this.#follower.follow(wait.taskId);
+    if (this.#watches.has(wait.taskId)) return;
+    if (this.#follower.awaited.size > 0 || this.#watches.size >= this.#watchesMax) this.#follower.follow(wait.taskId);
+    else this.#watches.add(wait.taskId);
+  }
+
+  #watchSingly(): void {
+    const { awaited } = this.#follower;
+    if (this.#watches.size + awaited.size > WATCHES_MAX) return;
+    this.#watchesMax = WATCHES_MAX;
+    for (const taskId of awaited) {
+      this.#follower.forget(taskId);
+      this.#watches.add(taskId);
+    }
   }
 
   remove(wait: Wait): void {

@@ -6,10 +6,7 @@ import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { PendingWaits } from './pending-waits.ts';
 
-/** Beyond this many tasks, one recursive watch of all statuses is cheaper. */
-const WATCHES_MAX = 8;
-
-/** Serves the waits for a few tasks with one watch each. A watch outlives a caller that gives up, and serves the next. */
+/** Serves waits with one watch per task. A watch outlives a caller that gives up, and serves the next. */
 export class SingleWatches {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
@@ -22,12 +19,17 @@ export class SingleWatches {
     this.#waits = waits;
   }
 
-  /** Returns false if the task has no watch and there is no room for another. */
-  tryWatch(taskId: TaskId): boolean {
-    if (this.#watched.has(taskId)) return true;
-    if (this.#watched.size >= WATCHES_MAX) return false;
+  get size(): number {
+    return this.#watched.size;
+  }
+
+  has(taskId: TaskId): boolean {
+    return this.#watched.has(taskId);
+  }
+
+  /** Watches a task that has no watch yet. */
+  add(taskId: TaskId): void {
     void this.#watch(taskId);
-    return true;
   }
 
   /** Never rejects. A failure is passed to the task's waits. */

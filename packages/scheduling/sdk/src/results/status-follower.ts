@@ -8,6 +8,18 @@ import type { PendingWaits } from './pending-waits.ts';
 
 /** The number of statuses per read. */
 const READ_BATCH = 1_000;
+/** A watch of one task is taken to cost as much as this many events. */
+const EVENTS_PER_WATCH = 8;
+/** Unwanted events that are always tolerated: a client's own tasks may finish before it waits for them. */
+const UNWANTED_EVENTS_MIN = 1_000;
+
+export interface StatusFollowerOptions {
+  readonly connection: ReconnectingClient;
+  readonly layout: Layout;
+  readonly waits: PendingWaits;
+  /** Called when the events of other tasks have cost more than a watch for each awaited task would. */
+  readonly onWasteful: () => void;
+}
 
 /**
  * Serves any number of waiters with one recursive watch, and reads the announced statuses in batches. It runs while
@@ -22,15 +34,19 @@ export class StatusFollower {
   readonly #unchecked = new Set<TaskId>();
   #wake: () => void = () => {};
   #isFollowing = false;
+  readonly #onWasteful: () => void;
+  /** The unwanted events that wanted ones have not made up for. */
+  #unwanted = 0;
 
-  constructor(connection: ReconnectingClient, layout: Layout, waits: PendingWaits) {
+  constructor({ connection, layout, waits, onWasteful }: StatusFollowerOptions) {
+    this.#onWasteful = onWasteful;
     this.#connection = connection;
     this.#layout = layout;
     this.#waits = waits;
   }
 
-  get isFollowing(): boolean {
-    return this.#isFollowing;
+  get awaited(): ReadonlySet<TaskId> {
+    return this.#awaited;
   }
 
   follow(taskId: TaskId): void {
@@ -103,10 +119,18 @@ export class StatusFollower {
   #onEvent(event: WatchedEvent): void {
     if (event.type !== 'created') return;
     const taskId = event.path.slice(event.path.lastIndexOf('/') + 1) as TaskId;
-    if (!this.#awaited.has(taskId)) return;
+    if (!this.#awaited.has(taskId)) return this.#countUnwanted();
+    this.#unwanted = Math.max(0, this.#unwanted - EVENTS_PER_WATCH);
     const status = event.content && decodeStatusEvent(event.content);
     if (status === undefined) this.#markUnchecked(taskId);
     else this.#waits.resolveAll(taskId, status);
+  }
+
+  #countUnwanted(): void {
+    this.#unwanted += 1;
+    if (this.#unwanted < UNWANTED_EVENTS_MIN + EVENTS_PER_WATCH * this.#awaited.size) return;
+    this.#unwanted = 0;
+    this.#onWasteful();
   }
 
   /** Removes the tasks before they are read, so that an event during the read queues them again. */

@@ -1,0 +1,19 @@
+import { expect, test } from '@jest/globals';
+import { eventually, fourLetterWord } from '@reeve/testkit';
+import { Stage } from './stage.ts';
+
+test('a client with many waits stops watching all statuses once most belong to other clients', async () => {
+  const stage = await Stage.open();
+  const reeve = await stage.reeve();
+  const submit = (length: number) => reeve.submitAll(Array.from({ length }, () => ({ handler: 'sync' })));
+  const countWatches = async () => Number(/zk_watch_count\s+(\d+)/.exec(await fourLetterWord(stage.port, 'mntr'))?.[1]);
+  const [own, others] = [await submit(70), await submit(1_200)];
+  const before = await countWatches();
+  const results = Promise.all(own.map((task) => task.result()));
+  await eventually(async () => (await countWatches()) === before + 65, { what: 'six waits share one watch' });
+  await stage.finish(others.map(({ taskId }) => taskId));
+  await eventually(async () => (await countWatches()) === before + 70, { what: 'each wait has its own watch' });
+  await stage.finish(own.map(({ taskId }) => taskId), { result: 'done' });
+  expect(await results).toEqual(own.map(() => 'done'));
+  expect(await countWatches()).toBe(before);
+});

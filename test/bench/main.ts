@@ -5,6 +5,8 @@ import { benchConsole } from './console.ts';
 import { benchCrash } from './crash.ts';
 import { drain } from './drain.ts';
 import { benchDurable } from './durable.ts';
+import { compareDurablePeers } from './durable-peers/compare.ts';
+import { benchGrowth, dimensionNames } from './growth/growth.ts';
 import { compareFailover } from './failover.ts';
 import { benchFairness } from './fairness.ts';
 import { Fleet, WORKER_KINDS } from './fleet.ts';
@@ -20,7 +22,9 @@ import { benchWaiting } from './waiting.ts';
 import { compareWorkloads } from './workloads/compare.ts';
 import { benchZooKeeperHeap } from './zookeeper-heap.ts';
 
-const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,zookeeper] [--reps 3] [--bullmq DIR|none] [--checkout DIR]
+const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,zookeeper] [--reps 3] [--bullmq DIR|none] [--backend redis|postgres] [--checkout DIR]
+npm run bench -- growth [--only workers,takeover] [--sizes 100,1000]
+npm run bench -- durable-peers [--reps 3] [--functions 3000] [--peers DIR]
 npm run bench -- failover [--rounds 9] [--engines reeve,zookeeper]
 npm run bench -- services [--reps 3] [--only locks,publish] [--sides reeve,curator] [--subscribers 1000] [--sessions 1000]
 npm run bench -- schedules [--idle 10000] [--due 100000]
@@ -42,6 +46,10 @@ Every write is synced to disk before it is acknowledged.
 
 Without a name, it runs everyday workloads on Reeve and on BullMQ in turn, and prints Markdown tables. --bullmq is where BullMQ is
 installed (default: tmp/bullmq). --checkout measures another built checkout of Reeve.
+
+growth measures how costs grow along one dimension at a time: ${dimensionNames.join(', ')}.
+
+durable-peers runs durable functions on Reeve, DBOS and Restate. --peers is where those are installed (default: tmp/peers).
 
 worker drains a queue with handlers in isolated processes, in a shared process, or in the application's own process.
 
@@ -87,6 +95,10 @@ const {
     reps: { type: 'string', default: '3' },
     slots: { type: 'string', default: String(availableParallelism()) },
     bullmq: { type: 'string' },
+    backend: { type: 'string', default: 'redis' },
+    peers: { type: 'string' },
+    functions: { type: 'string', default: '3000' },
+    sizes: { type: 'string' },
     checkout: { type: 'string' },
     worker: { type: 'string', default: 'processes' },
     only: { type: 'string' },
@@ -105,7 +117,9 @@ const {
 });
 
 if (options.help) say(USAGE);
-else if (what === 'workloads') await measureWorkloads();
+else if (what === 'workloads') await runWithCleanUp(() => compareWorkloads(options, say));
+else if (what === 'growth') await runWithCleanUp(() => benchGrowth(options, say));
+else if (what === 'durable-peers') await runWithCleanUp(() => compareDurablePeers(options, say));
 else if (what === 'worker') await measureWorker();
 else if (what === 'failover') {
   await compareFailover(
@@ -141,11 +155,11 @@ async function measureServices(): Promise<void> {
   await benchServices({ only, sides, ...sizes }, say);
 }
 
-async function measureWorkloads(): Promise<void> {
+async function runWithCleanUp(bench: () => Promise<void>): Promise<void> {
   // Exiting runs the handlers that kill the servers and delete their data.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
   try {
-    await compareWorkloads(options, say);
+    await bench();
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     process.stderr.write(`${error.message}\n`);

@@ -49,14 +49,12 @@ export class Measured {
 
   /** Seconds of CPU used so far, children included. */
   get cpuS(): number {
-    return familyOf(this.#child.pid ?? 0).reduce((sum, pid) => sum + cpuOf(pid), 0);
+    return readFamilyCpuS(this.#child.pid ?? 0);
   }
 
   /** Memory in MiB, including children. Shared pages count once. */
   get memoryMb(): number {
-    const parts = familyOf(this.#child.pid ?? 0).map(readMemory);
-    const own = parts.reduce((sum, part) => sum + part.ownMb, 0);
-    return own + Math.max(...parts.map((part) => part.sharedMb));
+    return readFamilyMiB(this.#child.pid ?? 0);
   }
 
   /** Peak memory in MiB, without children. */
@@ -87,6 +85,16 @@ export class Measured {
     this.#child.kill('SIGTERM');
     await once(this.#child, 'exit');
   }
+}
+
+export function readFamilyCpuS(root: number): number {
+  return familyOf(root).reduce((sum, pid) => sum + cpuOf(pid), 0);
+}
+
+export function readFamilyMiB(root: number): number {
+  const parts = familyOf(root).map(readMemory);
+  const own = parts.reduce((sum, part) => sum + part.ownMb, 0);
+  return own + Math.max(...parts.map((part) => part.sharedMb));
 }
 
 function familyOf(root: number): readonly number[] {

@@ -18,7 +18,11 @@ export function binaries(): string {
 
 /** Creates a temporary directory that the server can write to. */
 export function serverDirectory(): string {
-  const directory = temporaryDirectory();
+  return giveToServer(temporaryDirectory());
+}
+
+/** Lets the server write to a directory, and returns it. */
+export function giveToServer(directory: string): string {
   if (isRoot) execFileSync('chown', [SERVER_USER, directory]);
   return directory;
 }

@@ -2,11 +2,14 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { accepts, freePort } from '@reeve/testkit';
+import { servePostgres } from './postgres-server.ts';
 import type { ProcessGroup } from './process-group.ts';
 import { type BenchTask, PAYLOAD, type Producer, RETRY_BACKOFF_MS, type System, type WorkerOptions } from './system.ts';
 
 /** The versions behind the published figures. */
-export const BULLMQ_PACKAGES = 'bullmq@6.7.0 ioredis@6.0.0';
+export const BULLMQ_PACKAGES = 'bullmq@6.7.0 ioredis@6.0.0 pg@8.23.1';
+
+export type Backend = 'redis' | 'postgres';
 
 const QUEUE = 'bench';
 /** The default retention of a Reeve master. */
@@ -14,6 +17,8 @@ const FINISHED_TASKS_KEPT = 100_000;
 
 /** The part of BullMQ that the benchmark uses. BullMQ is an optional install, so its own types are not available. */
 interface BullMq {
+  readonly createPostgresBackend: unknown;
+  setDefaultBackendFactory(factory: unknown): void;
   readonly Queue: new (name: string, options: object) => Queue;
   readonly FlowProducer: new (options: object) => { add(flow: Flow): Promise<unknown>; close(): Promise<void> };
   readonly Worker: new (name: string, run: (job: Job) => Promise<unknown>, options: object) => Startable;
@@ -47,16 +52,19 @@ export function isBullMqInstalled(directory: string): boolean {
   return existsSync(join(directory, 'node_modules/bullmq'));
 }
 
-/** BullMQ on a Redis that syncs every write before it replies, as Reeve does. */
+/** BullMQ on a Redis or PostgreSQL that syncs every write before it replies, as Reeve does. */
 export class BullMqSystem implements System {
   readonly #directory: string;
+  readonly #backend: Backend;
 
   /** @param directory where BullMQ is installed */
-  constructor(directory: string) {
+  constructor(directory: string, backend: Backend) {
+    this.#backend = backend;
     this.#directory = directory;
   }
 
   async serve(group: ProcessGroup): Promise<string> {
+    if (this.#backend === 'postgres') return servePostgres(group);
     const port = await freePort();
     const durability = ['--dir', group.directory, '--appendonly', 'yes', '--appendfsync', 'always'];
     group.spawn('server', ['redis-server', '--port', String(port), '--bind', '127.0.0.1', ...durability]);
@@ -64,9 +72,9 @@ export class BullMqSystem implements System {
     return String(port);
   }
 
-  async connect(port: string): Promise<Producer> {
+  async connect(address: string): Promise<Producer> {
     const { Queue, FlowProducer } = this.#load();
-    const connection = toConnection(port);
+    const connection = this.#toConnection(address);
     const [queue, flows] = [new Queue(QUEUE, { connection }), new FlowProducer({ connection })];
     await queue.waitUntilReady();
     return {
@@ -84,7 +92,7 @@ export class BullMqSystem implements System {
     const run = async ({ name, data, attemptsMade }: Job) =>
       name === 'flaky' ? handlers.flaky(attemptsMade + 1) : handlers[name](data);
     const options = {
-      connection: toConnection(address),
+      connection: this.#toConnection(address),
       concurrency,
       removeOnComplete: { count: FINISHED_TASKS_KEPT },
     };
@@ -92,12 +100,15 @@ export class BullMqSystem implements System {
   }
 
   #load(): BullMq {
-    return createRequire(join(this.#directory, 'package.json'))('bullmq') as BullMq;
+    const bullmq = createRequire(join(this.#directory, 'package.json'))('bullmq') as BullMq;
+    if (this.#backend === 'postgres') bullmq.setDefaultBackendFactory(bullmq.createPostgresBackend);
+    return bullmq;
   }
-}
 
-function toConnection(port: string): object {
-  return { host: '127.0.0.1', port: Number(port) };
+  #toConnection(address: string): object {
+    if (this.#backend === 'postgres') return { connectionString: address, migrate: true };
+    return { host: '127.0.0.1', port: Number(address) };
+  }
 }
 
 function toFlow(children?: readonly Flow[]): Flow {

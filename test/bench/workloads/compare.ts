@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { CHECKOUT } from '../bundle.ts';
+import { invalidFlag, parseCount, parseList } from '../flags.ts';
 import { median } from '../median.ts';
 import { BULLMQ_PACKAGES, isBullMqInstalled } from './bullmq-system.ts';
 import type { Contender } from './contender.ts';
@@ -10,9 +11,8 @@ import { type Measurement, measure } from './rig.ts';
 import { formatCells, formatHeader, formatRow, formatValue } from './table.ts';
 import { WORKLOADS, type Workload } from './workloads.ts';
 
-const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const BULLMQ_DIRECTORY = 'tmp/bullmq';
-const INSTALL_ADVICE = `Install Redis, and run: npm install --prefix ${BULLMQ_DIRECTORY} ${BULLMQ_PACKAGES}`;
+const INSTALL_ADVICE = `Install Redis or PostgreSQL, and run: npm install --prefix ${BULLMQ_DIRECTORY} ${BULLMQ_PACKAGES}`;
 /** Other programs that use more cores than this distort a measurement. */
 const FOREIGN_CORES_MAX = 0.2;
 
@@ -28,6 +28,7 @@ export interface CompareFlags {
   readonly engines?: string | undefined;
   readonly reps: string;
   readonly bullmq?: string | undefined;
+  readonly backend: string;
   readonly checkout?: string | undefined;
 }
 
@@ -35,10 +36,9 @@ export interface CompareFlags {
 export async function compareWorkloads(flags: CompareFlags, say: (line: string) => void): Promise<void> {
   const names = parseList('--only', flags.only ?? Object.keys(WORKLOADS).join(), Object.keys(WORKLOADS));
   const engines = parseList('--engines', flags.engines ?? 'one', ENGINES);
-  const reps = Number(flags.reps);
-  if (!Number.isInteger(reps) || reps < 1) throw invalidFlag('--reps', flags.reps, 'Use a whole number, such as 3.');
+  const reps = parseCount('--reps', flags.reps);
   const checkout = findCheckout(flags.checkout);
-  const peer = findBullMq(flags.bullmq);
+  const peer = findBullMq(flags);
   const contenders = [...peer, ...engines.map((engine): Contender => ({ kind: 'reeve', checkout, engine }))];
   const toTitles = (one: Contender) => [toTitle(one), ...(one.kind === 'reeve' ? peer.map(() => 'Ratio') : [])];
   say(formatHeader(['Workload', ...contenders.flatMap(toTitles)]));
@@ -80,34 +80,25 @@ async function measureInTurn(
 }
 
 function toTitle(contender: Contender): string {
-  return contender.kind === 'bullmq' ? 'BullMQ' : TITLES[contender.engine];
-}
-
-function parseList<T extends string>(flag: string, text: string, known: readonly T[]): readonly T[] {
-  return [...new Set(text.split(',').map((name) => name.trim()))].map((name) => {
-    if (known.includes(name as T)) return name as T;
-    throw invalidFlag(flag, name, `Use one or more of: ${known.join()}`);
-  });
+  if (contender.kind === 'reeve') return TITLES[contender.engine];
+  return contender.backend === 'redis' ? 'BullMQ' : 'BullMQ on PostgreSQL';
 }
 
 function findCheckout(given: string | undefined): string {
-  const checkout = resolve(given ?? ROOT);
+  const checkout = resolve(given ?? CHECKOUT);
   if (existsSync(join(checkout, 'dist/index.js'))) return checkout;
   throw invalidFlag('--checkout', checkout, 'It has no dist/index.js. Run "npm run build" there.');
 }
 
 /** Returns BullMQ, or nothing if it is not installed or not wanted. */
-function findBullMq(given: string | undefined): readonly Contender[] {
+function findBullMq({ bullmq: given, backend }: CompareFlags): readonly Contender[] {
+  if (backend !== 'redis' && backend !== 'postgres') throw invalidFlag('--backend', backend, 'Use redis or postgres.');
   if (given === 'none') return [];
-  const directory = resolve(given ?? join(ROOT, BULLMQ_DIRECTORY));
-  if (isBullMqInstalled(directory)) return [{ kind: 'bullmq', directory }];
+  const directory = resolve(given ?? join(CHECKOUT, BULLMQ_DIRECTORY));
+  if (isBullMqInstalled(directory)) return [{ kind: 'bullmq', directory, backend }];
   if (given !== undefined) throw invalidFlag('--bullmq', given, `It has no node_modules/bullmq. ${INSTALL_ADVICE}`);
   report(`BullMQ is not installed, so the table has no ratios. ${INSTALL_ADVICE}`);
   return [];
-}
-
-function invalidFlag(flag: string, value: string, advice: string): RangeError {
-  return new RangeError(`Invalid ${flag} ${JSON.stringify(value.slice(0, 200))}. ${advice}`);
 }
 
 function report(line: string): void {

@@ -1,31 +1,34 @@
-import { type ChildProcess, fork, spawn } from 'node:child_process';
+import { type ChildProcess, fork, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuOf } from '../processes.ts';
+import { cpuOf, readFamilyCpuS, readFamilyMiB } from '../processes.ts';
 
 const DEADLINE_MS = 120_000;
 const POLL_MS = 2;
 
 export const ROLES = ['client', 'server', 'master', 'worker'] as const;
 
-/** `server` is the coordinators or Redis. */
+/** `server` is the coordinators, or a peer's database. */
 export type Role = (typeof ROLES)[number];
 
 /** The processes and the data directory of one measurement. */
 export class ProcessGroup {
   readonly directory = mkdtempSync(join(tmpdir(), 'reeve-bench-'));
   readonly #roles = new Map<ChildProcess, Role>();
+  readonly #killSignals = new Map<ChildProcess, SpawnOptions['killSignal']>();
   #failure: string | undefined;
 
   constructor() {
     process.once('exit', this.#destroy);
   }
 
-  spawn(role: Role, [program = '', ...args]: readonly string[]): void {
-    this.#add(role, spawn(program, args, { stdio: 'ignore' }));
+  spawn(role: Role, [program = '', ...args]: readonly string[], options: SpawnOptions = {}): ChildProcess {
+    const child = spawn(program, args, { stdio: 'ignore', ...options });
+    this.#killSignals.set(child, options.killSignal);
+    return this.#add(role, child);
   }
 
   /** Starts a Node.js script with an IPC channel. */
@@ -46,23 +49,21 @@ export class ProcessGroup {
   /** The CPU seconds that each role has used so far. The client is this process. */
   readCpuS(): Record<Role, number> {
     const cpuS = { client: cpuOf(process.pid), server: 0, master: 0, worker: 0 };
-    for (const [{ pid = 0 }, role] of this.#roles) cpuS[role] += cpuOf(pid);
+    for (const [{ pid = 0 }, role] of this.#roles) cpuS[role] += role === 'server' ? readFamilyCpuS(pid) : cpuOf(pid);
     return cpuS;
   }
 
   /** The resident memory of the servers and masters. */
   readServerMiB(): number {
-    let kib = 0;
-    for (const [{ pid }, role] of this.#roles) {
-      if (role !== 'worker') kib += Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-    }
-    return kib / 1024;
+    let mib = 0;
+    for (const [{ pid = 0 }, role] of this.#roles) if (role !== 'worker') mib += readFamilyMiB(pid);
+    return mib;
   }
 
   /** Kills the processes with these roles. */
   async kill(roles: readonly Role[]): Promise<void> {
     for (const [child, role] of this.#roles) {
-      if (roles.includes(role) && child.kill('SIGKILL')) await once(child, 'exit');
+      if (roles.includes(role) && this.#kill(child)) await once(child, 'exit');
     }
   }
 
@@ -71,6 +72,10 @@ export class ProcessGroup {
     await this.kill(ROLES);
     process.off('exit', this.#destroy);
     this.#destroy();
+  }
+
+  #kill(child: ChildProcess): boolean {
+    return child.kill(this.#killSignals.get(child) ?? 'SIGKILL');
   }
 
   #add(role: Role, child: ChildProcess): ChildProcess {
@@ -86,7 +91,7 @@ export class ProcessGroup {
   }
 
   readonly #destroy = (): void => {
-    for (const child of this.#roles.keys()) child.kill('SIGKILL');
+    for (const child of this.#roles.keys()) this.#kill(child);
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 });
   };
 }

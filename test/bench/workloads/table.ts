@@ -37,9 +37,9 @@ export function formatValue(value: number, unit: Unit): string {
 }
 
 /** The median of the paired ratios, and their range. Above 1 favours Reeve; a loss is bold. */
-function formatRatio(reeve: readonly number[], bullmq: readonly number[], unit: Unit): string {
+export function formatRatio(reeve: readonly number[], peer: readonly number[], unit: Unit): string {
   const ratios = reeve.map((own, rep) => {
-    const other = bullmq[rep] ?? Number.NaN;
+    const other = peer[rep] ?? Number.NaN;
     return unit === '/s' ? own / other : other / own;
   });
   const ratio = median(ratios).toFixed(2);

@@ -36,6 +36,7 @@ export function WorkerPage({ workerId }: { readonly workerId: string }) {
 function WorkerStatus({ worker }: { readonly worker: WorkerSummary | undefined }) {
   if (worker === undefined) return <StatusBadge is="cancelled" word="Not connected" />;
   if (worker.record === undefined) return <StatusBadge is="warning" word="Unreadable registration" />;
+  if (worker.record.isDisconnected) return <StatusBadge is="lost" word="Disconnected" />;
   if (worker.record.phase === 'accepting') return <StatusBadge is="succeeded" word="Accepting tasks" />;
   return <StatusBadge is="paused" word={worker.drain ? 'Draining' : 'Shutting down'} />;
 }

@@ -113,6 +113,13 @@ export class Client implements Coordination {
     return this.#request({ op: 'setData', body, path, finish: pickStat }, options);
   }
 
+  async setWill(path: string, data: Uint8Array, options: RequestOptions = {}): Promise<void> {
+    const fault = validateArguments(path, data);
+    if (fault !== undefined) return rejectInvalid('exists', path, fault);
+    const body = { path: this.#chroot.toServer(path), watch: false, content: false, will: data };
+    await this.#request({ op: 'exists', body, path, finish: pickStat, undefinedAt: 'no_node' }, options);
+  }
+
   getChildren(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
     return this.#read({ op: 'getChildren', path, finish: pickChildren }, options);
   }

@@ -125,6 +125,11 @@ export interface Coordination {
   exists(path: string, options?: WatchOptions): Promise<Stat | undefined>;
   getData(path: string, options?: WatchOptions): Promise<Znode>;
   setData(path: string, data: Uint8Array | null, options?: VersionOptions): Promise<Stat>;
+  /**
+   * Has the server write `data`, of less than 64 KiB, to the znode if the current connection breaks. A connection has one
+   * will; set it again after a reconnect. It is only a hint: a server that fails or is Apache ZooKeeper writes nothing.
+   */
+  setWill?(path: string, data: Uint8Array, options?: RequestOptions): Promise<void>;
   getChildren(path: string, options?: WatchOptions): Promise<readonly string[]>;
   getAcl(path: string, options?: RequestOptions): Promise<{ readonly acl: readonly Acl[]; readonly stat: Stat }>;
   setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat>;

@@ -1,6 +1,6 @@
 import { unreachable } from '@reeve/base';
 import type { Tree } from '@reeve/tree';
-import { type Codec, connectRequest, NO_SESSION, Reader, type RequestOf, WireError } from '@reeve/wire';
+import { type Codec, connectRequest, NO_SESSION, ops, Reader, type RequestOf, WireError, Writer } from '@reeve/wire';
 import type { Authenticator } from './authenticator.ts';
 import type { ClientService } from './client-service.ts';
 import type { Connection, Question } from './connection.ts';
@@ -47,6 +47,19 @@ export class ClientFrames {
     else if (connection.phase === 'greeting') this.#handshake(connection, event);
     else if (connection.phase === 'proving') this.#unauthenticated(connection, event);
     if (connection.waiting.length > 0 && event.bytes !== this.#counted) this.#count(event.bytes);
+  }
+
+  /** Submits the will of a broken connection as its last request, so that the usual checks and the order of writes apply. */
+  executeWill(connection: Connection): void {
+    if (connection.will === undefined || connection.phase !== 'open') return;
+    const request = { ...connection.will, version: -1 };
+    const writer = new Writer();
+    writer.int(0);
+    writer.int(ops.setData.code);
+    ops.setData.request.encode(writer, request);
+    const bytes = writer.take();
+    const decoded = ops.setData.request.decode(this.#reader.reset(bytes, REQUEST_HEAD_BYTES, bytes.length));
+    this.service?.write(connection, { xid: 0, op: 'setData', request: decoded }, { bytes, start: 0, end: bytes.length });
   }
 
   #count(bytes: Buffer): void {
@@ -116,6 +129,8 @@ export class ClientFrames {
     { frame, route }: { readonly frame: FrameEvent; readonly route: Operation['route'] },
   ): void {
     const { xid, op, request } = asked;
+    if (op === 'exists' && !acceptWill(connection, request as RequestOf<'exists'>))
+      return this.#parts.order.serve(connection, { kind: 'refusal', xid, error: 'bad_arguments', next: 'stay' });
     switch (route.by) {
       case 'read':
       case 'watch':
@@ -146,6 +161,18 @@ export class ClientFrames {
 
 /** The request header: xid and opcode. */
 const REQUEST_HEAD_BYTES = 8;
+
+/** The maximum size of a will with its path. Every connection may hold one. */
+const WILL_BYTES_MAX = 64 * 1024;
+
+/** Stores the request's will, if it has one. Returns false if it is too large. */
+function acceptWill(connection: Connection, { path, will }: RequestOf<'exists'>): boolean {
+  if (will === undefined || will === null) return true;
+  if (path.length + will.length > WILL_BYTES_MAX) return false;
+  // Copied, because a slice would retain the whole buffer that it arrived in.
+  connection.will = { path, data: Buffer.from(will) };
+  return true;
+}
 
 function tryDecode<T>(codec: Codec<T>, reader: Reader): T | undefined {
   try {

@@ -86,6 +86,8 @@ export class Connection {
   client: 'current' | 'before 3.4' = 'current';
   /** Whether watch events carry the znode's content, an extension that Reeve's client requests. */
   events: 'bare' | 'with_content' = 'bare';
+  /** The write to make if the connection breaks, like a will message in MQTT. */
+  will: { readonly path: string; readonly data: Buffer } | undefined = undefined;
   /** The SASL exchange, once started. */
   sasl: SaslExchange | undefined = undefined;
   /**

@@ -290,7 +290,9 @@ export class Replica {
 
   #closed(id: ConnectionId): void {
     const connection = this.#connections.get(id);
-    if (connection !== undefined) this.#connections.forget(connection);
+    if (connection === undefined) return;
+    this.#frames.executeWill(connection);
+    this.#connections.forget(connection);
   }
 
   #resumed(id: ConnectionId): void {

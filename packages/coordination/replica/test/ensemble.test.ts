@@ -178,3 +178,41 @@ describe('three-member ensemble', () => {
     expect(ensemble.ask(reader, 'create', persistent('/b'))).toMatchObject([{ error: 'not_read_only' }]);
   });
 });
+
+describe.each(['leader', 'follower'] as const)('a will at a %s', (mode) => {
+  function prepare({ will = Buffer.from('gone'), acl = OPEN_ACL } = {}) {
+    const ensemble = new TestEnsemble(3);
+    const [follower, other] = ensemble.followers as [TestMember, TestMember];
+    const home = mode === 'leader' ? ensemble.leader : follower;
+    const client = ensemble.connect(home);
+    ensemble.ask(client, 'create', { ...ephemeral('/e'), acl });
+    const answers = ensemble.ask(client, 'exists', { path: '/e', watch: false, content: false, will });
+    const breakAndRead = () => {
+      home.replica.step({ kind: 'closed', connection: client.connection }, ensemble.now);
+      ensemble.rest();
+      return ensemble.ask(ensemble.connect(other), 'getData', { path: '/e', watch: false }).at(-1);
+    };
+    return { ensemble, client, other, answers, breakAndRead };
+  }
+  const unchanged = { body: { stat: { version: 0 } } };
+
+  test('is written when the connection breaks, and the session stays', () => {
+    expect(prepare().breakAndRead()).toMatchObject({ body: { data: Buffer.from('gone') } });
+  });
+
+  test('is dropped once the session has moved', () => {
+    const { ensemble, client, other, breakAndRead } = prepare();
+    ensemble.connect(other, { session: client.session, password: client.password });
+    expect(breakAndRead()).toMatchObject(unchanged);
+  });
+
+  test('needs the permission to write', () => {
+    expect(prepare({ acl: OPEN_ACL.map((entry) => ({ ...entry, perms: 1 })) }).breakAndRead()).toMatchObject(unchanged);
+  });
+
+  test('is refused if it is too large', () => {
+    const { answers, breakAndRead } = prepare({ will: Buffer.alloc(64 * 1024) });
+    expect(answers).toMatchObject([{ error: 'bad_arguments' }]);
+    expect(breakAndRead()).toMatchObject(unchanged);
+  });
+});

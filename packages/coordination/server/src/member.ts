@@ -82,6 +82,7 @@ export class Member implements LogListener, ConnectionHost {
   /** Set when required state could not be persisted. No further outbox is performed. */
   #persistFailed = false;
   #turnDue = false;
+  #isStopping = false;
   /** The times of the first and the latest step of this turn, in milliseconds since the epoch. */
   #turnBegunMs = 0;
   #stepMs = 0;
@@ -189,7 +190,8 @@ export class Member implements LogListener, ConnectionHost {
     this.totals.connectionsDropped += 1;
     this.#connections.delete(connection.id);
     this.#deferred.delete(connection.id);
-    if (connection.isOpen) this.#step({ kind: 'closed', connection: connection.id });
+    // A member that is stopping cannot write the connection's will.
+    if (connection.isOpen && !this.#isStopping) this.#step({ kind: 'closed', connection: connection.id });
   }
 
   persisted(zxid: number): void {
@@ -234,6 +236,7 @@ export class Member implements LogListener, ConnectionHost {
 
   /** Completes pending requests, closes all connections, and takes a snapshot. The listeners must already be closed. */
   async stop(): Promise<void> {
+    this.#isStopping = true;
     const storage = this.#storage;
     // Leaving the ensemble unsettles the replica, but does not change its tree.
     const isSettled = this.#replica.isSettled && !this.#persistFailed;

@@ -20,8 +20,11 @@ export const createRequest = record({ path: ustring, data, acl: aclList, flags: 
 export const createTtlRequest = record({ path: ustring, data, acl: aclList, flags: int, ttl: long });
 /** delete, check. Version -1 matches any version. */
 export const pathAndVersion = record({ path: ustring, version: int });
-/** exists: like getData, plus `content` as in addWatch. */
-export const existsRequest = withLast(record({ path: recurring, watch: bool }), 'content', bool);
+/**
+ * exists: like getData, plus two Reeve extensions that ZooKeeper ignores. `content` is as in addWatch. `will`, which
+ * requires `content`, is data for the server to write to the znode if the connection closes while its session is open.
+ */
+export const existsRequest = withLast(withLast(record({ path: recurring, watch: bool }), 'content', bool), 'will', buffer);
 /** getData, getChildren, getChildren2. `watch` sets a one-shot watch. */
 export const pathAndWatch = record({ path: recurring, watch: bool });
 /** getACL, sync, deleteContainer, getAllChildrenNumber. */

@@ -2,7 +2,8 @@ import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 import { CodedError } from '@reeve/base';
 import { connect } from '@reeve/client';
 import { WorkerStore } from '@reeve/task-store';
-import { atTestEnd, type Engine, startReeveCoordinator } from '@reeve/testkit';
+import { decodeWorker } from '@reeve/tasks';
+import { atTestEnd, type Engine, eventually, startFaultProxy, startReeveCoordinator } from '@reeve/testkit';
 import { runInProcess } from '../src/in-process/run-in-process.ts';
 
 class InjectedError extends CodedError<{ readonly code: string }> {}
@@ -48,4 +49,23 @@ test('a starting worker gives up when it is not authorized to register', async (
   loseReply('register', 'no_auth');
   await expect(start('/refused')).rejects.toBeInstanceOf(Error);
   expect(WorkerStore.prototype.register).toHaveBeenCalledTimes(1);
+});
+
+test('a worker accepts no tasks while its connection is broken, each time', async () => {
+  const proxy = await startFaultProxy(coordinator.port);
+  const setWill = jest.spyOn(WorkerStore.prototype, 'setWill');
+  const worker = await runInProcess({ connect: proxy.address, root: '/will', handlers: { noop() {} }, signals: [] });
+  const client = await connect({ servers: coordinator.address });
+  atTestEnd(() => client.close());
+  const path = `/will/workers/${worker.workerId}`;
+  const reaches = (phase: string) =>
+    eventually(async () => decodeWorker((await client.getData(path)).data).phase === phase, { what: phase });
+  for (let round = 0; round < 2; round += 1) {
+    await setWill.mock.results.at(-1)?.value;
+    await proxy.refuse();
+    await reaches('draining');
+    await proxy.accept();
+    await reaches('accepting');
+  }
+  await worker.stop();
 });

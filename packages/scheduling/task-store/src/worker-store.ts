@@ -88,6 +88,9 @@ interface ReadBatchOptions extends RequestOptions {
 /** `taken`: the worker no longer owned the assignment, and nothing was written (invariant I4). */
 export type CompletionResult = 'written' | 'taken';
 
+/** A larger will omits its handlers, to stay within the coordinator's limit. */
+const WILL_BYTES_MAX = 60_000;
+
 /** One worker's reads and writes. A workerId belongs to one session; a new session takes a new id. */
 export class WorkerStore {
   readonly #client: Coordination;
@@ -162,6 +165,22 @@ export class WorkerStore {
       if (this.#lastUpdate === update) this.#lastUpdate = undefined;
       throw error;
     }
+  }
+
+  /**
+   * Has the coordinator mark the worker as draining if its connection breaks, as it does when the process dies. The worker
+   * then gets no new tasks, and keeps its assignments until its session expires.
+   */
+  async setWill(record: WorkerRecord): Promise<void> {
+    const will: WorkerRecord = record.phase === 'draining' ? record : { ...record, phase: 'draining', isDisconnected: true };
+    const whole = encodeWorker(will);
+    const data = whole.length <= WILL_BYTES_MAX ? whole : encodeWorker({ ...will, handlers: [] });
+    if (data.length <= WILL_BYTES_MAX) await this.#client.setWill?.(this.#layout.worker(this.workerId), data);
+  }
+
+  /** Makes the next `update` write, because the will may have replaced the record. */
+  forgetLastUpdate(): void {
+    this.#lastUpdate = undefined;
   }
 
   /** Lists the ids of this worker's single assignments. */

@@ -76,7 +76,7 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
     { head: 'UP', text: ({ record }) => (record === undefined ? '?' : ago(record.startedAt, now)), align: 'right' },
     {
       head: 'PHASE',
-      text: ({ record }) => record?.phase ?? '?',
+      text: ({ record }) => (record?.isDisconnected ? 'disconnected' : (record?.phase ?? '?')),
       paint: ({ record }) => (record?.phase === 'accepting' ? colors.green : colors.yellow),
     },
     { head: 'QUEUES', text: ({ record }) => record?.queues.join(', ') ?? '?' },

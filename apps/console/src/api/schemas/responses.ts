@@ -305,6 +305,7 @@ const worker = z
         queues: z.array(z.string()),
         handlers: z.array(z.string()),
         phase: z.enum(['accepting', 'draining']),
+        isDisconnected: z.literal(true).optional(),
         resources: z.record(z.string(), z.number()).optional().describe('Counted resources that its tasks share.'),
         labels,
       })

@@ -190,7 +190,7 @@ export class WorkerSession {
     await (remote === undefined ? this.#register() : store.update(this.#record()));
     const ownMs = monotonicClock.now();
     this.#lagMs = Math.ceil(ownMs - sentMs);
-    const theirMs = await store.announcedAt();
+    const [theirMs] = await Promise.all([store.announcedAt(), this.#setWill(this.#record())]);
     if (theirMs !== undefined) this.#clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
     // A session that is lost during `begin` reports that by this rejection only, not by `onLost`.
     if (this.#phase !== 'accepting')
@@ -371,15 +371,21 @@ export class WorkerSession {
     if (this.#isRegistered && this.#isRegistrationStale) this.#publish();
   }
 
-  /** Updates the worker's record. A failed update is repeated after the next reconnect. */
+  /** Updates the worker's record. A failed update is repeated at the next tick or reconnect. */
   #publish(): void {
     const { store, logger } = this.#options;
     this.#isRegistrationStale = false;
-    store.update(this.#record()).catch((error: unknown) => {
+    const record = this.#record();
+    Promise.all([store.update(record), this.#setWill(record)]).catch((error: unknown) => {
       this.#isRegistrationStale = true;
       const facts = { workerId: this.workerId, code: codeOf(error), reason: messageOf(error) };
       logger.warn({ event: 'registration_outdated', ...facts }, "cannot update the worker's registration; retrying");
     });
+  }
+
+  /** HTTP workers share the console's connection. */
+  async #setWill(record: WorkerRecord): Promise<void> {
+    if (this.#options.remote === undefined) await this.#options.store.setWill(record);
   }
 
   #onAssigned(task: AssignedTask): void {
@@ -562,6 +568,7 @@ export class WorkerSession {
     if (nowMs >= this.#lease.stopMs) return this.#lose('the coordinator did not respond in time');
     pool.renewLease(this.#lease.endMs);
     this.#handBack(pool.takeWaiting(performance.now() - HAND_BACK_MS));
+    if (client.state === 'connected') this.#publishIfStale();
     this.#tickAt(this.#assignments.size === 0 ? 'idle' : 'busy');
   }
 
@@ -584,6 +591,8 @@ export class WorkerSession {
       'reconnected to the coordinator',
     );
     this.#writer.wake();
+    this.#options.store.forgetLastUpdate();
+    this.#isRegistrationStale ||= this.#options.remote === undefined;
     this.#publishIfStale();
     void this.#watcher.reconcile(() => this.#assignments.values());
   }

@@ -7,6 +7,7 @@ export function selectHosts(workers: readonly WorkerRecord[], spec: TaskSpec): B
   const eligible = workers.filter((record) => offers(record, requirements));
   const listHosts = (records: readonly WorkerRecord[]) =>
     new Set(records.map((record) => readLabel(record, HOST_LABEL) ?? record.host).toSorted());
-  const hosts = listHosts(eligible.filter(({ phase }) => phase === 'accepting'));
+  // A host must not miss a broadcast because its worker is reconnecting.
+  const hosts = listHosts(eligible.filter(({ phase, isDisconnected }) => phase === 'accepting' || isDisconnected));
   return { hosts: [...hosts], skipped: [...listHosts(eligible)].filter((host) => !hosts.has(host)) };
 }

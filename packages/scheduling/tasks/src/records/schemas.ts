@@ -243,6 +243,7 @@ const worker = z.object({
   memoryMb: count.exactOptional(),
   resources: resources.exactOptional(),
   hasBlockedHolder: z.literal(true).exactOptional(),
+  isDisconnected: z.literal(true).exactOptional(),
   devices: z.record(z.string(), z.array(z.string())).exactOptional(),
   fleet: z.string(),
   startedAt: z.number(),

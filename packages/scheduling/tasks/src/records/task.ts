@@ -350,6 +350,8 @@ export interface WorkerRecord {
   readonly runs: readonly ('handlers' | 'commands')[];
   /** `draining`: it finishes its tasks and takes no new ones. */
   readonly phase: 'accepting' | 'draining';
+  /** Set if it is `draining` only because its connection has broken. */
+  readonly isDisconnected?: true;
   readonly labels: Readonly<Record<string, string>>;
   /** The memory available to each task in MiB, if known. */
   readonly memoryMb?: number;

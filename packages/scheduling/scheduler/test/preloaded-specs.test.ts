@@ -90,7 +90,7 @@ describe('a primary with preloaded specs', () => {
       tree.retry(idOf(n), 'gone', { attempts: 1, workersLost: 0, notBefore: 1_000, keeps: [key] });
     }
     failOver(tree);
-    tree.state.limitKeys(new Map([['db', { limit: 1, exceptions: new Map() }]]));
+    tree.state.limitKeys(new Map([['db', { atOnce: 1 }]]));
     tree.submit(idOf(2), { keys: ['db:a'] });
     tree.submit(idOf(3), { keys: ['db:b'] });
     expect(tree.plan(10)).toEqual({ w: [idOf(3)] });

@@ -1,8 +1,11 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { AccessRules } from '@reeve/access';
 import { type MasterOptions, runMaster } from '@reeve/master';
-import { JournalStore, recordWorkerStop, TaskChangesStore, UniqueStore } from '@reeve/task-store';
+import { JournalStore, PrimaryStore, recordWorkerStop, TaskChangesStore, UniqueStore } from '@reeve/task-store';
 import { SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, freePort, startFaultProxy } from '@reeve/testkit';
+import { MasterSession } from '../src/election/master-session.ts';
+import { completeOptions } from '../src/master-options.ts';
 import { newId, RestartableCoordinator, record, Stage } from './stage.ts';
 
 const coordinator = new RestartableCoordinator();
@@ -43,6 +46,29 @@ describe('primary', () => {
     await eventually(async () => second.report().preloaded === 1, { what: 'the standby has read the task' });
     await first.stop();
     await (await fleet.worker('w')).has(taskId);
+  });
+
+  test('starts no term if it is stopped while it takes over', async () => {
+    const { client, layout } = await stage();
+    const session = new MasterSession({
+      client,
+      access: new AccessRules(),
+      settings: completeOptions({ connect: coordinator.address, root: layout.root }),
+      onRole: () => {},
+      namespace: 'default',
+      equals: () => 'spread',
+      runExclusive: (work) => work(),
+    });
+    const { takeOver } = PrimaryStore;
+    const spy = jest.spyOn(PrimaryStore, 'takeOver').mockImplementation(async (...args) => {
+      await session.stop();
+      return takeOver(...args);
+    });
+    await session.start();
+    expect(spy).toHaveBeenCalled();
+    spy.mockRestore();
+    expect(session.report().term).toBeUndefined();
+    await session.leave();
   });
 
   test('embeds the spec in the assignment', async () => {

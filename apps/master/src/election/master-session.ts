@@ -291,6 +291,7 @@ export class MasterSession {
   }
 
   #retryLater(): void {
+    if (this.#isStopped) return;
     this.#failures += 1;
     clearTimeout(this.#retry);
     const waitMs = backoffMs(retryBackoff, Math.max(this.#failures, this.#health.failures), this.#settings.random);
@@ -334,7 +335,7 @@ export class MasterSession {
     const restore = await RestoreGuard.open({ ...parts, cluster: this.#cluster, logger, onCount: this.#onCount });
     const retention = await this.#chooseRetention();
     // If the connection was lost meanwhile, the next reconciliation starts the term.
-    if (!this.#watcher.isSynced || this.#election?.candidate?.path !== candidatePath) return;
+    if (this.#isStopped || !this.#watcher.isSynced || this.#election?.candidate?.path !== candidatePath) return;
     this.#clock = clock;
     // Restart their age, because the coordinator that created them may have had a different clock.
     for (const batch of batches) this.#cluster.give({ ...batch, since: clock.now() });

@@ -21,7 +21,11 @@ async function timeFlow(steps: number): Promise<number> {
 
 async function measureRate(length: number): Promise<number> {
   const startedMs = performance.now();
-  await eachLimited(Array.from({ length }, () => STEPS), IN_FLIGHT, async (steps) => void (await timeFlow(steps)));
+  await eachLimited(
+    Array.from({ length }, () => STEPS),
+    IN_FLIGHT,
+    async (steps) => void (await timeFlow(steps)),
+  );
   return (length / (performance.now() - startedMs)) * 1_000;
 }
 

@@ -10,7 +10,11 @@ import { SYSTEMS, type SystemName } from './systems.ts';
 
 const PEERS_DIRECTORY = 'tmp/peers';
 const DEADLINE_MS = 600_000;
-const ROWS = [['functions', '/s'], ['steps', '/s'], ['latency', 'ms']] as const;
+const ROWS = [
+  ['functions', '/s'],
+  ['steps', '/s'],
+  ['latency', 'ms'],
+] as const;
 
 export type DurableFigures = Readonly<Record<(typeof ROWS)[number][0], number>>;
 
@@ -31,10 +35,12 @@ export async function compareDurablePeers(flags: PeerFlags, say: (line: string) 
   const [reps, functions] = [parseCount('--reps', flags.reps), parseCount('--functions', flags.functions)];
   const directory = resolve(flags.peers ?? join(CHECKOUT, PEERS_DIRECTORY));
   const peers = (['dbos', 'restate'] as const).filter((name) => checkInstalled(name, directory));
-  if (flags.peers !== undefined && peers.length === 0) throw invalidFlag('--peers', flags.peers, 'Install a peer there.');
+  if (flags.peers !== undefined && peers.length === 0)
+    throw invalidFlag('--peers', flags.peers, 'Install a peer there.');
   const results: Record<SystemName, DurableFigures[]> = { reeve: [], dbos: [], restate: [] };
   for (let rep = 0; rep < reps; rep += 1) {
-    for (const system of ['reeve', ...peers] as const) results[system].push(await measure({ system, directory, functions }));
+    for (const system of ['reeve', ...peers] as const)
+      results[system].push(await measure({ system, directory, functions }));
   }
   say(formatHeader(['Workload', SYSTEMS.reeve.title, ...peers.flatMap((name) => [SYSTEMS[name].title, 'Ratio'])]));
   for (const [row, unit] of ROWS) {

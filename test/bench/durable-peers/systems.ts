@@ -76,8 +76,16 @@ async function startReeve(group: ProcessGroup): Promise<Flow> {
 async function startDbos(group: ProcessGroup, directory: string): Promise<Flow> {
   const systemDatabaseUrl = await servePostgres(group);
   const { DBOS } = load<{ DBOS: Dbos }>(directory, '@dbos-inc/dbos-sdk');
-  const flow = DBOS.registerWorkflow((steps) => runSteps(steps, (name, run) => DBOS.runStep(run, { name })), { name: 'flow' });
-  DBOS.setConfig({ name: 'bench', systemDatabaseUrl, systemDatabasePoolSize: 20, runAdminServer: false, logLevel: 'error' });
+  const flow = DBOS.registerWorkflow((steps) => runSteps(steps, (name, run) => DBOS.runStep(run, { name })), {
+    name: 'flow',
+  });
+  DBOS.setConfig({
+    name: 'bench',
+    systemDatabaseUrl,
+    systemDatabasePoolSize: 20,
+    runAdminServer: false,
+    logLevel: 'error',
+  });
   await DBOS.launch();
   return flow;
 }
@@ -99,9 +107,17 @@ async function startRestate(group: ProcessGroup, directory: string): Promise<Flo
   const restate = load<Restate>(directory, '@restatedev/restate-sdk');
   const flow = (context: { run: Step }, steps: number) => runSteps(steps, (name, run) => context.run(name, run));
   const service = restate.service({ name: 'bench', handlers: { flow } });
-  await once(createServer(restate.createEndpointHandler({ services: [service] })).listen(endpoint, '127.0.0.1'), 'listening');
+  await once(
+    createServer(restate.createEndpointHandler({ services: [service] })).listen(endpoint, '127.0.0.1'),
+    'listening',
+  );
   const body = JSON.stringify({ uri: `http://127.0.0.1:${endpoint}` });
-  const register = () => fetch(`http://127.0.0.1:${admin}/deployments`, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+  const register = () =>
+    fetch(`http://127.0.0.1:${admin}/deployments`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body,
+    });
   await group.until('Restate', async () => (await register().catch(() => undefined))?.ok === true);
   const { connect } = load<RestateClients>(directory, '@restatedev/restate-sdk-clients');
   const client = connect({ url: `http://127.0.0.1:${ingress}` }).serviceClient(service);

@@ -76,7 +76,13 @@ export class Cluster {
   }
 
   async startCoordinator(): Promise<void> {
-    this.coordinator = await this.#serve(['coordinator', '--data-dir', this.#group.directory, '--port', `${this.#port}`]);
+    this.coordinator = await this.#serve([
+      'coordinator',
+      '--data-dir',
+      this.#group.directory,
+      '--port',
+      `${this.#port}`,
+    ]);
   }
 
   startMaster(args: readonly string[] = []): Promise<Server> {
@@ -153,7 +159,9 @@ export class Cluster {
   }
 
   readDiskMiB(): number {
-    return this.listFiles().reduce((sum, path) => sum + (statSync(path, { throwIfNoEntry: false })?.size ?? 0), 0) / 2 ** 20;
+    return (
+      this.listFiles().reduce((sum, path) => sum + (statSync(path, { throwIfNoEntry: false })?.size ?? 0), 0) / 2 ** 20
+    );
   }
 
   async stop(): Promise<void> {

@@ -39,7 +39,10 @@ async function measure(dimension: Dimension, size: number): Promise<Figures> {
     throw new RangeError(`Timed out after ${DEADLINE_MS} ms with ${size} ${dimension.counts}`);
   });
   try {
-    return await Promise.race([cluster.start(dimension.masterArgs).then(() => dimension.measure(cluster, size)), deadline]);
+    return await Promise.race([
+      cluster.start(dimension.masterArgs).then(() => dimension.measure(cluster, size)),
+      deadline,
+    ]);
   } finally {
     await cluster.stop();
   }

@@ -10,7 +10,8 @@ export const LOADED: Readonly<Record<string, Dimension>> = {
     counts: 'durable tasks that sleep until the same time',
     async measure(cluster, size) {
       const host = await cluster.startWorkers({ concurrency: 200 });
-      const submit = (count: number, payload: number) => cluster.reeve.submitAll(range(count).map(() => ({ handler: 'alarm', payload })));
+      const submit = (count: number, payload: number) =>
+        cluster.reeve.submitAll(range(count).map(() => ({ handler: 'alarm', payload })));
       const calibrate = async () => Promise.all((await submit(300, Date.now())).map((task) => task.result()));
       await calibrate();
       // The time for putting the tasks to sleep follows the machine's speed.
@@ -48,7 +49,11 @@ export const LOADED: Readonly<Record<string, Dimension>> = {
       const host = await cluster.startWorkers({ concurrency: 100 });
       await cluster.run({ handler: 'parent', payload: 1_000 });
       const used = await cluster.measureCpuMs(() => cluster.run({ handler: 'parent', payload: size }), host);
-      return { 'ms/child': used.total / size, 'worker ms/child': used.other / size, 'worker peak MiB': readPeakMiB(host) };
+      return {
+        'ms/child': used.total / size,
+        'worker ms/child': used.other / size,
+        'worker peak MiB': readPeakMiB(host),
+      };
     },
   },
   producers: {

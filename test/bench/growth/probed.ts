@@ -9,7 +9,8 @@ async function probe(cluster: Cluster): Promise<Figures> {
   const run = async (count: number) => {
     tookMs.length = 0;
     const endMs = performance.now() + 50 * count;
-    while (tookMs.length < count && performance.now() < endMs) tookMs.push(await timeMs(() => cluster.run({ handler: 'noop' })));
+    while (tookMs.length < count && performance.now() < endMs)
+      tookMs.push(await timeMs(() => cluster.run({ handler: 'noop' })));
   };
   await cluster.settle();
   await run(150);
@@ -86,7 +87,8 @@ export const PROBED: Readonly<Record<string, Dimension>> = {
     counts: 'empty queues with a concurrency limit',
     async measure(cluster, size) {
       await cluster.startWorkers();
-      for (const some of chunk(range(size), 100)) await cluster.cli('config', 'set', ...some.map((n) => `queues/q${n}/limit=5`));
+      for (const some of chunk(range(size), 100))
+        await cluster.cli('config', 'set', ...some.map((n) => `queues/q${n}/limit=5`));
       return probe(cluster);
     },
   },
@@ -158,7 +160,9 @@ export const PROBED: Readonly<Record<string, Dimension>> = {
     counts: 'idle schedules',
     async measure(cluster, size) {
       await cluster.startWorkers();
-      const entries = range(size).map((n) => [`s${n}`, { cron: `${n % 60} 3 29 2 *`, task: { handler: 'noop' } }] as const);
+      const entries = range(size).map(
+        (n) => [`s${n}`, { cron: `${n % 60} 3 29 2 *`, task: { handler: 'noop' } }] as const,
+      );
       const fill = await cluster.measureCpuMs(() => cluster.reeve.schedules.apply(Object.fromEntries(entries)));
       return { ...(await probe(cluster)), 'server ms/schedule to add': fill.total / size };
     },

@@ -73,7 +73,9 @@ export const RESTARTS: Readonly<Record<string, Dimension>> = {
         ...filled,
         'standby peak MiB': standbyMiB,
         'standby ready after s': lagMs / 1_000,
-        ...Object.fromEntries(kinds.map(([kind], at) => [`election to ${kind} task ms`, Number(startedAt[at]) - since])),
+        ...Object.fromEntries(
+          kinds.map(([kind], at) => [`election to ${kind} task ms`, Number(startedAt[at]) - since]),
+        ),
         'master CPU ms until then': first.master,
         'master CPU ms afterwards': rest.master,
         'MiB read': ((await cluster.coordinator.readMetric('response_bytes')) - sent) / 2 ** 20,
@@ -107,7 +109,11 @@ export const RESTARTS: Readonly<Record<string, Dimension>> = {
       const liveMiB = (await cluster.coordinator.readMetric('approximate_data_size')) / 2 ** 20;
       await kill(cluster.coordinator, 'SIGTERM');
       await cluster.startCoordinator();
-      return { 'disk MiB': diskMiB, 'live MiB': liveMiB, 'restart CPU ms': cpuOf(cluster.coordinator.pid ?? 0) * 1_000 };
+      return {
+        'disk MiB': diskMiB,
+        'live MiB': liveMiB,
+        'restart CPU ms': cpuOf(cluster.coordinator.pid ?? 0) * 1_000,
+      };
     },
   },
 };

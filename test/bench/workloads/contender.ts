@@ -9,6 +9,7 @@ export type Contender =
 
 /** Loads only the system in question, so that the other one costs a worker process nothing. */
 export async function loadSystem(contender: Contender): Promise<System> {
-  if (contender.kind === 'bullmq') return new (await import('./bullmq-system.ts')).BullMqSystem(contender.directory, contender.backend);
+  if (contender.kind === 'bullmq')
+    return new (await import('./bullmq-system.ts')).BullMqSystem(contender.directory, contender.backend);
   return new (await import('./reeve-system.ts')).ReeveSystem(contender.checkout, contender.engine);
 }

@@ -9,7 +9,15 @@ import type { ProcessGroup } from './process-group.ts';
 export async function servePostgres(group: ProcessGroup): Promise<string> {
   if (!existsSync(POSTGRES)) throw new RangeError(`${POSTGRES} does not exist. Install Debian's postgresql package.`);
   const cwd = giveToServer(group.directory);
-  const [initdb = '', ...args] = asServerUser(join(binaries(), 'initdb'), '-N', '-A', 'trust', '-U', 'postgres', 'data');
+  const [initdb = '', ...args] = asServerUser(
+    join(binaries(), 'initdb'),
+    '-N',
+    '-A',
+    'trust',
+    '-U',
+    'postgres',
+    'data',
+  );
   execFileSync(initdb, args, { cwd, env: { ...process.env, LC_ALL: 'C.UTF-8' }, stdio: 'pipe' });
   const port = await freePort();
   const address = ['-h', '127.0.0.1', '-p', `${port}`];

@@ -59,7 +59,11 @@ export class ClientFrames {
     ops.setData.request.encode(writer, request);
     const bytes = writer.take();
     const decoded = ops.setData.request.decode(this.#reader.reset(bytes, REQUEST_HEAD_BYTES, bytes.length));
-    this.service?.write(connection, { xid: 0, op: 'setData', request: decoded }, { bytes, start: 0, end: bytes.length });
+    this.service?.write(
+      connection,
+      { xid: 0, op: 'setData', request: decoded },
+      { bytes, start: 0, end: bytes.length },
+    );
   }
 
   #count(bytes: Buffer): void {

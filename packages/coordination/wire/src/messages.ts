@@ -24,7 +24,11 @@ export const pathAndVersion = record({ path: ustring, version: int });
  * exists: like getData, plus two Reeve extensions that ZooKeeper ignores. `content` is as in addWatch. `will`, which
  * requires `content`, is data for the server to write to the znode if the connection closes while its session is open.
  */
-export const existsRequest = withLast(withLast(record({ path: recurring, watch: bool }), 'content', bool), 'will', buffer);
+export const existsRequest = withLast(
+  withLast(record({ path: recurring, watch: bool }), 'content', bool),
+  'will',
+  buffer,
+);
 /** getData, getChildren, getChildren2. `watch` sets a one-shot watch. */
 export const pathAndWatch = record({ path: recurring, watch: bool });
 /** getACL, sync, deleteContainer, getAllChildrenNumber. */

@@ -10,11 +10,14 @@ test('a client with many waits stops watching all statuses once most belong to o
   const [own, others] = [await submit(70), await submit(1_200)];
   const before = await countWatches();
   const results = Promise.all(own.map((task) => task.result()));
-  await eventually(async () => (await countWatches()) > before + 64, { what: "the watches are set" });
+  await eventually(async () => (await countWatches()) > before + 64, { what: 'the watches are set' });
   expect(await countWatches()).toBeLessThan(before + 70);
   await stage.finish(others.map(({ taskId }) => taskId));
   await eventually(async () => (await countWatches()) === before + 70, { what: 'each wait has its own watch' });
-  await stage.finish(own.map(({ taskId }) => taskId), { result: 'done' });
+  await stage.finish(
+    own.map(({ taskId }) => taskId),
+    { result: 'done' },
+  );
   expect(await results).toEqual(own.map(() => 'done'));
   expect(await countWatches()).toBe(before);
 });

@@ -172,7 +172,8 @@ export class WorkerStore {
    * then gets no new tasks, and keeps its assignments until its session expires.
    */
   async setWill(record: WorkerRecord): Promise<void> {
-    const will: WorkerRecord = record.phase === 'draining' ? record : { ...record, phase: 'draining', isDisconnected: true };
+    const will: WorkerRecord =
+      record.phase === 'draining' ? record : { ...record, phase: 'draining', isDisconnected: true };
     const whole = encodeWorker(will);
     const data = whole.length <= WILL_BYTES_MAX ? whole : encodeWorker({ ...will, handlers: [] });
     if (data.length <= WILL_BYTES_MAX) await this.#client.setWill?.(this.#layout.worker(this.workerId), data);

@@ -74,7 +74,9 @@ function renderName({ workerId, record, problem, drain }: WorkerSummary) {
     <>
       <WorkerLink name={workerId} isRowLink />
       {record?.labels.release && <span class="subtext wrapped">release {record.labels.release}</span>}
-      {record?.phase === 'draining' && <span class="subtext">{drain ? 'draining' : record.isDisconnected ? 'disconnected' : 'shutting down'}</span>}
+      {record?.phase === 'draining' && (
+        <span class="subtext">{drain ? 'draining' : record.isDisconnected ? 'disconnected' : 'shutting down'}</span>
+      )}
       {problem && <span class="subtext wrapped">{problem}</span>}
     </>
   );

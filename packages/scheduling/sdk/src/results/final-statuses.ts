@@ -25,7 +25,12 @@ export class FinalStatuses {
   constructor(connection: ReconnectingClient, layout: Layout, history?: HistoryClient) {
     this.#connection = connection;
     this.#watches = new SingleWatches(connection, layout, this.#waits);
-    this.#follower = new StatusFollower({ connection, layout, waits: this.#waits, onWasteful: () => this.#watchSingly() });
+    this.#follower = new StatusFollower({
+      connection,
+      layout,
+      waits: this.#waits,
+      onWasteful: () => this.#watchSingly(),
+    });
     this.#monitor = new WaitMonitor({ connection, layout, history, waits: this.#waits });
   }
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { PendingTask, StandbyState, type TaskView } from '@reeve/scheduler';
 import { type TaskSpec, toRequirements } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
-import { ADOPTED_PER_PASS } from '../src/standby/preloaded-specs.ts';
+import { ADOPTED_PER_PASS, NEWEST_ADOPTED } from '../src/standby/preloaded-specs.ts';
 import { SpecTrimmer } from '../src/standby/spec-trimmer.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -63,7 +63,7 @@ describe('a standby', () => {
 describe('a primary with preloaded specs', () => {
   test('assigns the oldest task and a new serial task before it has adopted the backlog, without a read', () => {
     const tree = new FakeTree();
-    const last = 2 * ADOPTED_PER_PASS + 5;
+    const last = NEWEST_ADOPTED + ADOPTED_PER_PASS + 5;
     tree.submit(idOf(last), { keys: ['serial:a'] });
     for (let n = 1; n < last; n += 1) tree.submit(idOf(n), { queue: n === 1 ? 'default' : 'night' });
     failOver(tree);

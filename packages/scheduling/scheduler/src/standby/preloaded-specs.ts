@@ -2,8 +2,10 @@ import { isSerialKey, taskIdTime } from '@reeve/tasks';
 import type { StoredSpec } from '../backlog/pending-task.ts';
 import type { TaskView } from '../cluster/task-view.ts';
 
-/** The number of tasks that a new primary adopts in one pass. */
-export const ADOPTED_PER_PASS = 10_000;
+/** The number of tasks that a new primary adopts in one pass. Each round trip of an assignment may wait for a pass. */
+export const ADOPTED_PER_PASS = 2_000;
+/** The number of tasks that it adopts out of order, because they may have been submitted during the failover. */
+export const NEWEST_ADOPTED = 10_000;
 
 export interface PreloadedTask {
   readonly view: TaskView;
@@ -24,6 +26,8 @@ export class PreloadedSpecs {
   readonly #byKey = new Map<string, TaskView | Set<TaskView>>();
   readonly #requestedKeys = new Set<string>();
   #newest: TaskView[] | undefined;
+  /** Kept between slices, because a new iterator would have to skip all deleted entries. */
+  #oldest: MapIterator<TaskView> | undefined;
   #count = 0;
 
   /** Number of tasks with a spec. */
@@ -92,19 +96,20 @@ export class PreloadedSpecs {
   /** Takes the next slice, oldest first. */
   takeSlice(): readonly PreloadedTask[] {
     if (this.#specs.size === 0) return NONE;
-    this.#newest ??= [...this.#specs.keys()].slice(-ADOPTED_PER_PASS);
+    this.#newest ??= [...this.#specs.keys()].slice(-NEWEST_ADOPTED);
     const taken: PreloadedTask[] = [];
-    while (this.#newest.length > 0 && taken.length < ADOPTED_PER_PASS) {
+    while (this.#newest.length > 0 && taken.length < NEWEST_ADOPTED) {
       this.#move(this.#newest.pop() as TaskView, taken);
       this.#moveRequested(taken);
     }
     taken.reverse();
     const countMax = taken.length + ADOPTED_PER_PASS;
-    for (const view of this.#specs.keys()) {
-      if (taken.length >= countMax) break;
-      this.#move(view, taken);
+    this.#oldest ??= this.#specs.keys();
+    while (this.#specs.size > 0 && taken.length < countMax) {
+      this.#move(this.#oldest.next().value as TaskView, taken);
       this.#moveRequested(taken);
     }
+    if (this.#specs.size === 0) this.#oldest = undefined;
     return sortByAge(taken, ({ view }) => view);
   }
 

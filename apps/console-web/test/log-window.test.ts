@@ -5,7 +5,7 @@ import { parseTerminalText } from '../src/data/terminal-text.ts';
 const LOG = Buffer.from('one\ntwo ☃\nthree\n');
 
 function windowOf(from: number, to = LOG.length, of = LOG): LogWindow {
-  return { attempt: 1, from, bytes: new Uint8Array(of.subarray(from, to)), total: of.length, state: 'running' };
+  return { attempt: 1, from, to, bytes: new Uint8Array(of.subarray(from, to)), total: of.length, state: 'running' };
 }
 
 describe('LogWindow', () => {

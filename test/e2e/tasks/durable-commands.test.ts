@@ -43,10 +43,11 @@ const sharer = durableHandler({
   run: async (unique: string, { submit }) => (await submit('echo', 'own', { childKey: 'child', unique })).result(),
 });
 
-/** Suspends once, and then logs. */
+/** Logs before and after its suspension. */
 const approval = durableHandler({
   name: 'approval',
   run: async (_: null, { waitForSignal, log }) => {
+    log('asking');
     await waitForSignal('approve');
     log('approved');
   },
@@ -144,9 +145,12 @@ describe('the CLI', () => {
     await task.sendSignal('approve');
     expect(await task.finished()).toMatchObject({ attempts: 2, resumptions: 1 });
     expect(await follower.exited).toMatchObject({ code: 0 });
-    expect(JSON.parse(follower.stdout)).toEqual({ taskId, attempt: 1, text: 'approved\n' });
+    const chunks = follower.stdout.trim().split('\n');
+    expect(chunks.map((line) => JSON.parse(line))).toEqual(
+      ['asking\n', 'approved\n'].map((text) => ({ taskId, attempt: 1, text })),
+    );
     expect(await sendWith(['read', 'payloads'], `/tasks/${taskId}/logs?attempt=1`)).toMatchObject({
-      body: 'approved\n',
+      body: 'asking\napproved\n',
     });
     expect(await sendWith(['read', 'payloads'], `/tasks/${taskId}/logs?attempt=2`)).toMatchObject({ status: 404 });
   });

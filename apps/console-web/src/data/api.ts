@@ -70,10 +70,10 @@ export async function fetchLog(
 ): Promise<LogWindow> {
   const end = to === undefined ? '' : `&to=${to}`;
   const response = await send(`/tasks/${encodeURIComponent(taskId)}/logs?attempt=${attempt}&from=${from}${end}`, init);
-  const [at, total] = ['x-log-from', 'x-log-bytes'].map((name) => Number(response.headers.get(name)));
+  const [at = 0, total = 0] = ['x-log-from', 'x-log-bytes'].map((name) => Number(response.headers.get(name)));
   const state = response.headers.get('x-log-state') as LogWindow['state'];
   const bytes = new Uint8Array(await response.arrayBuffer());
-  return { attempt, from: at ?? 0, bytes, total: total ?? 0, state };
+  return { attempt, from: at, to: Math.min(to ?? total, total), bytes, total, state };
 }
 
 function jsonRequest(body: object): RequestInit {

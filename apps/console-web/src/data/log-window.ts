@@ -3,6 +3,8 @@ export interface LogWindow {
   readonly attempt: number;
   /** Byte offset in the log. */
   readonly from: number;
+  /** Offset after the range. `bytes` lacks the parts of the range that are no longer kept. */
+  readonly to: number;
   readonly bytes: Uint8Array;
   /** Total size of the log in bytes. */
   readonly total: number;
@@ -14,9 +16,9 @@ const WINDOW_BYTES_MAX = 1024 * 1024;
 
 /** Appends newer output, dropping the oldest bytes beyond the limit. */
 export function withLater(shown: LogWindow, later: LogWindow): LogWindow {
-  const end = shown.from + shown.bytes.length;
   // The ranges are not adjacent: the task was retried, or the output in between was discarded.
-  if (later.from !== end) return later.bytes.length === 0 ? { ...later, from: shown.from, bytes: shown.bytes } : later;
+  if (later.from !== shown.to)
+    return later.bytes.length === 0 ? { ...later, from: shown.from, bytes: shown.bytes } : later;
   const bytes = joined(shown.bytes, later.bytes);
   const surplus = Math.max(0, bytes.length - WINDOW_BYTES_MAX);
   return { ...later, from: shown.from + surplus, bytes: bytes.subarray(surplus) };
@@ -24,7 +26,7 @@ export function withLater(shown: LogWindow, later: LogWindow): LogWindow {
 
 /** Prepends earlier output. */
 export function withEarlier(shown: LogWindow, earlier: LogWindow): LogWindow {
-  if (earlier.from + earlier.bytes.length < shown.from) return shown;
+  if (earlier.bytes.length === 0) return shown;
   const before = earlier.bytes.subarray(0, shown.from - earlier.from);
   return { ...shown, from: earlier.from, bytes: joined(before, shown.bytes) };
 }

@@ -56,7 +56,7 @@ function Report({ run, reload }: ReportProps) {
   const [notice, setNotice] = useState('');
   const { task, journal, family, workflow } = run;
   const { work, parent } = task.spec;
-  const { attempts, resumptions } = splitAttempts(task);
+  const { attempts } = splitAttempts(task);
   const finish = (text: string) => {
     setNotice(text);
     reload();
@@ -77,8 +77,7 @@ function Report({ run, reload }: ReportProps) {
       {workflow && workflow.steps.length > 1 && <Graph run={run} workflow={workflow} />}
       <RunTimeline run={run} reload={reload} />
       <InputAndResult task={task} />
-      {/* Each resumption begins a new log. */}
-      {attempts > 0 && !isHidden(task) && <TaskLog key={resumptions} taskId={task.taskId} attempts={attempts} />}
+      {attempts > 0 && !isHidden(task) && <TaskLog key={task.retried?.at} taskId={task.taskId} attempts={attempts} />}
       <RunFacts task={task} />
     </article>
   );

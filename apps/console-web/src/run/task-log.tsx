@@ -74,9 +74,15 @@ export function TaskLog({ taskId, attempts }: Props) {
         </a>
       </div>
       {errorText && <p class="error-text">{errorText}</p>}
+      {log !== undefined && <MissingOutput log={log} />}
       {log !== undefined && (isSearching ? <LogMatches log={log} wanted={wanted} /> : <LogText log={log} />)}
     </Section>
   );
+}
+
+function MissingOutput({ log: { from, to, bytes } }: { readonly log: LogWindow }) {
+  const missing = to - from - bytes.length;
+  return missing > 0 ? <p class="note">{sizeText(missing)} within this output is no longer available.</p> : null;
 }
 
 function LogMatches({ log, wanted }: { readonly log: LogWindow; readonly wanted: string }) {
@@ -137,11 +143,11 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
   useEffect(() => show(undefined), [taskId, attempt]);
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
-    let isStale = false;
+    let [isStale, hasFailed] = [false, true];
     const poll = async (how?: RequestInit) => {
       const known = shown.current;
       try {
-        const from = known === undefined ? -WINDOW_BYTES : known.from + known.bytes.length;
+        const from = known === undefined ? -WINDOW_BYTES : known.to;
         const later = await fetchLog(taskId, { attempt, from }, how);
         if (isStale) return;
         // The log shrank, so the task was retried and its attempts restarted from 1.
@@ -150,9 +156,11 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
           return void poll();
         }
         show(known === undefined ? later : withLater(known, later));
-        setErrorText('');
+        if (hasFailed) setErrorText('');
+        hasFailed = false;
       } catch (error) {
         if (isStale) return;
+        hasFailed = true;
         setErrorText((error as Error).message);
       }
       if (follows && !isHeld && shown.current?.state !== 'over')
@@ -169,7 +177,8 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
     if (known === undefined || known.from === 0 || bytes <= 0) return;
     try {
       const earlier = await fetchLog(taskId, { attempt, from: Math.max(0, known.from - bytes), to: known.from });
-      if (shown.current?.attempt === attempt) show(withEarlier(shown.current, earlier));
+      if (earlier.bytes.length === 0) setErrorText('The earlier output is no longer available.');
+      else if (shown.current?.attempt === attempt) show(withEarlier(shown.current, earlier));
     } catch (error) {
       setErrorText((error as Error).message);
     }

@@ -62,9 +62,12 @@ export function redactChange(change: TaskChange): TaskChange {
 }
 
 function withoutOutput<
-  T extends Partial<Pick<Status, 'result' | 'log' | 'error'>> & { readonly lastError?: TaskError },
+  T extends Partial<Pick<Status, 'result' | 'log' | 'error'>> & {
+    readonly lastError?: TaskError;
+    readonly logged?: unknown;
+  },
 >(record: T): T {
-  const { result: _, log: __, error, lastError, ...rest } = record;
+  const { result: _result, log: _log, logged: _logged, error, lastError, ...rest } = record;
   return {
     ...rest,
     ...(error && { error: redactError(error) }),

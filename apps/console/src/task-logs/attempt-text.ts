@@ -1,9 +1,13 @@
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
-import { type AttemptLocation, type AttemptLogs, type LogPiece, locateAttempt } from './attempt-logs.ts';
+import type { AttemptLogs, LogPiece } from './attempt-logs.ts';
+import { type LogLayout, locateLog, type Segment, type StoredTail } from './log-layout.ts';
 
 /** Poll interval by attempt state. */
-const POLL_MS = { running: 500, waiting: 1_000, over: 0 };
+const POLL_MS = { running: 500, waiting: 1_000 };
+/** At least the size of a stored tail. */
+const RECENT_BYTES = 16 * 1024;
+const ELLIPSIS_BYTES = Buffer.byteLength('…');
 
 /** An item in a log stream. */
 export type LogPart =
@@ -14,6 +18,7 @@ export type LogPart =
   | { readonly kind: 'end_only' };
 
 export interface LogReadOptions {
+  /** As users count, without resumptions. */
   readonly attempt: number;
   /** Offset of the first byte. A negative offset counts from the end. */
   readonly from?: number;
@@ -25,103 +30,121 @@ export interface LogReadOptions {
 
 export interface LogSources {
   readonly task: Pick<TaskHandle, 'taskId' | 'describe'>;
-  readonly logs: AttemptLogs;
-  /** Reads a log from history. */
+  readonly logs: Pick<AttemptLogs, 'read'>;
+  /** Reads the log of a recorded attempt from history. */
   readonly archive?: (report: TaskReport, attempt: number) => Promise<LogPiece | undefined>;
 }
 
 /**
- * Streams an attempt's output from its worker or, if the worker no longer has it, from history or the task record. Returns the
+ * Streams an attempt's output across its resumptions, from the workers or else from history or the task record. Returns the
  * task's state before the last read, or `undefined` if aborted.
  */
 export async function* streamAttemptLog(
-  { task, logs, archive }: LogSources,
+  sources: LogSources,
   options: LogReadOptions,
 ): AsyncGenerator<LogPart, TaskReport | undefined> {
   const { attempt, until, signal } = options;
   const wait = options.wait ?? ((ms) => sleep(ms, { signal }).catch(() => undefined));
-  for (let from = options.from ?? 0; !signal.aborted; ) {
+  const cursor = new LogCursor(sources, options);
+  while (!signal.aborted) {
     // Read the state first: if the attempt is over by now, the following log read is complete.
-    const report = await task.describe();
-    const place = locateAttempt(report, attempt);
-    const next = place.state === 'waiting' ? from : yield* copy(logs, { place, from, signal });
-    if (next === undefined && place.state === 'over') {
-      const archived = await archive?.(report, attempt);
-      yield* archived === undefined ? readStored(report, attempt, from) : sliceLog(archived, from);
-    }
-    from = next ?? from;
-    if (place.state === 'over' || until === 'so far') return report;
-    await wait(POLL_MS[place.state]);
+    const report = await sources.task.describe();
+    const layout = locateLog(report, attempt);
+    yield* cursor.advance(report, layout);
+    if (layout.state === 'over' || until === 'so far') return report;
+    await wait(POLL_MS[layout.state]);
   }
   return undefined;
 }
 
-interface CopyOptions {
-  readonly place: AttemptLocation;
-  readonly from: number;
-  readonly signal: AbortSignal;
-}
+/** A reader's offset in a log. Yields each byte once, whichever source has it. */
+class LogCursor {
+  readonly #sources: LogSources;
+  readonly #signal: AbortSignal;
+  /** Negative until the size of the log is known. */
+  #at: number;
+  #total = 0;
+  #lastAttempt: number | undefined;
+  /** The end of the output so far. */
+  #recent: Buffer = Buffer.alloc(0);
+  #archived: { readonly attempt: number; readonly log: LogPiece | undefined } | undefined;
 
-/** Yields everything from byte `from` on. Returns the end offset, or `undefined` if no worker has the log. */
-async function* copy(
-  logs: AttemptLogs,
-  { place, from, signal }: CopyOptions,
-): AsyncGenerator<LogPart, number | undefined> {
-  const end = from < 0 ? await logs.read(place, Number.MAX_SAFE_INTEGER) : undefined;
-  if (from < 0 && end === undefined) return undefined;
-  for (let at = end === undefined ? from : Math.max(0, end.total + from); ; ) {
-    const piece = await logs.read(place, at);
-    if (piece === undefined) return undefined;
-    if (piece.from > at) yield { kind: 'gap', bytes: piece.from - at };
-    yield { kind: 'text', ...piece };
-    at = piece.from + piece.bytes.length;
-    if (at >= piece.total || signal.aborted) return at;
+  constructor(sources: LogSources, { from = 0, signal }: LogReadOptions) {
+    this.#sources = sources;
+    this.#signal = signal;
+    this.#at = from;
+  }
+
+  /** Yields the output up to the current end of the log. */
+  async *advance(report: TaskReport, { earlier, last, tail }: LogLayout): AsyncGenerator<LogPart> {
+    // A worker of an earlier release records no segments, so each of its resumptions starts at 0.
+    if (last.attempt !== (this.#lastAttempt ?? last.attempt)) this.#at = Math.min(this.#at, last.from);
+    this.#lastAttempt = last.attempt;
+    const size = Number.isFinite(last.to) ? last.to : (await this.#fetch(report, last, Number.MAX_SAFE_INTEGER))?.total;
+    if (size === undefined && earlier.length === 0) {
+      if (last.state === 'over' && tail !== undefined) yield* this.#readOnlyTail(tail);
+      return;
+    }
+    this.#total = size ?? last.from;
+    if (this.#at < 0) this.#at = Math.max(0, this.#total + this.#at);
+    const stored = Number.isFinite((earlier[0] ?? last).to) ? tail : undefined;
+    for (const segment of [...earlier, last]) yield* this.#readSegment(report, segment, stored);
+    // Reports the size even if there is no new output.
+    yield this.#toText(Math.min(this.#at, this.#total), Buffer.alloc(0));
+  }
+
+  async *#readSegment(report: TaskReport, segment: Segment, tail: StoredTail | undefined): AsyncGenerator<LogPart> {
+    const to = Math.min(segment.to, this.#total);
+    const stored = tail?.from !== undefined && Number.isFinite(segment.to) ? { ...tail, from: tail.from } : undefined;
+    while (this.#at < to && !this.#signal.aborted) {
+      const wanted = Math.max(this.#at, segment.from);
+      const isStored = stored !== undefined && stored.from <= wanted;
+      const piece = isStored ? stored : ((await this.#fetch(report, segment, wanted)) ?? stored);
+      if (piece === undefined) return;
+      const from = Math.max(wanted, piece.from);
+      const end = Math.min(to, piece.from + piece.bytes.length);
+      if (end <= from) return;
+      if (from > this.#at) yield { kind: 'gap', bytes: from - this.#at };
+      this.#at = end;
+      yield this.#toText(from, piece.bytes.subarray(from - piece.from, end - piece.from));
+    }
+  }
+
+  /** Reads a segment from its worker or from history. All offsets are those of the whole log. */
+  async #fetch(report: TaskReport, segment: Segment, from: number): Promise<LogPiece | undefined> {
+    const { logs, archive } = this.#sources;
+    const { attempt, state } = segment;
+    let piece = this.#archived?.attempt === attempt ? this.#archived.log : undefined;
+    piece ??= await logs.read(segment, from - segment.from);
+    if (piece === undefined && state === 'over') {
+      piece = await archive?.(report, attempt);
+      this.#archived = { attempt, log: piece };
+    }
+    return piece && { bytes: piece.bytes, from: segment.from + piece.from, total: segment.from + piece.total };
+  }
+
+  /** The offset of a truncated tail is unknown here, so its text shows where the output so far ends. */
+  *#readOnlyTail({ bytes, from }: StoredTail): Generator<LogPart> {
+    let start = this.#at < 0 ? Math.max(0, bytes.length + this.#at) : Math.min(this.#at, bytes.length);
+    if (from === undefined) {
+      const overlap = measureOverlap(this.#recent, bytes.subarray(ELLIPSIS_BYTES));
+      if (overlap === 0) yield { kind: 'end_only' };
+      if (this.#at >= 0) start = overlap === 0 ? 0 : ELLIPSIS_BYTES + overlap;
+    }
+    this.#total = bytes.length;
+    this.#at = bytes.length;
+    yield this.#toText(start, bytes.subarray(start));
+  }
+
+  #toText(from: number, bytes: Buffer): LogPart {
+    this.#recent = Buffer.concat([this.#recent, bytes.subarray(-RECENT_BYTES)]).subarray(-RECENT_BYTES);
+    return { kind: 'text', from, bytes, total: this.#total };
   }
 }
 
-/** Yields an archived log from byte `from` on. */
-function* sliceLog({ from: first, bytes, total }: LogPiece, from: number): Generator<LogPart> {
-  const wanted = from < 0 ? Math.max(0, total + from) : Math.min(from, total);
-  if (first > wanted) yield { kind: 'gap', bytes: first - wanted };
-  const start = Math.max(first, wanted);
-  yield { kind: 'text', from: start, bytes: bytes.subarray(start - first), total };
-}
-
-/** Yields the part of the log stored in the task record. */
-function* readStored(report: TaskReport, attempt: number, from: number): Generator<LogPart> {
-  const found = readStoredLog(report);
-  if (found?.attempt !== attempt) return;
-  const { bytes, part } = found;
-  if (part === 'end') yield { kind: 'end_only' };
-  const start = from < 0 ? Math.max(0, bytes.length + from) : part === 'end' ? 0 : Math.min(from, bytes.length);
-  yield { kind: 'text', from: start, bytes: bytes.subarray(start), total: bytes.length };
-}
-
-/** The output stored in a task record. */
-interface StoredLog {
-  readonly attempt: number;
-  readonly bytes: Buffer;
-  /** `end` if the output was truncated to its tail. */
-  readonly part: 'all' | 'end';
-}
-
-/** Returns the stored output of the last finished attempt, if any. */
-function readStoredLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>): StoredLog | undefined {
-  const text =
-    status === undefined
-      ? (retry?.log ?? findOutput(retry?.lastError))
-      : (status.log ?? findOutput(status.error ?? status.result));
-  if (text === undefined || text === '') return undefined;
-  const attempt = status?.attempts ?? retry?.attempts ?? 1;
-  return { attempt, bytes: Buffer.from(text), part: text.startsWith('…') ? 'end' : 'all' };
-}
-
-/** A command's output is stored in its result or its error. */
-function findOutput(left: unknown): string | undefined {
-  if (typeof left !== 'object' || left === null || !('stdout' in left || 'stderr' in left)) return undefined;
-  const { stdout, stderr, stdoutTruncated, stderrTruncated } = left as Readonly<Record<string, unknown>>;
-  // In a log, an ellipsis shows the reader where output is missing.
-  const show = (text: unknown, isTruncated: unknown) =>
-    typeof text === 'string' ? `${isTruncated === true ? '…' : ''}${text}` : '';
-  return show(stdout, stdoutTruncated) + show(stderr, stderrTruncated);
+/** Returns the length of the longest end of `before` with which `after` starts. */
+function measureOverlap(before: Buffer, after: Buffer): number {
+  let length = Math.min(before.length, after.length);
+  while (length > 0 && before.compare(after, 0, length, before.length - length) !== 0) length -= 1;
+  return length;
 }

@@ -4,7 +4,14 @@ import { timeoutSignal } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { readAll } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
-import { decodeWorker, type Layout, type PastAttempt, pastAttempts, type TaskStatus } from '@reeve/tasks';
+import {
+  decodeWorker,
+  type Layout,
+  type LogSegment,
+  type PastAttempt,
+  pastAttempts,
+  type TaskStatus,
+} from '@reeve/tasks';
 import type { NewRun } from '../database/rows.ts';
 
 const LOG_BYTES_MAX = 1024 * 1024;
@@ -47,7 +54,7 @@ export class LogFetcher {
     const isCut = isOutputCut(status);
     if (!isCut && status.history === undefined) return [];
     const logs: FetchedLog[] = [];
-    for (const past of pastAttempts({ status })) {
+    for (const past of [...(status.logSegments ?? []), ...pastAttempts({ status })]) {
       const { attempt } = past;
       const isLast = attempt === status.attempts && status.workerId !== undefined;
       if ((isLast && !isCut) || logs.some((log) => log.attempt === attempt)) continue;
@@ -59,7 +66,10 @@ export class LogFetcher {
   }
 
   /** Tries the worker, or else the others on its host: after a lost session it has a new id. */
-  async #fetch(taskId: string, { attempt, workerId, host }: PastAttempt): Promise<FetchedLog | 'none' | 'unreachable'> {
+  async #fetch(
+    taskId: string,
+    { attempt, workerId, host }: PastAttempt | LogSegment,
+  ): Promise<FetchedLog | 'none' | 'unreachable'> {
     this.#access ??= this.#readAccess();
     const { servers, token } = await this.#access;
     const own = servers.find((server) => server.workerId === workerId);

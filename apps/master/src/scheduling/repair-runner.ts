@@ -129,13 +129,22 @@ export class RepairRunner {
         return { taskId: view.taskId, status, hasCancelRequest: true };
       }
       const error = { code: 'cancelled', message: `cancelled while it waited${describeCanceller(cancellation ?? {})}` };
-      const { history, attempts = 0, deferrals, resumptions, startedAt } = retries.get(view.taskId) ?? {};
+      const {
+        history,
+        attempts = 0,
+        deferrals,
+        resumptions,
+        startedAt,
+        log,
+        logSegments,
+      } = retries.get(view.taskId) ?? {};
       const known = {
         ...cancellationField(cancellation),
         ...(history && { history }),
         ...(deferrals && { deferrals }),
         ...(resumptions && { resumptions }),
         ...(startedAt && { startedAt }),
+        ...(logSegments && { logSegments, ...(log && { log }) }),
       };
       return {
         taskId: view.taskId,

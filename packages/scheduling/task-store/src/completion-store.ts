@@ -144,8 +144,8 @@ function checkedStatus(status: TaskStatus): Buffer {
   const data = encodeStatus(status);
   if (data.length <= RECORD_BYTES_MAX) return data;
   // Drop the history and log first, to make room for the result.
-  if (status.history !== undefined || status.log !== undefined) {
-    const { history: _history, log: _log, ...others } = status;
+  if ((status.history ?? status.log ?? status.logSegments) !== undefined) {
+    const { history: _history, log: _log, logSegments: _segments, ...others } = status;
     return checkedStatus(others);
   }
   const { result: _result, ...rest } = status;

@@ -9,7 +9,7 @@ import {
 } from '@reeve/console/task-logs';
 import type { TaskReport } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
-import { findRecordedAttempt, isSuspended, numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
+import { findRecordedAttempt, isSuspended, splitAttempts } from '@reeve/tasks/resumptions';
 import { CliError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -20,12 +20,6 @@ import { LogPrinter } from '../../output/log-printer.ts';
 export interface RawTaskLogs {
   readonly follow?: true;
   readonly attempt?: number;
-}
-
-/** An attempt as users count them, and its number in the records, where each resumption has a number and a log. */
-interface AttemptNumbers {
-  readonly attempt: number;
-  readonly recorded: number;
 }
 
 /** `reeve tasks logs`: reads the log from the worker while it has it, then from history, and otherwise the stored tail. */
@@ -43,16 +37,12 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
       logs: new AttemptLogs(access, taskId),
       archive: (report, attempt) => readArchivedLog(reeve, { report, attempt }, signal),
     });
-    let attempt = raw.attempt ?? Math.max(1, started);
-    for (let recorded = findRecordedAttempt(initial, attempt); ; recorded += 1) {
-      const report = await log.show({ attempt, recorded }, raw.follow === true ? 'to its end' : 'so far');
+    for (let attempt = raw.attempt ?? Math.max(1, started); ; attempt += 1) {
+      const report = await log.show(attempt, raw.follow === true ? 'to its end' : 'so far');
       if (report === undefined) return output.gone.aborted ? EXIT_CODES.ok : EXIT_CODES.interrupted;
-      const next = numberAttempt(report, recorded + 1);
-      if (raw.follow === true && next === attempt) continue;
-      output.note(describeAttempt(report, { attempt, recorded }));
-      const isFinished = report.status !== undefined && recorded >= countStartedAttempts(report);
+      output.note(describeAttempt(report, attempt));
+      const isFinished = report.status !== undefined && attempt >= splitAttempts(report).attempts;
       if (raw.follow !== true || raw.attempt !== undefined || isFinished) return EXIT_CODES.ok;
-      attempt = next;
     }
   });
 }
@@ -69,8 +59,8 @@ class TaskLogView {
   }
 
   /** Prints the log of an attempt. Returns the task report from before the last read, or undefined if interrupted. */
-  async show({ attempt, recorded }: AttemptNumbers, until: 'so far' | 'to its end'): Promise<TaskReport | undefined> {
-    const parts = streamAttemptLog(this.#sources, { attempt: recorded, until, signal: this.#context.signal });
+  async show(attempt: number, until: 'so far' | 'to its end'): Promise<TaskReport | undefined> {
+    const parts = streamAttemptLog(this.#sources, { attempt, until, signal: this.#context.signal });
     for (;;) {
       const next = await parts.next();
       if (next.done !== true) {
@@ -95,13 +85,13 @@ function noSuchAttempt(taskId: string, started: number): CliError {
   return new CliError(facts, `Attempt not found: task ${taskId} has had ${count(started, 'attempt')}`);
 }
 
-function describeAttempt(report: TaskReport, { attempt, recorded }: AttemptNumbers): string {
+function describeAttempt(report: TaskReport, attempt: number): string {
+  const recorded = findRecordedAttempt(report, attempt);
   const { state, workerId } = locateAttempt(report, recorded);
   if (state === 'waiting') return `Attempt ${attempt} has not started yet`;
   if (state === 'running') return `Attempt ${attempt} is running on ${workerId}. Pass --follow to stream its output.`;
   const latest = countStartedAttempts(report);
-  if (recorded > latest)
-    return `The task finished (${report.state}) before ${attempt > splitAttempts(report).attempts ? 'an attempt started' : 'it resumed'}`;
+  if (recorded > latest) return `The task finished (${report.state}) before an attempt started`;
   if (recorded === latest && isSuspended(report))
     return `Attempt ${attempt} is suspended. Pass --follow to wait for more.`;
   const past = report.attempts.find((one) => one.attempt === recorded);

@@ -3,11 +3,12 @@ import { sleep } from '@reeve/base/timers';
 import type { TaskReport } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
-import { findRecordedAttempt, numberAttempt, splitAttempts } from '@reeve/tasks';
+import { splitAttempts } from '@reeve/tasks';
 import * as z from 'zod';
 import { readArchivedLog } from '../../task-logs/archived-log.ts';
-import { AttemptLogs, countStartedAttempts, locateAttempt } from '../../task-logs/attempt-logs.ts';
+import { AttemptLogs } from '../../task-logs/attempt-logs.ts';
 import { type LogPart, type LogSources, streamAttemptLog } from '../../task-logs/attempt-text.ts';
+import { locateLog } from '../../task-logs/log-layout.ts';
 import { ApiError } from '../api-error.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { type ApiRoute, type RequestContext, route, TextResponse } from '../route.ts';
@@ -51,9 +52,8 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
       const started = splitAttempts(report).attempts;
       if (wanted !== undefined && wanted > started) throw noSuchAttempt(started);
       const attempt = wanted ?? Math.max(1, started);
-      const recorded = findRecordedAttempt(report, attempt);
-      const parts = readOutput(context, { attempt: recorded, from });
-      const headers = { 'x-log-attempt': attempt, 'x-log-state': locateAttempt(report, recorded).state };
+      const parts = readOutput(context, { attempt, from });
+      const headers = { 'x-log-attempt': attempt, 'x-log-state': locateLog(report, attempt).state };
       // Send the headers of a followed log without waiting for the first output.
       if (follows(context)) return new TextResponse(headers, upTo(context.query.to, parts));
       const first = await parts.next();
@@ -95,7 +95,7 @@ function noSuchAttempt(started: number): ApiError {
   return new ApiError({ code: 'not_found' }, `No such attempt. The task has had ${had}.`);
 }
 
-/** Yields the output attempt by attempt, numbered as in the records, where each resumption has its own log. */
+/** Yields the output attempt by attempt. */
 async function* readOutput(
   context: LogRequest,
   { attempt: first, from }: { readonly attempt: number; readonly from: number | undefined },
@@ -112,9 +112,8 @@ async function* readOutput(
     const start = attempt === first && from !== undefined ? { from } : {};
     const until = follows(context) ? 'to its end' : 'so far';
     const report = yield* onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, ...start }));
-    const isFinished = report?.status !== undefined && attempt >= countStartedAttempts(report);
-    if (report === undefined || !follows(context) || isFinished) return;
-    if (wanted.attempt !== undefined && numberAttempt(report, attempt + 1) !== wanted.attempt) return;
+    const isFinished = report?.status !== undefined && attempt >= splitAttempts(report).attempts;
+    if (report === undefined || !follows(context) || isFinished || wanted.attempt !== undefined) return;
   }
 }
 

@@ -1,4 +1,5 @@
 import { setTimeout } from '@reeve/base/timers';
+import type { ReplayPosition } from '@reeve/tasks';
 import type { HandlerMessage, OutputPiece } from './messages.ts';
 
 /** Output is sent after this delay, or when this many characters are buffered. */
@@ -12,20 +13,25 @@ const WHOLE_CHARACTERS_MAX = 10 * 1024 * 1024;
 export class AttemptOutput {
   readonly #n: number;
   readonly #send: (message: HandlerMessage) => void;
+  readonly #takePosition: (() => ReplayPosition | undefined) | undefined;
   #pieces: OutputPiece[] = [];
   #characters = 0;
   #sent = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(n: number, send: (message: HandlerMessage) => void) {
+  constructor(n: number, send: (message: HandlerMessage) => void, takePosition?: () => ReplayPosition | undefined) {
     this.#n = n;
     this.#send = send;
+    this.#takePosition = takePosition;
   }
 
   write(stream: OutputPiece['stream'], text: string): void {
     const at = Date.now();
     const last = this.#pieces.at(-1);
-    if (last?.stream === stream && last.at === at) this.#pieces.splice(-1, 1, { at, stream, text: last.text + text });
+    const replay = this.#takePosition?.();
+    if (replay !== undefined) this.#pieces.push({ at, stream, text, replay });
+    else if (last?.stream === stream && last.at === at && last.replay === undefined)
+      this.#pieces.splice(-1, 1, { at, stream, text: last.text + text });
     else this.#pieces.push({ at, stream, text });
     this.#characters += text.length;
     if (this.#characters < CHUNK_CHARACTERS) this.#timer ??= setTimeout(() => this.flush(), FLUSH_INTERVAL_MS).unref();

@@ -1,5 +1,5 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { Devices, ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
+import type { Devices, ReplayPosition, ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 
 /** Starts an attempt. `n` is its sequence number within the runner. */
@@ -37,6 +37,8 @@ export interface OutputPiece {
   readonly at: number;
   readonly stream: 'stdout' | 'stderr' | 'log';
   readonly text: string;
+  /** Set if a replay writes it again. Says how to recognise it then. */
+  readonly replay?: ReplayPosition | 'same text';
 }
 
 /** `taken`: the state was not written, because the attempt no longer owns the task. */

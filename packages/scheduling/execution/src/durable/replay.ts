@@ -2,7 +2,7 @@ import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
-import type { TaskError, WakeConditions } from '@reeve/tasks';
+import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
@@ -78,6 +78,7 @@ export class Replay {
   readonly #handlerAbort = new AbortController();
   readonly #closed = new AbortController();
   #stuckStep: Promise<void> | undefined;
+  #output: ReplayPosition = { outcome: 0, write: 0 };
   #calls = 0;
   #openCalls = 0;
   /** The open calls that have to finish before the task can succeed. */
@@ -276,6 +277,13 @@ export class Replay {
     );
     outer.fail(error);
     throw error;
+  }
+
+  takeOutputPosition(): ReplayPosition | undefined {
+    if (StepExecution.findCaller(this) !== undefined) return undefined;
+    const outcome = this.order.lastDelivered;
+    this.#output = { outcome, write: outcome === this.#output.outcome ? this.#output.write + 1 : 1 };
+    return this.#output;
   }
 
   /** Ends the pass with an error that the handler does not get to catch. */

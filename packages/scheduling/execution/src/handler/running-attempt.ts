@@ -1,7 +1,7 @@
 import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, HandlerContext, MiddlewareContext, TaskLogger } from '@reeve/sdk/handlers';
-import type { ScheduleTick, Shard, TaskError, TaskId } from '@reeve/tasks';
+import type { ReplayPosition, ScheduleTick, Shard, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,
@@ -55,6 +55,8 @@ export interface DurablePass {
   /** Returns false if the attempt has to fail with the timeout. */
   timeOut(error: TaskError): boolean;
   handOver(): void;
+  /** Returns the position of the output that the caller is writing, unless replays skip the caller. */
+  takeOutputPosition(): ReplayPosition | undefined;
 }
 
 /**
@@ -189,7 +191,7 @@ export class RunningAttempt implements MiddlewareContext {
   }
 
   get output(): AttemptOutput {
-    this.#output ??= new AttemptOutput(this.message.n, this.#send);
+    this.#output ??= new AttemptOutput(this.message.n, this.#send, () => this.#pass?.takeOutputPosition());
     return this.#output;
   }
 

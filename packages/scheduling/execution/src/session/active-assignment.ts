@@ -21,9 +21,9 @@ import {
   type WorkerOrigin,
 } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { OutputTail } from '../attempt/output-tail.ts';
 import type { AttemptReport } from '../worker/worker-options.ts';
 import type { EndedAttempt } from './log-completion.ts';
+import type { OutputRecorder } from './output-recorder.ts';
 
 /** An assignment of this worker, and its local state. */
 export interface ActiveAssignment {
@@ -57,8 +57,8 @@ export interface ActiveAssignment {
   phase: 'open' | 'ending' | 'returning';
   /** Its batch was dissolved while its result was being written, so the new assignment has to be deleted too. */
   hasLeftoverAssignment: boolean;
-  /** The tail of the handler's output, if there is any. */
-  output: OutputTail | undefined;
+  /** The handler's output, if there is any. */
+  output: OutputRecorder | undefined;
   /** Passed to `onAttempt` once the result is written. */
   report: AttemptReport | undefined;
 }
@@ -146,7 +146,7 @@ export function toAttempt(
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
   const isHealthy = result.kind === 'succeeded' || result.retry === 'resume';
-  const log = output?.toLog(isHealthy ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
+  const recorded = output?.finish(isHealthy ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
   const { host, release } = origin;
   const deferrals = attemptSpec?.deferrals;
   return {
@@ -158,7 +158,9 @@ export function toAttempt(
     history,
     resumed,
     parent,
-    log,
+    log: recorded?.log,
+    logBytes: recorded?.logBytes,
+    logged: recorded?.logged,
     startedAt,
     batch,
     deferrals,

@@ -11,7 +11,6 @@ import {
   completeAttempt,
   coordinatorClock,
   Layout,
-  LOG_BYTES_MAX,
   NOT_STARTED,
   type RecordResult,
   type TaskError,
@@ -24,7 +23,6 @@ import { abortError, type Failure, toFailure, toSuspension } from '../attempt/at
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputPiece, SaveAnswer } from '../attempt/messages.ts';
 import { monotonicMs } from '../attempt/monotonic-clock.ts';
-import { OutputTail } from '../attempt/output-tail.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import type { StartAnswer } from '../pool/start-gate.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
@@ -43,6 +41,7 @@ import { Lateness } from './lateness.ts';
 import { computeLease, type Lease } from './lease.ts';
 import { LiveSettings } from './live-settings.ts';
 import { logCompletion } from './log-completion.ts';
+import { OutputRecorder } from './output-recorder.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import { tryRecordStop } from './record-stop.ts';
 import { withHandlerDefaults } from './task-defaults.ts';
@@ -280,13 +279,13 @@ export class WorkerSession {
     this.#progress.update(taskId, { fraction, ...(note !== '' && { note }), at: this.#clock.now() });
   }
 
-  /** Keeps the tail of a handler's output for the task's record. */
-  onOutput({ taskId, work }: AttemptSpec, pieces: readonly OutputPiece[]): void {
+  /** Keeps the tail of a handler's output for the task's record. Returns the pieces that the log does not have yet. */
+  onOutput({ taskId, work }: AttemptSpec, pieces: readonly OutputPiece[]): readonly OutputPiece[] {
     const active = this.#assignments.get(taskId);
     // A command's output is part of its result.
-    if (active?.phase !== 'open' || work.kind === 'command') return;
-    active.output ??= new OutputTail(LOG_BYTES_MAX);
-    for (const { text } of pieces) active.output.push(Buffer.from(text));
+    if (active?.phase !== 'open' || work.kind === 'command') return pieces;
+    active.output ??= new OutputRecorder(active.resumed?.output);
+    return active.output.record(pieces);
   }
 
   /** Records the result of an attempt. Ignores attempts of earlier sessions. */

@@ -70,8 +70,8 @@ class Worker implements RunningWorker {
         journal: async (spec, request) => (await this.#session?.journal(spec, request)) ?? { kind: 'taken' },
         save: async (spec, state) => (await this.#session?.save(spec, state)) ?? 'taken',
         output: (spec, pieces) => {
-          settings.taskLogs?.logs.write(spec, pieces);
-          this.#session?.onOutput(spec, pieces);
+          const added = this.#session?.onOutput(spec, pieces) ?? pieces;
+          if (added.length > 0) settings.taskLogs?.logs.write(spec, added);
         },
         progress: (spec, progress) => this.#session?.reportProgress(spec, progress),
       },

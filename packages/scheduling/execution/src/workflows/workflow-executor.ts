@@ -110,7 +110,8 @@ export class WorkflowExecutor implements Executor {
       const options: Omit<WorkflowAttemptOptions, 'run' | 'save'> = {
         owner: { taskId, redriven, schedule: spec.schedule },
         ask: (request) => requests.child(spec, request),
-        log: (line) => requests.output(spec, [{ at: Date.now(), stream: 'log', text: `${line}\n` }]),
+        log: (line) =>
+          requests.output(spec, [{ at: Date.now(), stream: 'log', text: `${line}\n`, replay: 'same text' }]),
         progress: ({ fraction, note }) =>
           requests.progress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) }),
         saved,

@@ -1,4 +1,4 @@
-import type { PastAttempt, RetryRecord, TaskStatus } from '../records/task.ts';
+import type { LoggedOutput, LogSegment, PastAttempt, RetryRecord, TaskStatus } from '../records/task.ts';
 
 /** The suspensions that precede an attempt. */
 export interface Resumed {
@@ -6,12 +6,20 @@ export interface Resumed {
   readonly resumptions: number;
   /** If this attempt is a resumption: the start of the attempt that it continues. */
   readonly startedAt?: number | undefined;
+  readonly logSegments?: readonly LogSegment[] | undefined;
+  /** If this attempt is a resumption: the output of the attempt that it continues. */
+  readonly output?:
+    | { readonly tail: string; readonly bytes: number; readonly logged: LoggedOutput | undefined }
+    | undefined;
 }
 
 /** Describes the attempt that follows a retry record. Undefined if the task was never suspended. */
 export function toResumed(retry: RetryRecord | undefined): Resumed | undefined {
-  if (retry?.suspended !== undefined) return { resumptions: (retry.resumptions ?? 0) + 1, startedAt: retry.startedAt };
-  return retry?.resumptions === undefined ? undefined : { resumptions: retry.resumptions };
+  const { suspended, resumptions, startedAt, log, logSegments, logged } = retry ?? {};
+  if (suspended === undefined) return resumptions === undefined ? undefined : { resumptions, logSegments };
+  const last = logSegments?.at(-1);
+  const output = last && log !== undefined ? { tail: log, bytes: last.from + last.bytes, logged } : undefined;
+  return { resumptions: (resumptions ?? 0) + 1, startedAt, logSegments, output };
 }
 
 interface AttemptRecords {

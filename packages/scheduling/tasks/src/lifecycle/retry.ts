@@ -5,6 +5,8 @@ import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
 import type {
   Assignment,
   Cancellation,
+  LoggedOutput,
+  LogSegment,
   Outcome,
   PastAttempt,
   RetryPolicy,
@@ -29,6 +31,9 @@ export const DEFERRAL_MS_MAX = 24 * 3_600_000;
 
 /** A clean-up whose attempt fails, for example by a crash, gets this many retries beyond the task's policy. */
 const CLEAN_UP_RETRIES = 3;
+
+/** Older output of a task is no longer located, because every suspension rewrites the list. */
+const LOG_SEGMENTS_MAX = 50;
 
 // Half of each wait is random, so that tasks that failed together do not retry together.
 const RETRY_JITTER = 0.5;
@@ -64,8 +69,11 @@ export interface Attempt extends KeyKeeper {
   readonly release?: string | undefined;
   /** The batch that assigned the task. */
   readonly batch?: string | undefined;
-  /** The tail of its output. */
+  /** The tail of its output, including that of the attempt that it continues. */
   readonly log?: string | undefined;
+  /** The size of its own output. */
+  readonly logBytes?: number | undefined;
+  readonly logged?: LoggedOutput | undefined;
   /** The history of earlier attempts. */
   readonly history?: readonly PastAttempt[] | undefined;
   /** The task's parent. */
@@ -165,13 +173,15 @@ function buildInterrupted(ended: Attempt, now: number): Completion {
 
 /** Without a timer, `notBefore` is far ahead, because a master of an earlier release sees only that. */
 function buildSuspension(ended: Attempt, suspended: WakeConditions, now: number): Completion {
-  const { history, startedAt } = ended;
+  const { history, startedAt, logged = ended.resumed?.output?.logged } = ended;
   const notBefore = Math.max(0, Math.ceil(suspended.until ?? now + WAIT_MS_MAX));
   return buildRequeue(ended, 'suspension', {
     notBefore,
     suspended,
     ...(startedAt !== undefined && { startedAt }),
     ...(history && { history }),
+    ...(logged && { logged }),
+    ...continueLog(ended),
   });
 }
 
@@ -185,7 +195,8 @@ function buildRequeue(
   const record = {
     ...encodeEnd(ended.assignment, end),
     ...countFields(ended),
-    ...logField(ended),
+    ...(ended.log !== undefined && { log: ended.log }),
+    ...(ended.resumed && continueLog(ended)),
     ...fields,
     ...(keeps.length > 0 && { keeps }),
     ...(ended.isCleaningUp === true && { cleaningUp: true as const }),
@@ -297,8 +308,13 @@ function describeCleanUp({ cleanUp }: Attempt, cause: TaskError | undefined): st
   return `; ${subject} did not complete${error === undefined ? '' : `: ${error.message}`}`;
 }
 
-function logField({ log }: Attempt): { readonly log?: string } {
-  return log === undefined ? {} : { log };
+/** Adds an attempt's output to the log of a task that is or was suspended. */
+function continueLog(ended: Attempt): Pick<RetryRecord, 'log' | 'logSegments'> {
+  const { assignment, workerId, host, resumed, log = resumed?.output?.tail, logBytes: bytes = 0 } = ended;
+  const from = resumed?.output?.bytes ?? 0;
+  const own: LogSegment = { attempt: assignment.attempt, workerId, ...(host !== undefined && { host }), from, bytes };
+  const logSegments = [...(resumed?.logSegments ?? []), ...(bytes > 0 ? [own] : [])].slice(-LOG_SEGMENTS_MAX);
+  return { ...(log !== undefined && { log }), ...(logSegments.length > 0 && { logSegments }) };
 }
 
 function countFields({ deferrals = 0, resumed }: Attempt): Pick<RetryRecord, 'deferrals' | 'resumptions'> {
@@ -328,6 +344,6 @@ function buildFinal(attempt: Attempt, outcome: Outcome, { now, result, error, ca
   if (cancellation !== undefined) status.cancellation = cancellation;
   if (parent !== undefined) status.parent = parent;
   if (attempt.deferrals) status.deferrals = attempt.deferrals;
-  if (attempt.resumed !== undefined) status.resumptions = attempt.resumed.resumptions;
+  if (attempt.resumed !== undefined) Object.assign(status, countFields(attempt), continueLog(attempt));
   return { kind: 'final', taskId, status, batch };
 }

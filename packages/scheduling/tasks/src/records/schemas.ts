@@ -174,6 +174,15 @@ const cancellation = z.object({
   source: z.string().exactOptional(),
 });
 
+const logSegments = z.array(
+  z.object({ attempt: count, workerId: z.string(), host: z.string().exactOptional(), from: count, bytes: count }),
+);
+
+const logged = z.object({
+  position: z.object({ outcome: count, write: count }).exactOptional(),
+  hashes: z.array(z.string()).exactOptional(),
+});
+
 const status = z.object({
   outcome: z.enum(['succeeded', 'failed', 'cancelled', 'lost', 'expired']),
   result: z.unknown().exactOptional(),
@@ -187,6 +196,7 @@ const status = z.object({
   startedAt: z.number().exactOptional(),
   finishedAt: z.number(),
   log: z.string().exactOptional(),
+  logSegments: logSegments.exactOptional(),
   history: history.exactOptional(),
   cancellation: cancellation.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
@@ -214,6 +224,8 @@ const retry = z.object({
   startedAt: z.number().exactOptional(),
   lastError: error.exactOptional(),
   log: z.string().exactOptional(),
+  logSegments: logSegments.exactOptional(),
+  logged: logged.exactOptional(),
   history: history.exactOptional(),
 });
 

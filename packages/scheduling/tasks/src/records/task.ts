@@ -221,6 +221,8 @@ export interface TaskStatus {
   readonly finishedAt: number;
   /** The tail of the last attempt's handler output: at most `LOG_BYTES_MAX`, and less on success. */
   readonly log?: string;
+  /** Where the output of a task that was suspended is kept, oldest first. */
+  readonly logSegments?: readonly LogSegment[];
   /** Up to `HISTORY_MAX` earlier attempts, oldest first. */
   readonly history?: readonly PastAttempt[];
   /** Who cancelled it and why, if given. */
@@ -230,6 +232,33 @@ export interface TaskStatus {
    * spec, so it is missing if no worker finished the task, or one of an earlier release did.
    */
   readonly parent?: TaskId;
+}
+
+/** The output between two suspensions. If an attempt has segments, its stored tail ends where the last one ends. */
+export interface LogSegment {
+  /** The attempt number in the records, where resumptions count. */
+  readonly attempt: number;
+  readonly workerId: string;
+  readonly host?: string;
+  /** Its byte offset in the log of the attempt that it continues. */
+  readonly from: number;
+  readonly bytes: number;
+}
+
+/** Identifies a write outside the steps of a durable handler. Every replay gives it the same position. */
+export interface ReplayPosition {
+  /** The number of the last outcome that the handler had received. */
+  readonly outcome: number;
+  /** Counts the writes since that outcome. */
+  readonly write: number;
+}
+
+/** The logged output that a replay writes again. */
+export interface LoggedOutput {
+  /** The last write of a durable handler. */
+  readonly position?: ReplayPosition;
+  /** The hashes of a workflow's lines, whose order differs between replays. */
+  readonly hashes?: readonly string[];
 }
 
 /** A summary of a finished attempt. */
@@ -292,6 +321,10 @@ export interface RetryRecord {
   readonly lastError?: TaskError;
   /** The tail of the last attempt's handler output, at most `LOG_BYTES_MAX`. */
   readonly log?: string;
+  /** Where the output of a task that was suspended is kept, oldest first. */
+  readonly logSegments?: readonly LogSegment[];
+  /** With `suspended`: the output that the next replay must not log again. */
+  readonly logged?: LoggedOutput;
   /** Up to `HISTORY_MAX` attempts, oldest first. */
   readonly history?: readonly PastAttempt[];
 }

@@ -7,6 +7,7 @@ import { listenToKeys, openHelp, ShortcutHelp } from './components/layout/keyboa
 import { Search } from './components/layout/search.tsx';
 import { SignIn } from './components/layout/sign-in.tsx';
 import { Theme } from './components/layout/theme.tsx';
+import { escapeDirectionControls } from './components/text/direction-controls.ts';
 import { Icon } from './components/text/icon.tsx';
 import { Time } from './components/text/text.tsx';
 import { address, followLinks } from './data/address.ts';
@@ -139,6 +140,7 @@ function Announcer() {
   );
 }
 
+escapeDirectionControls();
 const root = document.querySelector('#app');
 if (root !== null) {
   render(

@@ -1,4 +1,5 @@
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { runWorker } from '@reeve/library';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
 import type { Page } from 'playwright-core';
@@ -137,6 +138,26 @@ async function readOpenedTask() {
     await confirm('Save');
     await page.getByText('Rate limit for key api:acme removed.').waitFor();
     expect(await it.ask('/rates')).toMatchObject({ rates: [{ name: 'idle' }] });
+  });
+
+  test('report a fleet whose workers are up but fail their tasks', async () => {
+    const handlers = { resize: () => Promise.reject(new RangeError('broken release')) };
+    const worker = await runWorker({
+      connect: cluster.connect,
+      name: 'images-1',
+      queues: ['images'],
+      signals: [],
+      handlers,
+    });
+    atTestEnd(() => worker.stop());
+    for (const retries of [0, 0, 1])
+      await cluster.reeve.submit('resize', null, { queue: 'images', retries, backoff: '1h' });
+    await open('/fleets');
+    await page
+      .getByRole('row', { name: /Tasks failing/ })
+      .getByRole('link', { name: 'images' })
+      .click();
+    await page.getByText('3 of 3 recent tasks failed').waitFor();
   });
 
   test('scale a fleet and roll it back', async () => {

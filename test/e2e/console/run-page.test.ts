@@ -18,6 +18,9 @@ const handlers = {
   row: ({ row }: { readonly row: number }) => {
     if (row === ROWS - 1) throw new RangeError(HOSTILE);
   },
+  reversed: () => {
+    throw Object.assign(new RangeError('no file \u202egpj.exe'), { code: 'E'.repeat(90) });
+  },
   importRows: handler({
     run: async (_: unknown, { submit, logger }) => {
       for (const line of ['first', HOSTILE, 'last']) logger.info({}, line);
@@ -26,9 +29,13 @@ const handlers = {
   }),
   refund: durableHandler({
     run: async (_: unknown, context) => {
+      context.log('quoting');
       await context.step('quote', () => ({ number: ++quotes, note: HOSTILE }));
       await context.submit('nobody', null, { childKey: 'mail' });
-      return context.waitForSignal('decision', { signals: ['approve', 'reject'], timeout: '3d' });
+      context.log('asking');
+      const decision = await context.waitForSignal('decision', { signals: ['approve', 'reject'], timeout: '3d' });
+      context.log('decided');
+      return decision;
     },
   }),
 };
@@ -98,7 +105,10 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
       viewport: { width: 360, height: 780 },
       colorScheme: 'dark',
     });
-    await page.getByRole('link', { name: 'Sleeping 1' }).click();
+    await page.getByRole('link', { name: 'Awaiting signal 1' }).click();
+    await page.getByRole('link', { name: 'approve', exact: true }).click();
+    await page.getByRole('link', { name: 'awaitingSignal: approve. Remove filter' }).waitFor();
+    await page.getByRole('cell', { name: /^awaiting signal/ }).waitFor();
     await page
       .getByRole('row')
       .filter({ hasText: task.taskId.slice(-8) })
@@ -122,6 +132,7 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await dialog.getByRole('button', { name: 'Send signal' }).click();
     expect(await task.result()).toMatchObject({ name: 'reject', payload: { by: 1 } });
     await page.getByText('received', { exact: true }).waitFor();
+    await expectTexts(page.locator('pre.log'), ['quoting\nasking\ndecided\n']);
 
     await page.getByRole('button', { name: 'Retry from start…' }).click();
     await dialog.getByRole('button', { name: 'Retry from start' }).click();
@@ -149,6 +160,47 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await page.getByLabel('Select all tasks on this page').check();
     await page.getByRole('button', { name: 'Cancel 1 selected' }).click();
     await page.getByRole('link', { name: 'Delayed 0' }).waitFor();
+  });
+
+  test('escape a direction override, wrap a long error code, and keep a corrected task out of a bulk retry', async () => {
+    const uncorrected = await cluster.reeve.submit('reversed', null, { retries: 0 });
+    await uncorrected.finished();
+    const { taskId } = await cluster.reeve.submit('reversed', null, { retries: 0 });
+    await cluster.reeve.submit('row', { row: 0 }, { retryOf: taskId });
+    const page = await open(`/tasks/${taskId}`, { viewport: { width: 360, height: 780 } });
+    await page.getByRole('heading', { name: 'Error', exact: true }).waitFor();
+    await expectFlawless(page, ['color-contrast']);
+    await expectCount(page.getByText('\u202e'), 0);
+    await page.getByRole('link', { name: 'Failures' }).click();
+    await page.getByRole('button', { name: /^Retry 2: reversed/ }).click();
+    await page.getByText('1 task replaced by a rerun').waitFor();
+    await page.getByRole('heading', { name: 'Retry 1 task?' }).waitFor();
+    const preview = await it.ask('/tasks/change', { do: 'retry', filter: { handler: 'reversed' }, dryRun: true });
+    expect(preview).toMatchObject({ by: [{ latest: uncorrected.taskId }] });
+    await expectCount(page.getByText('\u202e'), 0);
+  });
+
+  test("name the handler's rate limit that blocks a queue, and cancel the tasks of one tenant", async () => {
+    await it.ask('/rates/handler/row', { rate: '1/d' }, 'PUT');
+    const isLimited = async () =>
+      (await (await cluster.reeve.submit('row', { row: 0 })).describe()).reason?.code === 'handler_rate_limited';
+    await eventually(isLimited, { what: 'the limit is used up' });
+    const submit = (fairnessKey: string) => cluster.reeve.submit('row', { row: 0 }, { fairnessKey });
+    const [flooding, , other] = await Promise.all([submit('acme'), submit('acme'), submit('zeta')]);
+    const page = await open('/handlers/row');
+    await page
+      .getByRole('listitem')
+      .filter({ hasText: /tasks in default:.*rate/ })
+      .getByRole('link')
+      .click();
+    await page.getByText(/tasks of row:.*rate/).waitFor();
+    await page.getByText('Handler row is limited to 1/d').waitFor();
+    await page.getByRole('link', { name: 'acme', exact: true }).click();
+    await page.getByRole('button', { name: 'Cancel all…' }).click();
+    await page.getByText('reeve tasks cancel --queue default --fairness-key acme').waitFor();
+    await page.getByRole('dialog', { name: 'Cancel 2 tasks?' }).getByRole('button', { name: 'Cancel all' }).click();
+    expect(await flooding.finished()).toMatchObject({ outcome: 'cancelled' });
+    expect(await other.describe()).toMatchObject({ state: 'waiting' });
   });
 
   test('load a first page of less than 120 kB, without the graph library', async () => {

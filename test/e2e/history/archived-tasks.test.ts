@@ -5,8 +5,10 @@ import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually, eventuallyPasses, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { Member, reeve } from '../fleet.ts';
+import { expectCount } from '../page-assertions.ts';
 
 jest.setTimeout(120_000);
 
@@ -114,6 +116,56 @@ describe('archived tasks', () => {
     expect(await web.ask('/statistics?range=30d')).toMatchObject({ total: { succeeded: 6, failed: 1 } });
     // The steps of the workflow ran in the default queue.
     expect(await web.ask('/statistics?range=30d&queue=jobs')).toMatchObject({ total: { succeeded: 4, failed: 1 } });
+  });
+
+  test('are counted once on request, and reported as left out of a bulk retry', async () => {
+    expect(await web.ask('/tasks/counts?tag.customer=42')).toMatchObject({ tasks: 1 });
+    expect(await web.ask('/tasks/counts?tag.customer=42&archived')).toMatchObject({
+      tasks: 3,
+      states: { succeeded: 2, failed: 1 },
+      archived: { tasks: 2, complete: true },
+    });
+    const { stdout } = await run('tasks', 'retry', '--all', '--dry-run', '--json');
+    expect(JSON.parse(stdout)).toMatchObject({ tasks: 0, archived: { tasks: 1, complete: true } });
+    await expect(sdk.task(ids.workflow).retry()).rejects.toMatchObject({ code: 'task_not_resumable' });
+  });
+
+  (browserPath === undefined ? test.skip : test)(
+    'are searched and counted in the console, which asks before it repeats their steps',
+    async () => {
+      const errors: string[] = [];
+      const page = await openPage(await startBrowser(), web.link.replace('/#', '/failures#'), {
+        onError: (text) => errors.push(text),
+      });
+      const search = async (text: string) => {
+        await page.locator('#find').fill(text);
+        await page.keyboard.press('Enter');
+      };
+      await page.getByText('1 archived').waitFor();
+      await search('customer=7');
+      await page.getByRole('link', { name: 'Succeeded 1' }).waitFor();
+      await search('exit 3');
+      await page.getByRole('link', { name: 'Failed 1' }).waitFor();
+      await page.getByRole('button', { name: 'Retry all…' }).click();
+      await page.getByText('Leaves out 1 archived task').waitFor();
+      await page.keyboard.press('Escape');
+      await search(ids.workflow);
+      await page.getByRole('button', { name: 'Retry from start…' }).waitFor();
+      await expectCount(page.getByRole('button', { name: /^Retry/ }), 1);
+      await page.getByRole('button', { name: 'Retry from start…' }).click();
+      await page.getByRole('dialog').getByRole('button', { name: 'Retry from start' }).click();
+      await page.getByText('Rerun of').waitFor();
+      await page.close();
+      expect(errors).toEqual([]);
+    },
+  );
+
+  test('keep the task that they are a rerun of out of a bulk retry', async () => {
+    const rerun = await sdk.submitCommand(['true'], { retryOf: ids.live });
+    await rerun.result();
+    await expire([rerun.taskId]);
+    const result = await sdk.tasks.retry({ state: 'succeeded', tags: { customer: '42' } });
+    expect(result).toMatchObject({ tasks: 0, leftOut: { rerun: 1 } });
   });
 
   test('are retried as new tasks', async () => {

@@ -1,4 +1,4 @@
-import type { ChangeProgress } from '@reeve/sdk/changing';
+import type { ChangeProgress, Selection } from '@reeve/sdk/changing';
 import type { Change, ChangeCounts, TaskGroup } from '@reeve/task-index';
 import { count, formatTime, withThousands } from './format.ts';
 import type { Output } from './output.ts';
@@ -26,7 +26,7 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
 
 /** Summarizes the tasks that a bulk change would affect. */
 export function countsText(
-  { tasks, leftOut: { once, children }, by }: ChangeCounts,
+  { tasks, leftOut: { once, children, rerun }, by }: ChangeCounts,
   { colors, width }: Output,
 ): string {
   const left = [
@@ -34,6 +34,7 @@ export function countsText(
       ? []
       : [`Skipped ${count(once, 'task')} that would repeat at-most-once work; pass --include-once to include them`]),
     ...(children === 0 ? [] : [`Skipped ${count(children, 'child task')} covered by the retry of a parent task`]),
+    ...(rerun === 0 ? [] : [`Skipped ${count(rerun, 'task')} replaced by a rerun; pass an id to retry one anyway`]),
   ];
   if (tasks === 0) return ['No tasks match', ...left].join('\n');
   const others = by.length - GROUPS_MAX;
@@ -52,6 +53,12 @@ export function countsText(
     ...(others > 0 ? [`and ${count(others, 'more group')}`] : []),
     ...left,
   ].join('\n');
+}
+
+/** Says which archived tasks a bulk retry leaves out. */
+export function describeArchived({ tasks, complete }: NonNullable<Selection['archived']>): string {
+  const which = tasks === 0 ? 'any archived tasks' : `${complete ? '' : 'at least '}${count(tasks, 'archived task')}`;
+  return `A retry by filter leaves out ${which}. To run them again as new tasks, pass their ids from "reeve tasks list".`;
 }
 
 function spanText(by: readonly TaskGroup[]): string {

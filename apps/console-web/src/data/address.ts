@@ -47,6 +47,7 @@ export function followLinks(): void {
 export const FILTER_NAMES = [
   'state',
   'phase',
+  'awaitingSignal',
   'queue',
   'handler',
   'command',
@@ -55,6 +56,7 @@ export const FILTER_NAMES = [
   'retryOf',
   'cause',
   'key',
+  'fairnessKey',
   'worker',
   'host',
   'release',
@@ -62,6 +64,7 @@ export const FILTER_NAMES = [
   'since',
   'until',
   'finishedSince',
+  'finishedUntil',
 ] as const;
 
 /** A task filter in the format of API request bodies. */

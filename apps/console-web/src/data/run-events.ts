@@ -52,7 +52,10 @@ function countAttempts({ status, assignment, retry }: TaskReport): number {
 }
 
 export function toStatusFields(task: TaskReport): StatusFields {
-  const suspended = task.retry?.suspended === undefined ? {} : { suspended: true as const };
+  const suspended =
+    task.retry?.suspended === undefined
+      ? {}
+      : { suspended: true as const, signals: [...(task.retry.suspended.signals ?? [])] };
   return { state: task.state, attempts: countAttempts(task), notBefore: earliestStart(task), ...suspended };
 }
 

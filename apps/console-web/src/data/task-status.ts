@@ -5,10 +5,10 @@ type Phase = keyof TaskCounts['phases'];
 /** A task's state, with `waiting` replaced by its phase. */
 export type TaskStatus = Exclude<TaskSummary['state'], 'waiting'> | Phase;
 /** The status of a task, a workflow step or a resource. */
-export type Status = TaskStatus | 'waiting' | 'open' | 'skipped' | 'paused' | 'warning';
+export type Status = TaskStatus | 'waiting' | 'open' | 'skipped' | 'paused' | 'warning' | 'signal';
 
 /** The fields that determine a task's status. */
-export type StatusFields = Pick<TaskSummary, 'state' | 'notBefore' | 'attempts' | 'suspended'>;
+export type StatusFields = Pick<TaskSummary, 'state' | 'notBefore' | 'attempts' | 'suspended' | 'signals'>;
 
 const PHASES: readonly Phase[] = ['ready', 'delayed', 'retrying', 'sleeping'];
 /** In the order of a task's life. */
@@ -29,6 +29,12 @@ export function statusOf({ state, notBefore = 0, attempts, suspended }: StatusFi
   if (suspended) return isDue ? 'ready' : 'sleeping';
   if (attempts > 0) return 'retrying';
   return isDue ? 'ready' : 'delayed';
+}
+
+/** Like `statusOf`, but tells a wait for a signal from other suspensions. */
+export function toBadgeStatus(task: StatusFields, now: number): Status {
+  const status = statusOf(task, now);
+  return status === 'sleeping' && (task.signals?.length ?? 0) > 0 ? 'signal' : status;
 }
 
 function isPhase(status: string): status is Phase {

@@ -28,7 +28,9 @@ export function FailuresPage() {
   const since = query.get('since') ?? '24h';
   const includeRetrying = query.get('again') !== 'no';
   const states = includeRetrying ? '' : FINAL_FAILURES.map((state) => `&state=${state}`).join('');
-  const { data, loadError } = useQuery<Failures>(`/failures?finishedSince=${encodeURIComponent(since)}${states}`);
+  const { data, loadError } = useQuery<Failures>(
+    `/failures?archived=true&finishedSince=${encodeURIComponent(since)}${states}`,
+  );
   const { data: known } = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
   const [pausing, setPausing] = useState<string>();
   const handlers = known?.handlers ?? [];
@@ -61,6 +63,12 @@ export function FailuresPage() {
       {loadError && data === undefined && <p class="error-text">{loadError.message}</p>}
       {data === undefined && !loadError && <Loading />}
       {data && <Completeness of={data} />}
+      {data?.archived?.complete === false && !data.incomplete && (
+        <p class="notice note">
+          Older archived failures are not counted.{' '}
+          <a href={tasksHref({ state: FINAL_FAILURES, finishedSince: since })}>List all failed tasks</a>
+        </p>
+      )}
       {data?.causes.length === 0 && (
         <Empty title="No failures in this time range">Failed tasks appear here, grouped by cause.</Empty>
       )}
@@ -102,7 +110,7 @@ interface CauseProps {
 }
 
 function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
-  const { error, handler, command, tasks, again, firstAt, lastAt, latest, common, timeline } = cause;
+  const { error, handler, command, tasks, again, archived = 0, firstAt, lastAt, latest, common, timeline } = cause;
   const stepMs = (until - since) / timeline.length;
   const work = handler === undefined ? `$ ${command}` : handler;
   const filter: Filter = {
@@ -124,6 +132,7 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
           <Count of={tasks + again} />
         </strong>
         {again > 0 && <span>{tasks === 0 ? 'retrying' : `${numberText(again)} retrying`}</span>}
+        {archived > 0 && <span>{numberText(archived)} archived</span>}
       </p>
       <div class="summary">
         <p>
@@ -167,14 +176,14 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         <a class="button" href={`/tasks/${latest}`} aria-label={`View latest failure: ${work}, ${error.message}`}>
           View latest
         </a>
-        {tasks > 0 && (
+        {tasks > archived && (
           <GuardedButton
             look="primary"
             data-key="r"
-            label={`Retry ${numberText(tasks)}: ${work}, ${error.message}`}
+            label={`Retry ${numberText(tasks - archived)}: ${work}, ${error.message}`}
             onClick={() => pendingChange.set({ do: 'retry', filter })}
           >
-            Retry <Count of={tasks} />…
+            Retry <Count of={tasks - archived} />…
           </GuardedButton>
         )}
         {handler !== undefined && (

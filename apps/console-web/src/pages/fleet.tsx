@@ -9,6 +9,7 @@ import { Facts } from '../components/panels/facts.tsx';
 import { FleetStatus, formatRelease, formatSize, RolloutProgress } from '../components/panels/fleet-status.tsx';
 import { type Column, LongRows, Rows } from '../components/tables/rows.tsx';
 import { useWorkers } from '../components/tables/worker-table.tsx';
+import { numberText } from '../components/text/format.ts';
 import { NameLinks, QueueLink, WorkerLink } from '../components/text/name-links.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { Empty, TerminalText, Time } from '../components/text/text.tsx';
@@ -36,7 +37,7 @@ export function FleetPage({ name }: { readonly name: string }) {
     );
   }
   if (fleet === undefined) return <Pending error={loadError} />;
-  const { spec, revision, revisions, progress, problem } = fleet;
+  const { spec, revision, revisions, progress, problem, failing } = fleet;
   const closeDialog = () => {
     setDialog(undefined);
     reload();
@@ -47,6 +48,12 @@ export function FleetPage({ name }: { readonly name: string }) {
         <GuardedButton onClick={() => setDialog('scale')}>Scale…</GuardedButton>
       </PageHeader>
       {problem && <p class="error-text message">{problem}</p>}
+      {failing && (
+        <p class="notice danger">
+          {numberText(failing.failed)} of {numberText(failing.failed + failing.succeeded)} recent tasks failed on this
+          release. <a href="/failures?since=1h">View failures</a>
+        </p>
+      )}
       <div class="card">
         <Facts
           of={[

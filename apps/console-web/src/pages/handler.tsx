@@ -9,10 +9,13 @@ import { useUnfinishedFacts } from '../components/panels/count-facts.tsx';
 import { Facts } from '../components/panels/facts.tsx';
 import { HandlerStatus, PauseHandlerButton, PauseHandlerDialog } from '../components/panels/paused-handlers.tsx';
 import { useRateSetting } from '../components/panels/rate-limits.tsx';
+import { WaitingReasons } from '../components/panels/waiting-reasons.tsx';
 import { RecentTasks } from '../components/tables/recent-tasks.tsx';
 import { useWorkers, WorkersSection } from '../components/tables/worker-table.tsx';
 import { holdText, workflowName } from '../components/text/format.ts';
 import { toQuery } from '../data/address.ts';
+import { overview } from '../data/live.ts';
+import { useStore } from '../data/store.ts';
 import { useQuery } from '../data/use-query.ts';
 
 /** One handler or workflow: its unfinished tasks, charts and workers. */
@@ -23,6 +26,9 @@ export function HandlerPage({ name }: { readonly name: string }) {
   const statistics = useStatistics({ ...filter, by: 'queue' });
   const workers = useWorkers().data?.workers.filter(({ record }) => record?.handlers.includes(name));
   const rate = useRateSetting({ kind: 'handler', name });
+  const reasons = (useStore(overview)?.queues ?? []).flatMap(({ queue, reasons: all = [] }) =>
+    all.filter((one) => one.handler === name).map(({ message, tasks }) => ({ queue, message, tasks })),
+  );
   const [isPausing, setPausing] = useState(false);
   if (data === undefined) return <Pending error={loadError} />;
   const handler: HandlerSummary = data.handlers.find((one) => one.handler === name) ?? { handler: name, workers: 0 };
@@ -47,6 +53,7 @@ export function HandlerPage({ name }: { readonly name: string }) {
       <div class="card">
         <Facts of={unfinished} />
       </div>
+      <WaitingReasons reasons={reasons} />
       <Limits of={[rate]} />
       <ChartsSection statistics={statistics} />
       <StatisticsTable by="queue" groups={statistics.data?.groups} filter={filter} />

@@ -8,6 +8,7 @@ import { useUnfinishedFacts } from '../components/panels/count-facts.tsx';
 import { Facts } from '../components/panels/facts.tsx';
 import { useRateSetting } from '../components/panels/rate-limits.tsx';
 import { QueueTenants } from '../components/panels/tenants.tsx';
+import { WaitingReasons } from '../components/panels/waiting-reasons.tsx';
 import { QueueStatus } from '../components/tables/queue-table.tsx';
 import { RecentTasks } from '../components/tables/recent-tasks.tsx';
 import { useWorkers, WorkersSection } from '../components/tables/worker-table.tsx';
@@ -49,6 +50,7 @@ export function QueuePage({ name }: { readonly name: string }) {
       </PageHeader>
       {paused && <p class="message">{holdText('Paused', paused)}</p>}
       <QueueFacts queue={queue} />
+      <WaitingReasons reasons={queue.reasons ?? []} />
       <Limits
         of={[
           [

@@ -1,13 +1,13 @@
-import type { Overview, QueueSummary } from '@reeve/console/answers';
+import type { QueueSummary } from '@reeve/console/answers';
 import type { StatisticsSummary } from '@reeve/console/statistics-answers';
 import { LimitButton, PauseButton } from '../components/buttons/queue-buttons.tsx';
 import { RangePicker, useRange, useStatistics } from '../components/charts/statistics.tsx';
 import { buildSummaryColumns, NO_TASKS } from '../components/charts/statistics-table.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
-import { Section } from '../components/layout/section.tsx';
 import { LimitedKeys } from '../components/panels/limited-keys.tsx';
 import { RateLimits } from '../components/panels/rate-limits.tsx';
 import { TenantWeights } from '../components/panels/tenants.tsx';
+import { WaitingReasons } from '../components/panels/waiting-reasons.tsx';
 import { QUEUE_COLUMNS } from '../components/tables/queue-table.tsx';
 import { type Column, LongRows } from '../components/tables/rows.tsx';
 import { countText } from '../components/text/format.ts';
@@ -53,25 +53,10 @@ export function QueuesPage() {
       ) : (
         <LongRows columns={columns} rows={rows} keyOf={({ queue }) => queue} />
       )}
-      <Reasons reasons={now.reasons} />
+      <WaitingReasons reasons={now.reasons} />
       <RateLimits />
       <LimitedKeys />
       <TenantWeights />
     </>
-  );
-}
-
-function Reasons({ reasons }: Pick<Overview, 'reasons'>) {
-  if (reasons.length === 0) return null;
-  return (
-    <Section title="Why tasks are waiting">
-      <ul class="plain-list card message">
-        {reasons.map(({ message, tasks }) => (
-          <li key={message}>
-            <strong>{countText(tasks, 'task')}:</strong> {message}
-          </li>
-        ))}
-      </ul>
-    </Section>
   );
 }

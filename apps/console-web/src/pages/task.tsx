@@ -13,7 +13,7 @@ import { StatusBadge } from '../components/text/status.tsx';
 import { shortId } from '../components/text/task-name.ts';
 import { Empty } from '../components/text/text.tsx';
 import { runStart, toStatusFields } from '../data/run-events.ts';
-import { statusOf } from '../data/task-status.ts';
+import { toBadgeStatus } from '../data/task-status.ts';
 import { type Run, useRun } from '../data/use-run.ts';
 import { RetryStepDialog } from '../run/retry-step-dialog.tsx';
 import { RunActions } from '../run/run-actions.tsx';
@@ -66,7 +66,7 @@ function Report({ run, reload }: ReportProps) {
       <PageHeader
         title={<Title work={work} />}
         parents={parent === undefined ? [LIST] : [LIST, [`/tasks/${parent}`, `Parent ${shortId(parent)}`]]}
-        status={<StatusBadge is={statusOf(toStatusFields(task), Date.now())} />}
+        status={<StatusBadge is={toBadgeStatus(toStatusFields(task), Date.now())} />}
       >
         <RunActions task={task} journal={journal} hasChildren={(family?.counts.tasks ?? 0) > 0} onDone={finish} />
       </PageHeader>
@@ -120,7 +120,7 @@ function RunTimeline({ run, reload }: ReportProps) {
   return (
     <Section title="Timeline">
       <Timeline period={{ from: runStart(task), to: task.status?.finishedAt }} isRetry={task.retried !== undefined}>
-        <TaskRows run={run} depth={0} stepAction={task.status && retryButton} />
+        <TaskRows run={run} depth={0} stepAction={task.archived ? undefined : task.status && retryButton} />
       </Timeline>
       {workflow && from !== undefined && (
         <RetryStepDialog workflow={workflow} from={from} onRetried={reload} onClose={() => setFrom(undefined)} />

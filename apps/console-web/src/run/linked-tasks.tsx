@@ -1,12 +1,14 @@
-import type { TaskGroups } from '@reeve/console/answers';
+import type { TaskCounts } from '@reeve/console/run-answers';
 import { numberText } from '../components/text/format.ts';
 import { type Filter, tasksHref, toQuery } from '../data/address.ts';
 import { useQuery } from '../data/use-query.ts';
 
 /** Returns a link to the matching tasks with counts by state, or `undefined` when there are none. */
 export function useLinkedTasks(filter: Filter) {
-  const { data } = useQuery<TaskGroups>(`/tasks/groups?by=state&${toQuery(filter)}`);
+  const { data } = useQuery<TaskCounts>(`/tasks/counts?archived=true&${toQuery(filter)}`);
   if (data === undefined || data.tasks === 0) return undefined;
-  const states = data.groups.map(({ state, tasks }) => `${numberText(tasks)} ${state}`);
+  const states = Object.entries(data.states)
+    .filter(([, tasks]) => tasks > 0)
+    .map(([state, tasks]) => `${numberText(tasks)} ${state}`);
   return <a href={tasksHref(filter)}>{states.join(', ')}</a>;
 }

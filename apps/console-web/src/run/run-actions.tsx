@@ -4,7 +4,7 @@ import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { isWorkflow } from '../components/text/task-name.ts';
 import { navigate } from '../data/address.ts';
-import { post } from '../data/api.ts';
+import { post, type RequestError } from '../data/api.ts';
 import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
 import { RerunDialog } from './rerun-dialog.tsx';
@@ -35,11 +35,16 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
   };
   const change = async (what: keyof typeof CONFIRMATIONS, body?: object) => {
     const { newTaskId } = await post<{ readonly newTaskId?: string }>(`/tasks/${taskId}/${what}`, body);
-    if (newTaskId !== undefined) return navigate(`/tasks/${newTaskId}`);
-    finish(CONFIRMATIONS[what]);
+    if (newTaskId === undefined) return finish(CONFIRMATIONS[what]);
+    close();
+    navigate(`/tasks/${newTaskId}`);
+  };
+  const fail = ({ problem, message }: RequestError) => {
+    if (problem.code === 'task_not_resumable') setDialog('fresh');
+    onDone(message);
   };
   const immediately = (what: keyof typeof CONFIRMATIONS) => ({
-    onClick: () => void change(what).catch((error: unknown) => onDone((error as Error).message)),
+    onClick: () => void change(what).catch(fail),
     'data-acts': 'immediately' as const,
   });
   const steps = userSteps(journal);
@@ -49,13 +54,15 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
   const hasCancelOptions = isDurable || hasChildren;
   return (
     <>
-      {status && !(isDurable && state === 'succeeded') && (
+      {status && !task.archived && !(isDurable && state === 'succeeded') && (
         <GuardedButton look={state === 'succeeded' ? 'secondary' : 'primary'} data-key="r" {...immediately('retry')}>
           Retry
         </GuardedButton>
       )}
-      {status && steps.length > 0 && !isWorkflow(spec.work) && (
-        <GuardedButton onClick={() => setDialog('fresh')}>Retry from start…</GuardedButton>
+      {(task.archived ?? (status && steps.length > 0 && !isWorkflow(spec.work))) && (
+        <GuardedButton onClick={() => setDialog('fresh')} {...(task.archived && { 'data-key': 'r' })}>
+          Retry from start…
+        </GuardedButton>
       )}
       {isDelayed && (
         <GuardedButton look="primary" data-key="s" {...immediately('start')}>
@@ -91,7 +98,7 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
         />
       )}
       {dialog === 'fresh' && (
-        <FreshDialog taskId={taskId} onSubmit={() => change('retry', { fresh: true })} onClose={close} />
+        <FreshDialog task={task} onSubmit={() => change('retry', { fresh: true })} onClose={close} />
       )}
       {dialog === 'signal' && <SignalDialog taskId={taskId} awaited={awaited} onSent={finish} onClose={close} />}
       {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}
@@ -108,12 +115,12 @@ function hasSignalStep({ spec: { work } }: TaskReport): boolean {
 }
 
 interface FreshProps {
-  readonly taskId: string;
+  readonly task: TaskReport;
   readonly onSubmit: () => Promise<void>;
   readonly onClose: () => void;
 }
 
-function FreshDialog({ taskId, ...handlers }: FreshProps) {
+function FreshDialog({ task: { taskId, archived }, ...handlers }: FreshProps) {
   return (
     <FormDialog
       title="Retry from start?"
@@ -121,7 +128,11 @@ function FreshDialog({ taskId, ...handlers }: FreshProps) {
       command={`reeve tasks retry ${taskId} --fresh`}
       {...handlers}
     >
-      <p>This discards the recorded results. Every step runs again, including those that succeeded.</p>
+      <p>
+        {archived
+          ? 'This task is archived, so it runs as a new task. All its work is repeated, including any steps that succeeded.'
+          : 'This discards the recorded results. Every step runs again, including those that succeeded.'}
+      </p>
     </FormDialog>
   );
 }

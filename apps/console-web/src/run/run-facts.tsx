@@ -26,7 +26,14 @@ export function RunFacts({ task: { taskId, spec, status, retried } }: { readonly
             ['Retries', retry.attemptsMax === 1 ? undefined : `Up to ${numberText(retry.attemptsMax - 1)}`],
             ['Timeout', timeoutMs === 0 ? undefined : durationText(timeoutMs)],
             ['Priority', priority],
-            ['Fairness key', spec.fairnessKey],
+            [
+              'Fairness key',
+              spec.fairnessKey && (
+                <a key="f" href={tasksHref({ fairnessKey: spec.fairnessKey })}>
+                  {spec.fairnessKey}
+                </a>
+              ),
+            ],
             ['Start within', spec.startWithinMs && durationText(spec.startWithinMs)],
             ['Deadline', spec.deadlineMs && durationText(spec.deadlineMs)],
             ['Delivery', repeat === 'once' ? 'At most once' : undefined],

@@ -10,7 +10,7 @@ import { CopyButton, Since, Time } from '../components/text/text.tsx';
 import { TextWithTasks } from '../components/text/text-with-tasks.tsx';
 import { useNow } from '../data/clock.ts';
 import { earliestStart, runStart, toStatusFields } from '../data/run-events.ts';
-import { type Status, statusOf } from '../data/task-status.ts';
+import { type Status, toBadgeStatus } from '../data/task-status.ts';
 import { ErrorDetails } from './task-error.tsx';
 
 /** The id, duration and main times of a task, followed by its current wait and its error. */
@@ -80,7 +80,7 @@ function Callout({ status, title, children }: CalloutProps) {
 function CurrentActivity({ task }: { readonly task: TaskReport }) {
   const { assignment, progress, reason, retry, cancel } = task;
   const now = useNow({ isTicking: task.state === 'waiting' });
-  const status = statusOf(toStatusFields(task), now);
+  const status = toBadgeStatus(toStatusFields(task), now);
   if (task.status !== undefined) return null;
   if (cancel !== undefined) return <Callout status="cancelled" title="Cancellation requested" />;
   if (assignment !== undefined) {
@@ -103,7 +103,7 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
     );
   }
   const startsAt = earliestStart(task);
-  if (status === 'sleeping')
+  if (status === 'sleeping' || status === 'signal')
     return <Callout status={status} title={<Suspension of={retry?.suspended ?? {}} now={now} />} />;
   const isExplained = reason !== undefined && reason.code !== 'not_due';
   const title =

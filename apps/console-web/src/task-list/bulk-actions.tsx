@@ -35,9 +35,11 @@ export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
     setNotice(failure === undefined ? summary : `${summary} ${skipped} skipped: ${failure.message}`);
     onDone();
   };
-  const states = 'phase' in filter ? ['waiting'] : filter.state && [filter.state].flat();
+  const states = 'phase' in filter || 'awaitingSignal' in filter ? ['waiting'] : filter.state && [filter.state].flat();
   const isOffered = selected.size === 0 && hasTasks && Object.keys(filter).length > 0;
-  const offered = CHANGES.filter(
+  // Only a task without attempts can be moved.
+  const haveAttempts = 'awaitingSignal' in filter || filter.phase === 'sleeping' || filter.phase === 'retrying';
+  const offered = CHANGES.filter((change) => change.do !== 'move' || !haveAttempts).filter(
     (change) => isOffered && (!states || states.some((one) => change.states.includes(one))),
   );
   return (

@@ -9,6 +9,7 @@ import { findProblems, type ScheduleHealth } from './problems.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 
 const REASONS_MAX = 100;
+const QUEUE_REASONS_MAX = 50;
 /** Maximum number of queues that are listed only because they have finished tasks. */
 const IDLE_QUEUES_MAX = 1_000;
 
@@ -31,7 +32,7 @@ export function buildOverview(sources: OverviewSources): Overview {
   const { counts, open } = sources.survey;
   const waiting = withDetailedReasons(explainKinds(open, cluster.value, now), detailed);
   const { rates } = index;
-  const queues = summarizeQueues(open, sources);
+  const queues = withReasons(summarizeQueues(open, sources), waiting);
   return {
     at: now,
     ...(cluster.away && { away: cluster.away }),
@@ -93,6 +94,22 @@ function summarizeQueues(open: readonly OpenTasks[], { index, survey, cluster, n
     };
   });
   return all.sort(longestFirst);
+}
+
+function withReasons(queues: readonly QueueSummary[], waiting: readonly WaitingKind[]): QueueSummary[] {
+  const byQueue = new Map<string, Map<string, NonNullable<QueueSummary['reasons']>[number]>>();
+  for (const { kind, reason, ready } of waiting) {
+    const [{ queue, handler }, { code, message }] = [kind, reason];
+    if (code === 'next_in_line') continue;
+    const reasons = byQueue.get(queue) ?? new Map();
+    const key = JSON.stringify([handler, message]);
+    const tasks = (reasons.get(key)?.tasks ?? 0) + ready;
+    byQueue.set(queue, reasons.set(key, { code, message, tasks, ...(handler !== undefined && { handler }) }));
+  }
+  return queues.map((queue) => {
+    const reasons = [...(byQueue.get(queue.queue)?.values() ?? [])].sort((a, b) => b.tasks - a.tasks);
+    return reasons.length === 0 ? queue : { ...queue, reasons: reasons.slice(0, QUEUE_REASONS_MAX) };
+  });
 }
 
 function countWorkersByQueue({ workers }: ClusterMembership): ReadonlyMap<string, number> {

@@ -3,7 +3,7 @@ export { type ChangeProgress, changeTasks } from './admin/change-tasks.ts';
 export { RetryScope } from './admin/retry-scope.ts';
 export { type Selection, selectTasks } from './admin/select-tasks.ts';
 export { getSession } from './connection/session-access.ts';
-export { addArchivedMatches, indexArchived, toHistoryFilter } from './history/archived-index.ts';
+export { addArchivedMatches, countArchivedMatches, indexArchived, toHistoryFilter } from './history/archived-index.ts';
 export { listWithArchived } from './history/list-archived.ts';
 export { MatchingTasks } from './query/matching-tasks.ts';
 export { readUnread } from './query/read-unread.ts';

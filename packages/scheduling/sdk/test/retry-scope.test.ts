@@ -56,6 +56,16 @@ describe('RetryScope', () => {
     expect(await leftOut()).toEqual({ [grandchild]: 'children' });
   });
 
+  test('leaves out a task that a rerun has replaced, with its children, unless the rerun was cancelled', async () => {
+    const [original, kept] = [await finished('import'), await finished('import')];
+    const rerun = await reeve.submit('import', 'corrected', { retryOf: original });
+    await stage.finish([(await reeve.submit('import', 'mistake', { retryOf: kept })).taskId], { outcome: 'cancelled' });
+    const child = await finished('row', { parent: original });
+    expect(await leftOut()).toEqual({ [original]: 'rerun', [child]: 'rerun' });
+    await stage.finish([rerun.taskId], { outcome: 'failed' });
+    expect(await leftOut()).toEqual({ [original]: 'rerun', [child]: 'rerun' });
+  });
+
   test('leaves out the child of an earlier run', async () => {
     const parent = await finished('parent');
     const child = await finished('child', { parent });

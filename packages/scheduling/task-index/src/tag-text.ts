@@ -1,4 +1,4 @@
-import { isTag, TAGS_MAX, type Tags, type TaskSpec } from '@reeve/tasks';
+import { isTag, TAGS_MAX, type Tags, type TaskId, type TaskSpec } from '@reeve/tasks';
 
 /** Delimits the parts, and never occurs within one. */
 const DELIMITER = '\n';
@@ -45,5 +45,18 @@ export function decodeTags(text: string): Tags {
 
 /** Whether a search text has a link of this kind. */
 export function hasLink(text: string, link: TaskLink): boolean {
-  return text.includes(`${DELIMITER}${LINKS[link]}`);
+  return text.includes(encodeAnyLink(link));
+}
+
+/** Returns the id of the linked task. */
+export function decodeLink(text: string, link: TaskLink): TaskId | undefined {
+  return text
+    .split(DELIMITER)
+    .find((part) => part.startsWith(LINKS[link]))
+    ?.slice(1) as TaskId | undefined;
+}
+
+/** Returns the substring that matches every link of this kind. */
+export function encodeAnyLink(link: TaskLink): string {
+  return `${DELIMITER}${LINKS[link]}`;
 }

@@ -26,6 +26,8 @@ export interface ChangeCounts {
     readonly once: number;
     /** Tasks whose work is repeated by the retry of an ancestor. */
     readonly children: number;
+    /** Tasks that a rerun has replaced, and their descendants. */
+    readonly rerun: number;
   };
   /** Grouped by handler or command, and queue. Largest first. */
   readonly by: readonly TaskGroup[];
@@ -76,7 +78,7 @@ export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
-  readonly #leftOut = { once: 0, children: 0 };
+  readonly #leftOut = { once: 0, children: 0, rerun: 0 };
 
   constructor(choice: ChangeChoice) {
     this.#choice = choice;

@@ -15,7 +15,7 @@ import { Rates } from './rates.ts';
 import { selectRows } from './row-filter.ts';
 import { getDueAt } from './statistics/aggregate.ts';
 import { TaskStatistics } from './statistics/task-statistics.ts';
-import { hasLink } from './tag-text.ts';
+import { decodeLink, encodeAnyLink, hasLink } from './tag-text.ts';
 import { extractKind } from './task-kind.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
 import { UnreadRows, type UnreadTask } from './unread-rows.ts';
@@ -293,6 +293,19 @@ export class TaskIndex {
     return selectRows(this.rows, filter)
       .newest(limit)
       .map((row) => this.rows.idOf(row));
+  }
+
+  /** Returns the tasks that the matching tasks are reruns of. */
+  listOriginals(filter: IndexFilter): readonly TaskId[] {
+    const { tags } = this.rows;
+    const keepReruns = tags.having([encodeAnyLink('retryOf')]);
+    const originals: TaskId[] = [];
+    for (const block of selectRows(this.rows, filter).oldestFirst())
+      for (const row of keepReruns(block.slice())) {
+        const original = decodeLink(tags.at(row) ?? '', 'retryOf');
+        if (original !== undefined) originals.push(original);
+      }
+    return originals;
   }
 
   /** Returns the matching tasks that have a parent, and those whose links were evicted. */

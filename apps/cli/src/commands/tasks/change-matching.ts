@@ -7,7 +7,7 @@ import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { prompt } from '../../input/prompt.ts';
-import { countsText, DONE, outcomeText, QUESTIONS } from '../../output/bulk-change.ts';
+import { countsText, DONE, describeArchived, outcomeText, QUESTIONS } from '../../output/bulk-change.ts';
 import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { FILTER_OPTIONS, type RawFilter, toFilter } from './filter-options.ts';
@@ -59,9 +59,13 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
   const choice: ChangeChoice = { do: what, filter, upTo: raw.upTo ?? Date.now(), ...once };
   return withReeve(context, async (reeve) => {
     const selection = await scanTasks(context, reeve, { ...choice, limit: raw.limit });
-    const { taskIds, counts, incomplete } = selection;
+    const { taskIds, counts, incomplete, archived } = selection;
     if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
-    if (raw.dryRun === true) await output.show({ ...counts, upTo: choice.upTo }, () => countsText(counts, output));
+    if (archived !== undefined) output.note(describeArchived(archived));
+    if (raw.dryRun === true)
+      await output.show({ ...counts, ...(archived && { archived }), upTo: choice.upTo }, () =>
+        countsText(counts, output),
+      );
     else if (output.format === 'text') await output.line(countsText(counts, output));
     if (raw.dryRun === true || (counts.tasks === 0 && output.format === 'text')) return EXIT_CODES.ok;
     if (

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Filter } from '../../data/address.ts';
 import { post, postForLines, request } from '../../data/api.ts';
 import { Store, useStore } from '../../data/store.ts';
+import { Completeness } from '../panels/completeness.tsx';
 import { countText } from '../text/format.ts';
 import { State } from '../text/status.tsx';
 import { Copyable, Count, Span } from '../text/text.tsx';
@@ -106,6 +107,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
       onClose={() => pendingChange.set(undefined)}
     >
       {preview && <Preview preview={preview} />}
+      {preview && <LeftOut preview={preview} />}
       {tried && <TrialRetry taskId={tried.taskId} />}
       {step.is === 'failed' && <p class="error-text">{step.errorText}</p>}
       {(includeOnce || (preview?.leftOut.once ?? 0) > 0) && (
@@ -186,7 +188,8 @@ function newestTaskId(preview: ChangePreview | undefined): string {
 
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
-  const { once, children } = preview.leftOut;
+  const { once, children, rerun } = preview.leftOut;
+  if (shown.length === 0 && (rerun > 0 || preview.archived !== undefined)) return null;
   if (shown.length === 0 && once > 0) return <p>All matching tasks would repeat at-most-once work.</p>;
   if (shown.length === 0)
     return <p>{children > 0 ? 'The retry of a parent task covers all matching tasks.' : 'No tasks match.'}</p>;
@@ -204,6 +207,23 @@ function Preview({ preview }: { readonly preview: ChangePreview }) {
         Submitted <Span from={first} to={last} />
       </li>
     </ul>
+  );
+}
+
+/** The matching tasks that the change does not reach. */
+function LeftOut({ preview }: { readonly preview: ChangePreview }) {
+  const { archived, leftOut } = preview;
+  const { tasks = 0, complete } = archived ?? {};
+  const which =
+    tasks === 0 ? 'any archived tasks' : `${complete ? '' : 'at least '}${countText(tasks, 'archived task')}`;
+  return (
+    <>
+      {leftOut.rerun > 0 && <p>Leaves out {countText(leftOut.rerun, 'task')} replaced by a rerun.</p>}
+      {archived && (
+        <p>Leaves out {which}. To run an archived task again as a new task, select or open it in the list.</p>
+      )}
+      <Completeness of={preview} />
+    </>
   );
 }
 
@@ -232,7 +252,7 @@ function Outcome({ step, what }: { readonly step: Step; readonly what: Change })
       <p>
         {PAST[what]} {countText(done, 'task')}
         {skipped > 0 && `, skipped ${skipped} that changed in the meantime`}
-        {failed > 0 && `, skipped ${failed} whose deduplication key is held by another task`}.
+        {failed > 0 && `, skipped ${failed} that cannot resume, or whose deduplication key is held by another task`}.
       </p>
     </div>
   );

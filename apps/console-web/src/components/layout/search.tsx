@@ -1,4 +1,4 @@
-import type { TaskGroups } from '@reeve/console/answers';
+import type { TaskGroups, TaskPage } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { type Filter, isFilterName, navigate, tasksHref, toQuery } from '../../data/address.ts';
 import { request } from '../../data/api.ts';
@@ -8,6 +8,8 @@ import { normalizeFilterValue } from '../time/typed-time.ts';
 /** Matches a task id anywhere in a string. */
 export const TASK_ID_PATTERN = /[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/i;
 const SEARCHED_FIELDS = ['handler', 'queue', 'schedule', 'command', 'host', 'worker'] as const;
+/** Archived tasks and tenants are found only by their exact names. */
+const EXACT_FIELDS = ['handler', 'queue', 'schedule', 'fairnessKey'] as const;
 
 /** Searches by task id, filter expression, name or payload text. */
 export function Search() {
@@ -60,7 +62,8 @@ async function search(text: string): Promise<string | undefined> {
   if (filter !== undefined && Object.keys(filter).every(isFilterName)) return tasksHref(filter);
   // Treat unknown field names as tags.
   const withTags = filter && mapNames(filter, (name) => (isFilterName(name) ? name : `tag.${name}`));
-  if (withTags !== undefined && (await countTasks(withTags)) > 0) return tasksHref(withTags);
+  const tagged = withTags === undefined ? [] : [await probe(withTags)];
+  if (tagged[0]?.matches === 'some') return tagged[0].href;
   for (const name of SEARCHED_FIELDS) {
     const { groups } = await request<TaskGroups>(`/tasks/groups?by=${name}`);
     const values = groups.map((group) => group[name]).filter((value) => value !== undefined);
@@ -68,10 +71,11 @@ async function search(text: string): Promise<string | undefined> {
     const found = exact.length > 0 ? exact : values.filter((value) => value.toLowerCase().includes(text.toLowerCase()));
     if (found.length > 0) return tasksHref({ [name]: found.slice(0, 20) });
   }
-  const withText = { text };
-  return missingRight(authState.value, 'payloads') === undefined && (await countTasks(withText)) > 0
-    ? tasksHref(withText)
-    : undefined;
+  const names = [...(missingRight(authState.value, 'payloads') === undefined ? ['text'] : []), ...EXACT_FIELDS];
+  const probes = [...tagged, ...(await Promise.all(names.map((name) => probe({ [name]: text }))))];
+  // The list says what could not be searched, and offers to continue.
+  return (probes.findLast(({ matches }) => matches === 'some') ?? probes.find(({ matches }) => matches === 'unknown'))
+    ?.href;
 }
 
 /** Parses a filter expression such as `state:failed customer=42`. */
@@ -85,6 +89,12 @@ function mapNames(filter: Filter, nameOf: (name: string) => string): Filter {
   return Object.fromEntries(Object.entries(filter).map(([name, value]) => [nameOf(name), value]));
 }
 
-async function countTasks(filter: Filter): Promise<number> {
-  return (await request<TaskGroups>(`/tasks/groups?${toQuery(filter)}`)).tasks;
+/** Asks the list, because it includes archived tasks. */
+async function probe(
+  filter: Filter,
+): Promise<{ readonly href: string; readonly matches: 'some' | 'none' | 'unknown' }> {
+  const page = await request<TaskPage>(`/tasks?${toQuery(filter)}&limit=1`);
+  const isComplete =
+    (page.next ?? page.incomplete ?? page.reading ?? page.searchedSince ?? page.completeTo) === undefined;
+  return { href: tasksHref(filter), matches: page.tasks.length > 0 ? 'some' : isComplete ? 'none' : 'unknown' };
 }

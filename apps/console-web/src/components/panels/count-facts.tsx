@@ -20,5 +20,6 @@ export function useUnfinishedFacts(filter: Filter): readonly Fact[] {
   return [
     ['Running', link({ state: 'running' }, data?.states.running)],
     ...PHASES.map(([phase, label]): Fact => [label, link({ phase }, data?.phases[phase])]),
+    ['Awaiting signal', data?.awaitingSignal ? link({ awaitingSignal: '*' }, data.awaitingSignal) : undefined],
   ];
 }

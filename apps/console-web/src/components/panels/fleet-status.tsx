@@ -1,14 +1,18 @@
 import type { FleetReport } from '@reeve/console/fleet-answers';
 import { StatusBadge } from '../text/status.tsx';
 
-export type FleetSummary = Pick<FleetReport, 'name' | 'revision' | 'spec' | 'progress' | 'good' | 'failed' | 'problem'>;
+export type FleetSummary = Pick<
+  FleetReport,
+  'name' | 'revision' | 'spec' | 'progress' | 'good' | 'failed' | 'problem' | 'failing'
+>;
 
 export function FleetStatus({
-  fleet: { revision, good, failed, problem, progress },
+  fleet: { revision, good, failed, failing, problem, progress },
 }: {
   readonly fleet: FleetSummary;
 }) {
   if (failed?.revision === revision) return <StatusBadge is="failed" word="Rollout failed" />;
+  if (failing !== undefined) return <StatusBadge is="failed" word="Tasks failing" />;
   if (problem !== undefined) return <StatusBadge is="warning" word="Degraded" />;
   if (progress.wanted + progress.healthy + progress.old === 0)
     return <StatusBadge is="sleeping" word="Scaled to zero" />;

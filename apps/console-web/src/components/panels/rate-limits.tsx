@@ -1,6 +1,7 @@
+import type { TaskGroups } from '@reeve/console/answers';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { tasksHref } from '../../data/address.ts';
+import { tasksHref, toQuery } from '../../data/address.ts';
 import { changeRate, type RateLimit, type RateTarget } from '../../data/rate-changes.ts';
 import { useQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
@@ -41,14 +42,27 @@ function renderButton(target: RateTarget, edit: (target: RateTarget) => void): C
   );
 }
 
-/** Returns the rate limit of a queue or a handler, with the button that changes it. */
+/** Returns the rate limit of a queue or a handler, with the others that its waiting tasks are under and the button that changes it. */
 export function useRateSetting(target: RateTarget): Setting {
   const { rates, edit, dialog } = useRateLimits();
   const current = rates && findRate(rates, target);
-  const text = current === undefined ? 'None' : `${current.rate}, burst ${numberText(current.burst)}`;
+  const by = target.kind === 'queue' ? 'handler' : 'queue';
+  const candidates = rates?.filter(({ kind }) => kind === by) ?? [];
+  const query = toQuery({ by, state: 'waiting', [target.kind]: target.name });
+  const { data: waiting } = useQuery<TaskGroups>(candidates.length === 0 ? undefined : `/tasks/groups?${query}`);
+  const others = candidates.filter(({ name }) => waiting?.groups.some((group) => group[by] === name));
+  const text =
+    current === undefined ? `None on this ${target.kind}` : `${current.rate}, burst ${numberText(current.burst)}`;
   return [
     'Rate limit',
-    rates === undefined ? '–' : text,
+    <>
+      {rates === undefined ? '–' : text}
+      {others.map(({ name, rate }) => (
+        <span key={name} class="subtext wrapped">
+          {KIND_LABELS[by]} {name} is limited to {rate}
+        </span>
+      ))}
+    </>,
     <>
       {renderButton(target, edit)}
       {dialog}

@@ -1,5 +1,6 @@
 import type { Tenants } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { tasksHref } from '../../data/address.ts';
 import { patch } from '../../data/api.ts';
 import { lastChange } from '../../data/queue-changes.ts';
 import { useQuery } from '../../data/use-query.ts';
@@ -54,7 +55,14 @@ export function QueueTenants({ queue }: { readonly queue: string }) {
     {
       head: 'Fairness key',
       is: 'name',
-      cell: ({ fairnessKey }) => fairnessKey ?? <span class="note">No fairness key</span>,
+      cell: ({ fairnessKey }) =>
+        fairnessKey === undefined ? (
+          <span class="note">No fairness key</span>
+        ) : (
+          <a class="row-link" href={tasksHref({ queue, fairnessKey })}>
+            {fairnessKey}
+          </a>
+        ),
     },
     {
       head: 'Share of running tasks',
@@ -90,7 +98,15 @@ export function QueueTenants({ queue }: { readonly queue: string }) {
 export function TenantWeights() {
   const { list, columns, edit, dialog } = useWeights();
   if (list === undefined) return null;
-  const name: Column<Weight> = { head: 'Fairness key', is: 'name', cell: ({ fairnessKey }) => fairnessKey };
+  const name: Column<Weight> = {
+    head: 'Fairness key',
+    is: 'name',
+    cell: ({ fairnessKey }) => (
+      <a class="row-link" href={tasksHref({ fairnessKey })}>
+        {fairnessKey}
+      </a>
+    ),
+  };
   return (
     <Section title="Tenant weights" actions={<GuardedButton onClick={() => edit('')}>Add weight…</GuardedButton>}>
       {list.length === 0 ? (

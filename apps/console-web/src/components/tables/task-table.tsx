@@ -1,5 +1,5 @@
 import type { TaskSummary } from '@reeve/console/answers';
-import type { Filter } from '../../data/address.ts';
+import { type Filter, tasksHref } from '../../data/address.ts';
 import { usePreviews } from '../../data/use-previews.ts';
 import { durationText } from '../text/format.ts';
 import { QueueLink } from '../text/name-links.tsx';
@@ -137,6 +137,8 @@ function Row({ task, preview, filter, selection, haveTags }: RowProps) {
       {haveTags && <td class="tagged">{spec?.tags && <Tags tags={spec.tags} filter={filter} most={TAGS_SHOWN} />}</td>}
       <td class="status">
         <State task={task} />
+        {task.archived && <span class="subtext">archived</span>}
+        {task.signals && <AwaitedSignals names={task.signals} filter={filter} />}
       </td>
       <td class="queue" data-name="Queue">
         {spec === undefined ? '…' : <QueueLink name={spec.queue} />}
@@ -152,5 +154,19 @@ function Row({ task, preview, filter, selection, haveTags }: RowProps) {
         <Time at={submittedAt} />
       </td>
     </tr>
+  );
+}
+
+function AwaitedSignals({ names, filter }: { readonly names: readonly string[]; readonly filter: Filter }) {
+  return (
+    <ul class="tags">
+      {names.map((name) => (
+        <li key={name}>
+          <a class="tag" href={tasksHref({ ...filter, awaitingSignal: name })} title={`Filter by the signal ${name}`}>
+            {name}
+          </a>
+        </li>
+      ))}
+    </ul>
   );
 }

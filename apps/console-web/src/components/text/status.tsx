@@ -1,7 +1,9 @@
 import { useNow } from '../../data/clock.ts';
-import { type Status, type StatusFields, statusOf } from '../../data/task-status.ts';
+import { type Status, type StatusFields, toBadgeStatus } from '../../data/task-status.ts';
 import { durationText } from './format.ts';
 import { Icon, type IconName } from './icon.tsx';
+
+const WORDS: Partial<Record<Status, string>> = { open: 'pending', signal: 'awaiting signal' };
 
 export function iconOf(status: Status): IconName {
   if (status === 'waiting') return 'ready';
@@ -17,7 +19,7 @@ export function StatusIcon({ is }: { readonly is: Status }) {
 export function StatusBadge({ is, word }: { readonly is: Status; readonly word?: string | undefined }) {
   return (
     <span class="badge" data-status={is}>
-      <StatusIcon is={is} /> {word ?? (is === 'open' ? 'pending' : is)}
+      <StatusIcon is={is} /> {word ?? WORDS[is] ?? is}
     </span>
   );
 }
@@ -26,7 +28,7 @@ export function StatusBadge({ is, word }: { readonly is: Status; readonly word?:
 export function State({ task }: { readonly task: StatusFields }) {
   const { notBefore = 0 } = task;
   const now = useNow({ isTicking: task.state === 'waiting' && notBefore > Date.now() });
-  const status = statusOf(task, now);
+  const status = toBadgeStatus(task, now);
   const isCountingDown = (status === 'delayed' || status === 'retrying') && notBefore > now;
   return (
     <>

@@ -4,7 +4,7 @@ import { TASK_ID_PATTERN } from '../layout/search.tsx';
 export function TextWithTasks({ text }: { readonly text: string }) {
   const parts = text.split(new RegExp(`(${TASK_ID_PATTERN.source})`, 'i'));
   return (
-    <>
+    <bdi>
       {parts.map((part, at) =>
         at % 2 === 0 ? (
           part
@@ -14,6 +14,6 @@ export function TextWithTasks({ text }: { readonly text: string }) {
           </a>
         ),
       )}
-    </>
+    </bdi>
   );
 }

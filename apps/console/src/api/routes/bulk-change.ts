@@ -1,6 +1,14 @@
-import { addArchivedMatches, changeTasks, RetryScope } from '@reeve/sdk/changing';
+import { addArchivedMatches, changeTasks, countArchivedMatches, RetryScope } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
-import { ChangeCount, chosenBy, type LeftOutTask, stillFitting } from '@reeve/task-index';
+import {
+  ChangeCount,
+  chosenBy,
+  type IndexFilter,
+  type LeftOutTask,
+  stillFitting,
+  type TaskGroup,
+  type TaskIndex,
+} from '@reeve/task-index';
 import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
 import { type Caller, formatAuthor, rejectReservedQueue, requireQueue, restrictFilter } from '../../auth/caller.ts';
@@ -65,24 +73,19 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const { index } = state;
       const chosen = chosenBy(choice);
       const includeOnce = body.once !== undefined;
-      // Only iterated when some task has a parent.
-      const selected = { [Symbol.iterator]: () => index.ids(chosen).values() };
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
-      const leftOut =
-        body.do === 'retry'
-          ? await new RetryScope(getSession(state.reeve), { chosen, includeOnce })
-              .add(index)
-              .findLeftOut(selected, signal)
-          : new Map<TaskId, LeftOutTask>();
+      const session = getSession(state.reeve);
+      const scope = body.do === 'retry' ? new RetryScope(session, { chosen, includeOnce }).add(index) : undefined;
+      const leftOut = (await scope?.findLeftOut(index.ids(chosen), signal)) ?? new Map<TaskId, LeftOutTask>();
       const archived: TaskId[] = [];
       const collected = counted === undefined ? { add: (taskId: TaskId) => void archived.push(taskId) } : undefined;
       const partial =
-        body.do === 'delete'
-          ? await addArchivedMatches(getSession(state.reeve), { chosen, counted, taskIds: collected }, signal)
-          : {};
+        body.do === 'delete' ? await addArchivedMatches(session, { chosen, counted, taskIds: collected }, signal) : {};
       if (counted !== undefined) {
         const { counts } = counted.leaveOut(leftOut.values());
-        return { ...counts, upTo: choice.upTo, ...partial, ...describeSearchRange(state, filter) };
+        const by = counts.by.map((group) => withSelectedLatest(group, { index, chosen, leftOut }));
+        const unselected = scope && { ...scope.partial, ...(await countArchivedMatches(session, chosen, signal)) };
+        return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected, ...describeSearchRange(state, filter) };
       }
       const tasks = {
         taskIds: index
@@ -95,10 +98,24 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
           ...(archived.length === 0 ? [] : taskIds.filter((taskId) => index.get(taskId) === undefined)),
         ],
       };
-      return changeTasks(getSession(state.reeve), { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
+      return changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
     },
   }),
 ];
+
+interface Selected {
+  readonly index: TaskIndex;
+  readonly chosen: IndexFilter;
+  readonly leftOut: ReadonlyMap<TaskId, LeftOutTask>;
+}
+
+/** The console follows `latest` after a trial retry, so it must not be a task that is left out. */
+function withSelectedLatest(group: TaskGroup, { index, chosen, leftOut }: Selected): TaskGroup {
+  if (!leftOut.has(group.latest)) return group;
+  const { queue = '', handler = '', command = '' } = group;
+  const newest = index.ids({ ...chosen, queue: [queue], handler: [handler], command: [command] }, leftOut.size + 1);
+  return { ...group, latest: newest.find((taskId) => !leftOut.has(taskId)) ?? group.latest };
+}
 
 /** @throws ApiError `invalid_argument` for an option of another action */
 function checkOptions(body: z.infer<typeof order>): void {

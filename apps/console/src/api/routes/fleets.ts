@@ -16,6 +16,7 @@ import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store
 import * as z from 'zod';
 import { type Caller, formatAuthor } from '../../auth/caller.ts';
 import { redactFleetSpec } from '../../auth/redaction.ts';
+import { countWorkerOutcomes, findFailing, type WorkerOutcomes } from '../../overview/fleet-failures.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
@@ -61,9 +62,11 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
     operationId: 'listFleets',
     summary: 'List fleets and their hosts',
     response: fleetList,
-    run: async ({ state, caller }) => {
+    run: async (context) => {
+      const { state, caller } = context;
+      const outcomes = await readOutcomes(context);
       const { fleets, hosts } = (await state.caches.fleets.get()).value;
-      return { fleets: fleets.map((fleet) => summarizeFleet(caller, fleet, hosts)), hosts };
+      return { fleets: fleets.map((fleet) => summarizeFleet(caller, { fleet, hosts }, outcomes)), hosts };
     },
   }),
   route({
@@ -77,7 +80,7 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
       const { caller } = context;
       const { fleet, hosts } = await findFleet(context);
       return {
-        ...summarizeFleet(caller, fleet, hosts),
+        ...summarizeFleet(caller, { fleet, hosts }, await readOutcomes(context)),
         revisions: fleet.record.revisions.map((one) => ({ ...one, spec: redactFleetSpec(caller, one.spec) })),
         workers: hosts
           .flatMap(({ host, agent }) => (agent?.workers ?? []).map((worker) => ({ ...worker, host })))
@@ -135,10 +138,33 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-function summarizeFleet(caller: Caller, fleet: StoredFleet, hosts: readonly StoredHost[]): object {
+function readOutcomes(context: RequestContext<unknown, unknown>): Promise<WorkerOutcomes> {
+  return readShared(context, 'worker outcomes', async () => countWorkerOutcomes(context.state.index, Date.now()));
+}
+
+function summarizeFleet(
+  caller: Caller,
+  { fleet, hosts }: { readonly fleet: StoredFleet; readonly hosts: readonly StoredHost[] },
+  outcomes: WorkerOutcomes,
+): object {
   const { revision, at, spec } = latestRevision(fleet.record);
   const progress = rolloutProgress(fleet, hosts, Date.now());
-  return { name: fleet.name, revision, at, spec: redactFleetSpec(caller, spec), progress, ...fleet.state };
+  const names = hosts
+    .flatMap(({ agent }) => agent?.workers ?? [])
+    .filter(
+      (one) => one.fleet === fleet.name && findRevision(fleet.record, one.revision)?.spec.release === spec.release,
+    )
+    .map(({ name }) => name);
+  const failing = findFailing(outcomes, names);
+  return {
+    name: fleet.name,
+    revision,
+    at,
+    spec: redactFleetSpec(caller, spec),
+    progress,
+    ...(failing && { failing }),
+    ...fleet.state,
+  };
 }
 
 /** @throws ApiError `not_found` */

@@ -8,6 +8,7 @@ import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/run-responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
+import { archivedField, countWithArchived } from '../tasks/archived-counts.ts';
 import { findArchived, indexArchivedChildren } from '../tasks/archived-tasks.ts';
 import { previewWork } from '../tasks/payload-preview.ts';
 import { parseTaskId } from '../tasks/requested-task.ts';
@@ -27,13 +28,20 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'countTasksByPhase',
     summary: 'Count tasks by state, and waiting tasks by phase',
-    query: z.strictObject(filterFields),
+    description: 'Leaves out archived tasks, unless `archived` is set.',
+    query: z.strictObject({ ...filterFields, archived: archivedField }),
     response: responses.taskCounts,
-    run: async ({ state, caller, query }) => ({
-      ...countTasks(state.index.rows, restrictFilter(caller, query), Date.now()),
-      ...describeLoading(state),
-      ...describeSearchRange(state, query),
-    }),
+    run: async (context) => {
+      const { state, caller } = context;
+      const { archived, ...requested } = context.query;
+      const [filter, now] = [restrictFilter(caller, requested), Date.now()];
+      const counts = archived
+        ? await countWithArchived(context, filter, now)
+        : countTasks(state.index.rows, filter, now);
+      const awaiting = { ...filter, awaitingSignal: filter.awaitingSignal ?? ['*'] };
+      const awaitingSignal = counts.phases.sleeping === 0 ? 0 : countTasks(state.index.rows, awaiting, now).tasks;
+      return { ...counts, awaitingSignal, ...describeLoading(state), ...describeSearchRange(state, filter) };
+    },
   }),
   route({
     method: 'GET',

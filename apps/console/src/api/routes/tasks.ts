@@ -15,6 +15,7 @@ import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { taskRequest } from '../schemas/task-request.ts';
 import { parseTime } from '../schemas/time-input.ts';
+import { archivedField, groupFailuresWithArchived } from '../tasks/archived-counts.ts';
 import { listTasks, summarizeByIds } from '../tasks/archived-tasks.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
 import { authorizeSubmit } from '../tasks/authorize-submit.ts';
@@ -88,6 +89,7 @@ const READ_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'countTasks',
     summary: 'Count tasks, grouped by up to three fields',
+    description: 'Leaves out archived tasks.',
     query: z.strictObject({
       ...filterFields,
       by: groupKeys
@@ -108,19 +110,25 @@ const READ_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'listFailures',
     summary: 'List failures by cause, most frequent first',
-    description: 'Covers the last 24 hours unless `finishedSince` is given.',
-    query: z.strictObject(filterFields),
+    description:
+      'Covers the last 24 hours unless `finishedSince` is given. Leaves out archived tasks, unless `archived` is set.',
+    query: z.strictObject({ ...filterFields, archived: archivedField }),
     response: responses.failures,
-    run: async ({ state, caller, query: { finishedSince, ...requested } }) => {
+    run: async (context) => {
+      const { state, caller } = context;
+      const { finishedSince, archived, ...requested } = context.query;
       const filter = restrictFilter(caller, requested);
       const now = Date.now();
       const since = finishedSince ?? now - DAY_MS;
-      const causes = failuresSince(state.index.rows, { since, now, filter }).map(({ cause, work, ...rest }) => ({
+      const { groups, ...coverage } = archived
+        ? await groupFailuresWithArchived(context, { since, now, filter })
+        : { groups: failuresSince(state.index.rows, { since, now, filter }) };
+      const causes = groups.map(({ cause, work, ...rest }) => ({
         error: { code: cause.code, message: cause.message, cause: cause.id },
         ...work,
         ...rest,
       }));
-      return { since, at: now, causes, ...describeLoading(state), ...describeSearchRange(state, filter) };
+      return { since, at: now, causes, ...coverage, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },
   }),
   route({
@@ -254,7 +262,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     operationId: 'retryTask',
     summary: 'Retry a finished task from its first attempt',
     description:
-      'A durable task keeps its successful steps, unless `fresh` is set. An archived task is submitted as a new task, `newTaskId`.',
+      'A durable task keeps its successful steps, unless `fresh` is set. An archived task is submitted as a new task, `newTaskId`; if it has steps, that requires `fresh`.',
     body: z.strictObject({ ...retryFields, by: authorField }),
     about: ({ params, body: { fresh } }) => ({ ...params, ...(fresh && { fresh }) }),
     headers: KEY_HEADER,

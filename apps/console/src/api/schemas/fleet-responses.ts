@@ -10,6 +10,11 @@ export const fleetProgress = z
   })
   .meta({ id: 'FleetProgress' });
 
+export const fleetFailing = z
+  .object({ failed: count, succeeded: count })
+  .optional()
+  .describe('Present when most tasks of the last hour have failed on the workers of the current release.');
+
 const spec = z
   .looseObject({
     release: z.string().optional().describe('SHA-256 of the release archive.'),
@@ -43,6 +48,7 @@ export const fleet = z
     revision: count.describe('The current revision.'),
     spec,
     progress: fleetProgress,
+    failing: fleetFailing,
     good: count.optional().describe('The last revision whose workers were all healthy.'),
     failed: z.object({ revision: count, reason: z.string() }).optional().describe('The last failed revision.'),
     problem: z.string().optional().describe('Why the fleet has not reached its desired state.'),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { RIGHTS } from '../../auth/rights.ts';
-import { fleetProgress } from './fleet-responses.ts';
+import { fleetFailing, fleetProgress } from './fleet-responses.ts';
 
 // Response schemas. A schema with an `id` becomes a named component of the OpenAPI document.
 
@@ -34,6 +34,11 @@ const incomplete = z
   .optional()
   .describe('Present when history is unreachable, so that archived tasks are missing.');
 
+const archivedCount = z.object({
+  tasks: count,
+  complete: z.boolean().describe('False if history may have further matches.'),
+});
+
 export const taskSummary = z
   .object({
     taskId,
@@ -58,6 +63,7 @@ export const taskSummary = z
     attempts: count,
     notBefore: recordTime.optional(),
     suspended: z.literal(true).optional().describe('Present while it waits for a timer, a signal or its children.'),
+    signals: z.array(z.string()).readonly().optional().describe('The signals that it waits for.'),
     startedAt: recordTime.optional(),
     finishedAt: recordTime.optional(),
     error: errorSummary.optional(),
@@ -127,6 +133,7 @@ const failureCause = z
     handler: z.string().optional(),
     command: z.string().optional(),
     tasks: count.describe('Tasks that finished with this error.'),
+    archived: count.optional().describe('How many of those exist only in history.'),
     again: count.describe('Tasks that had this error and are being retried.'),
     firstAt: recordTime.optional(),
     lastAt: recordTime.optional(),
@@ -144,7 +151,15 @@ const failureCause = z
   .meta({ id: 'FailureCause' });
 
 export const failures = z
-  .object({ since: time, at: time, causes: z.array(failureCause), ...loading, ...searchRange })
+  .object({
+    since: time,
+    at: time,
+    causes: z.array(failureCause),
+    archived: archivedCount.optional().describe('The archived tasks that are included.'),
+    incomplete,
+    ...loading,
+    ...searchRange,
+  })
   .meta({ id: 'Failures' });
 export type Failures = z.infer<typeof failures>;
 
@@ -182,6 +197,10 @@ const queue = z
     limit: z.int().optional().describe('Concurrency limit.'),
     lateMs: z.int().optional().describe('Latency threshold, if one is configured.'),
     paused: pause.optional(),
+    reasons: z
+      .array(z.object({ code: z.string(), message: z.string(), tasks: count, handler: z.string().optional() }))
+      .optional()
+      .describe('What blocks its ready tasks, by handler. At most 50, largest first.'),
     submittedPerSecond: z.number(),
     succeededPerSecond: z.number(),
     failedPerSecond: z.number(),
@@ -375,7 +394,9 @@ export type Backfill = z.infer<typeof backfill>;
 
 export const fleets = z
   .object({
-    fleets: z.array(z.looseObject({ name: z.string(), revision: count, progress: fleetProgress })),
+    fleets: z.array(
+      z.looseObject({ name: z.string(), revision: count, progress: fleetProgress, failing: fleetFailing }),
+    ),
     hosts: z.array(z.looseObject({ host: z.string(), drain: drain.optional() })),
   })
   .meta({ id: 'FleetList' });
@@ -541,7 +562,9 @@ export const changePreview = z
         'Tasks that would repeat at-most-once work, their own or a descendant\'s. They are retried only with "once": "too".',
       ),
       children: count.describe('Tasks whose work is repeated by the retry of an ancestor.'),
+      rerun: count.describe('Tasks that a rerun has replaced, and their descendants.'),
     }),
+    archived: archivedCount.optional().describe('The archived matches, which a retry leaves out.'),
     by: z.array(group),
     upTo: time.describe('Pass this with the change to leave later tasks untouched.'),
     incomplete,

@@ -1,6 +1,6 @@
 import { PHASES } from '@reeve/task-index';
 import * as z from 'zod';
-import { taskGroups, taskState, taskSummary } from './responses.ts';
+import { failures, taskGroups, taskState, taskSummary } from './responses.ts';
 
 // Response schemas of the routes behind the task list and the run page.
 
@@ -20,7 +20,15 @@ const counts = {
 };
 const completeness = taskGroups.pick({ reading: true, completeTo: true, searchedSince: true }).shape;
 
-export const taskCounts = z.object({ ...counts, ...completeness }).meta({ id: 'TaskCounts' });
+export const taskCounts = z
+  .object({
+    ...counts,
+    awaitingSignal: count.describe('The suspended tasks that wait for a signal.'),
+    partialStates: z.array(taskState).optional().describe('The states of which history may have further tasks.'),
+    ...failures.pick({ archived: true, incomplete: true }).shape,
+    ...completeness,
+  })
+  .meta({ id: 'TaskCounts' });
 export type TaskCounts = z.infer<typeof taskCounts>;
 
 export const taskChildren = z

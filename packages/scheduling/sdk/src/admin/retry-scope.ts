@@ -4,8 +4,13 @@ import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
 import { readAll } from '@reeve/task-store';
 import { decodeRetried, decodeSpec, isWorkflow, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { type Incomplete, toIncomplete } from '../history/history-client.ts';
 
 const READ_MAX = 1_000;
+/** History accepts this many values of a filter. */
+const HISTORY_IDS_MAX = 100;
+/** A rerun replaces its original, unless it was cancelled. */
+const REPLACING_OUTCOMES = ['succeeded', 'failed', 'lost', 'expired'] as const;
 
 /** A task of a family tree. The payload is dropped to bound memory. */
 interface Member {
@@ -24,7 +29,8 @@ interface Selection {
 
 /**
  * Finds the selected tasks that a bulk retry must leave out. A retried task submits or resumes its children, so its
- * descendants must not be retried as well, and it would start their at-most-once work again.
+ * descendants must not be retried as well, and it would start their at-most-once work again. A task that has been
+ * rerun as a new task must not run again with its old payload.
  */
 export class RetryScope {
   readonly #session: ReeveSession;
@@ -34,10 +40,18 @@ export class RetryScope {
   /** At-most-once tasks that may have a parent, and whether each has succeeded. */
   readonly #once = new Map<TaskId, boolean>();
   readonly #members = new Map<TaskId, Member | undefined>();
+  /** Tasks that have a rerun. */
+  readonly #originals = new Set<TaskId>();
+  #partial: { readonly incomplete?: Incomplete } = {};
 
   constructor(session: ReeveSession, selection: Selection) {
     this.#session = session;
     this.#selection = selection;
+  }
+
+  /** Says whether `findLeftOut` had to do without the reruns in history. */
+  get partial(): { readonly incomplete?: Incomplete } {
+    return this.#partial;
   }
 
   /** Takes an index with tasks of every state: an at-most-once child counts even while it runs. */
@@ -46,15 +60,25 @@ export class RetryScope {
     for (const taskId of index.possibleChildren(chosen)) this.#children.set(taskId, index.get(taskId)?.finishedAt ?? 0);
     const once = includeOnce ? [] : index.possibleChildren({ repeat: 'once', since: chosen.since });
     for (const taskId of once) this.#once.set(taskId, index.stateOf(taskId) === 'succeeded');
+    for (const taskId of index.listOriginals({ state: ['waiting', 'running', ...REPLACING_OUTCOMES] }))
+      this.#originals.add(taskId);
     return this;
   }
 
   async findLeftOut(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const leftOut = new Map<TaskId, LeftOutTask>();
     await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
+    this.#partial = await this.#addArchivedOriginals(selected, signal).then(() => ({}), toIncomplete);
+    const replaced: TaskId[] = [];
+    if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
+    await this.#readWithAncestors(replaced, signal);
     if (this.#members.size === 0) return leftOut;
     const retried = new Set<TaskId>();
     for (const taskId of selected) if (this.#members.has(taskId)) retried.add(taskId);
+    for (const taskId of replaced) {
+      const spec = this.#members.get(taskId)?.spec;
+      if (spec !== undefined && retried.delete(taskId)) leftOut.set(taskId, { reason: 'rerun', spec });
+    }
     for (const [taskId, hasSucceeded] of this.#once) {
       for (const [ancestor, { spec }] of this.#ancestorsThatRerun(taskId, { hasSucceeded })) {
         if (retried.delete(ancestor)) leftOut.set(ancestor, { reason: 'once', spec });
@@ -66,6 +90,36 @@ export class RetryScope {
       if (this.#isCovered(taskId, { finishedAt, retried })) leftOut.set(taskId, { reason: 'children', spec });
     }
     return leftOut;
+  }
+
+  #isReplaced(taskId: TaskId): boolean {
+    return this.#originals.has(taskId) || [...this.#ancestors(taskId)].some(([one]) => this.#originals.has(one));
+  }
+
+  /** Retention deletes a successful rerun sooner than its failed original. */
+  async #addArchivedOriginals(selected: Iterable<TaskId>, signal: AbortSignal): Promise<void> {
+    for (const retryOf of this.#batchWithAncestors(selected)) {
+      const filter = { retryOf, state: REPLACING_OUTCOMES };
+      let before: TaskId | undefined;
+      do {
+        const page = await this.#session.history.call('list', { filter, limit: READ_MAX, before }, { signal });
+        if (page === undefined) return;
+        for (const { spec } of page.runs) if (spec.retryOf !== undefined) this.#originals.add(spec.retryOf);
+        before = page.next;
+      } while (before !== undefined);
+    }
+  }
+
+  *#batchWithAncestors(taskIds: Iterable<TaskId>): Iterable<readonly TaskId[]> {
+    const batch = new Set<TaskId>();
+    for (const taskId of taskIds) {
+      for (const [one] of [[taskId] as const, ...this.#ancestors(taskId)]) {
+        if (batch.add(one).size < HISTORY_IDS_MAX) continue;
+        yield [...batch];
+        batch.clear();
+      }
+    }
+    if (batch.size > 0) yield [...batch];
   }
 
   /** A workflow keeps the result of a step that succeeded; any other parent submits all its children again. */

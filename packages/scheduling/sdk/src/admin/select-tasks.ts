@@ -1,16 +1,14 @@
 import { type ChangeChoice, ChangeCount, type ChangeCounts, chosenBy, TaskIdList } from '@reeve/task-index';
 import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { addArchivedMatches } from '../history/archived-index.ts';
-import type { Incomplete } from '../history/history-client.ts';
+import { type ArchivedMatches, addArchivedMatches, countArchivedMatches } from '../history/archived-index.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
 import type { ChosenTasks } from './change-tasks.ts';
 import { RetryScope } from './retry-scope.ts';
 
 /** The tasks of a bulk change. `counts` ignores the limit. */
-export interface Selection extends ChosenTasks {
+export interface Selection extends ChosenTasks, ArchivedMatches {
   readonly counts: ChangeCounts;
-  readonly incomplete?: Incomplete;
 }
 
 interface SelectOptions {
@@ -51,6 +49,7 @@ export async function selectTasks(
   const current = new MatchingTasks(session, chosen);
   return {
     ...partial,
+    ...(scope && { ...scope.partial, ...(await countArchivedMatches(session, chosen, signal)) }),
     counts: counted.counts,
     taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
     stillFitting: async (some: readonly TaskId[], abort: AbortSignal) => {

@@ -64,8 +64,10 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   readonly skipped: number;
   /** How many could not be retried, because their deduplication key is held or they cannot resume. */
   readonly failed: number;
-  /** The matches that a retry did not select: at-most-once work, and children that their parent runs again. */
-  readonly leftOut: { readonly once: number; readonly children: number };
+  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, and tasks with a rerun. */
+  readonly leftOut: { readonly once: number; readonly children: number; readonly rerun: number };
+  /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
+  readonly archived?: { readonly tasks: number; readonly complete: boolean };
 }
 
 type AnyOptions = BulkCancelOptions & BulkRetryOptions & Partial<BulkMoveOptions>;
@@ -128,13 +130,13 @@ export class Tasks {
     checkOptions(action, options);
     const { signal = new AbortController().signal, dryRun, limit, includeOnce, by = 'sdk', ...rest } = options;
     const choice = { do: action, filter, upTo: Date.now(), once: includeOnce ? ('too' as const) : undefined };
-    const { counts, incomplete, ...selected } = await selectTasks(this.#session, choice, { signal, limit });
+    const { counts, incomplete, archived, ...selected } = await selectTasks(this.#session, choice, { signal, limit });
     let progress = { tasks: selected.taskIds.length, done: 0, skipped: 0, failed: 0 };
     const order = { ...rest, ...selected, do: action, by };
     if (dryRun !== true) for await (const update of changeTasks(this.#session, order, { signal })) progress = update;
     if (signal.aborted)
       throw new ReeveError({ code: 'aborted' }, `Aborted after ${progress.done} of ${progress.tasks} tasks.`);
-    return { ...progress, leftOut: counts.leftOut, ...(incomplete && { incomplete }) };
+    return { ...progress, leftOut: counts.leftOut, ...(archived && { archived }), ...(incomplete && { incomplete }) };
   }
 }
 

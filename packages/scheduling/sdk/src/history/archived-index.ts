@@ -34,6 +34,13 @@ export function indexArchived(runs: Iterable<ArchivedRun>, index: TaskIndex = ne
   return index;
 }
 
+/** What a bulk change leaves out of history. */
+export interface ArchivedMatches {
+  /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
+  readonly archived?: { readonly tasks: number; readonly complete: boolean };
+  readonly incomplete?: Incomplete;
+}
+
 interface Matches {
   readonly chosen: IndexFilter;
   readonly counted: ChangeCount | undefined;
@@ -59,6 +66,23 @@ export async function addArchivedMatches(
       before = page?.next;
     } while (before !== undefined);
     return {};
+  } catch (error) {
+    return toIncomplete(error);
+  }
+}
+
+/** Counts the matches that exist only in history, among its newest page. Returns no count if there is certainly none. */
+export async function countArchivedMatches(
+  { history }: ReeveSession,
+  chosen: IndexFilter,
+  signal: AbortSignal,
+): Promise<ArchivedMatches> {
+  const filter = toHistoryFilter(chosen);
+  try {
+    const page = filter && (await history.call('list', { filter, limit: PAGE_SIZE }, { signal }));
+    const { length: tasks } = await history.dropLive(page?.runs ?? [], { signal });
+    const complete = page?.next === undefined;
+    return tasks === 0 && complete ? {} : { archived: { tasks, complete } };
   } catch (error) {
     return toIncomplete(error);
   }

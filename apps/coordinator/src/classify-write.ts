@@ -10,8 +10,8 @@ import type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from 
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles', 'uniques'],
   ...['full', 'full-queues', 'masters', 'primary', 'progress', 'restored', 'signal-audit', 'ticks', 'workers'],
-  ...['agents', 'fleet-states', 'fleets', 'history', 'host-plans', 'hosts', 'schedules', 'services'],
-  ...['access', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
+  ...['agents', 'fleet-states', 'fleets', 'history', 'history-erased', 'host-plans', 'hosts', 'schedules', 'services'],
+  ...['access', 'access-summary', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
 ]);
 
 /** Up to this size, a result or a step is never refused, and an ephemeral znode is preferred. */

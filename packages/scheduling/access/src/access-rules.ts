@@ -1,6 +1,8 @@
+import { ignoreCodes } from '@reeve/base';
 import type { Acl, Coordination } from '@reeve/client';
-import { accessPath } from './access-path.ts';
+import { accessPath, summaryPath } from './access-path.ts';
 import { decodeAccess } from './access-record.ts';
+import { readAccess } from './read-access.ts';
 import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
 import { withRoleCheck } from './role-check.ts';
 
@@ -36,11 +38,17 @@ export class AccessRules {
 
   /** Loads the roles of the namespace at `root`, and watches them for the rest of the session. */
   async follow(client: Coordination, root: string): Promise<void> {
-    const path = accessPath(root);
-    const changed = () => this.followSoon(client, root);
-    const exists = (await client.exists(path, { watch: changed })) !== undefined;
-    if (!exists) return void this.#known.delete(root);
-    const { roles, state } = decodeAccess((await client.getData(path)).data);
+    let hasChanged = false;
+    const watch = () => {
+      if (!hasChanged) this.followSoon(client, root);
+      hasChanged = true;
+    };
+    const isAbsent = (path: string) => client.exists(path, { watch }).then((stat) => !stat, ignoreCodes('no_auth'));
+    if (await isAbsent(accessPath(root))) return void this.#known.delete(root);
+    // A viewer gets no events of the record, so only the summary tells it that it has gained a role that writes.
+    const [, found] = await Promise.all([isAbsent(summaryPath(root)), readAccess(client, root)]);
+    if (found === undefined || found.isSummary) return;
+    const { roles, state } = decodeAccess(found.data);
     if (state === 'planned') this.#known.delete(root);
     else this.#known.set(root, new Rules(roles));
   }

@@ -1,11 +1,13 @@
+import { randomBytes } from 'node:crypto';
 import { codeOf } from '@reeve/base';
 import type { Acl, Coordination, RequestOptions } from '@reeve/client';
 import { AccessError } from './access-error.ts';
-import { accessPath } from './access-path.ts';
+import { accessPath, summaryPath } from './access-path.ts';
 import { type AccessRecord, decodeAccess, encodeAccess, NO_ROLES } from './access-record.ts';
 import { adviceOnRole } from './missing-role.ts';
+import { readAccess } from './read-access.ts';
 import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
-import type { Role } from './roles.ts';
+import { maskIdentity, type Role } from './roles.ts';
 
 const FOLDERS_PER_READ = 100;
 /** Nested namespaces have their own roles. */
@@ -13,6 +15,9 @@ const NAMESPACES = 'namespaces';
 
 /** Folders that any role may need but not every role may create. */
 const FOLDERS = ['config', 'config/followers', 'services', 'queues', 'locks', 'semaphores', 'barriers', 'elections'];
+/** The bearer tokens of history, and of the log servers of workers and agents. Every role may read them. */
+const TOKENS = ['history/token', 'fleet-token'];
+const TOKEN_BYTES = 32;
 const TRIES_MAX = 10;
 const PASSES_MAX = 5;
 const BATCH_SIZE = 500;
@@ -49,6 +54,7 @@ export class AccessStore {
     this.#root = root;
   }
 
+  /** A viewer gets the identities without their password hashes. */
   async read(options?: RequestOptions): Promise<AccessRecord> {
     return (await this.#find(options))?.record ?? NO_ROLES;
   }
@@ -107,6 +113,7 @@ export class AccessStore {
     const refused = new Set<string>();
     for (let pass = 1; pass <= PASSES_MAX; pass += 1) {
       const before = changed;
+      if ((await this.#restrictRecord(roles, options)) === 'changed') changed += 1;
       for await (const paths of walkZnodes(this.#client, this.#root, options)) {
         for (let at = 0; at < paths.length; at += BATCH_SIZE) {
           const some = paths.slice(at, at + BATCH_SIZE);
@@ -141,13 +148,19 @@ export class AccessStore {
   }
 
   async #find(options?: RequestOptions) {
-    try {
-      const { data, stat } = await this.#client.getData(accessPath(this.#root), options);
-      return { record: decodeAccess(data), version: stat.version };
-    } catch (error) {
-      if (codeOf(error) === 'no_node') return undefined;
-      throw error;
-    }
+    const found = await readAccess(this.#client, this.#root, options);
+    return found && { record: decodeAccess(found.data), version: found.stat.version };
+  }
+
+  /** Viewers get the summary before they lose the record. Its second write notifies those that gain the record. */
+  async #restrictRecord(roles: RoleHolders, options: RequestOptions): Promise<AclUpdate> {
+    const masked = Object.entries(roles).map(([role, identities]) => [role, identities.map(maskIdentity)]);
+    const data = encodeAccess({ state: 'in effect', roles: Object.fromEntries(masked) });
+    const [path, acl] = [summaryPath(this.#root), buildAcl(roles, 'access-summary')];
+    await this.#client.create(path, data, { ...options, acl }).catch(unlessCode('node_exists'));
+    const update = await this.#updateAcl(accessPath(this.#root), roles, options);
+    await this.#client.setData(path, data, options).catch(unlessCode('no_auth'));
+    return update;
   }
 
   async #change(next: (record: AccessRecord) => AccessRecord, options?: RequestOptions): Promise<AccessRecord> {
@@ -209,12 +222,14 @@ export class AccessStore {
   }
 
   async #updateAcl(path: string, roles: RoleHolders, options: RequestOptions): Promise<AclUpdate> {
-    const wanted = buildAcl(roles, classifyPath(path.slice(this.#root.length + 1)));
+    const below = path.slice(this.#root.length + 1);
+    const wanted = buildAcl(roles, classifyPath(below));
     try {
       const found = await this.#readAcl(path, options);
       if (found === undefined) return 'gone';
       if (isSame(found, wanted)) return 'unchanged';
-      await this.#client.setAcl(path, wanted, options);
+      if (TOKENS.includes(below) && dropsIdentity(found, wanted)) await this.#replaceToken(path, wanted, options);
+      else await this.#client.setAcl(path, wanted, options);
       return 'changed';
     } catch (error) {
       const code = codeOf(error);
@@ -223,6 +238,18 @@ export class AccessStore {
       if (code === 'no_auth') return 'refused';
       throw error;
     }
+  }
+
+  /** Changes the value and the ACL in one transaction, so that no interruption leaves a former reader a valid token. */
+  async #replaceToken(path: string, acl: readonly Acl[], options: RequestOptions): Promise<void> {
+    const data = Buffer.from(randomBytes(TOKEN_BYTES).toString('hex'));
+    await this.#client.multi(
+      [
+        { op: 'delete', path },
+        { op: 'create', path, data, acl },
+      ],
+      options,
+    );
   }
 
   async #readAcl(path: string, options?: RequestOptions): Promise<readonly Acl[] | undefined> {
@@ -281,6 +308,10 @@ function notAnOperator({ state }: AccessRecord): AccessError {
 
 function isOpen({ perms, id }: Acl): boolean {
   return id.scheme === 'world' && (perms & ~READ) !== 0;
+}
+
+function dropsIdentity(before: readonly Acl[], after: readonly Acl[]): boolean {
+  return before.some(({ id }) => !after.some((kept) => kept.id.scheme === id.scheme && kept.id.id === id.id));
 }
 
 function isSame(a: readonly Acl[], b: readonly Acl[]): boolean {

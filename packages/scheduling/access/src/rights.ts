@@ -1,5 +1,5 @@
 import type { Acl } from '@reeve/client';
-import { ROLES, type Role } from './roles.ts';
+import { maskIdentity, ROLES, type Role } from './roles.ts';
 
 /** A ZooKeeper permission letter. `c` and `d` apply to the znode's children. */
 export type Letter = 'r' | 'w' | 'c' | 'd' | 'a';
@@ -107,6 +107,7 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'history/servers': { master: 'cd' },
     'history/archivers': { master: 'cd' },
     'history/erasures': { master: 'd' },
+    'history-erased': { master: 'cd' },
     'notify/**': {},
     ...Object.fromEntries(
       ['queues', 'locks', 'semaphores', 'barriers', 'elections'].map((folder) => [
@@ -146,6 +147,8 @@ export function mayDo(role: Role, letter: Letter, kind: string): boolean {
 export function buildAcl(holders: RoleHolders, kind: string): readonly Acl[] {
   const permsByIdentity = new Map<string, number>();
   for (const role of ROLES) {
+    // The other roles need the hashes, because they write them into the ACLs of the znodes that they create.
+    if (role === 'viewer' && kind === 'access' && hasHashes(holders)) continue;
     const letters = (Object.keys(BITS) as Letter[]).filter((letter) => mayDo(role, letter, kind));
     const perms = role === 'operator' ? ALL : letters.reduce((sum, letter) => sum | BITS[letter], 0);
     for (const identity of holders[role] ?? [])
@@ -154,6 +157,12 @@ export function buildAcl(holders: RoleHolders, kind: string): readonly Acl[] {
   return [...permsByIdentity]
     .filter(([, perms]) => perms !== 0)
     .map(([identity, perms]) => ({ perms, id: parseIdentity(identity) }));
+}
+
+function hasHashes(holders: RoleHolders): boolean {
+  return Object.values(holders)
+    .flat()
+    .some((identity) => maskIdentity(identity) !== identity);
 }
 
 /** Parses an identity such as `sasl:ada`. */

@@ -1,16 +1,13 @@
-import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { accessPath } from './access-path.ts';
+import { readAccess } from './read-access.ts';
 
 /**
  * Wraps a client so that a caller without a role in the namespace gets an error. Otherwise multiRead would omit the
  * denied znodes and show an empty namespace, and a watch would never fire. A caller has no role if it cannot read the
- * access record. A single restricted znode is still omitted.
+ * access record or its summary. A single restricted znode is still omitted.
  */
 export function withRoleCheck<Session extends Coordination>(client: Session, root: string): Session {
-  const requireRole = async (options?: RequestOptions) => {
-    await client.getData(accessPath(root), options).catch(ignoreCodes('no_node'));
-  };
+  const requireRole = (options?: RequestOptions) => readAccess(client, root, options);
   const multiRead: Coordination['multiRead'] = async (parts, options) => {
     const results = await client.multiRead(parts, options);
     if (results.some((result) => !result.ok && result.code === 'no_auth')) await requireRole(options);

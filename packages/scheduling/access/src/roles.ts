@@ -15,3 +15,8 @@ export const ROLE_MEANINGS: Readonly<Record<Role, string>> = {
 export function isRole(text: string): text is Role {
   return (ROLES as readonly string[]).includes(text);
 }
+
+/** Hides the password hash of a digest identity, as a coordinator does in ACLs. */
+export function maskIdentity(identity: string): string {
+  return identity.replace(/^(digest:[^:]*):.*/s, '$1:x');
+}

@@ -7,7 +7,7 @@ import { SchedulePaths } from '@reeve/schedules';
 import { coordinatorConfig, createServer } from '@reeve/server';
 import { addFolders, addPlainFolders, initialise } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
-import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 
 const ROOT = '/reeve';
 
@@ -34,7 +34,8 @@ const EXPECTED: readonly (readonly [path: string, create: string, remove: string
   ['/config', 'o', 'o', 'o', 'omwsv'],
   ['/config/followers', 'omw', 'omw', 'o', 'omwsv'],
   ['/config/scopes', 'o', 'o', 'o', 'omwsv'],
-  ['/access', 'o', 'o', 'o', 'omwsv'],
+  ['/access', 'o', 'o', 'o', 'omws'],
+  ['/access-summary', 'o', 'o', 'o', 'omwsv'],
   ['/fleet-token', 'o', 'o', 'o', 'omwsv'],
   ['/notices/00', 'oms', 'om', 'o', 'omwsv'],
   ['/notify', 'o', 'o', 'o', 'o'],
@@ -226,6 +227,47 @@ describe('roles', () => {
     const store = new AccessStore(clients.get('operator') as Client, ROOT);
     await expect(store.revoke('operator', [holderOf('operator')])).rejects.toMatchObject({ code: 'no_operator' });
   });
+});
+
+/** Applies the roles operator and viewer to a small tree with both tokens. */
+async function restrict(root: string) {
+  const operator = clients.get('operator') as Client;
+  for (const path of ['', '/history', '/history/token', '/fleet-token'])
+    await operator.create(`${root}${path}`, Buffer.from('open'));
+  const store = new AccessStore(operator, root);
+  const assign = (roles: Parameters<AccessStore['assign']>[0]) =>
+    store.assign({ operator: [holderOf('operator')], ...roles }).then(() => store.apply());
+  await assign({ viewer: [holderOf('viewer')] });
+  return assign;
+}
+
+test.each(['history/token', 'fleet-token'])(
+  'apply() replaces %s exactly when an identity loses access',
+  async (name) => {
+    const root = `/revoked-${name.length}`;
+    const assign = await restrict(root);
+    const readToken = async () => String(await dataOf(`${root}/${name}`));
+    const first = await readToken();
+    expect(first).not.toBe('open');
+    await assign({ submitter: [holderOf('viewer')], worker: [holderOf('worker')] });
+    expect(await readToken()).toBe(first);
+    await assign({ worker: [holderOf('worker')] });
+    expect(await readToken()).not.toBe(first);
+    expect(await allowed((client) => client.getData(`${root}/${name}`))).toBe('ow');
+  },
+);
+
+test('a viewer reads the roles without hashes, and its session learns them once it may create znodes', async () => {
+  const [root, viewer, rules] = ['/promoted', clients.get('viewer') as Client, new AccessRules()];
+  const assign = await restrict(root);
+  expect((await new AccessStore(viewer, root).read()).roles).toEqual({
+    operator: ['digest:operator:x'],
+    viewer: ['digest:viewer:x'],
+  });
+  await rules.follow(viewer, root);
+  await assign({ submitter: [holderOf('viewer')] });
+  const acl = await eventually(() => rules.aclOf(`${root}/locks/a`), { what: 'the session has the roles' });
+  expect(acl?.map(({ id }) => `${id.scheme}:${id.id}`)).toEqual(['operator', 'viewer'].map(holderOf));
 });
 
 async function dataOf(path: string): Promise<Buffer | null> {

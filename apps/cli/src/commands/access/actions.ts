@@ -1,5 +1,5 @@
 import type { AccessRecord, Closing, RoleHolders } from '@reeve/access';
-import { isRole, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
+import { isRole, maskIdentity, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
 import { codeOf } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { quote, usageError } from '../../cli-error.ts';
@@ -51,7 +51,8 @@ export async function checkAccess(context: Context, identity: string): Promise<E
   return withAccess(context, async (store, signal) => {
     const record = await store.read({ signal });
     const { looked, open } = await store.openness(INSPECTED_ZNODES_MAX, { signal });
-    const everybody = ['world:anyone', identity];
+    // A viewer sees no hashes, and can compare only the user name.
+    const everybody = ['world:anyone', identity, maskIdentity(identity)];
     const roles = listHolders(record).flatMap((holder) => (everybody.includes(holder.identity) ? [holder.role] : []));
     await context.output.show({ identity, state: record.state, roles, looked, open }, () =>
       [

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Logger } from '@reeve/base';
 import { lastLines } from './log-file.ts';
 import type { ReleaseStore } from './release-store.ts';
-import { type AuthorizedRequest, sendText, TokenServer } from './token-server.ts';
+import { type AuthorizedRequest, sendText, TokenServer, type TokenServerOptions } from './token-server.ts';
 
 const LINES_MAX = 10_000;
 const HEALTH = '/healthz';
@@ -13,7 +13,7 @@ export interface AgentServerOptions {
   readonly host: string;
   readonly port: number;
   /** The fleet token that requests must present. */
-  readonly token: () => string | undefined;
+  readonly token: TokenServerOptions['token'];
   /** The reason why the agent is unhealthy, if it is. Served without authentication. */
   readonly problem: () => string | undefined;
   readonly releases: ReleaseStore;

@@ -62,7 +62,7 @@ class Agent implements RunningAgent, SessionSubscriber {
   readonly #staleSession: SessionKey | undefined;
   #server: AgentServer | undefined;
   #address = '';
-  #token: string | undefined;
+  #store: FleetStore | undefined;
   #sessions: Sessions | undefined;
   #presence: PersistentEphemeral | undefined;
   /** Sessions of dead workers that are being expired. */
@@ -129,7 +129,7 @@ class Agent implements RunningAgent, SessionSubscriber {
     this.#server = new AgentServer({
       host,
       port: listenPort,
-      token: () => this.#token,
+      token: (options) => this.#store?.token(options),
       problem: () => (this.#presence?.state === 'present' ? undefined : 'not connected to a coordinator'),
       releases: this.#releases,
       logPath: (worker) => this.#supervisor.logPath(worker),
@@ -219,7 +219,8 @@ class Agent implements RunningAgent, SessionSubscriber {
   }
 
   async #register(client: Coordination): Promise<void> {
-    this.#token = await new FleetStore(client, this.#settings.root).ensureToken(newToken());
+    this.#store = new FleetStore(client, this.#settings.root);
+    await this.#store.ensureToken(newToken());
     await this.#presence?.stop();
     this.#publishedRecord = '';
     this.#presence = new PersistentEphemeral(client, { path: this.path, data: this.#record() });
@@ -279,7 +280,8 @@ class Agent implements RunningAgent, SessionSubscriber {
 
   async #releaseDirectory({ release, url }: FleetSpec): Promise<string> {
     if (release === undefined) return this.#settings.directory;
-    return this.#releases.releaseDirectory(release, { peers: await this.#peers(), token: this.#token ?? '', url });
+    const [peers, token = ''] = await Promise.all([this.#peers(), this.#store?.token()]);
+    return this.#releases.releaseDirectory(release, { peers, token, url });
   }
 
   async #peers(): Promise<readonly string[]> {

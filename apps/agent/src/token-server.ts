@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { bracketIpv6, type Logger, messageOf } from '@reeve/base';
 
 const TOKEN_BYTES = 32;
+const TOKEN_MS_MAX = 2_500;
 
 /** Generates a fleet token. */
 export function newToken(): string {
@@ -21,8 +22,8 @@ export interface AuthorizedRequest {
 export interface TokenServerOptions {
   readonly host: string;
   readonly port: number;
-  /** The fleet token that requests must present. */
-  readonly token: () => string | undefined | Promise<string>;
+  /** The fleet token that requests must present. It is read for each request, because a revocation replaces it. */
+  readonly token: (options: { readonly timeoutMs: number }) => string | undefined | Promise<string | undefined>;
   /** Paths that need no token. */
   readonly open?: readonly string[];
   readonly answer: (incoming: AuthorizedRequest) => Promise<void> | void;
@@ -75,7 +76,7 @@ export class TokenServer {
 
   async #isAuthorized(authorization: string | undefined): Promise<boolean> {
     if (authorization === undefined) return false;
-    const token = await this.#options.token();
+    const token = await this.#options.token({ timeoutMs: TOKEN_MS_MAX });
     if (token === undefined) return false;
     const [given, wanted] = [Buffer.from(authorization), Buffer.from(`Bearer ${token}`)];
     return given.length === wanted.length && timingSafeEqual(given, wanted);

@@ -75,6 +75,21 @@ test('TaskLogs keeps running and recent attempts, and starts a new log after a m
   expect(await texts()).toEqual([`running${'x'.repeat(100)}`, undefined, undefined, 'again', 'x'.repeat(100)]);
 });
 
+test('TaskLogs drops the log of a deleted task, even if its id is in use again', async () => {
+  const logs = new TaskLogs(silent);
+  const czxids: Readonly<Record<string, number | undefined>> = { kept: 4, deleted: undefined, reused: 6 };
+  for (const name of Object.keys(czxids)) {
+    logs.write(attemptOf(name, 5), said(name));
+    logs.ended(attemptOf(name, 5), { kind: name === 'reused' ? 'failed' : 'succeeded' });
+  }
+  await logs.dropDeleted(async (taskId) => czxids[taskId]);
+  expect(await Promise.all(Object.keys(czxids).map((name) => textOf(logs, name)))).toEqual([
+    'kept',
+    undefined,
+    undefined,
+  ]);
+});
+
 test('AttemptLog drops output when the disk falls behind, and notes how much', async () => {
   const log = new AttemptLog({ ...limits, headMax: 1_000, waitingMax: 50 });
   atTestEnd(() => log.close());

@@ -1,7 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { connect as openSession } from '@reeve/client';
 import { startReeve } from '@reeve/library/testing';
+import { TaskChangesStore } from '@reeve/task-store';
+import { decodeWorker, Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
@@ -10,10 +13,12 @@ import { Member } from '../fleet.ts';
 jest.setTimeout(90_000);
 
 let it: TestConsole;
+let servers: string;
 
 beforeAll(async () => {
   const { connect, stop } = await startReeve();
   atTestEnd(stop);
+  servers = connect;
   it = await startConsole(connect);
   const worker = new Member('worker', 'logging', ['--queues', 'logs', '--commands', '--connect', connect]);
   atTestEnd(() => worker.stop());
@@ -57,6 +62,23 @@ describe('task logs', () => {
     expect(await logOf(taskId, 'from=-6')).toMatchObject({ text: '20000\n' });
     expect(await logOf(taskId, 'from=7&to=11')).toMatchObject({ text: '1\n2\n' });
     expect(await logOf(taskId, 'attempt=3')).toMatchObject({ status: 404 });
+  });
+
+  test('are refused by the worker to a replaced token, and once the task is deleted', async () => {
+    const { taskId, goOn } = await submit('echo private', 'true');
+    await eventually(async () => (await logOf(taskId)).text === 'private\n', { what: 'the log has its line' });
+    const [client, layout] = [await openSession({ servers }), new Layout()];
+    atTestEnd(() => client.close());
+    const workerId = `${(await client.getChildren(layout.workers)).find((name) => name.startsWith('logging'))}`;
+    const url = `${decodeWorker((await client.getData(layout.worker(workerId))).data).logs}/tasks/${taskId}/1?worker=${workerId}`;
+    const ask = async (token: unknown) => (await fetch(url, { headers: { authorization: `Bearer ${token}` } })).status;
+    const { data: first } = await client.getData('/reeve/fleet-token');
+    await client.setData('/reeve/fleet-token', Buffer.from('second'));
+    expect([await ask(first), await ask('second')]).toEqual([401, 200]);
+    goOn();
+    const remove = () => new TaskChangesStore(client, layout).remove([taskId as TaskId]);
+    await eventually(async () => (await remove()).length === 1, { what: 'the task is deleted' });
+    expect(await ask('second')).toBe(404);
   });
 
   const tested = browserPath === undefined ? test.skip : test;

@@ -1,11 +1,16 @@
 import type { AuthorizedRequest, TokenServer } from '@reeve/agent/token-server';
 import { type Logger, messageOf } from '@reeve/base';
+import { setInterval } from '@reeve/base/timers';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import type { TaskId } from '@reeve/tasks';
 import type { ServedTaskLogs, TaskLogs } from '@reeve/worker';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import { fleetToken } from '../fleets/fleet-access.ts';
 import { port } from '../input/numbers.ts';
+
+/** The logs of deleted tasks are never served, and are discarded this often. */
+const SWEEP_INTERVAL_MS = 10 * 60_000;
+const LOOKUP_MS_MAX = 5_000;
 
 /** Parsed options of the task log server. */
 export interface RawTaskLogs {
@@ -29,9 +34,10 @@ export class TaskLogServer implements ServedTaskLogs {
   readonly served: Promise<void>;
   readonly #context: Context;
   readonly #logger: Logger;
+  readonly #sweeps = setInterval(() => this.#sweep(), SWEEP_INTERVAL_MS).unref();
   #server: TokenServer | undefined;
   #address: string | undefined;
-  #token: Promise<string> | undefined;
+  #client: Coordination | undefined;
 
   constructor(
     context: Context,
@@ -48,7 +54,12 @@ export class TaskLogServer implements ServedTaskLogs {
     return this.#address;
   }
 
+  useSession(client: Coordination): void {
+    this.#client = client;
+  }
+
   async stop(): Promise<void> {
+    clearInterval(this.#sweeps);
     await this.served;
     await this.#server?.stop();
   }
@@ -61,8 +72,8 @@ export class TaskLogServer implements ServedTaskLogs {
         import('@reeve/agent/local-address'),
       ]);
       const host = logsHost ?? (await localAddress(this.#context.settings.connect));
-      const parts = { host, port: logsPort, logger, token: () => this.#fetchToken() };
-      const server = new TokenServer({ ...parts, answer: (asked) => answer(this.logs, asked) });
+      const parts = { host, port: logsPort, logger, token: (options: RequestOptions) => this.#readToken(options) };
+      const server = new TokenServer({ ...parts, answer: (asked) => this.#answer(asked) });
       await server.start();
       this.#server = server;
       this.#address = server.address;
@@ -74,13 +85,28 @@ export class TaskLogServer implements ServedTaskLogs {
     }
   }
 
-  /** Fetched lazily, because most workers never receive a request. */
-  #fetchToken(): Promise<string> {
-    this.#token ??= fleetToken(this.#context).catch((error: unknown) => {
-      this.#token = undefined;
-      throw error;
-    });
-    return this.#token;
+  async #readToken(options: RequestOptions): Promise<string | undefined> {
+    const { FleetStore } = await import('@reeve/task-store/fleets');
+    return this.#client && new FleetStore(this.#client, this.#context.settings.root).token(options);
+  }
+
+  async #answer(request: AuthorizedRequest): Promise<void> {
+    await this.#dropDeleted((request.segments[1] ?? '') as TaskId);
+    await answer(this.logs, request);
+  }
+
+  #sweep(): void {
+    this.#dropDeleted().catch((error: unknown) =>
+      this.#logger.debug({ reason: messageOf(error) }, 'Cannot look up deleted tasks'),
+    );
+  }
+
+  async #dropDeleted(only?: TaskId): Promise<void> {
+    const { Layout } = await import('@reeve/tasks');
+    const layout = new Layout(this.#context.settings.root);
+    const findCzxid = async (taskId: TaskId) =>
+      (await this.#client?.exists(layout.task(taskId), { timeoutMs: LOOKUP_MS_MAX }))?.czxid;
+    await this.logs.dropDeleted(findCzxid, only);
   }
 }
 

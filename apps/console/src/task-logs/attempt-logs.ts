@@ -85,6 +85,12 @@ export class AttemptLogs {
     this.#token ??= await this.#access.token();
     const headers = { authorization: `Bearer ${this.#token}` };
     const answer = await fetch(url, { headers, signal: timeoutSignal(TIMEOUT_MS) });
+    if (answer.status === 401) {
+      // A revocation replaces the token.
+      const refused = this.#token;
+      this.#token = await this.#access.token();
+      if (this.#token !== refused) return this.#fetch(url);
+    }
     if (!answer.ok) return undefined;
     const bytes = Buffer.from(await answer.arrayBuffer());
     const readNumber = (header: string) => Number(answer.headers.get(header));

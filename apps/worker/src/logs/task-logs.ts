@@ -1,6 +1,6 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import type { AttemptResult, AttemptSpec, OutputPiece } from '@reeve/execution';
-import { SUCCESS_LOG_BYTES_MAX } from '@reeve/tasks';
+import { SUCCESS_LOG_BYTES_MAX, type TaskId } from '@reeve/tasks';
 import { AttemptLog, type LogLimits, type LogPiece } from './attempt-log.ts';
 
 export type LoggedAttempt = Pick<AttemptSpec, 'taskId' | 'workerId' | 'attempt'>;
@@ -23,6 +23,7 @@ const LIMITS: TaskLogLimits = {
 };
 
 interface Entry {
+  readonly taskId: TaskId;
   readonly fence: number;
   readonly log: AttemptLog;
 }
@@ -74,13 +75,28 @@ export class TaskLogs {
     return log === undefined || log.isClosed ? undefined : log.read(from);
   }
 
+  /**
+   * Drops the logs of deleted tasks. A fence is a zxid, so a task that was created after it only reuses the id.
+   *
+   * @param findCzxid returns the zxid that created a task, or undefined if there is no such task
+   */
+  async dropDeleted(findCzxid: (taskId: TaskId) => Promise<number | undefined>, only?: TaskId): Promise<void> {
+    for (const logs of [this.#running, this.#ended, this.#brief]) {
+      for (const [key, entry] of [...logs]) {
+        if (only !== undefined && entry.taskId !== only) continue;
+        const czxid = await findCzxid(entry.taskId);
+        if ((czxid === undefined || czxid > entry.fence) && logs.get(key) === entry) this.#drop(logs, key);
+      }
+    }
+  }
+
   #getOrCreate(attempt: AttemptSpec): Entry {
     const key = toKey(attempt);
     const known = this.#running.get(key);
     if (known?.fence === attempt.fence) return known;
     // After a manual retry, attempt numbers start again at 1.
     for (const logs of [this.#running, this.#ended, this.#brief]) this.#drop(logs, key);
-    const kept = { fence: attempt.fence, log: new AttemptLog(this.#limits) };
+    const kept = { taskId: attempt.taskId, fence: attempt.fence, log: new AttemptLog(this.#limits) };
     this.#running.set(key, kept);
     return kept;
   }

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { isAbsolute, resolve } from 'node:path';
 import { CodedError, type Logger, silent } from '@reeve/base';
-import type { AuthInfo, ClientTls, SessionKey } from '@reeve/client';
+import type { AuthInfo, ClientTls, Coordination, SessionKey } from '@reeve/client';
 import { START_TIMEOUT_MS } from '@reeve/client/retry-start';
 import {
   type DeviceIds,
@@ -61,6 +61,8 @@ export interface ServedTaskLogs {
   readonly served: Promise<unknown>;
   /** `http://host:port`, or undefined if the logs are not served. */
   readonly address: string | undefined;
+  /** Receives each session of the worker before it registers. */
+  useSession?(client: Coordination): void;
 }
 
 /** Only `connect` is required. */

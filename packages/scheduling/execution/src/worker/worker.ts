@@ -152,6 +152,7 @@ class Worker implements RunningWorker {
 
   async #begin(client: Client, store: WorkerStore): Promise<void> {
     const { root, connect } = this.#settings;
+    this.#settings.taskLogs?.useSession?.(client);
     const children = new ChildService({ client, root, connect });
     const session: WorkerSession = new WorkerSession({
       client,

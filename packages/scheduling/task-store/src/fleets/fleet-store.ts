@@ -1,5 +1,5 @@
 import { codeOf } from '@reeve/base';
-import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   type AgentRecord,
   decodeRecord,
@@ -111,8 +111,8 @@ export class FleetStore {
   }
 
   /** Returns the fleet token, or undefined if none has been created. */
-  async token(): Promise<string | undefined> {
-    const [found] = await this.#client.multiRead([{ op: 'getData', path: this.#paths.token }]);
+  async token(options?: RequestOptions): Promise<string | undefined> {
+    const [found] = await this.#client.multiRead([{ op: 'getData', path: this.#paths.token }], options);
     return found !== undefined && 'data' in found ? String(found.data) : undefined;
   }
 

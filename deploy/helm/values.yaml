@@ -1,7 +1,9 @@
 # The guide is docs/operations/kubernetes.md. Every component also takes the keys of `pod`, which override them.
+# The lists env, envFrom, volumes and volumeMounts add up instead.
 
-# An image built from deploy/docker/Dockerfile. The tag defaults to the chart's version.
-image: { repository: reeve, tag: "", pullPolicy: IfNotPresent }
+# An image built from deploy/docker/Dockerfile. None is published, so set your own repository.
+# Put the tag in quotes. It defaults to the chart's version.
+image: { repository: localhost/reeve, tag: "", pullPolicy: IfNotPresent }
 imagePullSecrets: []
 clusterDomain: cluster.local
 
@@ -84,7 +86,7 @@ console:
   replicas: 2
   # The https:// address of your Ingress or Gateway. Without it, the console serves plain HTTP inside the cluster.
   publicUrl: ""
-  # A Secret whose key "key" holds 64 hexadecimal digits that sign browser sessions. The chart generates one by default.
+  # A Secret whose key "key" holds 64 hexadecimal digits that sign browser sessions. By default, the consoles derive one from the cluster.
   keySecretName: ""
   # Additional flags of "reeve console".
   args: []

@@ -1,2 +1,3 @@
 /** The web console and the HTTP API. */
 export { type ConsoleOptions, type RunningConsole, runConsole } from './run-console.ts';
+export { deriveSharedSecret } from './shared-secret.ts';

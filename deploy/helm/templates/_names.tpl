@@ -33,6 +33,10 @@ metadata:
   {{- include "reeve.metadata" . | nindent 2 }}
 spec:
   maxUnavailable: {{ .maxUnavailable | default 1 }}
+  {{- /* A crashing pod must not block a drain. A coordinator that is not ready may still be needed for the next quorum. */}}
+  {{- if ne .component "coordinator" }}
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  {{- end }}
   selector:
     matchLabels:
       {{- include "reeve.selector" . | nindent 6 }}

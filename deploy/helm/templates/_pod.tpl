@@ -13,7 +13,8 @@ The pod template of every component. It takes a dict:
 */}}
 {{- define "reeve.pod" -}}
 {{- $global := .root.Values -}}
-{{- $values := mergeOverwrite (dict "image" (deepCopy $global.image)) (deepCopy $global.pod) (deepCopy .values) -}}
+{{- $values := include "reeve.merge" (list (dict "image" $global.image) $global.pod .values) | fromJson -}}
+{{- range $values.env }}{{ if and (hasKey . "value") (not (kindIs "invalid" .value)) }}{{ $_ := set . "value" (include "reeve.text" .value) }}{{ end }}{{ end -}}
 {{- $volumes := concat (list (dict "name" "tmp" "emptyDir" dict)) (.volumes | default list) $values.volumes -}}
 {{- $mounts := concat (list (dict "name" "tmp" "mountPath" "/tmp")) (.volumeMounts | default list) $values.volumeMounts -}}
 {{- $env := list (dict "name" "POD_NAME" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name"))) -}}
@@ -62,10 +63,10 @@ spec:
     {{- end }}
   containers:
     - name: reeve
-      image: "{{ $values.image.repository }}:{{ $values.image.tag | default .root.Chart.AppVersion }}"
+      image: "{{ $values.image.repository }}:{{ $values.image.tag | default .root.Chart.AppVersion | include "reeve.tag" }}"
       imagePullPolicy: {{ $values.image.pullPolicy }}
-      command: {{ .command | default (list "reeve") | toStrings | toJson }}
-      args: {{ .args | toStrings | toJson }}
+      command: {{ .command | default (list "reeve") | include "reeve.texts" }}
+      args: {{ .args | include "reeve.texts" }}
       env:
         {{- concat $env (.env | default list) $values.env | toYaml | nindent 8 }}
       {{- with $values.envFrom }}

@@ -24,7 +24,7 @@ ssl.quorum.trustStore.location=/etc/reeve/tls/ca.crt
 {{- end }}
 {{- end }}
 {{- range $key, $value := .Values.coordinator.config }}
-{{ $key }}={{ kindIs "string" $value | ternary $value (toJson $value) }}
+{{ $key }}={{ include "reeve.text" $value }}
 {{- end }}
 {{- end }}
 

@@ -1,5 +1,5 @@
 {{- range $name, $given := .Values.workers }}
-{{- $values := mergeOverwrite (deepCopy $.Values.workerDefaults) (deepCopy $given) }}
+{{- $values := include "reeve.merge" (list $.Values.pod $.Values.workerDefaults $given) | fromJson }}
 {{- if not (or $values.handlers $values.commands) }}
 {{- fail (printf "workers.%s has nothing to run. Set handlers, such as [dist/handlers.js], or commands: true." $name) }}
 {{- end }}
@@ -20,7 +20,13 @@
 {{ include "reeve.deployment" $pod }}
 {{- if $values.autoscaling.enabled }}
 {{- $namespace := "default" }}
-{{- range concat $.Values.pod.env ($values.env | default list) }}{{ if eq .name "REEVE_NAMESPACE" }}{{ $namespace = .value }}{{ end }}{{ end }}
+{{- range $values.env }}{{ if eq .name "REEVE_NAMESPACE" }}
+{{- $namespace = required (printf "Autoscaling of workers.%s requires REEVE_NAMESPACE as a plain value." $name) .value | include "reeve.text" }}
+{{- end }}{{ end }}
+{{- with regexFind " (-n|--namespace)[ =][^ ]+" (printf " %s" (join " " $values.args)) }}{{ $namespace = regexFind "[^ =]+$" . }}{{ end }}
+{{- $unmet := list "labels_not_offered" "memory_not_offered" "resources_not_offered" }}
+{{- if $values.handlers }}{{ $unmet = append $unmet "handler_not_loaded" }}{{ end }}
+{{- if $values.commands }}{{ $unmet = append $unmet "commands_not_run" }}{{ end }}
 {{- $cluster := printf "%s,reeve_namespace=%q" (tpl $.Values.prometheus.selector $) $namespace | trimPrefix "," }}
 {{- $queues := printf "%s,queue=~%q" $cluster (join "|" $values.queues | replace "." "[.]") }}
 ---
@@ -41,8 +47,10 @@ spec:
         # Without a primary there is no result, and KEDA keeps the current replicas.
         ignoreNullValues: "false"
         # Running tasks, plus those that wait only for a worker. Paused, limited and delayed tasks need none.
+        # Tasks that no running worker can take count as one: they wake this group, but may be meant for another.
         query: >-
           (sum(reeve_tasks{ {{- $queues -}} ,state="running"}) or 0 * max(reeve_primary{ {{- $cluster -}} } == 1))
+          + (clamp_max(sum(reeve_tasks_blocked{ {{- $queues -}} ,reason=~"{{ join "|" $unmet }}"}), 1) or vector(0))
           + (sum(reeve_tasks_blocked{ {{- $queues -}} ,reason=~"no_worker|queue_not_served|slots_busy|resources_busy|workers_draining"}) or vector(0))
 {{- end }}
 {{- end }}

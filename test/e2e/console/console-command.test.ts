@@ -55,6 +55,12 @@ describe('reeve console', () => {
     expect(await during([], (link) => isLetIn(link, cookie))).toBe(false);
   });
 
+  test('shares sessions through --shared-key only among consoles with the same credentials', async () => {
+    const cookie = await during(['--shared-key'], enter);
+    expect(await during(['--shared-key'], (link) => isLetIn(link, cookie))).toBe(true);
+    expect(await during(['--shared-key', '--auth', 'digest:ada:two'], (link) => isLetIn(link, cookie))).toBe(false);
+  });
+
   test('prints links with the public URL', async () => {
     expect(await during(['--public-url', 'https://reeve.example.com'], async (link) => link)).toMatch(
       /^https:\/\/reeve\.example\.com\/#key=/,

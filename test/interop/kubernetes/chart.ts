@@ -12,6 +12,7 @@ export function programPath(name: string): string {
 }
 
 interface Container {
+  readonly image: string;
   readonly command: readonly string[];
   readonly args: readonly string[];
   readonly env: readonly {

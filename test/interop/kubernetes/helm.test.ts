@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { CertificateAuthority, eventually, temporaryDirectory } from '@reeve/testkit';
@@ -47,9 +47,51 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     [{ master: { image: { tags: '1' } } }, /tags/],
     [{ coordinator: { replicas: 2 } }, /coordinator\/replicas/],
     [{ history: { tlsSecretName: 'history' } }, /requires tls.secretName/],
+    [{ image: { tag: 1.1 } }, /Put it in quotes/],
+    [{ ...AUTOSCALED, pod: { env: [{ name: 'REEVE_NAMESPACE', valueFrom: {} }] } }, /as a plain value/],
     [{ workers: AUTOSCALED.workers }, /requires prometheus.url/],
   ])('refuses the values %j', (values, message) => {
     expect(() => render(values)).toThrow(message);
+  });
+
+  test('renders the same manifests each time, also as a dependency with a condition', () => {
+    const parent = temporaryDirectory();
+    cpSync(CHART, join(parent, 'charts/reeve'), { recursive: true });
+    const dependencies = [{ name: 'reeve', version: '*', condition: 'reeve.enabled' }];
+    writeFileSync(
+      join(parent, 'Chart.yaml'),
+      JSON.stringify({ apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies }),
+    );
+    const renderParent = () => helm(['template', 'shop', parent], { reeve: { enabled: true } });
+    const first = renderParent();
+    expect(first).toContain('image: "localhost/reeve:');
+    expect(renderParent()).toBe(first);
+  });
+
+  test('adds up the variables of all levels, and renders numbers as typed', () => {
+    const toEnv = (values: object) => Object.entries(values).map(([name, value]) => ({ name, value }));
+    const manifests = render({
+      ...AUTOSCALED,
+      image: { repository: 'shop', tag: 20261227 },
+      pod: { env: toEnv({ REEVE_NAMESPACE: 'billing', LEVEL: 'pod' }) },
+      workerDefaults: { env: toEnv({ LIMIT: 5_000_000 }), args: ['--memory', 1_000_000] },
+      workers: { mail: { ...AUTOSCALED.workers.mail, env: toEnv({ LEVEL: 'mail' }) } },
+    });
+    const { image, env, args } =
+      find(manifests, 'Deployment', 'reeve-worker-mail')?.spec?.template?.spec.containers[0] ?? {};
+    expect([image, args?.at(-1)]).toEqual(['shop:20261227', '1000000']);
+    expect(env?.slice(-3)).toEqual(toEnv({ REEVE_NAMESPACE: 'billing', LIMIT: '5000000', LEVEL: 'mail' }));
+    expect(find(manifests, 'ScaledObject', 'reeve-worker-mail')?.spec?.triggers?.[0]?.metadata.query).toContain(
+      'reeve_namespace="billing"',
+    );
+  });
+
+  test('lets a node drain evict every unhealthy pod but a coordinator', () => {
+    const budgets = render(ON_POSTGRES).filter(({ kind }) => kind === 'PodDisruptionBudget');
+    const strict = budgets.filter(
+      ({ spec }) => !JSON.stringify(spec).includes('"unhealthyPodEvictionPolicy":"AlwaysAllow"'),
+    );
+    expect([budgets.length, strict.map(({ metadata }) => metadata.name)]).toEqual([5, ['reeve-coordinator']]);
   });
 
   test('replaces the coordinators with an existing ZooKeeper', () => {
@@ -93,8 +135,10 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
       series('reeve_tasks', 'queue="mail-out",state="running"', '100 100 stale'),
       series('reeve_tasks_blocked', 'queue="mail.out",reason="slots_busy"', '_ 7 stale'),
       series('reeve_tasks_blocked', 'queue="mail.out",reason="key_limited"', '50 50 stale'),
+      series('reeve_tasks_blocked', 'queue="mail.out",reason="handler_not_loaded"', '_ 30 stale'),
+      series('reeve_tasks_blocked', 'queue="mail.out",reason="commands_not_run"', '9 9 stale'),
     ];
-    const promql_expr_test = [[0], [11], []].map((values, minute) => ({
+    const promql_expr_test = [[0], [12], []].map((values, minute) => ({
       expr,
       eval_time: `${minute}m`,
       exp_samples: values.map((value) => ({ value })),

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
 import { quote, usageError } from '../../cli-error.ts';
-import { type Context, checkNamespace } from '../../context.ts';
+import { type Context, checkNamespace, withClient } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { port } from '../../input/numbers.ts';
@@ -21,6 +21,7 @@ interface RawConsole extends RawStart {
   readonly port: number;
   readonly host: string;
   readonly keyFile?: string;
+  readonly sharedKey?: true;
   readonly publicUrl?: URL;
   readonly plain?: true;
   readonly notifyTo?: readonly string[];
@@ -49,6 +50,7 @@ export function addConsole(program: Command, act: Act): void {
       '--key-file <file>',
       'File with the secret that keeps browser sessions valid across restarts and consoles; created if missing',
     )
+    .option('--shared-key', 'Derive that secret from the cluster instead of a file; requires the operator role')
     .option('--public-url <url>', 'External URL behind a reverse proxy, such as https://reeve.example.com', publicUrl)
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
@@ -80,9 +82,11 @@ const publicUrl = optionValue((text) => {
 
 async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode> {
   requireTls(raw);
+  if (raw.sharedKey && raw.keyFile !== undefined)
+    throw usageError('Only one of --key-file and --shared-key can be used');
   const { connect, place, auth, tls, logLevel } = context.settings;
   setFlagsFromString(HEAP_GROWTH);
-  const [{ runConsole }, { keySecret }] = await Promise.all([
+  const [{ deriveSharedSecret, runConsole }, { keySecret }] = await Promise.all([
     import('@reeve/console'),
     import('../../input/key-secret.ts'),
   ]);
@@ -94,7 +98,15 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const options = { ...connection, host, port: wanted, publicUrl: url, notifyTo, allowOrigins, proxy, secret, logger };
   const running = await startService(context, { ...raw, logger }, async () => {
     await checkNamespace(context);
-    return runConsole(options);
+    if (!raw.sharedKey) return runConsole(options);
+    const { ensurePath } = await import('@reeve/recipes');
+    const { root } = context.settings;
+    const shared = await withClient(context, async (client) => {
+      // The console may start before the first master.
+      if ((await client.exists(root)) === undefined) await ensurePath(client, root);
+      return deriveSharedSecret(client, root, auth);
+    });
+    return runConsole({ ...options, secret: shared });
   });
   const { link, readOnlyLink } = running;
   const facts = { console: link, readOnly: readOnlyLink, port: running.port, connect, pid: process.pid };

@@ -1,0 +1,56 @@
+import { expect, test } from '@jest/globals';
+import { parsePostgresUrl } from '../src/database/postgres-url.ts';
+
+test.each([
+  [
+    'postgres://ada:a#b?c+d%40e%zz@db/shop',
+    [{ user: 'ada', password: 'a#b?c+d@e%zz', host: 'db', port: 5432, database: 'shop' }],
+  ],
+  ['postgres://ada@corp:p@ss@db/shop', [{ user: 'ada@corp', password: 'p@ss', host: 'db' }]],
+  [
+    'postgresql://a:1,[::1]:2,c/shop',
+    [
+      { host: 'a', port: 1 },
+      { host: '::1', port: 2 },
+      { host: 'c', port: 5432 },
+    ],
+  ],
+  [
+    'postgres://?host=a,b&port=7&dbname=shop&user=ada@corp',
+    [
+      { host: 'a', user: 'ada@corp' },
+      { port: 7, database: 'shop' },
+    ],
+  ],
+  ['postgres://%2Frun%2Fdb/shop?sslmode=require', [{ host: '/run/db', ssl: false }]],
+  ['postgres://db?hostaddr=192.0.2.1&connect_timeout=20', [{ host: '192.0.2.1', connectionTimeoutMillis: 20_000 }]],
+  ['postgres://db/shop?options=-c+search_path%3Djobs', [{ options: '-c search_path=jobs' }]],
+  ['postgres:///shop', [{ host: 'inherited' }]],
+])('parsePostgresUrl() reads %s', (url, servers) => {
+  expect(parsePostgresUrl(url, { PGHOST: 'inherited' }).servers.map(([first]) => first)).toMatchObject(servers);
+});
+
+test.each(
+  [
+    ['', 'unverified plain'],
+    ['sslmode=disable', 'plain'],
+    ['sslmode=allow', 'plain unverified'],
+    ['sslmode=require', 'unverified'],
+    [`sslmode=require&sslrootcert=${new URL(import.meta.url).pathname}`, 'verified'],
+    ['sslmode=verify-ca', 'verified'],
+    ['sslrootcert=system', 'verified'],
+    ['ssl=true', 'verified'],
+  ].map(([query, expected]) => ({ query, expected })),
+)('parsePostgresUrl() chooses the transports "$expected" ($#)', ({ query, expected }) => {
+  const [transports = []] = parsePostgresUrl(`postgres://db/shop?${query}`, {}).servers;
+  const names = transports.map(({ ssl }) =>
+    typeof ssl === 'object' ? `${ssl.rejectUnauthorized ? '' : 'un'}verified` : 'plain',
+  );
+  expect(names.join(' ')).toBe(expected);
+});
+
+test('parsePostgresUrl() reports unknown parameters, and rejects invalid values without quoting the password', () => {
+  expect(parsePostgresUrl('postgres://db/shop?ssl_mode=require', {}).ignored).toEqual(['ssl_mode']);
+  for (const rest of ['/2@db/shop', '@db/shop?sslmode=on', '@db/shop?sslrootcert=/missing'])
+    expect(() => parsePostgresUrl(`postgres://ada:hunter${rest}`, {})).toThrow(/^Cannot use(?!.*hunter)/);
+});

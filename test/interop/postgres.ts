@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { atTestEnd, freePort, startProcess, temporaryDirectory } from '@reeve/testkit';
 
 /** Debian keeps one directory per PostgreSQL version here. */
 export const POSTGRES = '/usr/lib/postgresql';
+export const PGBOUNCER = '/usr/sbin/pgbouncer';
 /** PostgreSQL refuses to run as root, so root runs it as this user from Debian's package. */
 const SERVER_USER = 'postgres';
 
@@ -55,5 +56,19 @@ export async function startPostgres(): Promise<number> {
   });
   const isReady = () => server.stderr.includes('ready to accept connections');
   await server.until(isReady, { what: 'PostgreSQL is ready', deadlineMs: 60_000 });
+  return port;
+}
+
+/** Starts a pooler in transaction mode, whose clients all share one session of that server. Returns its port. */
+export async function startPgBouncer(serverPort: number): Promise<number> {
+  const [cwd, port] = [serverDirectory(), await freePort()];
+  const lines = [
+    ...['[databases]', `* = host=127.0.0.1 port=${serverPort} user=postgres`],
+    ...['[pgbouncer]', 'listen_addr = 127.0.0.1', `listen_port = ${port}`, 'unix_socket_dir ='],
+    ...['auth_type = any', 'pool_mode = transaction', 'default_pool_size = 1'],
+  ];
+  writeFileSync(join(cwd, 'pgbouncer.ini'), `${lines.join('\n')}\n`);
+  const pooler = await startProcess(asServerUser(PGBOUNCER, 'pgbouncer.ini'), { cwd });
+  await pooler.until(() => pooler.stderr.includes('process up'), { what: 'PgBouncer is ready', deadlineMs: 60_000 });
   return port;
 }

@@ -8,6 +8,7 @@ export interface HistoryFacts {
     | 'directory_unusable'
     | 'disk_low'
     | 'deposed'
+    | 'commits_lost'
     | 'listen_failed'
     | 'znode_unreadable';
   /** How to fix the problem. */

@@ -54,7 +54,7 @@ export class HistoryMetrics {
       this.#stalled.set(labels, archiver.isFailing(namespace) ? 1 : 0);
       const store = new HistoryStore(session.client, namespaceRoot({ root, namespace }));
       const state = await store.read({ timeoutMs: READ_MS_MAX }).catch(() => undefined);
-      const missing = state?.gaps.reduce((sum, { count }) => sum + count, 0);
+      const missing = state?.gaps.reduce((sum, { count }) => sum + Math.max(1, count), 0);
       if (missing !== undefined) this.#gapRuns.set(labels, missing);
     };
     await Promise.all([...session.registrations.keys()].map(refreshOne));

@@ -10,23 +10,26 @@ import {
   HistoryLayout,
   type HistoryServerRecord,
   Layout,
+  namespaceRoot,
   namespacesFolder,
 } from '@reeve/tasks';
 import { Archiver } from './archiver/archiver.ts';
 import type { Driver } from './database/driver.ts';
-import { type HistoryRetention, HistoryWriter } from './database/history-writer.ts';
+import { HistoryWriter } from './database/history-writer.ts';
+import { RetentionGuard, type RetentionSettings } from './database/retention-guard.ts';
 import { HistoryError } from './history-error.ts';
 import { Registrar, type Registration } from './registrar.ts';
 
 /** Finds changes that no watch reports, such as new roles. */
 const RECONCILE_INTERVAL_MS = 5_000;
+const TOKEN_MS_MAX = 2_000;
 
 export interface SessionOptions {
   readonly connection: Omit<ClientOptions, 'aclOf'>;
   readonly root: string;
   readonly record: HistoryServerRecord;
   readonly driver: Driver;
-  readonly retention: HistoryRetention;
+  readonly retention: RetentionSettings;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onArchived: (namespace: string, count: number) => void;
@@ -71,10 +74,14 @@ export class HistorySession {
     return this.#archiver;
   }
 
-  /** A client can find a new registration before this process has read it back, so a miss waits for that. */
-  async findRegistration(namespace: string): Promise<Registration | undefined> {
+  /** Reads the token for each query, because a revocation replaces it. */
+  async readToken(namespace: string): Promise<string | undefined> {
+    // A client can find a new registration before this process has read it back.
     if (!this.registrations.has(namespace)) await this.#reconciled;
-    return this.registrations.get(namespace);
+    if (!this.registrations.has(namespace)) return undefined;
+    const { token } = new HistoryLayout(namespaceRoot({ root: this.#options.root, namespace }));
+    const znode = await this.client.getData(token, { timeoutMs: TOKEN_MS_MAX }).catch(ignoreCodes('no_node'));
+    return znode?.data?.toString();
   }
 
   async start(): Promise<void> {
@@ -126,7 +133,8 @@ export class HistorySession {
     if (this.#isStopped) return;
     const { driver, logger } = this.#options;
     const context = { ...this.#options, client: this.client, candidatePath, writer: new HistoryWriter(driver) };
-    this.#archiver = new Archiver(context, () => this.registrations);
+    const retention = new RetentionGuard(driver, this.#options.retention, logger);
+    this.#archiver = new Archiver({ ...context, retention }, () => this.registrations);
     logger.info({ event: 'history_elected' }, 'this history process is the archiver');
   }
 

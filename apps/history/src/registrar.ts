@@ -13,7 +13,6 @@ import {
 
 /** This process's registration in a namespace. */
 export interface Registration {
-  readonly token: string;
   /** The czxid of the cursor's znode. */
   readonly origin: number;
 }
@@ -103,8 +102,7 @@ export class Registrar {
     }
     const [token, cursor] = results.map((result) => ('data' in result ? result : undefined));
     if (!token?.data || cursor === undefined) return void this.registrations.delete(name);
-    const found = { token: token.data.toString(), origin: cursor.stat.czxid };
-    const known = this.registrations.get(name);
-    if (known?.token !== found.token || known.origin !== found.origin) this.registrations.set(name, found);
+    const origin = cursor.stat.czxid;
+    if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin });
   }
 }

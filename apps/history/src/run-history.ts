@@ -9,10 +9,13 @@ import { QueryApi } from './api/query-api.ts';
 import { HistoryReader, measureDatabase } from './database/history-reader.ts';
 import type { HistoryRetention } from './database/history-writer.ts';
 import { type Database, type DatabaseOptions, openDatabase } from './database/open-database.ts';
+import { type RetentionSettings, readRetention } from './database/retention-guard.ts';
 import { HistoryMetrics } from './history-metrics.ts';
 import { HistorySession, type SessionOptions } from './history-session.ts';
 
 const RETAIN_MS = 30 * 86_400_000;
+/** A shorter retention is probably a number of months, typed with `m`. */
+const RETAIN_MS_PLAUSIBLE = 3 * 3_600_000;
 const RETAIN_BYTES = 10 * 1024 ** 3;
 const SESSION_TIMEOUT_MS = 10_000;
 const PROBE_MS_MAX = 2_000;
@@ -34,6 +37,8 @@ export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pic
   readonly retainMs?: number | undefined;
   /** Default: 10 GiB. */
   readonly retainBytes?: number | undefined;
+  /** The limits that apply at once, even if they delete most of the archive. */
+  readonly confirmed?: RetentionSettings['confirmed'];
   readonly sessionTimeoutMs?: number | undefined;
   readonly logger?: Logger | undefined;
 }
@@ -54,7 +59,14 @@ export interface RunningHistory {
  * @throws HistoryError; ClientError if no coordinator is reachable
  */
 export async function runHistory(options: HistoryOptions): Promise<RunningHistory> {
-  const history = new History(options, await openDatabase(options.database));
+  const { retainMs = RETAIN_MS, confirmed, logger = silent } = options;
+  if (retainMs < RETAIN_MS_PLAUSIBLE && retainMs !== confirmed?.retainMs) {
+    logger.warn(
+      { event: 'history_retention_short', retainMs },
+      '--retain is shorter than three hours; "m" means minutes, and "mo" means months',
+    );
+  }
+  const history = new History(options, await openDatabase(options.database, logger));
   try {
     return await history.start();
   } catch (error) {
@@ -85,7 +97,7 @@ class History {
     this.#retention = { retainMs: options.retainMs ?? RETAIN_MS, retainBytes: options.retainBytes ?? RETAIN_BYTES };
     this.#api = new QueryApi({
       driver: database.driver,
-      findToken: async (namespace) => (await this.#session?.findRegistration(namespace))?.token,
+      findToken: async (namespace) => this.#session?.readToken(namespace),
       readStatus: (namespace) => this.#readStatus(namespace),
     });
   }
@@ -100,7 +112,7 @@ class History {
       connection: { servers: connect, sessionTimeoutMs, logger, ...(auth && { auth }), ...(tls && { tls }) },
       record: { address, host: hostname(), pid: process.pid, startedAt: Date.now(), database: driver.kind, databaseId },
       root: this.#root,
-      retention: this.#retention,
+      retention: { ...this.#retention, confirmed: this.#options.confirmed },
       clock: Date,
       driver,
       logger,
@@ -172,6 +184,7 @@ class History {
     const { driver } = this.#database;
     const archiver = this.#session?.archiver;
     const lag = archiver?.getLag(namespace);
+    const { held } = await readRetention(driver);
     const stored = {
       ...(await new HistoryReader(driver, namespace).summarize()),
       bytes: await measureDatabase(driver),
@@ -180,6 +193,7 @@ class History {
       role: archiver === undefined ? 'standby' : 'archiver',
       ...stored,
       ...this.#retention,
+      ...(held && { retentionHeldUntil: held.until }),
       ...(lag && { lag }),
     };
   }

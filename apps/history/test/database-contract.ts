@@ -1,4 +1,5 @@
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
+import { silent } from '@reeve/base';
 import { type HistoryFilter, toCause } from '@reeve/task-index';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
@@ -6,6 +7,7 @@ import type { Driver } from '../src/database/driver.ts';
 import { HistoryReader, measureDatabase } from '../src/database/history-reader.ts';
 import { HistoryWriter } from '../src/database/history-writer.ts';
 import { type DatabaseOptions, openDatabase } from '../src/database/open-database.ts';
+import { RetentionGuard, type RetentionSettings } from '../src/database/retention-guard.ts';
 import type { NewRun } from '../src/database/rows.ts';
 import { migrateSchema } from '../src/database/schema.ts';
 import { recordPlans } from './query-plans.ts';
@@ -109,6 +111,44 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     await expect(writer.insert('a', [makeRun(1, { logs: [LOG, LOG] })])).rejects.toThrow();
     expect(await countAll()).toEqual([0, 0, 0, 0, 0]);
   });
+
+  test('insertStorable() leaves out only the rejected runs, and fails if the database rejects every run', async () => {
+    const rejected: TaskId[] = [];
+    const insert = (runs: readonly NewRun[]) =>
+      writer.insertStorable('a', runs, async ({ taskId }) => void rejected.push(taskId));
+    expect(await insert(range(5).map((n) => makeRun(n, { logs: n === 3 ? [LOG, LOG] : [] })))).toBe(4);
+    expect(await reader.summarize()).toMatchObject({ runs: 4 });
+    await writer.eraseTasks('a', range(3).map(idOf));
+    await driver.query('CREATE UNIQUE INDEX only_one ON reeve_runs (namespace)');
+    await expect(insert([makeRun(9)]).finally(() => driver.query('DROP INDEX only_one'))).rejects.toThrow();
+    expect(rejected).toEqual([idOf(3)]);
+  });
+
+  test.each([{ retainMs: HOUR_MS }, { retainBytes: 1 }])(
+    'RetentionGuard holds %j for a day across restarts, unless that value is confirmed',
+    async (limit) => {
+      await writer.insert(
+        'a',
+        [1, 2, 9_000].map((n) => makeRun(n)),
+      );
+      const restart = async (settings: Partial<RetentionSettings>, hours: number) => {
+        const guard = new RetentionGuard(driver, { ...FOREVER, ...settings }, silent);
+        await guard.review(START + hours * HOUR_MS);
+        return guard;
+      };
+      await restart({}, 3);
+      expect(await restart(limit, 3)).toMatchObject(FOREVER);
+      const guard = await restart({ ...limit, confirmed: { retainMs: 2, retainBytes: 2 } }, 26);
+      expect(guard).toMatchObject(FOREVER);
+      await guard.review(START + 27 * HOUR_MS);
+      expect(guard).toMatchObject(limit);
+      expect(await restart(limit, 28)).toMatchObject(limit);
+      await restart({}, 3);
+      const mild = { retainMs: 3 * HOUR_MS - 1_500 };
+      expect(await restart(mild, 3)).toMatchObject(mild);
+      expect(await restart({ ...limit, confirmed: limit }, 3)).toMatchObject(limit);
+    },
+  );
 
   test('a writer is fenced off by the next claim', async () => {
     await new HistoryWriter(driver).claim();
@@ -267,9 +307,9 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
   });
 
   test('the cursor is stored per namespace', async () => {
-    await writer.saveCursor('a', { zxid: 2 ** 40 + 1, origin: 5 });
+    await writer.saveCursor('a', { zxid: 2 ** 40 + 1, origin: 5, runs: 3, at: START });
     expect([await writer.readCursor('a'), await writer.readCursor('b')]).toEqual([
-      { zxid: 2 ** 40 + 1, origin: 5 },
+      { zxid: 2 ** 40 + 1, origin: 5, runs: 3, at: START },
       undefined,
     ]);
   });

@@ -45,7 +45,7 @@ async function start(changes: Partial<HistoryOptions> = {}) {
     };
     return { layout, store, call, holds, erase };
   };
-  return { history, root, open, ...open('default') };
+  return { history, database, root, open, ...open('default') };
 }
 
 test('each namespace is archived, queried with its own token, and erased only by its own or the root', async () => {
@@ -124,6 +124,61 @@ test('tasks that finish during a disconnect are archived, and so are all retaine
   await holds(2);
   await history.stop();
   await (await start({ root })).holds(2);
+});
+
+test('a replaced token is refused at once', async () => {
+  const { root, store, call } = await start();
+  const former = (await store.read())?.token;
+  await client.setData(`${root}/history/token`, Buffer.from('next'));
+  expect([(await call('status', {}, former)).http, (await call('status', {})).http]).toEqual([401, 200]);
+});
+
+test('tasks that are deleted while history is disabled are erased from its files when it returns', async () => {
+  const { history, database, root, layout, store, holds } = await start();
+  const work = { kind: 'handler', handler: 'echo', payload: 'personal'.repeat(5_000) } as const;
+  await finish(client, layout, [makeRun(1, { spec: { work } }), makeRun(2), makeRun(3)]);
+  await holds(3);
+  await history.stop();
+  await store.disable();
+  for (const taskId of [idOf(1), idOf(2)]) {
+    for (const path of [layout.status(taskId), layout.task(taskId)]) await client.delete(path);
+    await store.requestErasure({ taskIds: [taskId] });
+  }
+  const listRequests = () => client.getChildren(`${root}/history/erasures`);
+  expect(await listRequests()).toHaveLength(1);
+  const next = await start({ root, database });
+  await eventually(async () => (await listRequests()).length === 0, { what: 'the erasure is done' });
+  await next.holds(1);
+  for (const name of ['history.db', 'history.db-wal'])
+    expect(readFileSync(`${database.directory}/${name}`).includes('personal')).toBe(false);
+  await next.history.stop();
+  await store.disable();
+  await store.forget();
+  expect(await store.requestErasure({ taskIds: [idOf(3)] })).toEqual({ kind: 'no_history' });
+});
+
+test('a restore of the coordinators is a gap up to the time of the restore', async () => {
+  const { history, database, root, layout, store, holds } = await start();
+  await finish(client, layout, [makeRun(1)]);
+  await holds(1);
+  await history.stop();
+  await client.create(layout.restored, null);
+  await finish(client, layout, [makeRun(2)]);
+  await (await start({ root, database })).holds(2);
+  const to = (await client.exists(layout.restored))?.mtime;
+  expect((await store.read())?.gaps).toMatchObject([{ cause: 'coordinators_restored', to }]);
+});
+
+test('a new retention that would delete the archive is reported, and old runs are still archived', async () => {
+  const { history, database, root, layout, holds } = await start();
+  const status = { finishedAt: Date.now() - 86_400_000 };
+  await finish(client, layout, [makeRun(1, { status })]);
+  await holds(1);
+  await history.stop();
+  const next = await start({ root, database, retainMs: 360_000 });
+  await finish(client, layout, [makeRun(2, { status })]);
+  await next.holds(2);
+  expect(await next.call('status', {})).toMatchObject({ retentionHeldUntil: expect.any(Number) });
 });
 
 test('a low disk pauses archiving and is reported', async () => {

@@ -21,10 +21,11 @@ export function recordPlans(driver: Driver): { readonly driver: Driver; readonly
       return sql.query<Row>(text, values);
     },
   });
-  const overrides: Sql & Pick<Driver, 'transaction' | 'measure' | 'compact'> = {
+  const overrides: Sql & Pick<Driver, 'transaction' | 'measure' | 'compact' | 'scrub'> = {
     ...wrap(driver),
     transaction: (work) => driver.transaction((sql) => work(wrap(sql))),
     measure: () => driver.measure(),
+    scrub: () => driver.scrub(),
     compact: () => driver.compact(),
   };
   return { driver: Object.assign(Object.create(driver) as Driver, overrides), scans };

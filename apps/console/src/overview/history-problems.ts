@@ -24,9 +24,10 @@ export function findHistoryProblems(history: HistoryState | undefined, now: numb
   if (gaps.length === 0) return problems;
   const runs = gaps.reduce((sum, { count }) => sum + count, 0);
   const subject = runs === 1 ? '1 finished run is' : `${runs.toLocaleString('en')} finished runs are`;
+  const amount = gaps.some(({ count }) => count === 0) ? 'Finished runs may be' : `Up to ${subject}`;
   const since = Math.min(...gaps.map(({ from }) => from));
   return [
     ...problems,
-    { code: 'history_gap', severity: 'warning', message: `Up to ${subject} missing from history`, since, advice },
+    { code: 'history_gap', severity: 'warning', message: `${amount} missing from history`, since, advice },
   ];
 }

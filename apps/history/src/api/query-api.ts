@@ -46,7 +46,8 @@ export class QueryApi {
     if (namespace === undefined || request.method !== 'POST' || !Object.hasOwn(REQUESTS, call)) {
       return fail('not_found', 'Not found. Use GET /healthz, GET /metrics or POST /v1/namespaces/<namespace>/<call>.');
     }
-    const token = await this.#options.findToken(namespace);
+    const token = await this.#options.findToken(namespace).catch(() => null);
+    if (token === null) return fail('database_unavailable', 'History cannot read its token from the coordinators.');
     if (token === undefined || !isEqual(request.headers.authorization ?? '', `Bearer ${token}`)) {
       return fail('unauthorized', 'Missing or invalid history token for this namespace.');
     }

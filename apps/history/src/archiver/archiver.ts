@@ -2,13 +2,19 @@ import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks';
 import { describeFailure } from '../database/open-database.ts';
-import { type ArchiverContext, BATCHES_PER_TURN, NamespaceArchiver } from './namespace-archiver.ts';
+import type { RetentionGuard } from '../database/retention-guard.ts';
+import { BATCHES_PER_TURN, NamespaceArchiver } from './namespace-archiver.ts';
+import type { ArchiverContext } from './namespace-context.ts';
 
 /** The pause between small batches, in which more runs gather for one commit. */
 const LINGER_MS = 50;
 const IDLE_MS = 1_000;
 const PRUNE_INTERVAL_MS = 5_000;
 const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3 };
+
+interface TermContext extends ArchiverContext {
+  readonly retention: RetentionGuard;
+}
 
 interface Member {
   readonly archiver: NamespaceArchiver;
@@ -20,7 +26,7 @@ interface Member {
 
 /** One term of the elected archiver. It serves the namespaces in turn, and a failure in one does not stop the others. */
 export class Archiver {
-  readonly #context: ArchiverContext;
+  readonly #context: TermContext;
   readonly #listNamespaces: () => ReadonlyMap<string, object>;
   readonly #members = new Map<string, Member>();
   readonly #stopping = new AbortController();
@@ -29,7 +35,7 @@ export class Archiver {
   #hasClaimed = false;
   #pruneAt = 0;
 
-  constructor(context: ArchiverContext, listNamespaces: () => ReadonlyMap<string, object>) {
+  constructor(context: TermContext, listNamespaces: () => ReadonlyMap<string, object>) {
     this.#context = context;
     this.#listNamespaces = listNamespaces;
     this.#running = this.#run();
@@ -90,11 +96,12 @@ export class Archiver {
     if (clock.now() < member.retryAt || client.state !== 'connected') return 'done';
     // The default namespace holds the erasures of whole namespaces.
     const root = this.#members.get(NAMESPACE_DEFAULT)?.archiver;
-    const isBlocked = () => archiver.mayHaveErasures || (archiver !== root && root?.mayHaveErasures === true);
+    const waitsForRoot = () => archiver !== root && root?.eraser.mayHaveWork === true;
+    const isBlocked = () => archiver.eraser.mayHaveWork || waitsForRoot();
     try {
       if (!this.#hasClaimed || member.failures > 0) await writer.claim();
       this.#hasClaimed = true;
-      await archiver.erase();
+      if (!waitsForRoot()) await archiver.eraser.run();
       const pruned = archiver === root ? await this.#prune() : 'done';
       const archived = await archiver.archive(isBlocked);
       await archiver.advance();
@@ -123,6 +130,7 @@ export class Archiver {
   async #prune(): Promise<'more' | 'done'> {
     const { writer, retention, clock } = this.#context;
     if (clock.now() < this.#pruneAt) return 'done';
+    await retention.review(clock.now());
     // Deletion must keep up with the batches that all namespaces add in a round.
     for (let step = 0; step <= this.#members.size * BATCHES_PER_TURN; step += 1) {
       if ((await writer.prune(retention, clock.now())) === 'more') continue;

@@ -58,9 +58,10 @@ export class LogFetcher {
       const { attempt } = past;
       const isLast = attempt === status.attempts && status.workerId !== undefined;
       if ((isLast && !isCut) || logs.some((log) => log.attempt === attempt)) continue;
-      const log = await this.#fetch(taskId, past);
+      let log = await this.#fetch(taskId, past);
+      if (log === 'token_replaced') log = await this.#fetch(taskId, past);
       if (typeof log === 'object') logs.push(log);
-      else if (isLast || log === 'unreachable') logs.push({ attempt, state: 'unavailable', bytes: 0, text: '' });
+      else if (isLast || log !== 'none') logs.push({ attempt, state: 'unavailable', bytes: 0, text: '' });
     }
     return logs;
   }
@@ -69,7 +70,7 @@ export class LogFetcher {
   async #fetch(
     taskId: string,
     { attempt, workerId, host }: PastAttempt | LogSegment,
-  ): Promise<FetchedLog | 'none' | 'unreachable'> {
+  ): Promise<FetchedLog | 'none' | 'unreachable' | 'token_replaced'> {
     this.#access ??= this.#readAccess();
     const { servers, token } = await this.#access;
     const own = servers.find((server) => server.workerId === workerId);
@@ -83,6 +84,10 @@ export class LogFetcher {
         if (log !== undefined) return { attempt, ...log };
         if (own !== undefined) return 'none';
       } catch {
+        if ((await new FleetStore(this.#client, this.#layout.root).token()) !== token) {
+          this.#access = undefined;
+          return 'token_replaced';
+        }
         this.#avoidedUntil.set(address, this.#clock.now() + AVOID_MS);
       }
     }

@@ -1,4 +1,4 @@
-import { chunk, eachLimited } from '@reeve/base';
+import { chunk, eachLimited, ignoreCodes } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
 import type { ArchivedStep } from '@reeve/task-index';
 import { existAll, readAll, readJournal, runNumber, toSpecResult } from '@reeve/task-store';
@@ -15,6 +15,8 @@ const READS_IN_FLIGHT = 3;
 const DETAILS_IN_FLIGHT = 8;
 /** A batch stops growing at this size of records, and again of logs and steps. */
 const BYTES_MAX = 4 * 1024 * 1024;
+/** A denied read is repeated for this long, because new roles may not have reached the znode yet. */
+const DENIED_MS_MAX = 60_000;
 const STEPS_MAX = 1_000;
 const STEP_MESSAGE_MAX = 200;
 
@@ -24,26 +26,31 @@ export interface BatchSource {
   readonly logs: LogFetcher;
   /** Statuses up to this zxid are skipped. */
   readonly cursor: number;
+  readonly now: number;
 }
 
-interface ReadRun extends NewRun {
+export interface ReadRun extends NewRun {
+  /** The zxid and time at which its status was created. */
+  readonly created: { readonly zxid: number; readonly at: number };
   /** The zxid of the last write of its spec. */
   readonly specZxid: number;
 }
 
 export interface Batch {
-  /** The pending runs that this batch settles. The others did not fit. */
+  /** The pending runs that this batch settles. The others did not fit, or are deferred. */
   readonly settled: PendingRun[];
   readonly runs: ReadRun[];
-  /** The finish times of runs whose spec or status cannot be decoded. */
+  /** The finish times of runs whose spec or status cannot be read or decoded. */
   readonly unreadable: number[];
+  /** The number of runs that were denied, and will be read again. */
+  deferred: number;
   highestZxid: number;
 }
 
 /** Reads finished runs with their steps and logs. Its memory is bounded, however large they are. */
 export async function readBatch(source: BatchSource, pending: readonly PendingRun[]): Promise<Batch> {
   const { client, layout } = source;
-  const batch: Batch = { settled: [], runs: [], unreadable: [], highestZxid: 0 };
+  const batch: Batch = { settled: [], runs: [], unreadable: [], deferred: 0, highestZxid: 0 };
   const found: { readonly entry: PendingRun; readonly run: ReadRun }[] = [];
   let bytes = 0;
   await eachLimited(chunk(pending, TASKS_PER_READ), READS_IN_FLIGHT, async (some) => {
@@ -52,7 +59,12 @@ export async function readBatch(source: BatchSource, pending: readonly PendingRu
     const results = await readAll(client, paths);
     for (const [at, result] of results.entries()) bytes += requireReadable(result, paths[at]);
     for (const [at, entry] of some.entries()) {
-      const run = toRun(batch, { entry, task: results[2 * at], status: results[2 * at + 1], cursor: source.cursor });
+      const [task, status] = [results[2 * at], results[2 * at + 1]];
+      if ((isDenied(task) || isDenied(status)) && source.now - entry.at < DENIED_MS_MAX) {
+        batch.deferred += 1;
+        continue;
+      }
+      const run = toRun(batch, { entry, task, status, cursor: source.cursor });
       if (run === undefined) batch.settled.push(entry);
       else found.push({ entry, run });
     }
@@ -71,10 +83,14 @@ export async function readBatch(source: BatchSource, pending: readonly PendingRu
   return batch;
 }
 
-/** Returns the size of a znode. Any error but a missing znode must hold the cursor back. */
+function isDenied(result: ReadResult | undefined): boolean {
+  return result?.ok === false && result.code === 'no_auth';
+}
+
+/** Returns the size of a znode. Any error but a missing or denied znode must hold the cursor back. */
 function requireReadable(result: ReadResult, path: string | undefined): number {
   if (result.ok) return 'data' in result ? (result.data?.length ?? 0) : 0;
-  if (result.code === 'no_node') return 0;
+  if (result.code === 'no_node' || isDenied(result)) return 0;
   throw new HistoryError({ code: 'znode_unreadable' }, `Cannot read ${path}: ${result.code}`);
 }
 
@@ -87,14 +103,18 @@ interface Records {
 
 /** Returns undefined if there is nothing to store: the run is archived, deleted, retried or unreadable. */
 function toRun(batch: Batch, { entry, task, status, cursor }: Records): ReadRun | undefined {
+  if (isDenied(status)) return void batch.unreadable.push(entry.at);
   if (status === undefined || !('data' in status)) return undefined;
   batch.highestZxid = Math.max(batch.highestZxid, status.stat.czxid);
-  if (status.stat.czxid <= cursor || task === undefined || !('data' in task)) return undefined;
+  if (status.stat.czxid <= cursor) return undefined;
+  if (isDenied(task)) return void batch.unreadable.push(status.stat.ctime);
+  if (task === undefined || !('data' in task)) return undefined;
   const [spec, value] = [toSpecResult(task), tryDecodeStatus(status.data)];
   if (spec.kind !== 'found' || value === undefined) return void batch.unreadable.push(status.stat.ctime);
   const run = runNumber(task.stat.version, spec.value);
   const rerunAt = run > 0 ? task.stat.mtime : undefined;
-  return { taskId: entry.taskId, run, spec: spec.value, status: value, rerunAt, specZxid: task.stat.mzxid };
+  const created = { zxid: status.stat.czxid, at: status.stat.ctime };
+  return { taskId: entry.taskId, run, spec: spec.value, status: value, rerunAt, created, specZxid: task.stat.mzxid };
 }
 
 function tryDecodeStatus(data: Buffer | null): TaskStatus | undefined {
@@ -110,7 +130,7 @@ function ignoreRecordError(error: unknown): undefined {
 }
 
 async function readSteps({ client, layout }: BatchSource, { taskId }: NewRun): Promise<ArchivedStep[] | undefined> {
-  const journal = await readJournal(client, { layout, taskId }).catch(ignoreRecordError);
+  const journal = await readJournal(client, { layout, taskId }).catch(ignoreCodes('no_auth')).catch(ignoreRecordError);
   return journal?.entries.filter(isStepEntry).slice(-STEPS_MAX).map(toStep);
 }
 

@@ -12,12 +12,16 @@ export interface Driver extends Sql {
   readonly kind: 'sqlite' | 'postgres';
   /** Commits durably when `work` resolves. Write transactions run one at a time, across all processes. */
   transaction<T>(work: (sql: Sql) => Promise<T>): Promise<T>;
+  /** Whether a write failed because of its values, so that it would fail again. */
+  isRejection(error: unknown): boolean;
   /** The bytes in use, or undefined if the database does not report a size that shrinks when rows are deleted. */
   measure(): Promise<number | undefined>;
   /** @throws HistoryError `disk_low` */
   requireSpace(): Promise<void>;
   /** Returns some unused space to the file system. */
   compact(): Promise<void>;
+  /** Removes the remains of deleted rows from the files, if the database can. */
+  scrub(): Promise<void>;
   close(): Promise<void>;
 }
 

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { HistoryCursor, TaskId } from '@reeve/tasks';
+import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { HistoryError } from '../history-error.ts';
 import { addToAggregates, SPANS_MS } from './aggregates.ts';
 import { type Driver, type Sql, type SqlValue, toList } from './driver.ts';
@@ -8,6 +8,11 @@ import { addToIdRanges } from './id-ranges.ts';
 import { type NewRun, toLogRows, toRunRow, toTagRows, toTime } from './rows.ts';
 
 const DELETED_PER_STEP = 1_000;
+
+const LOST_CLAIMS = {
+  deposed: 'The database was restored, or another history process writes to it. Each cluster needs its own database.',
+  commits_lost: 'The database has lost commits, as after a failover or a restore.',
+};
 
 /** How much history to keep. */
 export interface HistoryRetention {
@@ -22,20 +27,43 @@ interface RunKey {
   readonly bytes: number;
 }
 
-type Cursor = Pick<HistoryCursor, 'zxid' | 'origin'>;
+/** The database's copy of a `HistoryCursor`. */
+export interface StoredCursor {
+  readonly zxid: number;
+  readonly origin: number;
+  readonly runs: number;
+  /** When the last status that it has passed was created, or 0. */
+  readonly at: number;
+}
 
-/** The archiver's writes. Each is one idempotent transaction, which fails once another writer has called `claim`. */
+/**
+ * The archiver's writes. Each is one idempotent transaction, which fails once another writer has called `claim`, or
+ * the database has lost one of this writer's commits. Calls must not overlap.
+ */
 export class HistoryWriter {
   readonly #driver: Driver;
   readonly #id = randomUUID();
+  /** Numbers the write transactions. The database stores the latest number after the id. */
+  #started = 0;
+  #acknowledged = 0;
+  #epoch = 0;
 
   constructor(driver: Driver) {
     this.#driver = driver;
   }
 
+  /** Changes when `claim` finds that the database is not as this writer left it. Callers must then read it again. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
   /** Fences off earlier writers, which could otherwise restore erased rows. */
   async claim(): Promise<void> {
-    await this.#driver.transaction((sql) => sql.query('UPDATE reeve_database SET archiver = ?', [this.#id]));
+    await this.#driver.transaction(async (sql) => {
+      if ((await this.#readClaim(sql)) !== 'held') this.#epoch += 1;
+      await this.#stamp(sql);
+    });
+    this.#acknowledged = this.#started;
   }
 
   /** @throws HistoryError `disk_low` */
@@ -48,29 +76,30 @@ export class HistoryWriter {
    * numbers start again when an id is reused or the tree is copied. Such a run gets the task's next number.
    */
   insert(namespace: string, runs: readonly NewRun[]): Promise<number> {
-    return this.#write(async (sql) => {
-      const stored = await readKeys(sql, namespace, runs);
-      const added = runs.flatMap((run) => {
-        const earlier = stored.get(run.taskId) ?? [];
-        if (earlier.some(({ finished_at }) => finished_at === toTime(run.status.finishedAt))) return [];
-        return [{ ...run, run: earlier.reduce((next, key) => Math.max(next, key.run + 1), Math.max(0, run.run)) }];
-      });
-      if (added.length === 0) return 0;
-      const rerun = added.map(({ taskId }) => taskId).filter((taskId) => stored.has(taskId));
-      if (rerun.length > 0) {
-        const text = `UPDATE reeve_runs SET is_latest = 0 WHERE namespace = ? AND task_id IN ${toList(rerun)}`;
-        await sql.query(text, [namespace, ...rerun]);
+    return this.#write((sql) => insertRuns(sql, namespace, runs));
+  }
+
+  /** Like `insert`, but leaves out the runs that cannot be stored, so that they do not block the others. */
+  async insertStorable(
+    namespace: string,
+    runs: readonly NewRun[],
+    onRejected: (run: NewRun, error: unknown) => Promise<void>,
+  ): Promise<number> {
+    const [first] = runs;
+    if (first === undefined) return 0;
+    try {
+      return await this.insert(namespace, runs);
+    } catch (error) {
+      // A value that is nested too deeply fails before it reaches the database.
+      if (!(error instanceof RangeError) && !this.#driver.isRejection(error)) throw error;
+      if (runs.length > 1) {
+        const added = await this.insertStorable(namespace, runs.slice(0, runs.length >> 1), onRejected);
+        return added + (await this.insertStorable(namespace, runs.slice(runs.length >> 1), onRejected));
       }
-      const rows = added.map((run) => toRunRow(namespace, run));
-      const [tags, logs] = [toTagRows, toLogRows].map((toRows) => added.flatMap((run) => toRows(namespace, run)));
-      await sql.insert('reeve_runs', rows);
-      await sql.insert('reeve_tags', tags ?? []);
-      await sql.insert('reeve_logs', logs ?? []);
-      await addToAggregates(sql, namespace, added);
-      await addToIdRanges(sql, namespace, added);
-      await addToTotals(sql, namespace, { runs: rows.length, bytes: sumBytes(rows) });
-      return rows.length;
-    });
+      await this.#probe(namespace);
+      await onRejected(first, error);
+      return 0;
+    }
   }
 
   /** Returns the number of runs that precede each of these and are not stored. */
@@ -82,15 +111,26 @@ export class HistoryWriter {
     });
   }
 
-  async readCursor(namespace: string): Promise<Cursor | undefined> {
-    const text = 'SELECT cursor_zxid AS zxid, cursor_origin AS origin FROM reeve_namespaces WHERE namespace = ?';
-    return (await this.#driver.query<Cursor>(text, [namespace]))[0];
+  async readCursor(namespace: string): Promise<StoredCursor | undefined> {
+    const text = `SELECT cursor_zxid AS zxid, cursor_origin AS origin, coalesce(cursor_runs, runs) AS runs,
+      coalesce(cursor_at, 0) AS at FROM reeve_namespaces WHERE namespace = ? AND cursor_origin > 0`;
+    return (await this.#whileClaimed((sql) => sql.query<StoredCursor>(text, [namespace])))[0];
   }
 
-  async saveCursor(namespace: string, { zxid, origin }: Cursor): Promise<void> {
-    const text = `INSERT INTO reeve_namespaces (namespace, cursor_zxid, cursor_origin) VALUES (?, ?, ?) ON CONFLICT (namespace)
-      DO UPDATE SET cursor_zxid = excluded.cursor_zxid, cursor_origin = excluded.cursor_origin`;
-    await this.#write((sql) => sql.query(text, [namespace, zxid, origin]));
+  saveCursor(namespace: string, { zxid, origin, runs, at }: StoredCursor): Promise<void> {
+    return this.#saveColumns(namespace, { cursor_zxid: zxid, cursor_origin: origin, cursor_runs: runs, cursor_at: at });
+  }
+
+  /** Returns the serial number of the last erasure that the database has seen, or 0. */
+  async readLastErasure(namespace: string): Promise<number> {
+    const text = 'SELECT last_erasure AS serial FROM reeve_namespaces WHERE namespace = ?';
+    return (await this.#whileClaimed((sql) => sql.query<{ serial: number | null }>(text, [namespace])))[0]?.serial ?? 0;
+  }
+
+  /** Call after erasing. */
+  async saveLastErasure(namespace: string, serial: number): Promise<void> {
+    await this.#driver.scrub();
+    await this.#saveColumns(namespace, { last_erasure: serial });
   }
 
   /** Deletes all runs of the tasks. They stay counted in the aggregates. */
@@ -115,7 +155,7 @@ export class HistoryWriter {
     let surplus = (await measureDatabase(this.#driver)) - retainBytes;
     const expiry = toTime(now - retainMs);
     const namespaces = await this.#driver.query<{ namespace: string }>('SELECT namespace FROM reeve_namespaces');
-    const count = await this.#write(async (sql) => {
+    const count = await this.#whileClaimed(async (sql) => {
       const oldest: (RunKey & { readonly namespace: string })[] = [];
       for (const { namespace } of namespaces) {
         const keys = await readOldest(sql, namespace, surplus > 0 ? undefined : expiry);
@@ -139,14 +179,78 @@ export class HistoryWriter {
     return count > 0 ? 'more' : 'done';
   }
 
-  #write<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
-    return this.#driver.transaction(async (sql) => {
-      const [claim] = await sql.query<{ archiver: string | null }>('SELECT archiver FROM reeve_database');
-      if (claim?.archiver === this.#id) return work(sql);
-      const message = 'Another history process writes to this database. Each cluster needs its own database.';
-      throw new HistoryError({ code: 'deposed' }, message);
+  /** Fails if the database rejects even a plain run. Then no task is at fault, and all must wait for a repair. */
+  async #probe(namespace: string): Promise<void> {
+    const now = Date.now();
+    const run: NewRun = {
+      taskId: newTaskId(now, new Uint8Array(10)),
+      run: 0,
+      spec: { ...SPEC_DEFAULTS, work: { kind: 'command', argv: ['true'] }, submittedAt: now },
+      status: { outcome: 'succeeded', attempts: 1, finishedAt: now },
+    };
+    await this.#whileClaimed(async (sql) => {
+      await sql.query('SAVEPOINT probe');
+      await insertRuns(sql, namespace, [run]);
+      await sql.query('ROLLBACK TO SAVEPOINT probe');
     });
   }
+
+  async #saveColumns(namespace: string, columns: Readonly<Record<string, number>>): Promise<void> {
+    const [names, values] = [Object.keys(columns), [namespace, ...Object.values(columns)]];
+    const text = `INSERT INTO reeve_namespaces (namespace, ${names}) VALUES ${toList(values)}
+      ON CONFLICT (namespace) DO UPDATE SET ${names.map((name) => `${name} = excluded.${name}`)}`;
+    await this.#write((sql) => sql.query(text, values));
+  }
+
+  /** Commits `work` so that the next transaction notices its loss. */
+  async #write<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
+    const result = await this.#whileClaimed((sql) => this.#stamp(sql).then(() => work(sql)));
+    this.#acknowledged = this.#started;
+    return result;
+  }
+
+  #whileClaimed<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
+    return this.#driver.transaction(async (sql) => {
+      const claim = await this.#readClaim(sql);
+      if (claim === 'held') return work(sql);
+      throw new HistoryError({ code: claim }, LOST_CLAIMS[claim]);
+    });
+  }
+
+  async #readClaim(sql: Sql): Promise<'held' | keyof typeof LOST_CLAIMS> {
+    const [row] = await sql.query<{ archiver: string | null }>('SELECT archiver FROM reeve_database');
+    const [id, stamp] = row?.archiver?.split(' ') ?? [];
+    if (id !== this.#id) return 'deposed';
+    return Number(stamp) >= this.#acknowledged ? 'held' : 'commits_lost';
+  }
+
+  async #stamp(sql: Sql): Promise<void> {
+    await sql.query('UPDATE reeve_database SET archiver = ?', [`${this.#id} ${++this.#started}`]);
+  }
+}
+
+async function insertRuns(sql: Sql, namespace: string, runs: readonly NewRun[]): Promise<number> {
+  const stored = await readKeys(sql, namespace, runs);
+  const added = runs.flatMap((run) => {
+    const earlier = stored.get(run.taskId) ?? [];
+    if (earlier.some(({ finished_at }) => finished_at === toTime(run.status.finishedAt))) return [];
+    return [{ ...run, run: earlier.reduce((next, key) => Math.max(next, key.run + 1), Math.max(0, run.run)) }];
+  });
+  if (added.length === 0) return 0;
+  const rerun = added.map(({ taskId }) => taskId).filter((taskId) => stored.has(taskId));
+  if (rerun.length > 0) {
+    const text = `UPDATE reeve_runs SET is_latest = 0 WHERE namespace = ? AND task_id IN ${toList(rerun)}`;
+    await sql.query(text, [namespace, ...rerun]);
+  }
+  const rows = added.map((run) => toRunRow(namespace, run));
+  const [tags, logs] = [toTagRows, toLogRows].map((toRows) => added.flatMap((run) => toRows(namespace, run)));
+  await sql.insert('reeve_runs', rows);
+  await sql.insert('reeve_tags', tags ?? []);
+  await sql.insert('reeve_logs', logs ?? []);
+  await addToAggregates(sql, namespace, added);
+  await addToIdRanges(sql, namespace, added);
+  await addToTotals(sql, namespace, { runs: rows.length, bytes: sumBytes(rows) });
+  return rows.length;
 }
 
 async function readKeys(sql: Sql, namespace: string, runs: readonly NewRun[]): Promise<Map<TaskId, RunKey[]>> {

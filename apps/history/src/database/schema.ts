@@ -56,6 +56,14 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
       `CREATE TABLE reeve_namespaces (namespace ${key} PRIMARY KEY, runs BIGINT NOT NULL DEFAULT 0,
         bytes BIGINT NOT NULL DEFAULT 0, cursor_zxid BIGINT NOT NULL DEFAULT 0, cursor_origin BIGINT NOT NULL DEFAULT 0)`,
     ],
+    [
+      // A table in a publication cannot be updated without a primary key or a replica identity.
+      ...(kind === 'postgres' ? ['ALTER TABLE reeve_database REPLICA IDENTITY FULL'] : []),
+      'ALTER TABLE reeve_database ADD COLUMN retention TEXT',
+      ...['cursor_runs', 'cursor_at', 'last_erasure'].map(
+        (name) => `ALTER TABLE reeve_namespaces ADD COLUMN ${name} BIGINT`,
+      ),
+    ],
   ];
 }
 

@@ -16,7 +16,7 @@ const PRAGMAS = `
   PRAGMA auto_vacuum = INCREMENTAL;
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = FULL;
-  PRAGMA secure_delete = FAST;
+  PRAGMA secure_delete = ON;
   PRAGMA cache_size = -24000;
   PRAGMA wal_autocheckpoint = 8000;
   PRAGMA journal_size_limit = ${64 * MEBIBYTE};`;
@@ -92,6 +92,10 @@ class SqliteDriver implements Driver {
     });
   }
 
+  isRejection(error: unknown): boolean {
+    return /constraint failed|too big|datatype mismatch/.test(messageOf(error));
+  }
+
   measure(): Promise<number> {
     return this.#inTurn(
       async () => (this.#pragma('page_count') - this.#pragma('freelist_count')) * this.#pragma('page_size'),
@@ -112,6 +116,10 @@ class SqliteDriver implements Driver {
     return this.#inTurn(async () => {
       if (this.#pragma('freelist_count') > FREE_PAGES_MAX) this.#database.exec('PRAGMA incremental_vacuum(2048)');
     });
+  }
+
+  scrub(): Promise<void> {
+    return this.#inTurn(async () => this.#database.exec('PRAGMA wal_checkpoint(TRUNCATE)'));
   }
 
   close(): Promise<void> {

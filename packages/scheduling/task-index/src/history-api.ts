@@ -90,6 +90,8 @@ export interface HistoryStatus {
   readonly oldestFinishedAt?: number;
   readonly retainMs: number;
   readonly retainBytes: number;
+  /** When new limits that delete most of the archive take effect. Until then, the previous ones apply. */
+  readonly retentionHeldUntil?: number;
   /** Finished runs that wait to be archived, and how long the oldest has waited. Only the archiver reports it. */
   readonly lag?: { readonly runs: number; readonly ms: number };
 }

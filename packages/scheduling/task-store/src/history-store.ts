@@ -8,6 +8,7 @@ import {
   type HistoryGap,
   HistoryLayout,
   type HistoryServerRecord,
+  type TaskId,
 } from '@reeve/tasks';
 import { readAll } from './read-records.ts';
 
@@ -62,13 +63,15 @@ export class HistoryStore {
   }
 
   /**
-   * Requests an erasure, which survives an outage of history. Call it after deleting the tasks from the tree, or all tasks
-   * of the namespace, so that they are not archived again. Requires the operator role.
+   * Requests an erasure, which waits while history is down or disabled. Call it after deleting the tasks from the tree,
+   * or all tasks of the namespace, so that they are not archived again. Requires the operator role.
    */
   async requestErasure(erasure: HistoryErasure, options?: RequestOptions): Promise<ErasureResult> {
     const { erasures } = this.#layout;
     const stat = await this.#client.exists(erasures, options);
     if (stat === undefined) return { kind: 'no_history' };
+    const extended = stat.numChildren > 0 && 'taskIds' in erasure && (await this.#extendLast(erasure.taskIds, options));
+    if (extended) return { kind: 'requested', paths: [extended] };
     if (stat.numChildren >= ERASURES_MAX) return { kind: 'full' };
     const requests =
       'taskIds' in erasure ? chunk(erasure.taskIds, ERASED_PER_REQUEST).map((taskIds) => ({ taskIds })) : [erasure];
@@ -84,9 +87,12 @@ export class HistoryStore {
     return { kind: 'requested', paths };
   }
 
-  /** Removes the history znodes, so that retention stops waiting for an archiver. The database is left unchanged. */
+  /**
+   * Removes the history znodes, so that retention stops waiting for an archiver. The database is left unchanged, so
+   * erasures are still collected for it.
+   */
   async disable(options?: RequestOptions): Promise<'disabled' | 'running'> {
-    const { folder, servers, token, cursor, gaps, erasures, archivers } = this.#layout;
+    const { servers, token, cursor, gaps, archivers } = this.#layout;
     const remove = (path: string) => this.#client.delete(path, options).catch(ignoreCodes('no_node'));
     try {
       await remove(servers);
@@ -94,10 +100,35 @@ export class HistoryStore {
       if (codeOf(error) === 'not_empty') return 'running';
       throw error;
     }
-    const requests = (await this.#client.getChildren(erasures, options).catch(ignoreCodes('no_node'))) ?? [];
-    for (const name of requests) await remove(`${erasures}/${name}`);
-    for (const path of [cursor, token, gaps, erasures, archivers, folder]) await remove(path);
+    for (const path of [cursor, token, gaps, archivers]) await remove(path);
     return 'disabled';
+  }
+
+  /** Stops collecting erasures, for a database that will not be used again. Call it after `disable`. */
+  async forget(options?: RequestOptions): Promise<void> {
+    const { folder, erasures, erased } = this.#layout;
+    for (const parent of [erasures, erased, folder]) {
+      const names = (await this.#client.getChildren(parent, options).catch(ignoreCodes('no_node'))) ?? [];
+      for (const path of [...names.map((name) => `${parent}/${name}`), parent])
+        await this.#client.delete(path, options).catch(ignoreCodes('no_node'));
+    }
+  }
+
+  /** Adds tasks to the last request while no history process runs, so that single deletions do not use up the limit. */
+  async #extendLast(added: readonly TaskId[], options?: RequestOptions): Promise<string | undefined> {
+    const { erasures, servers } = this.#layout;
+    if ((await this.#client.exists(servers, options))?.numChildren) return undefined;
+    const last = (await this.#client.getChildren(erasures, options)).toSorted().at(-1);
+    if (last === undefined) return undefined;
+    const path = `${erasures}/${last}`;
+    const znode = await this.#client.getData(path, options).catch(ignoreCodes('no_node'));
+    const request = decodeHistoryRecord('erasure', znode?.data ?? null);
+    if (znode === undefined || request === undefined || !('taskIds' in request)) return undefined;
+    const taskIds = [...new Set([...request.taskIds, ...added])];
+    if (taskIds.length > ERASED_PER_REQUEST) return undefined;
+    return this.#client
+      .setData(path, encodeHistoryRecord({ taskIds }), { ...options, version: znode.stat.version })
+      .then(() => path, ignoreCodes('no_node', 'bad_version'));
   }
 }
 

@@ -5,13 +5,14 @@ import { followTlsFiles } from '@reeve/client/tls';
 import type { DatabaseOptions } from '@reeve/history';
 import type { Command } from 'commander';
 import { ensureChroot } from '../../chroot.ts';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { contentsSync } from '../../input/contents.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { port } from '../../input/numbers.ts';
+import { optionValue } from '../../input/option-value.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
@@ -31,6 +32,8 @@ interface RawHistory extends RawStart {
   readonly plain?: true;
   readonly retain?: number;
   readonly retainSize?: number;
+  readonly confirmRetain?: number;
+  readonly confirmRetainSize?: number;
   readonly minFree?: number;
   readonly sessionTimeout?: number;
 }
@@ -45,6 +48,13 @@ const STOP_MS_MAX = 10_000;
 const HEAP_GROWTH = '--heap-growing-percent=30';
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 const ALL_INTERFACES = ['*', '0.0.0.0', '::'];
+
+/** A bare number means MiB. A small one was probably meant as GiB, and would delete the archive. */
+const archiveSize = optionValue((text) => {
+  const bare = Number(text);
+  if (bare > 0 && bare < 1024) throw usageError(`Size ${quote(text)} has no unit`, `Write ${bare}G or ${bare}M.`);
+  return memoryWithin({ min: 1, max: SIZE_MAX })(text);
+});
 
 /** `reeve history`: the process, and the commands that manage it. */
 export function addHistory(program: Command, act: Act): void {
@@ -64,11 +74,13 @@ export function addHistory(program: Command, act: Act): void {
     .option('--cert-file <file>', 'Certificate for serving TLS, in PEM format')
     .option('--key-file <file>', 'Private key of --cert-file')
     .option('--plain', 'Allow remote access without TLS; tokens and tasks are sent unencrypted')
-    .option('--retain <duration>', 'Retention period of archived tasks (default: 30d)', duration)
+    .option('--retain <duration>', 'Retention period of archived tasks, such as 2w, 6mo or 1y (default: 30d)', duration)
+    .option('--retain-size <amount>', 'Maximum size of the database (default: 10G)', archiveSize)
+    .option('--confirm-retain <duration>', 'Apply this --retain at once, even if it deletes most tasks', duration)
     .option(
-      '--retain-size <amount>',
-      'Maximum size of the database (default: 10G)',
-      memoryWithin({ min: 1, max: SIZE_MAX }),
+      '--confirm-retain-size <amount>',
+      'Apply this --retain-size at once, even if it deletes most tasks',
+      archiveSize,
     )
     .option(
       '--min-free <amount>',
@@ -90,6 +102,10 @@ export function addHistory(program: Command, act: Act): void {
       ),
     )
     .action((raw: RawHistory, self: Command) => act(self, (context) => serveHistory(context, raw)));
+  addSubcommands(command, act);
+}
+
+function addSubcommands(command: Command, act: Act): void {
   withSettings(command.command('status').description('Show the size, lag and gaps of task history')).action(
     (_: unknown, self: Command) =>
       act(self, async (context) => (await import('./history-status.ts')).showHistoryStatus(context)),
@@ -100,9 +116,10 @@ export function addHistory(program: Command, act: Act): void {
       .summary('Stop using task history')
       .description(
         'Stop using task history in all namespaces, so that retention does not wait for it. Keeps the database.',
-      ),
-  ).action((_: unknown, self: Command) =>
-    act(self, async (context) => (await import('./history-disable.ts')).disableHistory(context)),
+      )
+      .option('--forget', 'Also stop recording deletions for the database, because it will not be used again'),
+  ).action((raw: { readonly forget?: true }, self: Command) =>
+    act(self, async (context) => (await import('./history-disable.ts')).disableHistory(context, raw)),
   );
 }
 
@@ -124,6 +141,7 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     port: raw.port,
     retainMs: raw.retain,
     retainBytes: toBytes(raw.retainSize),
+    confirmed: { retainMs: raw.confirmRetain, retainBytes: toBytes(raw.confirmRetainSize) },
     sessionTimeoutMs: raw.sessionTimeout,
     logger,
   };

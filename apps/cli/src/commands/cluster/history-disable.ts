@@ -4,14 +4,17 @@ import { CliError } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 
-export async function disableHistory(context: Context): Promise<ExitCode> {
+export async function disableHistory(context: Context, { forget }: { readonly forget?: true }): Promise<ExitCode> {
   const { root } = context.settings.place;
   const namespaces = await withClient(withoutNamespace(context), async (client) => {
     const names = await new NamespaceStore(client, root).names();
     for (const namespace of names) {
-      if ((await new HistoryStore(client, namespaceRoot({ root, namespace })).disable()) === 'disabled') continue;
-      const advice = 'Stop every history process first. "reeve history status" lists them.';
-      throw new CliError({ code: 'refused', exitCode: EXIT_CODES.refused, advice }, 'A history process is running');
+      const store = new HistoryStore(client, namespaceRoot({ root, namespace }));
+      if ((await store.disable()) === 'running') {
+        const advice = 'Stop every history process first. "reeve history status" lists them.';
+        throw new CliError({ code: 'refused', exitCode: EXIT_CODES.refused, advice }, 'A history process is running');
+      }
+      if (forget) await store.forget();
     }
     return names;
   });

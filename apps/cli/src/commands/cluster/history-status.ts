@@ -15,10 +15,13 @@ import { count, formatBytes, formatTime, withThousands } from '../../output/form
 
 const ANSWER_MS_MAX = 6_000;
 
-const GAP_REASONS: Readonly<Record<HistoryGap['reason'], string>> = {
+const GAP_REASONS: Readonly<Record<NonNullable<HistoryGap['reason' | 'cause']>, string>> = {
   retention: 'deleted before they were archived',
   retried: 'retried before they were archived',
   unreadable: 'with records that history cannot read',
+  rejected: 'that the database rejected',
+  database_restored: 'that the database lost in a failover or restore',
+  coordinators_restored: 'that a restore of the coordinators discarded',
 };
 
 type ServerReport = HistoryServerRecord & { readonly status?: HistoryStatus; readonly error?: string };
@@ -84,15 +87,22 @@ function describeServer({ address, database, host, pid, status, error }: ServerR
 }
 
 function describeFigures(figures: Omit<HistoryStatus, 'role'>, now: number): readonly Detail[] {
-  const { runs, bytes, retainBytes, oldestFinishedAt, lag } = figures;
+  const { runs, bytes, retainBytes, oldestFinishedAt, lag, retentionHeldUntil: heldUntil } = figures;
   return [
     ['Runs', withThousands(runs)],
     ['Oldest', oldestFinishedAt === undefined ? undefined : formatTime(oldestFinishedAt, now)],
     ['Size', `${formatBytes(bytes)}, ${Math.round((100 * bytes) / retainBytes)} % of --retain-size`],
+    ['Warning', heldUntil === undefined ? undefined : describeHold(heldUntil, now)],
     ['Lag', lag && (lag.runs === 0 ? 'none' : `${count(lag.runs, 'run')}, ${(lag.ms / 1_000).toFixed(1)} s`)],
   ];
 }
 
-function describeGap({ reason, from, to, count: runs }: HistoryGap, now: number): string {
-  return `${formatTime(from, now)} to ${formatTime(to, now)}: up to ${count(runs, 'run')} ${GAP_REASONS[reason]}`;
+function describeHold(until: number, now: number): string {
+  const advice = 'Correct it, or apply it now with --confirm-retain or --confirm-retain-size.';
+  return `The new --retain or --retain-size deletes most of the archive at ${formatTime(until, now)}.\n${advice}`;
+}
+
+function describeGap({ reason, cause, from, to, count: runs }: HistoryGap, now: number): string {
+  const amount = runs === 0 ? 'any runs' : `up to ${count(runs, 'run')}`;
+  return `${formatTime(from, now)} to ${formatTime(to, now)}: ${amount} ${GAP_REASONS[cause ?? reason]}`;
 }

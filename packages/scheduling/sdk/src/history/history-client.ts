@@ -53,6 +53,9 @@ export class HistoryClient {
           this.#preferred = address;
           return reply.value as HistoryCalls[Name]['response'];
         }
+        // A revocation replaces the token.
+        const fresh = reply?.isUnauthorized ? await this.#read(options) : state;
+        if (fresh?.token !== state.token) return await this.call(name, body, { ...options, known: fresh });
         reason = `${address}: ${reply?.failure}`;
       }
     } finally {
@@ -92,7 +95,7 @@ export class HistoryClient {
     if (result.kind === 'no_history') return 'no_history';
     if (result.kind !== 'requested') throw erasuresFullError();
     const state = await this.#read(options);
-    if (state?.servers.length === 0 || state?.problem !== undefined) return 'pending';
+    if (state === undefined || state.servers.length === 0 || state.problem !== undefined) return 'pending';
     const isDone = async (call: Call) =>
       !(await this.#connection.repeat(call, (client) => existAll(client, result.paths, call.request))).includes(true);
     return this.#connection.run(async (_client, _request, call) => {
@@ -113,7 +116,8 @@ export class HistoryClient {
 }
 
 export function erasuresFullError(): ReeveError {
-  const advice = 'Repeat the deletion once "reeve history status" reports a running archiver.';
+  const advice =
+    'Repeat the deletion once "reeve history status" reports a running archiver. If its database is gone for good, run "reeve history disable --forget".';
   const message = 'Archived tasks were not erased, because too many erasures are waiting for task history.';
   return new ReeveError({ code: 'history_unavailable', advice }, message);
 }

@@ -18,13 +18,14 @@ export interface HistoryCall {
 /** Sends one query to one history process. Never rejects. It avoids `fetch`, which takes no CA certificate. */
 export async function sendHistoryCall(
   call: HistoryCall,
-): Promise<{ readonly value: object } | { readonly failure: string }> {
+): Promise<{ readonly value: object } | { readonly failure: string; readonly isUnauthorized?: boolean }> {
   const timeout = timeoutSignal(TIMEOUT_MS);
   try {
     const { status, data } = await post(call, call.signal ? AbortSignal.any([call.signal, timeout]) : timeout);
     const value = tryParseJson(data);
     if (typeof value !== 'object' || value === null) return { failure: `invalid response with status ${status}` };
-    return status === 200 ? { value } : { failure: `${(value as HistoryFailure).message}`.slice(0, 200) };
+    if (status === 200) return { value };
+    return { failure: `${(value as HistoryFailure).message}`.slice(0, 200), isUnauthorized: status === 401 };
   } catch (error) {
     if (timeout.aborted) return { failure: `no response within ${TIMEOUT_MS} ms` };
     return { failure: messageOf(error).slice(0, 200) || (codeOf(error) ?? 'connection failed') };

@@ -16,6 +16,8 @@ export class HistoryLayout {
   readonly gaps: string;
   /** Holds sequential `HistoryErasure` requests. The archiver deletes each one after erasing its rows. */
   readonly erasures: string;
+  /** Holds the latest completed erasures, for a database that loses them. It outlives `folder`. */
+  readonly erased: string;
   /** The election of the archiver. Used only at the cluster root. */
   readonly archivers: string;
 
@@ -26,6 +28,7 @@ export class HistoryLayout {
     this.cursor = `${this.folder}/cursor`;
     this.gaps = `${this.folder}/gaps`;
     this.erasures = `${this.folder}/erasures`;
+    this.erased = `${root}/history-erased`;
     this.archivers = `${this.folder}/archivers`;
   }
 }
@@ -50,6 +53,10 @@ export interface HistoryCursor {
   readonly origin: number;
   /** Why the archiver cannot write, such as a database outage or a full disk. */
   readonly problem?: string | undefined;
+  /** Grows by at least the number of runs that the cursor passes. */
+  readonly runs?: number | undefined;
+  /** Present while runs that the database lost are archived again: the former cursor, their number, and its time. */
+  readonly lost?: { readonly zxid: number; readonly runs: number; readonly at: number } | undefined;
 }
 
 /** Finished runs that may be missing from history. Times are milliseconds since the epoch. */
@@ -59,6 +66,12 @@ export interface HistoryGap {
    * `unreadable`: the archiver cannot decode their records.
    */
   readonly reason: 'retention' | 'retried' | 'unreadable';
+  /**
+   * Refines `reason`, whose values are fixed because earlier releases discard a list with an unknown one.
+   * `database_restored`: the database lost them. `coordinators_restored`: a restore discarded them, so `count` is
+   * unknown and 0. `rejected`: the database refuses their values.
+   */
+  readonly cause?: 'database_restored' | 'coordinators_restored' | 'rejected' | undefined;
   /** The runs finished between `from` and `to`, inclusive. */
   readonly from: number;
   readonly to: number;
@@ -78,7 +91,9 @@ const GAP_JOIN_MS = 10 * 60_000;
 
 /** Adds a gap to a list, oldest first. The result covers every run that the list or the gap covered. */
 export function addGap(gaps: readonly HistoryGap[], gap: HistoryGap): readonly HistoryGap[] {
-  const open = gaps.findLast(({ reason, at }) => reason === gap.reason && gap.at - at <= GAP_JOIN_MS);
+  const open = gaps.findLast(
+    ({ reason, cause, at }) => reason === gap.reason && cause === gap.cause && gap.at - at <= GAP_JOIN_MS,
+  );
   const all = [...gaps.filter((one) => one !== open), open === undefined ? gap : joinGaps(open, gap)];
   const [first, second, ...rest] = all;
   return all.length > GAPS_MAX && first && second ? [joinGaps(first, second), ...rest] : all;
@@ -86,7 +101,7 @@ export function addGap(gaps: readonly HistoryGap[], gap: HistoryGap): readonly H
 
 function joinGaps(a: HistoryGap, b: HistoryGap): HistoryGap {
   const [from, to] = [Math.min(a.from, b.from), Math.max(a.to, b.to)];
-  return { reason: b.reason, from, to, count: a.count + b.count, at: Math.max(a.at, b.at) };
+  return { ...b, from, to, count: a.count + b.count, at: Math.max(a.at, b.at) };
 }
 
 /** The history records, by name. */
@@ -95,6 +110,8 @@ export interface HistoryRecords {
   readonly cursor: HistoryCursor;
   readonly gaps: { readonly gaps: readonly HistoryGap[] };
   readonly erasure: HistoryErasure;
+  /** The `restored` znode, which history only reads. */
+  readonly restore: { readonly zxid: number; readonly at: number };
 }
 
 function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<HistoryRecords[Name]> } {
@@ -102,6 +119,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
   const database = z.enum(['sqlite', 'postgres']);
   const gap = z.object({
     reason: z.enum(['retention', 'retried', 'unreadable']),
+    cause: z.enum(['database_restored', 'coordinators_restored', 'rejected']).optional().catch(undefined),
     from: number,
     to: number,
     count: number,
@@ -117,7 +135,14 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       database,
       databaseId: text.optional(),
     }),
-    cursor: z.object({ zxid: number, origin: number, problem: text.optional() }),
+    cursor: z.object({
+      zxid: number,
+      origin: number,
+      problem: text.optional(),
+      runs: number.optional(),
+      lost: z.object({ zxid: number, runs: number, at: number }).optional(),
+    }),
+    restore: z.object({ zxid: number, at: number }),
     gaps: z.object({ gaps: z.array(gap) }),
     erasure: z.union([z.object({ taskIds }), z.object({ namespace: text.refine(isNamespaceName) })]),
   };

@@ -1,0 +1,143 @@
+import { ignoreCodes } from '@reeve/base';
+import type { TransactionPart, Watch } from '@reeve/client';
+import { decodeHistoryRecord, encodeHistoryRecord, type HistoryErasure, NAMESPACE_DEFAULT } from '@reeve/tasks';
+import type { NamespaceContext } from './namespace-context.ts';
+
+/** The limits of the completed erasures in the tree. */
+const RECEIPTS_MAX = 2_000;
+const RECEIPT_TASKS_MAX = 100_000;
+
+/** A completed erasure. Its znode is named `<serial>-<tasks>`. */
+interface Receipt {
+  readonly serial: number;
+  readonly tasks: number;
+}
+
+/** Carries out the erasures of one namespace, and repeats those that the database has lost. */
+export class Eraser {
+  readonly #context: NamespaceContext;
+  readonly #stopListening: () => void;
+  #watch: Watch | undefined;
+  #hasChanged = true;
+  /** The writer's epoch in which all erasures were last complete. */
+  #epoch: number | undefined;
+  /** Oldest first. */
+  #receipts: Receipt[] = [];
+  #serial = 0;
+
+  constructor(context: NamespaceContext) {
+    this.#context = context;
+    this.#stopListening = context.client.onSession(() => this.#onChanged());
+  }
+
+  /** Whether erasures must run before any more statuses are read: a deleted id or name may be in use again. */
+  get mayHaveWork(): boolean {
+    return this.#hasChanged || this.#epoch !== this.#context.writer.epoch;
+  }
+
+  /** Carries out the erasures, or a part of a large one. */
+  async run(): Promise<void> {
+    const { client, paths, writer, wake } = this.#context;
+    this.#watch ??= await client.watch(paths.erasures, 'persistent', () => this.#onChanged());
+    if (!this.mayHaveWork) return;
+    const isCurrent = this.#epoch === writer.epoch;
+    this.#hasChanged = false;
+    this.#epoch = undefined;
+    if (!isCurrent && (await this.#replay()) === 'more') return wake();
+    for (const name of (await client.getChildren(paths.erasures)).toSorted()) {
+      if ((await this.#complete(`${paths.erasures}/${name}`)) === 'more') return wake();
+    }
+    this.#epoch = writer.epoch;
+  }
+
+  async stop(): Promise<void> {
+    this.#stopListening();
+    await this.#watch?.close();
+  }
+
+  #onChanged(): void {
+    this.#hasChanged = true;
+    this.#context.wake();
+  }
+
+  /** A database that lacks an erasure also lacks everything after it, so this never hits a task that reused an id. */
+  async #replay(): Promise<'more' | 'done'> {
+    const { client, paths, writer, namespace } = this.#context;
+    const names = (await client.getChildren(paths.erased).catch(ignoreCodes('no_node'))) ?? [];
+    this.#receipts = names.flatMap(parseReceipt).sort((a, b) => a.serial - b.serial);
+    this.#serial = await writer.readLastErasure(namespace);
+    for (const receipt of this.#receipts.filter(({ serial }) => serial > this.#serial)) {
+      const erasure = this.#decode((await client.getData(this.#toPath(receipt))).data);
+      if (erasure !== undefined && (await this.#erase(erasure, receipt.serial)) === 'more') return 'more';
+    }
+    return 'done';
+  }
+
+  async #complete(path: string): Promise<'more' | 'done'> {
+    const { client, logger, write } = this.#context;
+    const znode = await client.getData(path).catch(ignoreCodes('no_node'));
+    if (znode === undefined) return 'done';
+    const erasure = this.#decode(znode.data);
+    if (erasure === undefined) {
+      logger.warn({ event: 'history_erasure_invalid', path }, 'discarding an invalid erasure request');
+    } else {
+      if ((await this.#erase(erasure, this.#serial + 1)) === 'more') return 'more';
+      await this.#addReceipt(erasure);
+    }
+    // A client may have added tasks to the request.
+    const deleted = write({ op: 'delete', path, version: znode.stat.version });
+    return (await deleted.then(() => 'done' as const, ignoreCodes('bad_version'))) ?? 'more';
+  }
+
+  /** The operators of one namespace must not erase another. */
+  #decode(data: Buffer | null): HistoryErasure | undefined {
+    const erasure = decodeHistoryRecord('erasure', data);
+    return erasure && ('taskIds' in erasure || this.#context.namespace === NAMESPACE_DEFAULT) ? erasure : undefined;
+  }
+
+  async #erase(erasure: HistoryErasure, serial: number): Promise<'more' | 'done'> {
+    const { writer, namespace } = this.#context;
+    if ('taskIds' in erasure) await writer.eraseTasks(namespace, erasure.taskIds);
+    else if ((await writer.eraseNamespace(erasure.namespace)) === 'more') return 'more';
+    await writer.saveLastErasure(namespace, serial);
+    this.#serial = serial;
+    return 'done';
+  }
+
+  async #addReceipt(erasure: HistoryErasure): Promise<void> {
+    const { paths, write, logger, namespace } = this.#context;
+    const receipt = { serial: this.#serial, tasks: 'taskIds' in erasure ? erasure.taskIds.length : 1 };
+    const kept = [...this.#receipts, receipt];
+    const parts: TransactionPart[] = [
+      { op: 'create', path: this.#toPath(receipt), data: encodeHistoryRecord(erasure) },
+    ];
+    let tasks = kept.reduce((sum, one) => sum + one.tasks, 0);
+    while (kept.length > RECEIPTS_MAX || tasks > RECEIPT_TASKS_MAX) {
+      const oldest = kept.shift() as Receipt;
+      tasks -= oldest.tasks;
+      parts.push({ op: 'delete', path: this.#toPath(oldest) });
+    }
+    try {
+      if (this.#receipts.length === 0)
+        await write({ op: 'create', path: paths.erased }).catch(ignoreCodes('node_exists'));
+      await write(...parts);
+      this.#receipts = kept;
+    } catch (error) {
+      // Roles that an earlier release has applied make the folder read-only.
+      ignoreCodes('no_auth')(error);
+      logger.warn(
+        { event: 'history_erasure_unrecorded', namespace },
+        'cannot record an erasure; it will not be repeated after a restore of the database',
+      );
+    }
+  }
+
+  #toPath({ serial, tasks }: Receipt): string {
+    return `${this.#context.paths.erased}/${serial}-${tasks}`;
+  }
+}
+
+function parseReceipt(name: string): Receipt[] {
+  const [, serial, tasks] = /^(\d+)-(\d+)$/.exec(name) ?? [];
+  return serial === undefined ? [] : [{ serial: Number(serial), tasks: Number(tasks) }];
+}

@@ -73,12 +73,12 @@ export const PREPARATIONS: readonly string[] = [
 const HISTORY: readonly CommandRow[] = [
   ['history status', ALL, '--log-level warn', { exitCode: 3 }],
   ['history', 'mo', '--data-dir {files}/history-{role} --port 0', { until: /History started/ }],
-  ['history disable', 'o'],
+  ['history disable', 'o', '--forget'],
 ];
 
 const PROCESSES: readonly CommandRow[] = [
   // Removes what the master role has left behind.
-  ['history disable', 'o'],
+  ['history disable', 'o', '--forget'],
   ['master', 'mo', '--name of-{role}', { until: /started, connected to/ }],
   ['worker', 'wo', '--commands --queues nobody --nice 0 --no-logs', { until: /started, connected to/ }],
   ['agent', 'wo', '--host of-{role} --data-dir {files}/{role} --listen 127.0.0.1', { until: /started, connected to/ }],

@@ -12,10 +12,12 @@ import {
 } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { findCanceller } from '@reeve/tasks/canceller';
+import { AWAITED_TASKS_MAX } from '@reeve/tasks/journal';
 import type { CallLimits } from '../handler/call-limits.ts';
 import type { ChildSubmitter, SubmittedHandler } from '../handler/child-submitter.ts';
 import { ChildTask } from '../handler/child-task.ts';
 import { RESERVED_PREFIX } from './arguments.ts';
+import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
 import { ChildOutcomes, type Fetched } from './child-outcomes.ts';
 import { misuse } from './misuse-error.ts';
@@ -132,7 +134,7 @@ export class DurableChildren {
   #awaitAll(call: Call, children: readonly DurableChild[]): Promise<Statuses> {
     const group = {};
     const fetch = async (known: Pick<StatusRequest, 'isRecorded'>): Promise<Fetched<Statuses> | undefined> => {
-      const statuses = await Promise.all(children.map((child) => child.readStatus({ call, group, ...known })));
+      const statuses = await readStatuses(children, { call, group, ...known });
       if (statuses.includes(undefined)) return undefined;
       const pairs = children.map(({ taskId }, index) => [taskId, statuses[index] as TaskStatus] as const);
       const at = pairs.reduce((latest, [, { finishedAt }]) => Math.max(latest, finishedAt), 0);
@@ -278,6 +280,20 @@ class DurableChild extends ChildTask<unknown> {
     const subject = `${verb} ${this.key}`;
     return replay.expose(replay.track('work', (call) => outcomes.settle(call, { subject, kind: 'change', fetch })));
   }
+}
+
+/**
+ * A wait takes kilobytes, so only as many are open as a suspension can list. Children tend to finish in order: the first ones
+ * show progress, which keeps the parent on its worker, and the last ones wake a suspended parent only once.
+ */
+function readStatuses(
+  children: readonly DurableChild[],
+  wanted: StatusRequest,
+): Promise<readonly (TaskStatus | undefined)[]> {
+  const read = (child: DurableChild) => child.readStatus(wanted);
+  // A joined task is not retained for this parent, so its status has to be recorded as soon as it exists.
+  if (children.some(({ joined }) => joined)) return Promise.all(children.map(read));
+  return mapFromBothEnds(children, AWAITED_TASKS_MAX, read);
 }
 
 /** Runs a short request to the worker, during which the task is not suspended. */

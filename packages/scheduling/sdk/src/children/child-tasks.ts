@@ -16,6 +16,7 @@ import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildReque
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
 import type { InheritedOptions } from './parent-options.ts';
 import { resumeStep } from './resume-step.ts';
+import { SubmitWindow } from './submit-window.ts';
 
 export { childId } from './child-id.ts';
 
@@ -52,6 +53,8 @@ export class ChildTasks {
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
   readonly #sizes: FamilySizes;
+  /** By the abort signal of each attempt. */
+  readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
 
   constructor({ client, root, connect }: ChildTasksOptions) {
     const layout = new Layout(root);
@@ -69,7 +72,7 @@ export class ChildTasks {
   /** Executes a handler's request. `signal` aborts waits. Never rejects. */
   answer(parent: RequestingParent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
     try {
-      if (request.do === 'submit' || request.do === 'submit_step') return this.#submit(parent, request, signal);
+      if (request.do === 'submit' || request.do === 'submit_step') return this.#enqueue(parent, request, signal);
       if (request.do === 'finished' && request.how !== 'joined') return this.#wait(parent, request, signal);
       return this.#do(parent, request, signal).then(toDone, toFailed);
     } catch (error) {
@@ -132,6 +135,20 @@ export class ChildTasks {
     return new SubmittedTask(taskId, this.#handles);
   }
 
+  #enqueue(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildAnswer> {
+    const { task } = submission;
+    this.#sizes.add(signal, 'payload' in task ? task.payload : undefined, TASK_OVERHEAD_BYTES);
+    const window = this.#windows.get(signal) ?? new SubmitWindow();
+    this.#windows.set(signal, window);
+    return window.run(() => {
+      try {
+        return this.#submit(parent, submission, signal);
+      } catch (error) {
+        return Promise.resolve(toFailed(error));
+      }
+    });
+  }
+
   #submit(
     parent: RequestingParent,
     { task, mark, trace, schedule, attached, shard }: Submission,
@@ -151,7 +168,6 @@ export class ChildTasks {
       shard,
     };
     const placed = this.#submitter.submitChild(task, plan);
-    this.#sizes.add(signal, 'payload' in task ? task.payload : undefined, TASK_OVERHEAD_BYTES);
     return placed.then(toPlaced, mark === undefined ? toFailed : toFailedChild);
   }
 

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { CommittedTxn } from '@reeve/simulator';
 import type { Span } from '@reeve/wire';
+import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
 import type { Change, History, Moment, Violation } from './history.ts';
 import type { Observations } from './swarm/observations.ts';
@@ -14,7 +15,7 @@ export class Recorder {
   readonly observations: Observations = { passes: [], submissions: [], signals: [], limitChanges: [] };
   readonly violations: Violation[] = [];
   readonly ledger = new Ledger((violation) => this.report(violation));
-  /** Called after each transaction that changes a znode. */
+  /** Called after each transaction that changes a znode, except the counts, which no server reads. */
   readonly writeListeners = new Set<() => void>();
   readonly #nowMs: () => number;
   readonly #write: ((line: string) => void) | undefined;
@@ -64,7 +65,8 @@ export class Recorder {
     }
     this.history.commits.push(commit);
     this.ledger.apply(commit);
-    if (changes.length > 0) for (const listener of this.writeListeners) listener();
+    if (changes.length > 0 && changes.at(-1)?.path !== COUNTS_PATH)
+      for (const listener of this.writeListeners) listener();
   }
 
   /** A hash of the commit log, the attempts and the calls. Equal plans have equal fingerprints. */

@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import { World } from '@reeve/simulator';
 import { checkHistory } from './checkers/check-history.ts';
+import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
 import { checkHandlerStarts, checkRates } from './checkers/rates.ts';
 import { checkSignalAudit } from './checkers/signal-audit.ts';
@@ -65,6 +66,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
     for (const violation of checkHandlerStarts(ledger.tasks, recorder.observations.passes)) recorder.report(violation);
   }
   for (const violation of ledger.journals.findLeftovers(ledger.tasks)) recorder.report(violation);
+  for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
   for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
   const evidence = run.collectEvidence(plan.steps);

@@ -29,7 +29,7 @@ export function createApi(reeve: Reeve, { signUp, importUsers, onboard }: Handle
   });
 
   api.post<{ Body: User }>('/trials', async (request, reply) => {
-    const { taskId } = await reeve.submit(onboard, request.body);
+    const { taskId } = await reeve.submit(onboard, request.body, { unique: request.body?.email });
     return reply.code(202).send({ taskId });
   });
 

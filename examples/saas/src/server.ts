@@ -1,4 +1,5 @@
 import { connect } from 'reeve';
+import { adminRoutes } from './admin.ts';
 import { createApi } from './api.ts';
 import { handlers } from './services.ts';
 
@@ -15,6 +16,8 @@ await reeve.schedules.put('nightly-report', {
 await reeve.rates.set({ handler: 'sendEmail' }, process.env.MAIL_RATE ?? '10/s', { burst: 1 });
 
 const api = createApi(reeve, handlers);
+const token = process.env.ADMIN_TOKEN;
+if (token) await api.register(adminRoutes, { prefix: '/admin', reeve, token });
 const address = await api.listen({ port: Number(process.env.PORT ?? 3000) });
 
 // Graceful shutdown: finish the requests in flight, then disconnect.

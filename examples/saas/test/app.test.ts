@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runHandler, startReeve } from 'reeve/testing';
+import { adminRoutes } from '../src/admin.ts';
 import { createApi } from '../src/api.ts';
 import { createHandlers, type Services } from '../src/handlers.ts';
 import { createHttpMailer } from '../src/mailer.ts';
@@ -38,15 +39,26 @@ test('nightlyReport emails the number of users', async () => {
   assert.deepEqual(children[0]?.payload, { to: ada.email, subject: 'Nightly report', text: 'Users: 7' });
 });
 
-test('POST /users validates the body and signs the user up', async (t) => {
+test('the API signs a user up, and an admin pauses a queue and confirms a trial', async (t) => {
   const handlers = setUp();
   const { reeve, stop } = await startReeve({ handlers });
   t.after(stop);
   const api = createApi(reeve, handlers);
+  await api.register(adminRoutes, { prefix: '/admin', reeve, token: 'secret' });
   const post = (body: object) => api.inject({ method: 'POST', url: '/users', body });
 
   assert.equal((await post({ email: 'not an address' })).statusCode, 400);
   const { taskId } = (await post(ada)).json();
   await reeve.task(taskId).finished();
   assert.equal((await api.inject(`/tasks/${taskId}`)).json().state, 'succeeded');
+
+  const admin = (path: string, token = 'secret') =>
+    api.inject({ method: 'POST', url: `/admin/${path}`, headers: { authorization: `Bearer ${token}` } });
+  assert.equal((await admin('queues/default/pause', 'wrong')).statusCode, 401);
+  assert.equal((await reeve.queues.get('default')).paused, false);
+  assert.equal((await admin('queues/default/pause')).json().paused, true);
+  assert.equal((await admin('queues/default/retry')).json().tasks, 0);
+  assert.equal((await admin(`trials/${ada.email}/confirm`)).statusCode, 404);
+  const trial = (await api.inject({ method: 'POST', url: '/trials', body: ada })).json();
+  assert.deepEqual((await admin(`trials/${ada.email}/confirm`)).json(), trial);
 });

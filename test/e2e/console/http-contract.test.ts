@@ -347,6 +347,8 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call('POST /schedules/yearly/pause', {});
   await call('PUT /rates/queue/idle', { rate: '10/s' });
   await call('GET /rates');
+  await call('POST /tasks', { handler: 'echo', unique: 'contract' });
+  await call('GET /tasks/find?handler=echo&unique=contract');
   await call('DELETE /rates/queue/idle');
   const lists = [
     'overview',
@@ -356,6 +358,7 @@ test('every operation has a successful response that matches the OpenAPI documen
     'fleets',
     'queues',
     'queues/default/tenants',
+    'queues/default/counts',
     'keys',
     'weights',
     'shares',

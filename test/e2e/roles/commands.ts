@@ -93,6 +93,7 @@ const TASKS: readonly CommandRow[] = [
   ['submit', 'smo', '--queue nobody -- true'],
   ['tasks list', ALL],
   ['tasks count', ALL],
+  ['tasks find', ALL, '--handler nothing --unique none', { exitCode: 3 }],
   ['tasks get', ALL, '{waiting}'],
   ['tasks logs', ALL, '{done}'],
   ['tasks watch', ALL, '{done}'],

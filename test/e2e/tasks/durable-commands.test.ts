@@ -214,3 +214,18 @@ describe('the HTTP API', () => {
     expect(executed.filter((step) => step.endsWith(' c'))).toEqual(['quote c', 'quote c', 'release c']);
   });
 });
+
+test('the SDK, the CLI and the HTTP API find and count a task that awaits a signal', async () => {
+  const { reeve: client } = cluster;
+  const { taskId } = await client.submit(approval, null, { unique: 'order-4711', fairnessKey: 'acme' });
+  await eventuallyPasses(async () =>
+    expect(await api.ask('/tasks?fairnessKey=acme&awaitingSignal=approve')).toMatchObject({ tasks: [{ taskId }] }),
+  );
+  const sleeping = await client.tasks.count({ queue: 'default', phase: 'sleeping' });
+  expect(await api.ask('/queues/default/counts')).toMatchObject({ sleeping, counts: 'exact' });
+  expect(await api.ask('/tasks/find?handler=approval&unique=order-4711')).toMatchObject({ taskId });
+  expect(await cli('tasks', 'find', '--handler', 'approval', '--unique', 'order-4711')).toBe(`${taskId}\n`);
+  const order = await client.find({ handler: approval, unique: 'order-4711' });
+  await order?.sendSignal('approve');
+  expect(await order?.finished()).toMatchObject({ outcome: 'succeeded' });
+});

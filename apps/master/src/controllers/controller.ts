@@ -8,6 +8,8 @@ export interface Controller {
   readonly dueAt: number | undefined;
   /** Called for each change below the root. */
   changed(path: string, type: EventType): void;
+  /** Called when the term ends. Work may still be in flight. */
+  stop?(): void;
   /** Returns the work to run now, if any. The work resolves once its writes are complete. */
   work(): (() => Promise<void>) | undefined;
 }

@@ -33,6 +33,7 @@ import { BacklogController } from '../controllers/backlog-controller.ts';
 import { BoundsController } from '../controllers/bounds-controller.ts';
 import { CancellationController } from '../controllers/cancellation-controller.ts';
 import type { EventType } from '../controllers/controller.ts';
+import { CountsController } from '../controllers/counts-controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
 import { HoldController } from '../controllers/hold-controller.ts';
@@ -354,7 +355,8 @@ export class MasterSession {
       onCount: this.#onCount,
     });
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
-    const bounds = [
+    const accounting = [
+      new CountsController({ ...parts, state }),
       new BacklogController({ ...parts, state, logger, getMaxBacklogs: () => this.#limits.maxBacklogs }),
       // The default namespace has no quota.
       ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })]),
@@ -371,7 +373,7 @@ export class MasterSession {
       store,
       assigner,
       specs: this.#specs,
-      controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, audit, ...bounds],
+      controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, audit, ...accounting],
       keys,
       settings: { ...this.#settings, ...retention, clock },
       onFailure,

@@ -169,6 +169,7 @@ export class Scheduler {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#countSubmitted();
+    for (const controller of this.#controllers) controller.stop?.();
     clearInterval(this.#sweeping);
     clearTimeout(this.#timer);
     clearImmediate(this.#nextPass);

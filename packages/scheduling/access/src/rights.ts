@@ -37,6 +37,7 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     // The first master of a new release creates the folders it needs. It may delete nothing here, especially not the
     // roles.
     '': { master: 'c' },
+    counts: { master: 'w' },
     full: { master: 'w' },
     'full-queues': { master: 'w' },
     primary: { master: 'w' },

@@ -18,4 +18,5 @@ export type { PreloadedSpecs } from './standby/preloaded-specs.ts';
 export { StandbyState } from './standby/standby-state.ts';
 export type { QueueBacklog } from './statistics/queue-backlog.ts';
 export type { QueueSurvey } from './statistics/queue-survey.ts';
+export type { CensusRound, UncountedTask } from './statistics/task-census.ts';
 export { surveyTenants, type TenantSurvey } from './statistics/tenant-survey.ts';

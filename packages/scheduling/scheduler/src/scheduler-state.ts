@@ -37,6 +37,7 @@ import { PreloadedSpecs, type PreloadedTask } from './standby/preloaded-specs.ts
 import { type QueueBacklog, summarizeBacklogs } from './statistics/queue-backlog.ts';
 import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
 import { QueueTally } from './statistics/queue-tally.ts';
+import { TaskCensus } from './statistics/task-census.ts';
 
 export type { QueueBacklog, Repair };
 
@@ -83,6 +84,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly resources = new ResourceLedger((taskId) => this.#cluster.task(taskId)?.pending);
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
+  readonly census: TaskCensus;
   readonly cancellations = new Cancellations((taskId) => this.#cluster.task(taskId));
   readonly #suspended = new SuspendedTasks({
     find: (taskId) => this.#cluster.task(taskId),
@@ -114,6 +116,7 @@ export class SchedulerState implements ClusterStateListener {
   #room: Plan['room'] = 'none';
 
   constructor(cluster: ClusterState, now: number, preloaded = new PreloadedSpecs()) {
+    this.census = new TaskCensus(cluster.tasks());
     this.#cluster = cluster;
     this.#preloaded = preloaded;
     this.#now = now;
@@ -355,6 +358,8 @@ export class SchedulerState implements ClusterStateListener {
     this.#backlog.learnSpec(task, spec);
     this.#preloaded.request(task.keys);
     this.cancellations.learnSpec(task.taskId, spec.value);
+    const view = this.#cluster.task(task.taskId);
+    if (view !== undefined && task.spec !== 'outdated') this.census.offerSpec(view, spec.value, this.#now);
     const { parent } = spec.value;
     if (parent !== undefined) this.shares.markParent(this.#cluster.task(parent)?.pending);
   }
@@ -463,6 +468,7 @@ export class SchedulerState implements ClusterStateListener {
 
   taskChanged(view: TaskView, before: Phase): void {
     this.#preloaded.delete(view);
+    this.census.taskChanged(view, before);
     this.#markDirty(view);
     this.#suspended.taskChanged(view);
     this.#onPhaseChange(view, before);
@@ -494,6 +500,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Handles a task that was moved to another queue or promoted. If it is being assigned, the assignment stands. */
   specWritten(view: TaskView): void {
     if (this.#preloaded.has(view)) this.taskChanged(view, view.phase);
+    this.census.specWritten(view);
     const task = view.pending;
     if (task === undefined) return;
     if (view.phase === 'assigned' || task.stage === 'reserved') task.spec = 'outdated';
@@ -509,6 +516,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   retryWritten(view: TaskView): void {
+    this.census.retryWritten(view);
     view.pending?.retryWritten();
   }
 
@@ -570,6 +578,7 @@ export class SchedulerState implements ClusterStateListener {
 
   /** Adds a task that exists at the start of the term. */
   #adopt(view: TaskView): void {
+    view.counter = undefined;
     view.pending = undefined;
     // The request may have been replaced while this master missed events.
     view.setFlag('isForced', 'gone');

@@ -7,8 +7,7 @@ export {
   pauseTasks,
   type QueueChange,
   resumeTasks,
-  setMaxBacklog,
-  setQueueLateness,
+  updateQueue,
 } from './admin/queue-changes.ts';
 export { childTime } from './children/child-id.ts';
 export type { ReconnectingClient } from './connection/reconnecting-client.ts';

@@ -34,6 +34,7 @@ export type {
   StepSummary,
   TaskWorkflow as Workflow,
 } from '@reeve/workflows';
+export type { QueueOptions, QueueReport, QueueSettings, Queues } from './admin/queues.ts';
 export type {
   BulkCancelOptions,
   BulkMoveOptions,
@@ -56,6 +57,7 @@ export type {
   TaskOptionAliases,
   TaskOptions,
 } from './options/submit-options.ts';
+export type { FindQuery } from './query/find-task.ts';
 export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
 export type { SlotShare } from './query/slot-shares.ts';

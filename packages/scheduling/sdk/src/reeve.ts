@@ -3,6 +3,7 @@ import { type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import { Queues } from './admin/queues.ts';
 import { Tasks } from './admin/tasks.ts';
 import { TenantWeights } from './admin/weights.ts';
 import type { CallOptions } from './connection/call.ts';
@@ -18,6 +19,7 @@ import { Namespaces } from './namespaces/namespaces.ts';
 import { mergeDefaults } from './options/handler-defaults.ts';
 import type { HostResults } from './options/submit-options.ts';
 import { warnUnknownOptions } from './options/warnings.ts';
+import { type FindQuery, findTask } from './query/find-task.ts';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
 import { OverviewReader } from './query/overview-reader.ts';
@@ -90,6 +92,8 @@ export class Reeve {
   readonly #middleware: readonly SubmitMiddleware[];
   /** Lists, counts and changes tasks by filter. */
   readonly tasks: Tasks;
+  /** Counts, pauses and limits queues. */
+  readonly queues: Queues;
   /** Manages cron and interval schedules. */
   readonly schedules: Schedules;
   /** Manages the rate limits of queues, handlers and keys. */
@@ -110,6 +114,7 @@ export class Reeve {
     const history = new HistoryClient(connection, layout);
     this.#session = { connection, layout, history };
     keepSession(this, this.#session);
+    this.queues = new Queues(this.#session);
     this.tasks = new Tasks(this.#session);
     this.#connection = connection;
     this.#layout = layout;
@@ -204,6 +209,19 @@ export class Reeve {
    */
   task(taskId: string): DurableTaskHandle {
     return new SubmittedTask(taskIdOf(taskId), this.#handles);
+  }
+
+  /**
+   * Returns the task that last took a deduplication key, even if it has finished. Resolves to `undefined` if the
+   * coordinators hold no such task.
+   *
+   * @example
+   * const order = await reeve.find({ handler: 'fulfil', unique: 'order-4711' });
+   * await order?.sendSignal('approve');
+   */
+  async find(query: FindQuery, options?: CallOptions): Promise<DurableTaskHandle | undefined> {
+    const taskId = await findTask(this.#session, query, options);
+    return taskId && this.task(taskId);
   }
 
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */

@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { encodeRetry, type TaskId } from '@reeve/tasks';
-import type { Reeve, TaskFilter } from '../src/index.ts';
+import { readChangeZxid } from '@reeve/task-store';
+import { encodeCounts, encodePrimary, encodeRetry, type TaskId } from '@reeve/tasks';
+import type { FindQuery, Reeve, TaskFilter, TaskRequest } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -68,6 +69,11 @@ test.each<[unknown, unknown]>([
   });
 });
 
+test('queues.get() reads the tasks while there is no primary', async () => {
+  const counts = { waiting: 4, ready: 1, delayed: 1, sleeping: 2, running: 1, failed: 1, succeeded: 0 };
+  expect(await reeve.queues.get('default')).toMatchObject({ ...counts, counts: 'exact', paused: false });
+});
+
 test('bulk changes affect only the matching tasks', async () => {
   const mine = { handler: 'bulk', fairnessKey: 'a' };
   const handles = await reeve.submitAll([mine, mine, { ...mine, once: true }, { ...mine, fairnessKey: 'b' }]);
@@ -83,4 +89,76 @@ test('bulk changes affect only the matching tasks', async () => {
   expect(await reeve.tasks.delete(mine)).toMatchObject({ done: 1 });
   expect(await reeve.tasks.cancel(mine)).toMatchObject({ done: 2 });
   expect(await reeve.tasks.count({ handler: 'bulk', state: 'failed' })).toBe(1);
+});
+
+test('queues.set(), pause() and resume() change only the given settings', async () => {
+  await reeve.queues.set('idle', { limit: 0, late: '30s', maxBacklog: 5 });
+  await reeve.queues.set('idle', { maxBacklog: null });
+  await reeve.queues.pause('idle', { reason: 'outage' });
+  const idle = (await reeve.queues.list()).at(-1);
+  expect(idle).toMatchObject({ queue: 'idle', limit: 0, lateMs: 30_000, paused: true, pause: { reason: 'outage' } });
+  expect(idle).not.toHaveProperty('maxBacklog');
+  await reeve.queues.resume('idle');
+  expect(await reeve.queues.get('idle')).toMatchObject({ waiting: 0, paused: false });
+});
+
+test.each<object>([{}, { limit: -1 }, { limit: '3' }, { late: 'soon' }, { concurrency: 3 }])(
+  'queues.set() refuses %j',
+  async (settings) => {
+    await expect(reeve.queues.set('idle', settings)).rejects.toMatchObject({ code: 'invalid_argument' });
+  },
+);
+
+test.each<[TaskRequest, FindQuery]>([
+  [
+    { handler: 'fulfil', unique: 'a' },
+    { handler: 'fulfil', unique: 'a' },
+  ],
+  [
+    { handler: 'fulfil', unique: 'b', shards: 2 },
+    { handler: { name: 'fulfil' }, unique: 'b' },
+  ],
+  [
+    { handler: 'fulfil', debounce: { key: 'c', wait: '1h' } },
+    { handler: 'fulfil', unique: 'c' },
+  ],
+  [
+    { handler: 'fulfil', unique: { key: 'd', scope: 'all' } },
+    { scope: 'all', unique: 'd' },
+  ],
+  [
+    { argv: ['true'], unique: 'e' },
+    { scope: 'commands', unique: 'e' },
+  ],
+  [
+    { handler: 'workflow:ship', unique: 'f' },
+    { workflow: 'ship', unique: 'f' },
+  ],
+])('find() returns the task %j until it is deleted', async (request, query) => {
+  const tags = { key: query.unique };
+  expect(await reeve.find(query)).toBeUndefined();
+  const taskIds = (await reeve.submitAll([{ ...request, tags }])).map(({ taskId }) => taskId);
+  expect([(await reeve.find(query))?.taskId]).toEqual(taskIds);
+  expect(await reeve.find({ handler: 'other', unique: query.unique })).toBeUndefined();
+  await stage.finish(taskIds);
+  expect([(await reeve.find(query))?.taskId]).toEqual(taskIds);
+  await reeve.tasks.delete({ tags });
+  expect(await reeve.find(query)).toBeUndefined();
+});
+
+test("queues.get() waits for the primary's counts to include the latest submit", async () => {
+  const { client, layout } = stage;
+  await stage.addPrimary('m1');
+  const primary = encodePrimary({ masterId: 'm1', host: 'box', pid: 8, since: 1_000, features: ['counts'] });
+  const { version: epoch } = await client.setData(layout.primary, primary);
+  const encode = async (ready: number) =>
+    encodeCounts({ epoch, zxid: await readChangeZxid(client, layout), queues: new Map([['big', { ready }]]) });
+  await client.create(layout.counts, await encode(70));
+  expect(await reeve.status()).toMatchObject({ tasks: { waiting: 70 }, queues: [{ queue: 'big', waiting: 70 }] });
+  await reeve.submit('work', null, { queue: 'big' });
+  const report = reeve.queues.get('big');
+  // This takes more round trips than a read of the outdated counts.
+  await reeve.tasks.count();
+  await client.setData(layout.counts, await encode(71));
+  expect(await report).toMatchObject({ waiting: 71 });
 });

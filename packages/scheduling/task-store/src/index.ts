@@ -2,6 +2,7 @@
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
 export { readCancellation } from './cancel-requests.ts';
 export { type CancelledTask, CascadeStore } from './cascade-store.ts';
+export * from './change-zxid.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export { requireResumable } from './families.ts';
 export * from './history-store.ts';

@@ -34,6 +34,7 @@ export { offers, type TaskRequirements, toRequirements } from './placement/task-
 export * from './placement/worker-demands.ts';
 export * from './records/canceller.ts';
 export * from './records/codec.ts';
+export * from './records/counts.ts';
 export * from './records/features.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';

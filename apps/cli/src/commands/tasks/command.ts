@@ -1,4 +1,5 @@
-import type { Command } from 'commander';
+import type { FindQuery } from '@reeve/sdk';
+import { type Command, Option } from 'commander';
 import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
 import { duration } from '../../input/duration.ts';
 import { queueName } from '../../input/names.ts';
@@ -19,6 +20,7 @@ export function addTasks(program: Command, act: Act): void {
     .description('Inspect and manage tasks, by id or in bulk by filter.');
   addList(tasks, act);
   addCount(tasks, act);
+  addFind(tasks, act);
   addGet(tasks, act);
   addLogs(tasks, act);
   addWatch(tasks, act);
@@ -54,6 +56,21 @@ function addCount(tasks: Command, act: Act): void {
     .addHelpText('after', examples('reeve tasks count --fairness-key acme --awaiting-signal approve'))
     .action((raw: RawFilter, self: Command) =>
       act(self, async (context) => (await import('./list-tasks.ts')).countTasks(context, raw)),
+    );
+}
+
+function addFind(tasks: Command, act: Act): void {
+  const command = tasks
+    .command('find')
+    .description('Print the id of the task that last took a deduplication key.')
+    .requiredOption('--unique <key>', 'Key that the task was submitted with, as --unique or --debounce')
+    .addOption(nameOption('handler', '--handler <name>', 'Handler of the task'))
+    .option('--workflow <name>', 'Name of the workflow, instead of --handler')
+    .addOption(new Option('--scope <scope>', 'Scope of the key, instead of --handler').choices(['all', 'commands']));
+  withSettings(command)
+    .addHelpText('after', examples('reeve tasks find --handler fulfil --unique order-4711'))
+    .action((raw: FindQuery, self: Command) =>
+      act(self, async (context) => (await import('./find-task.ts')).findTask(context, raw)),
     );
 }
 

@@ -1,4 +1,4 @@
-import type { QueueSummary } from '@reeve/sdk';
+import type { QueueReport } from '@reeve/sdk';
 import type { QueuePause } from '@reeve/tasks';
 import { usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
@@ -8,7 +8,7 @@ import { localIdentity } from '../../input/local-identity.ts';
 import { withThousands } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 import { pausedFor, withEach } from './pause-actions.ts';
-import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
+import { formatUpdate, rateColumns, updateRate } from './rate-actions.ts';
 import type { RawRate } from './rate-options.ts';
 
 /** Parsed options of `reeve queues set`. */
@@ -18,55 +18,39 @@ export interface RawSet extends RawRate {
   readonly maxBacklog?: number | 'none';
 }
 
-interface Queue extends QueueSummary, RateFields {
-  readonly limit?: number;
-  readonly lateMs?: number;
-  readonly maxBacklog?: number;
+interface Queue extends Omit<QueueReport, 'paused' | 'pause'> {
   readonly paused?: QueuePause;
 }
 
-export async function listQueues(context: Context): Promise<ExitCode> {
+export async function listQueues(context: Context, { all }: { readonly all?: true }): Promise<ExitCode> {
   const { output, signal } = context;
-  const { readMaxBacklogs, readQueueLateness, readQueueLimits, readQueuePauses, readRateLimits, getSession } =
-    await import('@reeve/sdk/following');
-  const queues = await withReeve(context, async (reeve) => {
-    const { connection, layout } = getSession(reeve);
-    const [{ queues: open }, limits, lateness, pauses, rates, backlogs] = await Promise.all([
-      reeve.status({ signal }),
-      connection.run((client, request) => readQueueLimits(client, layout, request), { signal }),
-      connection.run((client, request) => readQueueLateness(client, layout, request), { signal }),
-      connection.run((client, request) => readQueuePauses(client, layout, request), { signal }),
-      connection.run((client, request) => readRateLimits(client, layout, request), { signal }),
-      connection.run((client, request) => readMaxBacklogs(client, layout, request), { signal }),
-    ]);
-    const settled = new Set(
-      [pauses, limits, lateness, rates.queue, backlogs].flatMap((byQueue) => [...byQueue.keys()]),
-    );
-    const idle = [...settled].filter((name) => open.every(({ queue }) => queue !== name));
-    return [...open, ...idle.map((queue) => ({ queue, waiting: 0, running: 0 }))].map((queue): Queue => {
-      const [limit, lateMs, paused] = [limits.get(queue.queue), lateness.get(queue.queue), pauses.get(queue.queue)];
-      const maxBacklog = backlogs.get(queue.queue);
-      return {
-        ...queue,
-        ...(maxBacklog !== undefined && { maxBacklog }),
-        ...(limit !== undefined && { limit }),
-        ...(lateMs !== undefined && { lateMs }),
-        ...(paused && { paused }),
-        ...toRateFields(rates.queue.get(queue.queue)),
-      };
-    });
-  });
+  const reports = await withReeve(context, (reeve) => reeve.queues.list({ signal }));
+  const queues = reports
+    .filter((queue) => all === true || isInUse(queue))
+    .map(({ paused: _, pause, ...queue }): Queue => ({ ...queue, ...(pause && { paused: pause }) }));
   if (output.format === 'json') for (const queue of queues) await output.json(queue);
   else if (queues.length > 0)
     await output.line(
       renderTable<Queue>(
-        [...COLUMNS.slice(0, -2), ...rateColumns(queues), ...backlogColumns(queues), ...COLUMNS.slice(-2)],
+        [
+          ...COLUMNS.slice(0, 3),
+          ...(all ? STATE_COLUMNS : []),
+          ...COLUMNS.slice(3, -2),
+          ...rateColumns(queues),
+          ...backlogColumns(queues),
+          ...COLUMNS.slice(-2),
+        ],
         queues,
         output,
       ),
     );
   else output.note('No waiting or running tasks.');
+  if (queues[0]?.counts === 'estimated') output.note('These counts are estimates: no primary master provided any.');
   return EXIT_CODES.ok;
+}
+
+function isInUse({ waiting, running, pause, limit, lateMs, maxBacklog, rate }: QueueReport): boolean {
+  return waiting + running > 0 || (pause ?? limit ?? lateMs ?? maxBacklog ?? rate) !== undefined;
 }
 
 export async function setQueues(
@@ -77,14 +61,12 @@ export async function setQueues(
   if ((limit ?? late ?? maxBacklog ?? raw.rate ?? raw.burst) === undefined)
     throw usageError('No setting was specified', 'Pass --limit, --rate, --max-backlog or --late.');
   if (late === 0) throw usageError('--late must be greater than 0', 'Example: --late 30s.');
-  const { limitQueue, setMaxBacklog, setQueueLateness } = await import('@reeve/sdk/following');
+  const { updateQueue } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, names, async (client, layout, queue) => {
     const change = { queue, by: localIdentity(), signal };
     const rate = await updateRate(context, { ...raw, client, layout, target: { kind: 'queue', name: queue } });
-    if (limit !== undefined) await limitQueue(client, layout, { ...change, limit });
-    if (late !== undefined) await setQueueLateness(client, layout, { ...change, lateMs: late });
-    if (maxBacklog !== undefined) await setMaxBacklog(client, layout, { ...change, maxBacklog });
+    await updateQueue(client, layout, { ...change, limit, lateMs: late, maxBacklog });
     const set = {
       ...(typeof maxBacklog === 'number' && { maxBacklog }),
       ...(typeof limit === 'number' && { limit }),
@@ -106,6 +88,12 @@ const COLUMNS = [
   { head: 'LATENCY ALERT', text: ({ lateMs }: Queue) => (lateMs === undefined ? '' : formatDuration(lateMs)) },
   { head: 'PAUSED', text: pauseText },
 ];
+
+const STATE_COLUMNS = (['delayed', 'retrying', 'sleeping', 'succeeded', 'failed'] as const).map((state) => ({
+  head: state.toUpperCase(),
+  text: (queue: Queue) => withThousands(queue[state]),
+  align: 'right' as const,
+}));
 
 function backlogColumns(queues: readonly Queue[]) {
   const text = ({ maxBacklog }: Queue) => (maxBacklog === undefined ? '' : withThousands(maxBacklog));

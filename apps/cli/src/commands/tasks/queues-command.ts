@@ -14,10 +14,15 @@ export function addTaskQueues(program: Command, act: Act): void {
     .command('queues')
     .summary('List, pause and limit task queues')
     .description('Manage task queues. For queues of raw items, see "reeve queue".');
-  withSettings(queues.command('list').description('List queues that have unfinished tasks or custom settings.'))
+  withSettings(
+    queues
+      .command('list')
+      .description('List queues that have unfinished tasks or custom settings.')
+      .option('-a, --all', 'Show more states, and include queues that have only finished tasks'),
+  )
     .addHelpText('after', examples('reeve queues list'))
-    .action((_raw, self: Command) =>
-      act(self, async (context) => (await import('./queues-actions.ts')).listQueues(context)),
+    .action((raw: { readonly all?: true }, self: Command) =>
+      act(self, async (context) => (await import('./queues-actions.ts')).listQueues(context, raw)),
     );
   const pause = queues
     .command('pause')

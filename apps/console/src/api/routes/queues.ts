@@ -1,7 +1,6 @@
 import type { Coordination } from '@reeve/client';
 import {
   getSession,
-  limitQueue,
   pauseTasks,
   type QueueChange,
   readMaxBacklogs,
@@ -9,11 +8,10 @@ import {
   readQueueLimits,
   readQueuePauses,
   resumeTasks,
-  setMaxBacklog,
-  setQueueLateness,
+  updateQueue,
 } from '@reeve/sdk/following';
 import { countTenants } from '@reeve/task-index';
-import { isQueueName, type Layout, QUEUE_NAME_RULE } from '@reeve/tasks';
+import { COUNTED_STATES, isQueueName, type Layout, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor, requireQueue } from '../../auth/caller.ts';
 import { describeLoading } from '../../console-state.ts';
@@ -50,6 +48,15 @@ const settings = z
     'must set at least one of "paused", "limit", "lateMs" and "maxBacklog"',
   );
 
+const queueCounts = z
+  .object({
+    queue: z.string(),
+    waiting: z.int().describe('The sum of "ready", "delayed", "retrying" and "sleeping".'),
+    ...Object.fromEntries(COUNTED_STATES.map((state) => [state, z.int()])),
+    counts: z.enum(['exact', 'estimated']).describe('"estimated" if no primary master provided the counts.'),
+  })
+  .meta({ id: 'QueueCounts' });
+
 export const QUEUE_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
@@ -82,6 +89,25 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
       requireQueue(caller, queue);
       const count = async () => countTenants(state.index.rows, { queue: [queue] }, Date.now());
       return { ...(await readShared(context, `tenants of ${queue}`, count)), ...describeLoading(state) };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/queues/{name}/counts',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'countQueueTasks',
+    summary: 'Count the tasks of a queue by state and phase',
+    description: "Returns the counts of the primary master, which do not depend on the console's index.",
+    headers: SHARED_HEADER,
+    response: queueCounts,
+    run: async (context) => {
+      const { name: queue = '' } = context.params;
+      requireQueue(context.caller, queue);
+      const { queues } = context.state.reeve;
+      return queueCounts.parse(
+        await readShared(context, `counts of ${queue}`, (options) => queues.get(queue, options)),
+      );
     },
   }),
   route({
@@ -126,11 +152,13 @@ async function changeQueue(
   change: QueueChange,
   { paused, limit, lateMs, maxBacklog }: z.infer<typeof settings>,
 ) {
-  if (lateMs !== undefined)
-    await setQueueLateness(client, layout, { ...change, lateMs: lateMs === false ? 'none' : lateMs });
-  if (maxBacklog !== undefined)
-    await setMaxBacklog(client, layout, { ...change, maxBacklog: maxBacklog === false ? 'none' : maxBacklog });
-  if (limit !== undefined) await limitQueue(client, layout, { ...change, limit: limit === false ? 'none' : limit });
+  const orNone = (value: number | false | undefined) => (value === false ? 'none' : value);
+  await updateQueue(client, layout, {
+    ...change,
+    limit: orNone(limit),
+    lateMs: orNone(lateMs),
+    maxBacklog: orNone(maxBacklog),
+  });
   const { queue, by, ...request } = change;
   const target = { of: { queue }, by, ...request };
   if (paused === false) await resumeTasks(client, layout, target);

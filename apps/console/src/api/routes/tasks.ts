@@ -23,6 +23,7 @@ import { openRequestedTask, parseTaskId, readRequestedTask } from '../tasks/requ
 import { submitLines } from '../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
 import { OMITTED } from '../tasks/task-summary.ts';
+import { FIND_TASK_ROUTE } from './find-task.ts';
 
 const PAGE_DEFAULT = 50;
 const PAGE_MAX = 1_000;
@@ -278,7 +279,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-export const TASK_ROUTES = [...READ_ROUTES, ...WRITE_ROUTES];
+export const TASK_ROUTES = [...READ_ROUTES, FIND_TASK_ROUTE, ...WRITE_ROUTES];
 
 /** Resolves when the task finishes or the timeout expires. */
 async function waitFor(

@@ -1,4 +1,4 @@
-import { hasBegun, type TaskId } from '@reeve/tasks';
+import { type CountedState, hasBegun, type TaskId } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 
 /** A task's phase, derived from which of its znodes exist. */
@@ -21,6 +21,13 @@ const BITS = {
 /** The name under which a view reports that one of the task's znodes exists. */
 export type Flag = keyof typeof BITS;
 
+/** The tasks of one queue in one state. `unread` tasks have changed, and `unreadable` ones are not counted. */
+export interface Counter {
+  readonly queue: string;
+  readonly state: CountedState | 'unread' | 'unreadable';
+  tasks: number;
+}
+
 /** Which znodes of one task exist. Only the cluster state changes those flags. */
 export class TaskView {
   readonly taskId: TaskId;
@@ -29,6 +36,8 @@ export class TaskView {
   workerId: string | undefined = undefined;
   /** The records that the primary has read. Maintained by the scheduler state. */
   pending: PendingTask | undefined = undefined;
+  /** Where it is counted. Maintained by the primary's census. */
+  counter: Counter | undefined = undefined;
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;

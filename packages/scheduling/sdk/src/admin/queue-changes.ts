@@ -66,25 +66,19 @@ interface KeysLimit {
   readonly limit: number | 'none';
 }
 
-/**
- * Sets the latency alert threshold of a queue; `none` restores the default. It is stored apart from the other queue
- * settings, so that masters of earlier releases can still parse those.
- */
-export async function setQueueLateness(
-  client: Coordination,
-  layout: Layout,
-  { queue, lateMs, ...change }: QueueChange & { readonly lateMs: number | 'none' },
-): Promise<void> {
-  await setSetting(client, layout, { key: `late/${queue}`, value: lateMs, ...change });
-}
+/** The settings to change. `none` removes one. */
+type QueueUpdate = { readonly [Name in 'limit' | 'lateMs' | 'maxBacklog']?: number | 'none' | undefined };
 
-/** Sets the number of waiting tasks at which a queue refuses new ones; `none` removes the limit. */
-export async function setMaxBacklog(
+/** Changes the settings of a queue. Each has its own subtree, so that masters of earlier releases can parse `queues`. */
+export async function updateQueue(
   client: Coordination,
   layout: Layout,
-  { queue, maxBacklog, ...change }: QueueChange & { readonly maxBacklog: number | 'none' },
+  { queue, limit, lateMs, maxBacklog, ...change }: QueueChange & QueueUpdate,
 ): Promise<void> {
-  await setSetting(client, layout, { key: `${BACKLOGS}/${queue}`, value: maxBacklog, ...change });
+  if (limit !== undefined) await limitQueue(client, layout, { queue, limit, ...change });
+  if (lateMs !== undefined) await setSetting(client, layout, { key: `late/${queue}`, value: lateMs, ...change });
+  if (maxBacklog !== undefined)
+    await setSetting(client, layout, { key: `${BACKLOGS}/${queue}`, value: maxBacklog, ...change });
 }
 
 interface KeyChange extends Omit<QueueChange, 'queue'> {

@@ -1,22 +1,16 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
-import { buckets, countSlots, type Layout, taskIdTime } from '@reeve/tasks';
+import { countSlots, type Layout, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
-import { type BucketSample, type BucketSize, FINISHED, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
+import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import { MembershipReader } from './membership-reader.ts';
-import type { LostWorker, Overview, QueueSummary, TaskCounts } from './overview.ts';
-import { type Bucket, listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
+import { byBacklog, type LostWorker, type Overview, type QueueSummary, type TaskCounts } from './overview.ts';
+import { type CountedQueues, countQueues, sumTallies } from './task-counts.ts';
+import { listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
 import { type Waiting, waitingReasons } from './waiting-reasons.ts';
 
-/** The counts from the sampled buckets. */
-interface Tally {
-  readonly outcomes: Map<keyof TaskCounts, number>;
-  readonly queues: Map<string, { waiting: number; running: number }>;
-  readonly waiting: Waiting[];
-}
-
-/** Builds the cluster overview from znodes, without involving a master. */
+/** Builds the cluster overview. It works without a master. */
 export class OverviewReader {
   readonly #client: Coordination;
   readonly #scan: ScanOptions;
@@ -37,10 +31,12 @@ export class OverviewReader {
       scanAssignments(this.#client, this.#scan),
       readBucketSizes(this.#client, this.#scan),
     ]);
-    const [unfinished, finished] = [sampleBuckets(sizes, UNFINISHED), sampleBuckets(sizes, FINISHED)];
-    const tally = await this.#tally({ unfinished, finished }, running);
-    const { factor } = unfinished;
-    const waiting = tally.waiting.toSorted((a, b) => (a.taskId < b.taskId ? -1 : 1));
+    const sample = sampleBuckets(sizes, UNFINISHED);
+    const { factor } = sample;
+    const [counted, waiting] = await Promise.all([
+      countQueues(this.#client, this.#scan, primary),
+      this.#readWaiting(sample, running),
+    ]);
     const [oldest] = waiting;
     const reasons = await waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary });
     const [lost, namespaces] = await Promise.all([
@@ -52,9 +48,9 @@ export class OverviewReader {
       masters: masters.length,
       workers: workers.length,
       slots: countSlots(workers),
-      tasks: toTaskCounts(tally, { sizes, running: running.size, factor: finished.factor }),
-      counts: factor === 1 && finished.factor === 1 ? 'exact' : 'estimated',
-      queues: toQueueSummaries(tally, factor),
+      tasks: toTaskCounts(counted, sizes),
+      counts: counted.counts,
+      queues: toQueueSummaries(counted),
       ...(oldest === undefined ? {} : { oldestWaitingSince: taskIdTime(oldest.taskId) }),
       reasons: reasons.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) })),
       ...(namespaces.length > 0 && { namespaces }),
@@ -76,77 +72,35 @@ export class OverviewReader {
     );
   }
 
-  async #tally({ unfinished, finished }: Samples, running: Running): Promise<Tally> {
-    const tally: Tally = { outcomes: new Map(), queues: new Map(), waiting: [] };
-    const names = buckets.filter((name) => unfinished.names.has(name) || finished.names.has(name));
-    for await (const bucket of scanBuckets(this.#client, this.#scan, names)) {
-      await Promise.all([
-        finished.names.has(bucket.name) && this.#countFinished(bucket, tally),
-        unfinished.names.has(bucket.name) && this.#countUnfinished(bucket, { tally, running }),
-      ]);
+  /** Reads the waiting tasks of the sample, oldest first. */
+  async #readWaiting({ names }: BucketSample, running: Running): Promise<readonly Waiting[]> {
+    const waiting: Waiting[] = [];
+    for await (const { asked, finished } of scanBuckets(this.#client, this.#scan, [...names])) {
+      const taskIds = asked.filter((taskId) => !finished.has(taskId) && !running.has(taskId));
+      const specs = await this.#store.readSpecs(taskIds, this.#scan.request);
+      for (const [at, taskId] of taskIds.entries()) {
+        const spec = specs[at];
+        if (spec?.kind === 'found') waiting.push({ taskId, spec: spec.value });
+      }
     }
-    return tally;
-  }
-
-  async #countFinished({ finished }: Bucket, { outcomes }: Tally): Promise<void> {
-    for (const status of await this.#store.readStatuses([...finished], this.#scan.request)) {
-      if (status.kind !== 'found') continue;
-      const { outcome } = status.value;
-      outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
-    }
-  }
-
-  async #countUnfinished({ asked, finished }: Bucket, { tally, running }: CountInto): Promise<void> {
-    const taskIds = asked.filter((taskId) => !finished.has(taskId));
-    for (const [at, spec] of (await this.#store.readSpecs(taskIds, this.#scan.request)).entries()) {
-      const taskId = taskIds[at];
-      if (spec.kind !== 'found' || taskId === undefined) continue;
-      const state = running.has(taskId) ? 'running' : 'waiting';
-      const queue = tally.queues.get(spec.value.queue) ?? { waiting: 0, running: 0 };
-      queue[state] += 1;
-      tally.queues.set(spec.value.queue, queue);
-      if (state === 'waiting') tally.waiting.push({ taskId, spec: spec.value });
-    }
+    return waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1));
   }
 }
 
-/** The sampled buckets for each kind of task. */
-interface Samples {
-  readonly unfinished: BucketSample;
-  readonly finished: BucketSample;
-}
-
-interface CountInto {
-  readonly tally: Tally;
-  readonly running: Running;
-}
-
-interface Totals {
-  readonly sizes: readonly BucketSize[];
-  readonly running: number;
-  readonly factor: number;
-}
-
-function toTaskCounts({ outcomes }: Tally, { sizes, running, factor }: Totals): TaskCounts {
+function toTaskCounts({ queues, counts }: CountedQueues, sizes: readonly BucketSize[]): TaskCounts {
+  const { waiting, running, succeeded, failed, cancelled, lost, expired } = sumTallies([...queues.values()]);
   const unfinished = sizes.reduce((sum, { asked, finished }) => sum + asked - finished, 0);
-  const ended = (outcome: keyof TaskCounts) => Math.round((outcomes.get(outcome) ?? 0) * factor);
-  return {
-    // The counts come from separate reads, so the difference can be negative.
-    waiting: Math.max(0, unfinished - running),
-    running,
-    succeeded: ended('succeeded'),
-    failed: ended('failed'),
-    cancelled: ended('cancelled'),
-    lost: ended('lost'),
-    expired: ended('expired'),
-  };
+  // This total needs no estimate. Its terms come from separate reads, so the difference can be negative.
+  const total = counts === 'exact' ? waiting : Math.max(0, unfinished - running);
+  return { waiting: total, running, succeeded, failed, cancelled, lost, expired };
 }
 
-function toQueueSummaries({ queues }: Tally, factor: number): readonly QueueSummary[] {
-  const scaled = [...queues].map(([queue, { waiting, running }]) => ({
-    queue,
-    waiting: Math.round(waiting * factor),
-    running: Math.round(running * factor),
-  }));
-  return scaled.sort((a, b) => b.waiting - a.waiting || b.running - a.running || (a.queue < b.queue ? -1 : 1));
+function toQueueSummaries({ queues }: CountedQueues): readonly QueueSummary[] {
+  const summaries = [...queues].map(([queue, tally]) => {
+    const { waiting, running } = sumTallies([tally]);
+    return { queue, waiting, running };
+  });
+  return summaries
+    .filter(({ queue, waiting, running }) => queue !== UNKNOWN_QUEUE && waiting + running > 0)
+    .sort(byBacklog);
 }

@@ -11,11 +11,16 @@ export interface QueueSummary {
   readonly running: number;
 }
 
+/** Orders queues by backlog, largest first. */
+export function byBacklog(a: QueueSummary, b: QueueSummary): number {
+  return b.waiting - a.waiting || b.running - a.running || (a.queue < b.queue ? -1 : 1);
+}
+
 /** A reason why tasks are waiting. */
 export interface ReasonSummary {
   readonly code: string;
   readonly message: string;
-  /** The number of affected tasks. Extrapolated if `counts` is `estimated`. */
+  /** The number of affected tasks. Extrapolated from a sample above about 10,000 unfinished tasks. */
   readonly tasks: number;
 }
 
@@ -42,12 +47,9 @@ export interface Overview {
   readonly workers: number;
   /** The total slots of all workers. */
   readonly slots: number;
-  /** Waiting and running counts are exact. Outcome counts are estimated if there are too many tasks to read. */
+  /** The tasks that the coordinators hold. */
   readonly tasks: TaskCounts;
-  /**
-   * `estimated`: the outcomes, and with a very large backlog also the queues and reasons, are extrapolated from a
-   * sample.
-   */
+  /** `estimated`: no primary provided counts, so the outcomes and queues are extrapolated from a sample. */
   readonly counts: 'exact' | 'estimated';
   /** The queues with unfinished tasks, largest backlog first. */
   readonly queues: readonly QueueSummary[];

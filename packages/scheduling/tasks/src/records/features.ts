@@ -2,10 +2,20 @@ import { findFanOutKind, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
 import type { TaskSpec } from './task.ts';
 
 /** A capability that masters or workers of earlier releases lack. Each process lists its own in its record. */
-export type Feature = 'deadlines' | 'durable' | 'fairness' | 'history' | 'kept_keys' | 'rates' | 'resources' | 'shards';
+export type Feature =
+  | 'counts'
+  | 'deadlines'
+  | 'durable'
+  | 'fairness'
+  | 'history'
+  | 'kept_keys'
+  | 'rates'
+  | 'resources'
+  | 'shards';
 
 /** The features that a master of this release supports. */
 export const MASTER_FEATURES: readonly Feature[] = [
+  'counts',
   'deadlines',
   'durable',
   'fairness',

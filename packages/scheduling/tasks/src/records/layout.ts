@@ -70,6 +70,8 @@ export class Layout {
   readonly full: string;
   /** Lists the queues that have reached their maximum backlog. Empty or missing while no queue has one. */
   readonly fullQueues: string;
+  /** The number of tasks by queue and state, as the primary last published it. */
+  readonly counts: string;
   /** Exists in a namespace that was restored from a backup, and records when. */
   readonly restored: string;
 
@@ -95,6 +97,7 @@ export class Layout {
     this.throttles = `${root}/throttles`;
     this.full = `${root}/full`;
     this.fullQueues = `${root}/full-queues`;
+    this.counts = `${root}/counts`;
     this.restored = `${root}/restored`;
   }
 

@@ -1,0 +1,34 @@
+import { ReeveError } from '@reeve/sdk';
+import * as z from 'zod';
+import { redactTask } from '../../auth/redaction.ts';
+import { excerpt } from '../excerpt.ts';
+import { type ApiRoute, route } from '../route.ts';
+import { taskReport } from '../schemas/responses.ts';
+import { readRequestedTask } from '../tasks/requested-task.ts';
+
+export const FIND_TASK_ROUTE: ApiRoute = route({
+  method: 'GET',
+  path: '/tasks/find',
+  may: 'read',
+  enforcesQueues: true,
+  operationId: 'findTask',
+  summary: 'Get the task that last took a deduplication key',
+  description: 'Requires exactly one of `handler`, `workflow` and `scope`. History is not searched.',
+  query: z.strictObject({
+    unique: z.string().describe('Key of the "unique" or "debounce" option.'),
+    handler: z.string().optional().describe('Handler of the task.'),
+    workflow: z.string().optional().describe('Name of the workflow.'),
+    scope: z
+      .enum(['all', 'commands'])
+      .optional()
+      .describe('"all" for a key with that scope, "commands" for a command.'),
+  }),
+  response: taskReport,
+  run: async (context) => {
+    const { state, caller, query, signal } = context;
+    const task = await state.reeve.find(query, { signal });
+    if (task === undefined)
+      throw new ReeveError({ code: 'task_unknown' }, `No task has the deduplication key "${excerpt(query.unique)}".`);
+    return redactTask(caller, await readRequestedTask({ ...context, params: { id: task.taskId } }));
+  },
+});

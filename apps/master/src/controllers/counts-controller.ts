@@ -1,0 +1,111 @@
+import { type Clock, chunk } from '@reeve/base';
+import type { Coordination, TransactionPart } from '@reeve/client';
+import type { CensusRound, SchedulerState, UncountedTask } from '@reeve/scheduler';
+import { type PrimaryStore, readChangeZxid, STATE_FOLDERS } from '@reeve/task-store';
+import { encodeCounts, type Layout, type TaskId } from '@reeve/tasks';
+import type { Controller, EventType } from './controller.ts';
+
+/** A round begins this long after the first change, so that it covers many and delays no assignment. */
+const DELAY_MS = 200;
+/** With thousands of queues, the delay grows so that the record takes at most this bandwidth. */
+const BYTES_PER_MS = 250;
+/** While the scheduler has more unread tasks, a round would only repeat its reads. */
+const UNREAD_MAX = 2_000;
+const TASKS_PER_READ = 240;
+
+export interface CountsControllerOptions {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly store: PrimaryStore;
+  readonly state: SchedulerState;
+  readonly clock: Clock;
+}
+
+/** Runs the rounds of the census, and publishes their counts. Idle while no task changes. */
+export class CountsController implements Controller {
+  readonly #options: CountsControllerOptions;
+  readonly #folders: readonly string[];
+  /** The znode that was last created or deleted in those folders, unless a round has covered it. */
+  #lastChanged: string | undefined;
+  #zxid: number | undefined;
+  #beginAt: number | undefined;
+  #delayMs = DELAY_MS;
+  #isBusy = false;
+  #isStopped = false;
+
+  constructor(options: CountsControllerOptions) {
+    this.#options = options;
+    this.#folders = STATE_FOLDERS.map((folder) => `${options.layout[folder]}/`);
+  }
+
+  get dueAt(): number | undefined {
+    return this.#isBusy ? undefined : (this.#beginAt ?? this.#options.state.census.outdatedAt);
+  }
+
+  changed(path: string, type: EventType): void {
+    if (type !== 'data_changed' && this.#folders.some((folder) => path.startsWith(folder))) this.#lastChanged = path;
+  }
+
+  work(): (() => Promise<void>) | undefined {
+    if (this.#isBusy) return undefined;
+    const { state, clock } = this.#options;
+    const now = clock.now();
+    if (this.#lastChanged !== undefined || (state.census.outdatedAt ?? Infinity) <= now)
+      this.#beginAt ??= now + this.#delayMs;
+    if (this.#beginAt === undefined || now < this.#beginAt) return undefined;
+    this.#isBusy = state.counts.unread <= UNREAD_MAX;
+    this.#beginAt = this.#isBusy ? undefined : now + this.#delayMs;
+    return this.#isBusy ? () => this.#runRound() : undefined;
+  }
+
+  /** The next term counts the same task views, so a round in flight must leave them alone. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#options.state.census.stop();
+  }
+
+  async #runRound(): Promise<void> {
+    const { state, store, layout, clock } = this.#options;
+    this.#zxid = await this.#readZxid();
+    if (this.#isStopped) return;
+    const round = state.census.beginRound(clock.now());
+    for (const tasks of chunk(round.uncounted, TASKS_PER_READ)) {
+      await this.#count(round, tasks);
+      if (this.#isStopped) return;
+    }
+    const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies });
+    const toParts = (part: TransactionPart) => [part];
+    const [refusal] = await store.write({ items: [{ op: 'setData', path: layout.counts, data }], toParts });
+    if (refusal !== undefined) await store.write({ items: [{ op: 'create', path: layout.counts, data }], toParts });
+    this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS);
+    this.#isBusy = false;
+  }
+
+  /** Events arrive in order, and before any reply that shows their write. So the census has seen all up to this zxid. */
+  async #readZxid(): Promise<number> {
+    const { client, layout } = this.#options;
+    const path = this.#lastChanged;
+    this.#lastChanged = undefined;
+    if (this.#zxid === undefined) return readChangeZxid(client, layout);
+    const folder = path === undefined ? undefined : await client.exists(path.slice(0, path.lastIndexOf('/')));
+    return Math.max(this.#zxid, folder?.pzxid ?? 0);
+  }
+
+  async #count(round: CensusRound, tasks: readonly UncountedTask[]): Promise<void> {
+    const { state, store } = this.#options;
+    const read = async <T>(record: keyof UncountedTask['needs'], readAll: (ids: TaskId[]) => Promise<readonly T[]>) => {
+      const some = tasks.filter(({ needs }) => needs[record]);
+      const found = await readAll(some.map(({ view }) => view.taskId));
+      return new Map(some.map((task, at) => [task, found[at]]));
+    };
+    const [specs, retries, statuses] = await Promise.all([
+      read('spec', (taskIds) => store.readSpecs(taskIds)),
+      read('retry', (taskIds) => store.readRetries(taskIds)),
+      read('status', (taskIds) => store.readStatuses(taskIds)),
+    ]);
+    for (const task of tasks) {
+      const records = { spec: specs.get(task), retry: retries.get(task), status: statuses.get(task) };
+      state.census.learn(round, task, records);
+    }
+  }
+}

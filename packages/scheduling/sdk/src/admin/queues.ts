@@ -1,0 +1,165 @@
+import { DURATION_MS_MAX, parseDurationMs } from '@reeve/base';
+import type { Coordination } from '@reeve/client';
+import { UNKNOWN_QUEUE } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReeveSession } from '../connection/session-access.ts';
+import type { Duration } from '../options/submit-options.ts';
+import { readMaxBacklogs, readQueueLateness, readQueueLimits, readQueuePauses } from '../query/limits.ts';
+import { MembershipReader } from '../query/membership-reader.ts';
+import { byBacklog, type TaskCounts } from '../query/overview.ts';
+import { countQueues, sumTallies } from '../query/task-counts.ts';
+import { requireFields, type TaskPhase } from '../query/task-filter.ts';
+import type { ScanOptions } from '../query/task-scan.ts';
+import { listRateLimits, readRateLimits } from '../rates/rate-settings.ts';
+import { invalidArgument, quoteValue, requireQueueName, requireText } from '../submit/argument-checks.ts';
+import { pauseTasks, resumeTasks, updateQueue } from './queue-changes.ts';
+
+/**
+ * The task counts and settings of a queue. `waiting` is the sum of `ready`, `delayed`, `retrying` and `sleeping`.
+ * Finished tasks count for as long as the coordinators retain them.
+ */
+export interface QueueReport extends TaskCounts, Readonly<Record<TaskPhase, number>> {
+  readonly queue: string;
+  /** `estimated`: no primary provided counts, and there were too many tasks to read them all. */
+  readonly counts: 'exact' | 'estimated';
+  readonly paused: boolean;
+  /** Present while it is paused. */
+  readonly pause?: { readonly since: number; readonly by?: string | undefined; readonly reason?: string | undefined };
+  readonly limit?: number;
+  readonly maxBacklog?: number;
+  readonly lateMs?: number;
+  /** Its rate limit, such as `10/s`. Change it with `reeve.rates`. */
+  readonly rate?: string;
+  readonly burst?: number;
+}
+
+/** The settings to change. `null` removes one. */
+export interface QueueSettings {
+  /** Maximum number of concurrent tasks, across all workers. */
+  readonly limit?: number | null | undefined;
+  /** The number of waiting tasks at which the queue refuses new ones. */
+  readonly maxBacklog?: number | null | undefined;
+  /** How long the oldest ready task may wait before a problem is reported. Default: 5 minutes. */
+  readonly late?: Duration | null | undefined;
+}
+
+/** Options for changing a queue. */
+export interface QueueOptions extends CallOptions {
+  /** The author, for the configuration history. Default: `sdk`. */
+  readonly by?: string | undefined;
+}
+
+const LIMIT_MAX = 1_000_000;
+const OPTIONS = ['by', 'signal', 'timeoutMs'];
+
+/** Counts, pauses and limits queues. All methods are idempotent, and cost the same at any backlog. */
+export class Queues {
+  readonly #session: ReeveSession;
+
+  constructor(session: ReeveSession) {
+    this.#session = session;
+  }
+
+  /**
+   * Returns the counts and settings of a queue. A queue that was never used has no tasks.
+   *
+   * @example
+   * const { waiting, running, failed, paused } = await reeve.queues.get('mail');
+   */
+  async get(queue: string, options?: CallOptions): Promise<QueueReport> {
+    requireQueueName(queue, 'queue');
+    return (await this.#run(readQueues, options)).describe(queue);
+  }
+
+  /** Lists the queues that have tasks or settings, largest backlog first. */
+  async list(options?: CallOptions): Promise<readonly QueueReport[]> {
+    const { names, describe } = await this.#run(readQueues, options);
+    return names.map(describe).sort(byBacklog);
+  }
+
+  /** Stops assigning the tasks of a queue. Running tasks continue, and new tasks are accepted. */
+  async pause(queue: string, options: QueueOptions & { readonly reason?: string | undefined } = {}): Promise<void> {
+    const change = { of: { queue }, by: checkChange(queue, options, [...OPTIONS, 'reason']), reason: options.reason };
+    requireText(change.reason, 'reason');
+    await this.#run((client, { layout, request }) => pauseTasks(client, layout, { ...change, ...request }), options);
+  }
+
+  /** Resumes a queue, if it is paused. */
+  async resume(queue: string, options: QueueOptions = {}): Promise<void> {
+    const change = { of: { queue }, by: checkChange(queue, options, OPTIONS) };
+    await this.#run((client, { layout, request }) => resumeTasks(client, layout, { ...change, ...request }), options);
+  }
+
+  /** Changes the given settings, and keeps the others. Running tasks continue. */
+  async set(queue: string, settings: QueueSettings, options: QueueOptions = {}): Promise<void> {
+    const change = { queue, by: checkChange(queue, options, OPTIONS), ...parseSettings(settings) };
+    await this.#run((client, { layout, request }) => updateQueue(client, layout, { ...change, ...request }), options);
+  }
+
+  #run<T>(work: (client: Coordination, scan: ScanOptions) => Promise<T>, options: CallOptions | undefined): Promise<T> {
+    const { connection, layout } = this.#session;
+    return connection.run((client, request) => work(client, { layout, request }), options);
+  }
+}
+
+/** Returns the author. */
+function checkChange(queue: string, options: QueueOptions, known: readonly string[]): string {
+  requireQueueName(queue, 'queue');
+  requireFields(options, 'option', known);
+  requireText(options.by, 'by');
+  return options.by ?? 'sdk';
+}
+
+function parseSettings(settings: QueueSettings) {
+  requireFields(settings, 'setting', ['limit', 'maxBacklog', 'late']);
+  if (Object.values(settings).every((value) => value === undefined))
+    throw invalidArgument('queues.set() requires a setting.', { advice: 'Example: { limit: 10 }.' });
+  const parse = (name: keyof QueueSettings, min: number, max: number): number | 'none' | undefined => {
+    const given = settings[name];
+    if (given === undefined) return undefined;
+    if (given === null) return 'none';
+    const value = name === 'late' && typeof given === 'string' ? parseDurationMs(given) : given;
+    if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
+    const expected = name === 'late' ? "a duration such as '30s'" : `an integer from ${min} to ${max}`;
+    throw invalidArgument(`Invalid \`${name}\` ${quoteValue(given)}: expected ${expected}, or null to remove it.`);
+  };
+  return {
+    limit: parse('limit', 0, LIMIT_MAX),
+    maxBacklog: parse('maxBacklog', 1, Number.MAX_SAFE_INTEGER),
+    lateMs: parse('late', 1, DURATION_MS_MAX),
+  };
+}
+
+async function readQueues(client: Coordination, scan: ScanOptions) {
+  const { layout, request } = scan;
+  const primary = await new MembershipReader(client, layout, request).primary();
+  const [{ queues, counts }, pauses, limits, backlogs, lateness, allRates] = await Promise.all([
+    countQueues(client, scan, primary),
+    readQueuePauses(client, layout, request),
+    readQueueLimits(client, layout, request),
+    readMaxBacklogs(client, layout, request),
+    readQueueLateness(client, layout, request),
+    readRateLimits(client, layout, request).then(listRateLimits),
+  ]);
+  const rates = new Map(
+    allRates.filter(({ kind }) => kind === 'queue').map(({ name, rate, burst }) => [name, { rate, burst }]),
+  );
+  const names = new Set([queues, pauses, limits, backlogs, lateness, rates].flatMap((byQueue) => [...byQueue.keys()]));
+  names.delete(UNKNOWN_QUEUE);
+  const describe = (queue: string): QueueReport => {
+    const [limit, maxBacklog, lateMs] = [limits, backlogs, lateness].map((byQueue) => byQueue.get(queue));
+    const pause = pauses.get(queue);
+    return {
+      queue,
+      ...sumTallies([queues.get(queue) ?? {}]),
+      counts,
+      paused: pause !== undefined,
+      ...(pause && { pause }),
+      ...(limit !== undefined && { limit }),
+      ...(maxBacklog !== undefined && { maxBacklog }),
+      ...(lateMs !== undefined && { lateMs }),
+      ...rates.get(queue),
+    };
+  };
+  return { names: [...names], describe };
+}

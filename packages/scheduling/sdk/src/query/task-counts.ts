@@ -1,0 +1,93 @@
+import { sleep } from '@reeve/base/timers';
+import type { Coordination } from '@reeve/client';
+import { readAll, readChangeZxid, TaskStore } from '@reeve/task-store';
+import {
+  addToTallies,
+  COUNTED_STATES,
+  type CountedState,
+  classifyWaiting,
+  decodeCounts,
+  hasFeature,
+  type QueueTallies,
+  type RecordResult,
+  type StateTally,
+  UNKNOWN_QUEUE,
+} from '@reeve/tasks';
+import { FINISHED, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
+import { readBucketSizes } from './bucket-sizes.ts';
+import type { PrimarySummary } from './membership-reader.ts';
+import { type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
+
+/** How long to wait for the primary to catch up, unless that is more than a third of the operation's time. */
+const WAIT_MS_MAX = 5_000;
+const POLL_MS = 50;
+
+export interface CountedQueues {
+  readonly queues: QueueTallies;
+  readonly counts: 'exact' | 'estimated';
+}
+
+/** Returns the primary's counts. Without a primary that keeps up, it reads the tasks, or a sample of them. */
+export async function countQueues(
+  client: Coordination,
+  scan: ScanOptions,
+  primary: PrimarySummary | undefined,
+): Promise<CountedQueues> {
+  const isCounting = primary !== undefined && primary.failing === undefined && hasFeature(primary, 'counts');
+  const queues = isCounting ? await awaitPublished(client, scan, primary.epoch) : undefined;
+  return queues === undefined ? countSample(client, scan) : { queues, counts: 'exact' };
+}
+
+/** Adds up tallies. `waiting` is the sum of the four phases. */
+export function sumTallies(tallies: readonly StateTally[]): Readonly<Record<CountedState | 'waiting', number>> {
+  const sum = (state: CountedState) => Math.round(tallies.reduce((tasks, tally) => tasks + (tally[state] ?? 0), 0));
+  const sums = Object.fromEntries(COUNTED_STATES.map((state) => [state, sum(state)])) as Record<CountedState, number>;
+  return { waiting: sums.ready + sums.delayed + sums.retrying + sums.sleeping, ...sums };
+}
+
+/** Waits for counts that include the changes before this call, so that a caller sees its own submits. */
+async function awaitPublished(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  epoch: number,
+): Promise<QueueTallies | undefined> {
+  const zxid = await readChangeZxid(client, layout, request);
+  const deadline = performance.now() + Math.min(WAIT_MS_MAX, (request.timeoutMs ?? Infinity) / 3);
+  for (let delayMs = POLL_MS; ; delayMs *= 1.25) {
+    const [found] = await readAll(client, [layout.counts], request);
+    const record = found !== undefined && 'data' in found ? decodeCounts(found.data) : undefined;
+    if (record?.epoch === epoch && record.zxid >= zxid) return record.queues;
+    if (performance.now() + delayMs > deadline) return undefined;
+    await sleep(delayMs);
+  }
+}
+
+async function countSample(client: Coordination, scan: ScanOptions): Promise<CountedQueues> {
+  const { layout, request } = scan;
+  const store = new TaskStore(client, layout);
+  const [sizes, running] = await Promise.all([readBucketSizes(client, scan), scanAssignments(client, scan)]);
+  const [open, ended] = [sampleBuckets(sizes, UNFINISHED), sampleBuckets(sizes, FINISHED)];
+  const queues: QueueTallies = new Map();
+  const add = (spec: { readonly queue: string } | undefined, state: CountedState, tasks: number) =>
+    addToTallies(queues, { queue: spec?.queue ?? UNKNOWN_QUEUE, state }, tasks);
+  for (const spec of await store.readSpecs([...running.keys()], request)) add(toValue(spec), 'running', 1);
+  for await (const bucket of scanBuckets(client, scan, [...new Set([...open.names, ...ended.names])])) {
+    const idle = bucket.asked.filter((taskId) => !running.has(taskId));
+    const waiting = open.names.has(bucket.name) ? idle.filter((taskId) => !bucket.finished.has(taskId)) : [];
+    const finished = ended.names.has(bucket.name) ? idle.filter((taskId) => bucket.finished.has(taskId)) : [];
+    const [specs, retries, statuses] = await Promise.all([
+      store.readSpecs([...waiting, ...finished], request).then((all) => all.map(toValue)),
+      store.readRetries(waiting, request),
+      store.readStatuses(finished, request),
+    ]);
+    for (const [at, retry] of retries.map(toValue).entries())
+      add(specs[at], classifyWaiting({ spec: specs[at], retry }, Date.now()).state, open.factor);
+    for (const [at, status] of statuses.map(toValue).entries())
+      if (status !== undefined) add(specs[waiting.length + at], status.outcome, ended.factor);
+  }
+  return { queues, counts: open.factor === 1 && ended.factor === 1 ? 'exact' : 'estimated' };
+}
+
+function toValue<T>(record: RecordResult<T>): T | undefined {
+  return record.kind === 'found' ? record.value : undefined;
+}

@@ -1,0 +1,82 @@
+import * as z from 'zod';
+import type { RetryRecord, TaskSpec } from './task.ts';
+
+/** Each task is counted under one of these: its phase while it waits, and otherwise its state. */
+export const COUNTED_STATES = [
+  'ready',
+  'delayed',
+  'retrying',
+  'sleeping',
+  'running',
+  'succeeded',
+  'failed',
+  'cancelled',
+  'lost',
+  'expired',
+] as const;
+
+export type CountedState = (typeof COUNTED_STATES)[number];
+
+/** Numbers of tasks. States without tasks are left out. */
+export type StateTally = Partial<Record<CountedState, number>>;
+
+/** The counts of each queue that has tasks. */
+export type QueueTallies = Map<string, StateTally>;
+
+/** Stands for the queue of a task whose spec is unreadable. */
+export const UNKNOWN_QUEUE = '';
+
+/** The primary's task counts, stored in the znode `counts`. */
+export interface CountsRecord {
+  /** The term that wrote it. */
+  readonly epoch: number;
+  /** It reflects every write up to this one. */
+  readonly zxid: number;
+  /** Absent if they are too many to store. */
+  readonly queues?: QueueTallies | undefined;
+}
+
+/** How a task is counted. With `until`, it becomes `ready` at that time. */
+export interface CountedAs {
+  readonly state: CountedState;
+  readonly until?: number;
+}
+
+const COUNTS_BYTES_MAX = 512 * 1024;
+
+/** Returns the phase of a waiting task, as the filter `phase` defines it. */
+export function classifyWaiting(
+  { spec, retry }: { readonly spec?: TaskSpec | undefined; readonly retry?: RetryRecord | undefined },
+  now: number,
+): CountedAs {
+  const isSuspended = retry?.suspended !== undefined;
+  if (retry !== undefined && !isSuspended && retry.attempts > (retry.resumptions ?? 0)) return { state: 'retrying' };
+  const until = (retry ?? spec)?.notBefore ?? 0;
+  return until <= now ? { state: 'ready' } : { state: isSuspended ? 'sleeping' : 'delayed', until };
+}
+
+export function addToTallies(
+  tallies: QueueTallies,
+  { queue, state }: { readonly queue: string; readonly state: CountedState },
+  tasks: number,
+): void {
+  const tally = tallies.get(queue) ?? {};
+  tally[state] = (tally[state] ?? 0) + tasks;
+  tallies.set(queue, tally);
+}
+
+export function encodeCounts({ queues, ...position }: CountsRecord): Buffer {
+  const data = Buffer.from(JSON.stringify({ v: 1, ...position, queues: queues && [...queues] }));
+  return data.length <= COUNTS_BYTES_MAX ? data : encodeCounts(position);
+}
+
+/** Returns undefined for an unreadable record, which the primary's next write replaces. */
+export function decodeCounts(data: Buffer | null): CountsRecord | undefined {
+  const queues = z.array(z.tuple([z.string(), z.record(z.string(), z.int())])).transform((all) => new Map(all));
+  const record = z.object({ v: z.literal(1), epoch: z.int(), zxid: z.number(), queues: queues.optional() });
+  try {
+    return record.parse(JSON.parse(String(data)));
+  } catch {
+    return undefined;
+  }
+}

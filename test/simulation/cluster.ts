@@ -11,7 +11,7 @@ import { NOTICE_QUEUE } from '@reeve/tasks';
 import { SHARED } from './checkers/fairness.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
-import { GRACE_MS, LIMITS, OFFER, RATE_SETTINGS, RATES, TUNED } from './settings.ts';
+import { GRACE_MS, LIMITS, OFFER, RATE_SETTINGS, RATES, RETAIN_GRACE_MS, TUNED } from './settings.ts';
 import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
 import { Client } from './workloads/client.ts';
@@ -168,7 +168,7 @@ export class Cluster {
     const member = { ...common, name, sessionTimeoutMs: SESSION_TIMEOUT_MS };
     const { slots, retainMax } = this.#setup;
     if (name.startsWith('m')) {
-      const master = await runMaster({ ...member, retainFinishedMax: retainMax });
+      const master = await runMaster({ ...member, retainFinishedMax: retainMax, retainGraceMs: RETAIN_GRACE_MS });
       node.shutdown = { drain: () => master.stop(), stop: () => master.stop() };
     } else if (name.startsWith('w')) {
       const queues = ['default', 'other', SHARED.queue, LIMITS.queue, RATES.queue.name, TUNED, NOTICE_QUEUE];

@@ -4,6 +4,7 @@ import { checkHistory } from './checkers/check-history.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
 import { checkHandlerStarts, checkRates } from './checkers/rates.ts';
+import { checkRetain } from './checkers/retain.ts';
 import { checkSignalAudit } from './checkers/signal-audit.ts';
 import { checkStops } from './checkers/stops.ts';
 import { checkSwarm } from './checkers/swarm/check-swarm.ts';
@@ -67,6 +68,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   }
   for (const violation of ledger.journals.findLeftovers(ledger.tasks)) recorder.report(violation);
   for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
+  for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
   for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
   const evidence = run.collectEvidence(plan.steps);

@@ -35,3 +35,6 @@ export const OFFER = { resources: { cpu: 16 }, devices: { gpu: ['0', '1'] } } as
 
 /** How long a worker lets an aborted attempt continue. */
 export const GRACE_MS = 400;
+
+/** Short enough for tasks with `retain` to be deleted while their relatives still run. */
+export const RETAIN_GRACE_MS = 1_500;

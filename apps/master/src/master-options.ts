@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { type Clock, type Logger, type Random, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, monotonicClock, type SessionKey } from '@reeve/client';
+import { RETAIN_GRACE_MS } from '@reeve/tasks';
 import type { MasterCount } from './election/master-count.ts';
 import { MasterError } from './master-error.ts';
 
@@ -30,6 +31,8 @@ export interface MasterOptions {
   readonly retainFinishedBytes?: number;
   /** How long failed tasks are retained. The count and size limits apply to them separately. Default: 30 days. */
   readonly retainFailedMs?: number;
+  /** The minimum retention of a task with the option `retain`. Default: 30,000. */
+  readonly retainGraceMs?: number;
   /** Milliseconds of work to queue at a worker beyond its slots, when its tasks are short. Default: 100. */
   readonly prefetchMs?: number;
   /** Maximum number of tasks queued at a worker beyond its slots. Default: 1,000. */
@@ -65,6 +68,7 @@ export function completeOptions(options: MasterOptions): MasterSettings {
     handOverAfterMs: 30_000,
     retainFinishedMs: 7 * DAY_MS,
     retainFailedMs: 30 * DAY_MS,
+    retainGraceMs: RETAIN_GRACE_MS,
     prefetchMs: 100,
     prefetchMax: 1_000,
     lookahead: 100_000,
@@ -92,6 +96,7 @@ const COUNTS = [
   'retainFinishedMax',
   'retainFinishedBytes',
   'retainFailedMs',
+  'retainGraceMs',
   'prefetchMs',
   'prefetchMax',
   'lookahead',

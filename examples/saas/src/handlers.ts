@@ -16,7 +16,7 @@ export function createHandlers({ users, mailer }: Services) {
   const sendEmail = handler({
     name: 'sendEmail',
     payload: z.object({ to: z.email(), subject: z.string(), text: z.string() }),
-    defaults: { retries: 5, backoff: '2s', timeout: '30s' },
+    defaults: { retries: 5, backoff: '2s', timeout: '30s', retain: { succeeded: '1h' } },
     run: async (email, { logger }) => {
       await mailer.send(email);
       logger.info({ to: email.to }, 'email sent');

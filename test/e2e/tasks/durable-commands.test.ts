@@ -46,6 +46,7 @@ const sharer = durableHandler({
 /** Logs before and after its suspension. */
 const approval = durableHandler({
   name: 'approval',
+  defaults: { retain: { succeeded: '1h' } },
   run: async (_: null, { waitForSignal, log }) => {
     log('asking');
     await waitForSignal('approve');
@@ -228,4 +229,11 @@ test('the SDK, the CLI and the HTTP API find and count a task that awaits a sign
   const order = await client.find({ handler: approval, unique: 'order-4711' });
   await order?.sendSignal('approve');
   expect(await order?.finished()).toMatchObject({ outcome: 'succeeded' });
+});
+
+test("a worker records its handler's default retention, unless the submit has its own", async () => {
+  const own = cluster.reeve.task((await cli('submit', 'approval', '--retain', 'succeeded=0,failed=3d')).trim());
+  const plain = await cluster.reeve.submit('approval');
+  for (const task of [own, plain]) await task.sendSignal('approve');
+  expect([await own.finished(), await plain.finished()]).toMatchObject([{ retainMs: 0 }, { retainMs: 3_600_000 }]);
 });

@@ -43,6 +43,8 @@ export const OPTION_CHOICES = {
   shard: [1],
   eachHost: [1],
   parallel: [1, 2],
+  /** An index of `RETAIN_MODES`. */
+  retain: [1, 1, 2, 3],
   tagged: [1],
   notify: [1],
   retryOf: [1],
@@ -53,6 +55,8 @@ export type OptionName = keyof typeof OPTION_CHOICES;
 export type OptionArgs = Args<OptionName | 'durable'>;
 
 export const QUEUES = ['default', 'other', LIMITS.queue, RATES.queue.name, TUNED] as const;
+
+const RETAIN_MODES = [undefined, 0, { succeeded: 0, failed: '3d' }, { failed: 2_000, cancelled: 0 }] as const;
 
 // biome-ignore-start lint/suspicious/noThenProperty: the name of the option
 const UNIQUE_MODES: readonly Omit<UniqueOptions, 'key'>[] = [
@@ -107,6 +111,7 @@ const GENERATORS: { readonly [Name in keyof Required<TaskOptions>]: Generate<Nam
   eachHost: ({ eachHost }) => (eachHost ? true : undefined),
   parallel: ({ parallel }) => parallel,
   tags: ({ tagged }) => (tagged ? { customer: '42' } : undefined),
+  retain: ({ retain = 0 }) => RETAIN_MODES[retain],
   notify: ({ notify }) => (notify ? 'https://example.com/hook' : undefined),
   retryOf: ({ retryOf }) => (retryOf ? '018bcfe5-6800-7000-8000-000000000000' : undefined),
   trace: ({ trace }) => (trace ? 'child' : undefined),

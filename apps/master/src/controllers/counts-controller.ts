@@ -19,6 +19,7 @@ export interface CountsControllerOptions {
   readonly store: PrimaryStore;
   readonly state: SchedulerState;
   readonly clock: Clock;
+  readonly retainGraceMs: number;
 }
 
 /** Runs the rounds of the census, and publishes their counts. Idle while no task changes. */
@@ -92,7 +93,7 @@ export class CountsController implements Controller {
   }
 
   async #count(round: CensusRound, tasks: readonly UncountedTask[]): Promise<void> {
-    const { state, store } = this.#options;
+    const { state, store, clock, retainGraceMs } = this.#options;
     const read = async <T>(record: keyof UncountedTask['needs'], readAll: (ids: TaskId[]) => Promise<readonly T[]>) => {
       const some = tasks.filter(({ needs }) => needs[record]);
       const found = await readAll(some.map(({ view }) => view.taskId));
@@ -103,9 +104,11 @@ export class CountsController implements Controller {
       read('retry', (taskIds) => store.readRetries(taskIds)),
       read('status', (taskIds) => store.readStatuses(taskIds)),
     ]);
+    // Counted from now, because after an outage the waiting callers have to reconnect too.
+    const keepUntil = clock.now() + retainGraceMs;
     for (const task of tasks) {
       const records = { spec: specs.get(task), retry: retries.get(task), status: statuses.get(task) };
-      state.census.learn(round, task, records);
+      if (state.census.learn(round, task, records)) state.expiringTasks.learn(task.view, records, keepUntil);
     }
   }
 }

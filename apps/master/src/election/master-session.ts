@@ -35,6 +35,7 @@ import { CancellationController } from '../controllers/cancellation-controller.t
 import type { EventType } from '../controllers/controller.ts';
 import { CountsController } from '../controllers/counts-controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
+import { ExpiryController } from '../controllers/expiry-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
 import { HoldController } from '../controllers/hold-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
@@ -356,7 +357,8 @@ export class MasterSession {
     });
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     const accounting = [
-      new CountsController({ ...parts, state }),
+      new CountsController({ ...parts, state, retainGraceMs: this.#settings.retainGraceMs }),
+      new ExpiryController({ ...parts, state }),
       new BacklogController({ ...parts, state, logger, getMaxBacklogs: () => this.#limits.maxBacklogs }),
       // The default namespace has no quota.
       ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })]),

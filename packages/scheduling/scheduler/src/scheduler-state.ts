@@ -32,6 +32,7 @@ import { ResourceLedger } from './placement/resource-plan.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
 import { type HeldBack, WorkerLoads } from './placement/worker-loads.ts';
 import type { Repair } from './repair.ts';
+import { ExpiringTasks } from './retention/expiring-tasks.ts';
 import { FinishedTasks } from './retention/finished-tasks.ts';
 import { PreloadedSpecs, type PreloadedTask } from './standby/preloaded-specs.ts';
 import { type QueueBacklog, summarizeBacklogs } from './statistics/queue-backlog.ts';
@@ -84,6 +85,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly resources = new ResourceLedger((taskId) => this.#cluster.task(taskId)?.pending);
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
+  readonly expiringTasks = new ExpiringTasks((taskId) => this.#cluster.task(taskId));
   readonly census: TaskCensus;
   readonly cancellations = new Cancellations((taskId) => this.#cluster.task(taskId));
   readonly #suspended = new SuspendedTasks({
@@ -359,6 +361,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#preloaded.request(task.keys);
     this.cancellations.learnSpec(task.taskId, spec.value);
     const view = this.#cluster.task(task.taskId);
+    if (view !== undefined) this.expiringTasks.learnSpec(view, spec.value);
     if (view !== undefined && task.spec !== 'outdated') this.census.offerSpec(view, spec.value, this.#now);
     const { parent } = spec.value;
     if (parent !== undefined) this.shares.markParent(this.#cluster.task(parent)?.pending);
@@ -469,6 +472,7 @@ export class SchedulerState implements ClusterStateListener {
   taskChanged(view: TaskView, before: Phase): void {
     this.#preloaded.delete(view);
     this.census.taskChanged(view, before);
+    this.expiringTasks.taskChanged(view, before);
     this.#markDirty(view);
     this.#suspended.taskChanged(view);
     this.#onPhaseChange(view, before);

@@ -12,6 +12,7 @@ export * from './lifecycle/coordinator-clock.ts';
 export * from './lifecycle/deadlines.ts';
 export * from './lifecycle/handler-defaults.ts';
 export * from './lifecycle/resumptions.ts';
+export * from './lifecycle/retain.ts';
 export { decodeRetried, type Retried, withRetried } from './lifecycle/retried.ts';
 export * from './lifecycle/retry.ts';
 export * from './lifecycle/workflow-handler.ts';

@@ -40,6 +40,7 @@ const handler: TaskSpec = specOf({
   fairnessKey: 'acme',
   tags: { customer: '42', region: 'eu' },
   trace: { traceparent: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01', as: 'child' },
+  retainMs: { succeeded: 0 },
   retryOf: '0198f2a1-7c3e-7d10-8a51-3f0c9d2e4b17' as TaskId,
   timeoutMs: 5,
   retry: { attemptsMax: 3, backoffMs: 10, backoffMaxMs: 20 },

@@ -54,7 +54,7 @@ function normalizeStep(name: StepName, step: AnyStep): AnyStep {
 }
 
 /** Task options that a worker of version 1 would drop when it submits the step. */
-const NEWER_OPTIONS = ['startWithin', 'startWithinMs', 'deadline', 'deadlineMs', 'needs'];
+const NEWER_OPTIONS = ['startWithin', 'startWithinMs', 'deadline', 'deadlineMs', 'needs', 'retain'];
 
 /** Workers that know only version 1 reject the key `version`, so they fail such a workflow before any step starts. */
 function needsVersion2({ steps, result }: Workflow): boolean {

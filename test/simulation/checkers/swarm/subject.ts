@@ -51,7 +51,7 @@ export interface Evidence extends Observations {
 const SUBMIT_LATENCY_MS = 100;
 
 const OF_WHOLE = ['ownId', 'delayMs', 'runInMs', 'deadlineMs', 'unique', 'debounceMs', 'maxWaitMs', 'parallel'];
-const OF_BOTH = ['queue', 'priority', 'startWithinMs', 'tenant', 'shards', 'eachHost'];
+const OF_BOTH = ['queue', 'priority', 'startWithinMs', 'tenant', 'retain', 'shards', 'eachHost'];
 
 export function listSubjects(ledger: Ledger, history: History, { passes }: Observations): Subject[] {
   const passesByTask = groupBy(passes, ({ taskId }) => taskId);

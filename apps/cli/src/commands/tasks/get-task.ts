@@ -97,7 +97,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
   return renderDetails(details, output);
 }
 
-/** Shows the time of each deadline that the task can still miss. */
+/** Shows the time of each deadline that the task can still miss, and its own retention. */
 function listDeadlines({ spec, state, retry, status }: TaskReport, now: number): readonly Detail[] {
   const { startBy, finishBy } = toDeadlineTimes(spec);
   const format = (ms: number | undefined, at: number | undefined) =>
@@ -105,6 +105,13 @@ function listDeadlines({ spec, state, retry, status }: TaskReport, now: number):
   return [
     ['start within', format(spec.startWithinMs, state === 'waiting' && !retry?.attempts ? startBy : undefined)],
     ['deadline', format(spec.deadlineMs, status === undefined ? finishBy : undefined)],
+    [
+      'retain',
+      spec.retainMs &&
+        Object.entries(spec.retainMs)
+          .map(([outcome, ms]) => `${outcome} ${formatDuration(ms)}`)
+          .join(', '),
+    ],
   ];
 }
 

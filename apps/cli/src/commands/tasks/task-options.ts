@@ -11,6 +11,7 @@ import { memoryWithin } from '../../input/memory.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addOnce, addTag, type Pairs } from '../../input/pairs.ts';
 import { addNeed } from '../../input/resources.ts';
+import { type Retain, retainOption } from '../../input/retain.ts';
 import { debounceFlags, type RawDebounce, toDebounceOptions } from './debounce-options.ts';
 import { type RawUnique, toUniqueOptions, uniqueFlags } from './unique-options.ts';
 
@@ -39,6 +40,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly eachHost?: true;
   readonly parallel?: number;
   readonly tag?: Pairs;
+  readonly retain?: Retain;
   readonly notify?: string;
   readonly retryOf?: string;
 }
@@ -173,6 +175,7 @@ const TASK_FLAGS = {
     flags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (repeatable)', addTag),
     value: (raw) => raw.tag,
   },
+  retain: { flags: () => [retainOption()], value: (raw) => raw.retain },
   notify: {
     flags: flag('--notify <url>', 'Signed webhook to call when the task finishes; requires a running console'),
     value: (raw) => raw.notify,

@@ -6,6 +6,7 @@ import { formatDuration } from '../../input/duration.ts';
 import { readPayload } from '../../input/json-input.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import type { Pairs } from '../../input/pairs.ts';
+import type { Retain } from '../../input/retain.ts';
 import { readWorkflow } from '../../input/workflow-file.ts';
 import { describeState, paintState, withThousands } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
@@ -21,6 +22,7 @@ export interface RawSubmitWorkflow {
   readonly name?: string;
   readonly queue?: string;
   readonly timeout?: number;
+  readonly retain?: Retain;
   readonly startWithin?: number;
   readonly deadline?: number;
   readonly tag?: Pairs;
@@ -39,8 +41,8 @@ export async function submitWorkflow(context: Context, file: string, raw: RawSub
   const { signal, output } = context;
   const { name, workflow } = await readWorkflow(file, { name: raw.name, warn: output.warn });
   const input = raw.input === undefined ? undefined : await readPayload(raw.input, process.stdin, '--input');
-  const { queue, timeout: timeoutMs, tag: tags, fairnessKey, id, startWithin, deadline } = raw;
-  const options = { ...defined({ queue, timeoutMs, tags, fairnessKey, id, startWithin, deadline }), signal };
+  const { queue, timeout: timeoutMs, tag: tags, fairnessKey, id, startWithin, deadline, retain } = raw;
+  const options = { ...defined({ queue, timeoutMs, tags, fairnessKey, id, startWithin, deadline, retain }), signal };
   const isWaiting = raw.wait === true || raw.waitTimeout !== undefined;
   return withReeve(
     context,

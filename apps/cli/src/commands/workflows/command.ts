@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
 import { deadlineDuration, duration } from '../../input/duration.ts';
 import { addTag } from '../../input/pairs.ts';
+import { retainOption } from '../../input/retain.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawRetryWorkflow, RawSubmitWorkflow } from './actions.ts';
@@ -36,6 +37,7 @@ function addSubmit(workflows: Command, act: Act): void {
       'Cancel the workflow unless it finishes within this time from now',
       deadlineDuration,
     )
+    .addOption(retainOption())
     .option('--tag <name=value>', 'Tag for the workflow and its tasks, such as customer=42 (repeatable)', addTag)
     .option('--fairness-key <tenant>', 'Tenant of the workflow and its tasks, for fair scheduling')
     .option('--id <id>', 'Task id (UUID version 7), which makes the submission idempotent')

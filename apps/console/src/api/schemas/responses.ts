@@ -456,6 +456,7 @@ const taskSpec = z
       .record(z.string(), z.number())
       .optional()
       .describe('Resources that it holds while it runs. Sizes are in MiB.'),
+    retainMs: z.record(z.string(), z.int()).optional().describe('Retention time by outcome.'),
     startWithinMs: z.int().optional().describe('Start deadline, counted from "notBefore".'),
     deadlineMs: z.int().optional().describe('Overall deadline, counted from "notBefore".'),
     shard: z.object({ index: count, count }).optional(),

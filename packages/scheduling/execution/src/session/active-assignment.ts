@@ -40,6 +40,7 @@ export interface ActiveAssignment {
   readonly history: readonly PastAttempt[] | undefined;
   readonly resumed: Resumed | undefined;
   readonly parent: TaskId | undefined;
+  readonly retainMs: Attempt['retainMs'];
   readonly keys: readonly string[] | undefined;
   /** The keys that the task kept while it waited for this attempt. */
   readonly keptKeys: readonly string[] | undefined;
@@ -82,6 +83,7 @@ export function toActiveAssignment(task: AssignedTask, workerId: string, nowMs: 
     history: task.history,
     resumed: task.resumed,
     parent: spec?.value.parent,
+    retainMs: spec?.value.retainMs,
     keys: spec?.value.keys,
     keptKeys: task.progress?.keptKeys,
     submittedAt: spec?.value.submittedAt ?? 0,
@@ -141,7 +143,19 @@ function toAttemptSpec(
 
 /** `startedAt` is on the coordinator's clock. */
 export function toAttempt(
-  { taskId, assignment, history, resumed, parent, keys, keptKeys, batch, output, attemptSpec }: ActiveAssignment,
+  {
+    taskId,
+    assignment,
+    history,
+    resumed,
+    parent,
+    retainMs,
+    keys,
+    keptKeys,
+    batch,
+    output,
+    attemptSpec,
+  }: ActiveAssignment,
   result: AttemptResult,
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
@@ -161,6 +175,7 @@ export function toAttempt(
     log: recorded?.log,
     logBytes: recorded?.logBytes,
     logged: recorded?.logged,
+    retainMs,
     startedAt,
     batch,
     deferrals,

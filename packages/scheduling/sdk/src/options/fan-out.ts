@@ -27,7 +27,7 @@ const OF_WORKFLOW = [
   'trace',
 ];
 /** The options that the workflow and each of its tasks get. All others apply only to the tasks. */
-const OF_BOTH = ['queue', 'priority', 'startWithinMs', 'fairnessKey'];
+const OF_BOTH = ['queue', 'priority', 'startWithinMs', 'fairnessKey', 'retain'];
 const OF_NEITHER = ['shards', 'eachHost', 'parallel'];
 
 /** Whether the options ask for shards or a broadcast. @throws ReeveError `invalid_task` */

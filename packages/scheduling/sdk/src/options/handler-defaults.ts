@@ -5,6 +5,7 @@ import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid, within } from '../submit/invalid-task.ts';
 import { resolveOptions } from './resolve-options.ts';
+import { parseRetain } from './retain.ts';
 import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
 import { OPTION_NAMES } from './task-options.ts';
 import { warnUnknownOptions } from './warnings.ts';
@@ -39,7 +40,7 @@ export function toAttemptOptions(defaults: HandlerDefaults): AttemptOptions {
     const max = name === 'retries' ? RETRIES_MAX : Number.MAX_SAFE_INTEGER;
     return value === undefined ? [] : [[name, within(value, { name, min: 0, max })] as const];
   });
-  return Object.fromEntries(given);
+  return { ...Object.fromEntries(given), ...parseRetain(defaults.retain) };
 }
 
 const HANDLER_OPTIONS = {

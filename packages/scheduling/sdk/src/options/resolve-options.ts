@@ -18,8 +18,8 @@ const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
   ['attempts', 'Use "retries", which does not count the first attempt.'],
   ['jobId', 'Use "unique" to deduplicate by your own key, or "id" with newTaskId().'],
   ['deduplication', 'Use "unique", or "debounce".'],
-  ['removeOnComplete', 'Retention is a setting of the masters: see "reeve master --help".'],
-  ['removeOnFail', 'Retention is a setting of the masters: see "reeve master --help".'],
+  ['removeOnComplete', 'Use "retain", such as retain: { succeeded: 0 }.'],
+  ['removeOnFail', 'Use "retain", such as retain: { failed: 0 }.'],
   ['lifo', 'Use "priority".'],
   ['parent', 'Submit the child from the handler of its parent, or use a workflow.'],
 ]);

@@ -1,4 +1,4 @@
-import type { ResourceAmounts, Tags } from '@reeve/tasks';
+import type { Outcome, ResourceAmounts, Tags } from '@reeve/tasks';
 import type { UniqueOptions } from '../submit/unique-options.ts';
 
 /** A number of milliseconds, or a string such as `'500ms'`, `'30s'`, `'5min'`, `'1h 30m'` or `'2w'`. */
@@ -30,6 +30,11 @@ export interface TaskOptions {
   readonly runAt?: Date | number | string;
   /** `timeout` in milliseconds. */
   readonly timeoutMs?: number;
+  /**
+   * How long to keep the task after it finishes: one duration, or one per outcome, such as `{ succeeded: 0, failed: '3d' }`.
+   * It only shortens the retention of the coordinators, history and logs, to no less than 30 seconds.
+   */
+  readonly retain?: Duration | { readonly [Name in Outcome]?: Duration };
   /** `startWithin` in milliseconds. */
   readonly startWithinMs?: number;
   /** `deadline` in milliseconds. */

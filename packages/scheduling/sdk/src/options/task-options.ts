@@ -195,6 +195,20 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     onRerun: omit,
   },
   tags: { description: 'Searchable tags.', schema: strings, scope: 'any', onRerun: ({ spec }) => spec.tags },
+  retain: {
+    description:
+      'Shorter retention after the task finishes: a duration, or one per outcome, such as {"succeeded": 0, "failed": "3d"}.',
+    schema: (z) => {
+      const time = duration(z).exactOptional();
+      const byOutcome = z.strictObject({ succeeded: time, failed: time, cancelled: time, lost: time, expired: time });
+      return z.union(
+        [z.string(), z.number().min(0), byOutcome],
+        'must be a duration such as "1h", or like {"succeeded": 0, "failed": "3d"}',
+      );
+    },
+    scope: 'any',
+    onRerun: ({ spec }) => spec.retainMs,
+  },
   notify: {
     description: 'Webhook URL to call when the task finishes.',
     schema: (z) => z.string(),

@@ -32,6 +32,7 @@ import { withDebounce } from '../options/debounce.ts';
 import { isFanOut, parseShard, toFanOutRequest } from '../options/fan-out.ts';
 import { parseNeeds } from '../options/needs.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
+import { parseRetain } from '../options/retain.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
@@ -113,6 +114,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   const fair = fairnessKey === undefined ? undefined : { fairnessKey: parseFairnessKey(fairnessKey) };
   const hasLimits =
     task.cost !== undefined ||
+    task.retain !== undefined ||
     task.needs !== undefined ||
     task.shard !== undefined ||
     task.startWithinMs !== undefined ||
@@ -122,6 +124,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   return Object.assign(
     parseKeys(keys ?? []),
     parseCost(task),
+    parseRetain(task.retain),
     parseDeadlines(task),
     parseNeeds(task.needs, work),
     parseShard(task),

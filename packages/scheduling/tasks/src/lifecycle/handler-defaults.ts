@@ -1,7 +1,7 @@
 import { type DefaultableOption, SPEC_DEFAULTS, type TaskSpec } from '../records/task.ts';
 
 /** The options that a worker takes from the handler if the submitter did not set them. */
-export type AttemptOptions = { readonly [Name in DefaultableOption]?: number | undefined };
+export type AttemptOptions = { readonly [Name in DefaultableOption]?: number | undefined } & Pick<TaskSpec, 'retainMs'>;
 
 const NAMES: readonly DefaultableOption[] = ['retries', 'backoffMs', 'backoffMaxMs', 'timeoutMs'];
 
@@ -29,5 +29,6 @@ export function readAttemptOptions({ retry, timeoutMs, explicit = [] }: TaskSpec
 export function applyHandlerDefaults(spec: TaskSpec, defaults: AttemptOptions): TaskSpec {
   const { retries, backoffMs, backoffMaxMs, timeoutMs } = complete({ ...defaults, ...readAttemptOptions(spec) });
   const retry = spec.repeat === 'once' ? spec.retry : { attemptsMax: retries + 1, backoffMs, backoffMaxMs };
-  return { ...spec, retry, timeoutMs };
+  const retainMs = spec.retainMs ?? defaults.retainMs;
+  return { ...spec, retry, timeoutMs, ...(retainMs && { retainMs }) };
 }

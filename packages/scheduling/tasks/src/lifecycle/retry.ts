@@ -9,6 +9,7 @@ import type {
   LogSegment,
   Outcome,
   PastAttempt,
+  RetainTimes,
   RetryPolicy,
   RetryRecord,
   TaskError,
@@ -78,6 +79,7 @@ export interface Attempt extends KeyKeeper {
   readonly history?: readonly PastAttempt[] | undefined;
   /** The task's parent. */
   readonly parent?: TaskId | undefined;
+  readonly retainMs?: RetainTimes | undefined;
   /** Number of earlier attempts that were deferred. */
   readonly deferrals?: number | undefined;
   readonly resumed?: Resumed | undefined;
@@ -343,6 +345,8 @@ function buildFinal(attempt: Attempt, outcome: Outcome, { now, result, error, ca
   if (history !== undefined && history.length > 0) status.history = history;
   if (cancellation !== undefined) status.cancellation = cancellation;
   if (parent !== undefined) status.parent = parent;
+  const retainMs = attempt.retainMs?.[outcome];
+  if (retainMs !== undefined) status.retainMs = retainMs;
   if (attempt.deferrals) status.deferrals = attempt.deferrals;
   if (attempt.resumed !== undefined) Object.assign(status, countFields(attempt), continueLog(attempt));
   return { kind: 'final', taskId, status, batch };

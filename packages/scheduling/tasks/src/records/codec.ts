@@ -81,6 +81,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     needs: spec.needs,
     startWithinMs: spec.startWithinMs,
     deadlineMs: spec.deadlineMs,
+    retainMs: spec.retainMs,
     shard: spec.shard,
     fairnessKey: spec.fairnessKey,
     tags,

@@ -1,4 +1,5 @@
 import type { TransactionPart } from '@reeve/client';
+import { findRetainMs } from '../lifecycle/retain.ts';
 import { programName } from '../names/program-name.ts';
 import { NOTICE_QUEUE } from '../names/queue-name.ts';
 import { encodeSpec } from './codec.ts';
@@ -121,7 +122,11 @@ export function buildCompletionNotice(
   const bytes = Buffer.from(task.taskId.replaceAll('-', '').slice(-2 * TASK_ID_RANDOM_BYTES), 'hex');
   const random = bytes.map((byte, at) => byte ^ MASK ^ (salt[at] ?? 0));
   const event = buildCompletionEvent(task, status);
-  return buildNoticeTask({ to, event }, { taskId: newTaskId(Math.floor(status.finishedAt), random), now });
+  const notice = buildNoticeTask({ to, event }, { taskId: newTaskId(Math.floor(status.finishedAt), random), now });
+  // The notification has a copy of the result.
+  const ms = findRetainMs(task.spec, status);
+  if (ms === undefined) return notice;
+  return { ...notice, spec: { ...notice.spec, retainMs: { succeeded: ms, failed: ms, cancelled: ms, lost: ms } } };
 }
 
 function buildCompletionEvent({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent {

@@ -94,6 +94,7 @@ const spec = z.object({
   fairnessKey: z.string().exactOptional(),
   schedule: tick.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
+  retainMs: z.record(z.string(), count).exactOptional(),
   attached: z.boolean().exactOptional(),
   retryOf: z.string().refine(isTaskId).exactOptional(),
   by: z.string().exactOptional(),
@@ -200,6 +201,7 @@ const status = z.object({
   history: history.exactOptional(),
   cancellation: cancellation.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
+  retainMs: count.exactOptional(),
 });
 
 const taskIds = z.array(z.string().refine(isTaskId));

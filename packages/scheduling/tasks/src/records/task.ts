@@ -119,6 +119,8 @@ export interface TaskSpec {
   readonly startWithinMs?: number;
   /** It is cancelled unless it finishes within this time after it is due. */
   readonly deadlineMs?: number;
+  /** How long it is kept after it finishes, unless the cluster's retention is shorter. */
+  readonly retainMs?: RetainTimes;
   /** Its part of a sharded task. */
   readonly shard?: Shard;
   /** The tenant that it belongs to. Tenants with waiting tasks share the slots by weight. */
@@ -198,6 +200,9 @@ export interface ErrorDetail {
 /** The possible outcomes of a task. */
 export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'lost' | 'expired';
 
+/** Retention times in milliseconds. An absent outcome has the cluster's retention. */
+export type RetainTimes = { readonly [Name in Outcome]?: number };
+
 /** A task's final status, stored in the znode `statuses/<bucket>/<taskId>`. Written once and never changed. */
 export interface TaskStatus {
   readonly outcome: Outcome;
@@ -232,6 +237,8 @@ export interface TaskStatus {
    * spec, so it is missing if no worker finished the task, or one of an earlier release did.
    */
   readonly parent?: TaskId;
+  /** The retention time for this outcome that the worker knew, which may be a default of the handler. */
+  readonly retainMs?: number;
 }
 
 /** The output between two suspensions. If an attempt has segments, its stored tail ends where the last one ends. */

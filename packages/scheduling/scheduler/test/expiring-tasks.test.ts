@@ -1,0 +1,69 @@
+import { beforeEach, expect, test } from '@jest/globals';
+import type { TaskView } from '@reeve/scheduler';
+import type { TaskSpec, TaskStatus } from '@reeve/tasks';
+import { idOf } from '../../tasks/test/fixtures.ts';
+import { FakeTree } from './fake-tree.ts';
+
+const [TASK, OTHER] = [idOf(2), idOf(1)];
+const LATER = 1e6;
+const AT_ONCE = { retainMs: { succeeded: 0 } };
+let tree: FakeTree;
+
+beforeEach(() => {
+  tree = new FakeTree();
+  tree.takeOver();
+});
+
+/** Finishes `TASK` at the time 100, with a grace until 130. */
+function finish(spec: Partial<TaskSpec>, status: Partial<TaskStatus> = {}): void {
+  tree.submit(TASK, spec);
+  tree.read();
+  tree.created(tree.layout.status(TASK));
+  const value = { outcome: 'succeeded', attempts: 1, finishedAt: 0, ...status } as const;
+  const found = { kind: 'found', value, czxid: 7, ctime: 100, version: 0 } as const;
+  tree.state.expiringTasks.learn(tree.cluster.task(TASK) as TaskView, { status: found }, 130);
+}
+
+const take = (now: number, archivedZxid?: number) =>
+  tree.state.expiringTasks.take(now, { countMax: 10, archivedZxid }).map(({ taskId }) => taskId);
+
+test.each<[Partial<TaskSpec>, Partial<TaskStatus>, number | undefined]>([
+  [AT_ONCE, {}, 130],
+  [AT_ONCE, { outcome: 'failed' }, undefined],
+  [{ retainMs: { failed: 500 } }, { outcome: 'failed' }, 600],
+  [{}, { retainMs: 200 }, 300],
+  [{ ...AT_ONCE, submittedAt: 50, unique: { key: 'k', hash: 'h', forMs: 900 } }, {}, 950],
+])('ExpiringTasks schedules the spec %j with the status %j for %p', (spec, status, dueAt) => {
+  finish(spec, status);
+  expect(tree.state.expiringTasks.dueAt).toBe(dueAt);
+});
+
+test('ExpiringTasks waits for history, and forgets a task that is retried', () => {
+  finish(AT_ONCE);
+  expect([take(129), take(130, 6), take(LATER, 7)]).toEqual([[], [], [TASK]]);
+  tree.deleted(tree.layout.status(TASK));
+  expect(take(2 * LATER)).toEqual([]);
+});
+
+test.each([
+  ['plain', [TASK]],
+  ['workflow:w', []],
+])('ExpiringTasks keeps a child while its parent %s can read it', (handler, afterFinish) => {
+  tree.submit(OTHER, { work: { kind: 'handler', handler, payload: null } });
+  finish(AT_ONCE, { parent: OTHER });
+  expect(take(LATER)).toEqual([]);
+  tree.created(tree.layout.status(OTHER));
+  expect(take(2 * LATER)).toEqual(afterFinish);
+  for (const path of [tree.layout.task(OTHER), tree.layout.status(OTHER)]) tree.deleted(path);
+  expect(take(3 * LATER)).toEqual([TASK]);
+});
+
+test('ExpiringTasks keeps a task for a suspended task that has joined it', () => {
+  tree.submit(OTHER);
+  finish(AT_ONCE);
+  const retry = { attempts: 1, workersLost: 0, notBefore: 0, suspended: { allOf: [TASK] } };
+  tree.state.expiringTasks.learn(tree.cluster.task(OTHER) as TaskView, { retry }, 0);
+  expect(take(LATER)).toEqual([]);
+  tree.created(tree.layout.status(OTHER));
+  expect(take(LATER)).toEqual([TASK]);
+});

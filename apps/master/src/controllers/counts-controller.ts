@@ -1,4 +1,4 @@
-import { type Clock, chunk } from '@reeve/base';
+import { type Clock, chunk, codeOf, type Logger } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { CensusRound, SchedulerState, UncountedTask } from '@reeve/scheduler';
 import { type PrimaryStore, readChangeZxid, STATE_FOLDERS } from '@reeve/task-store';
@@ -19,6 +19,7 @@ export interface CountsControllerOptions {
   readonly store: PrimaryStore;
   readonly state: SchedulerState;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly retainGraceMs: number;
 }
 
@@ -32,6 +33,7 @@ export class CountsController implements Controller {
   #beginAt: number | undefined;
   #delayMs = DELAY_MS;
   #isBusy = false;
+  #hasWarned = false;
   #isStopped = false;
 
   constructor(options: CountsControllerOptions) {
@@ -66,7 +68,7 @@ export class CountsController implements Controller {
   }
 
   async #runRound(): Promise<void> {
-    const { state, store, layout, clock } = this.#options;
+    const { state, store, clock } = this.#options;
     this.#zxid = await this.#readZxid();
     if (this.#isStopped) return;
     const round = state.census.beginRound(clock.now());
@@ -75,11 +77,26 @@ export class CountsController implements Controller {
       if (this.#isStopped) return;
     }
     const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies });
-    const toParts = (part: TransactionPart) => [part];
-    const [refusal] = await store.write({ items: [{ op: 'setData', path: layout.counts, data }], toParts });
-    if (refusal !== undefined) await store.write({ items: [{ op: 'create', path: layout.counts, data }], toParts });
+    await this.#publish(data);
     this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS);
     this.#isBusy = false;
+  }
+
+  /** A full coordinator or a role change of version 1.2 can refuse this write, which must not end the term. */
+  async #publish(data: Buffer): Promise<void> {
+    const { store, layout, logger } = this.#options;
+    const toParts = (part: TransactionPart) => [part];
+    try {
+      const [refusal] = await store.write({ items: [{ op: 'setData', path: layout.counts, data }], toParts });
+      if (refusal !== undefined) await store.write({ items: [{ op: 'create', path: layout.counts, data }], toParts });
+      this.#hasWarned = false;
+    } catch (error) {
+      const code = codeOf(error);
+      if (code !== 'no_auth' && code !== 'quota_exceeded') throw error;
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
+      logger.warn({ event: 'counts_unpublished', code }, 'cannot publish the task counts; clients estimate them');
+    }
   }
 
   /** Events arrive in order, and before any reply that shows their write. So the census has seen all up to this zxid. */

@@ -357,7 +357,7 @@ export class MasterSession {
     });
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     const accounting = [
-      new CountsController({ ...parts, state, retainGraceMs: this.#settings.retainGraceMs }),
+      new CountsController({ ...parts, state, logger, retainGraceMs: this.#settings.retainGraceMs }),
       new ExpiryController({ ...parts, state }),
       new BacklogController({ ...parts, state, logger, getMaxBacklogs: () => this.#limits.maxBacklogs }),
       // The default namespace has no quota.

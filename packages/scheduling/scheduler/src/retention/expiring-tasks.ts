@@ -1,4 +1,4 @@
-import { findRetainMs, isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { findRetainMs, parseWorkflowName, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 import type { Phase, TaskView } from '../cluster/task-view.ts';
 import type { CensusRecords } from '../statistics/task-census.ts';
@@ -46,10 +46,12 @@ export class ExpiringTasks {
   }
 
   learnSpec(view: TaskView, spec: TaskSpec): void {
-    const { retainMs, unique, submittedAt } = spec;
-    if ((retainMs ?? unique?.forMs) === undefined && !isWorkflow(spec)) return;
+    const { retainMs, unique, submittedAt, work } = spec;
+    // A preloaded spec has no payload, so only the name can tell.
+    const isWorkflow = work.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
+    if ((retainMs ?? unique?.forMs) === undefined && !isWorkflow) return;
     const joinedUntil = unique?.forMs === undefined ? 0 : submittedAt + unique.forMs;
-    this.#policies.set(view, { ...(retainMs && { retainMs }), joinedUntil, isWorkflow: isWorkflow(spec) });
+    this.#policies.set(view, { ...(retainMs && { retainMs }), joinedUntil, isWorkflow });
   }
 
   /** Takes a task's current records. @param keepUntil the earliest time to delete it */

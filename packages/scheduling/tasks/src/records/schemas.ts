@@ -52,6 +52,8 @@ const tick = z.object({
   reason: z.enum(['tick', 'run', 'backfill']),
 });
 
+const retainMs = count.exactOptional();
+
 const spec = z.object({
   work,
   queue: queueName,
@@ -94,7 +96,9 @@ const spec = z.object({
   fairnessKey: z.string().exactOptional(),
   schedule: tick.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
-  retainMs: z.record(z.string(), count).exactOptional(),
+  retainMs: z
+    .object({ succeeded: retainMs, failed: retainMs, cancelled: retainMs, lost: retainMs, expired: retainMs })
+    .exactOptional(),
   attached: z.boolean().exactOptional(),
   retryOf: z.string().refine(isTaskId).exactOptional(),
   by: z.string().exactOptional(),

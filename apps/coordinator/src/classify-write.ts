@@ -9,7 +9,18 @@ import type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from 
 /** The folders that running, cancelling and deleting tasks write to, and those that operators need. */
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles', 'uniques'],
-  ...['counts', 'full', 'full-queues', 'masters', 'primary', 'progress', 'restored', 'signal-audit', 'ticks', 'workers'],
+  ...[
+    'counts',
+    'full',
+    'full-queues',
+    'masters',
+    'primary',
+    'progress',
+    'restored',
+    'signal-audit',
+    'ticks',
+    'workers',
+  ],
   ...['agents', 'fleet-states', 'fleets', 'history', 'history-erased', 'host-plans', 'hosts', 'schedules', 'services'],
   ...['access', 'access-summary', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
 ]);

@@ -88,6 +88,19 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     expect(await listAll({ fairnessKey: [fairnessKey] }, 1)).toEqual([idOf(3), idOf(0)]);
   });
 
+  test('prune() deletes a task whose `retain` has passed with its logs and earlier runs, and keeps its statistics', async () => {
+    const spec = { retainMs: { succeeded: 0 } };
+    const failed = { spec, status: { outcome: 'failed' }, logs: [LOG] } as const;
+    await writer.insert('a', [makeRun(1, failed), makeRun(2, failed), makeRun(3, { status: { retainMs: HOUR_MS } })]);
+    await writer.insert('a', [makeRun(1, { spec, run: 1, status: { finishedAt: START + 9_000 }, logs: [LOG] })]);
+    await prune({}, START + 60_000);
+    expect([await listAll({}), await countRows('runs'), await countRows('logs')]).toEqual([[idOf(3), idOf(2)], 2, 1]);
+    await prune({}, START + 2 * HOUR_MS);
+    expect(await listAll({})).toEqual([idOf(2)]);
+    const { aggregates } = await reader.statistics({ from: START, to: START + HOUR_MS, stepMs: HOUR_MS });
+    expect(aggregates).toMatchObject([{ succeeded: 2, failed: 2 }]);
+  });
+
   test('insert() stores and counts a repeated run once, even under another run number', async () => {
     expect(await writer.insert('a', [makeRun(1, { run: 2 }), makeRun(2)])).toBe(2);
     expect(await writer.insert('a', [makeRun(1), makeRun(2), makeRun(3)])).toBe(1);
@@ -236,7 +249,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     for (const one of [{}, filter, { finishedSince: START }]) await reads.list({ filter: one, limit: 50 });
     await writes.eraseTasks('a', range(100).map(idOf));
     await writes.prune({ ...FOREVER, retainMs: 1 }, START + 200_000);
-    const isBounded = (scan: string) => /task_id ?= ?|task_id\) ?< ?|finished_at ?[<>]/.test(scan);
+    const isBounded = (scan: string) => /task_id ?= ?|task_id\) ?< ?|(finished|expires)_at ?[<>]/.test(scan);
     expect(scans.size).toBeGreaterThan(5);
     expect([...scans].filter((scan) => !isBounded(scan))).toEqual([]);
   });

@@ -105,7 +105,9 @@ export class HistoryWriter {
   /** Returns the number of runs that precede each of these and are not stored. */
   async countSkipped(namespace: string, runs: readonly NewRun[]): Promise<readonly number[]> {
     const stored = await readKeys(this.#driver, namespace, runs);
-    return runs.map(({ taskId, run }) => {
+    return runs.map(({ taskId, run, spec, status }) => {
+      // Its earlier runs may have expired.
+      if ((spec.retainMs ?? status.retainMs) !== undefined) return 0;
       const next = (stored.get(taskId) ?? []).reduce((highest, key) => Math.max(highest, key.run + 1), 0);
       return Math.max(0, run - next);
     });
@@ -150,12 +152,18 @@ export class HistoryWriter {
     });
   }
 
-  /** Deletes some of the oldest runs of all namespaces if a limit is exceeded. Call it again until it returns `done`. */
+  /** Deletes some expired runs, and the oldest of all namespaces if a limit is exceeded. Call it again until it returns `done`. */
   async prune({ retainMs, retainBytes }: HistoryRetention, now: number): Promise<'more' | 'done'> {
     let surplus = (await measureDatabase(this.#driver)) - retainBytes;
     const expiry = toTime(now - retainMs);
     const namespaces = await this.#driver.query<{ namespace: string }>('SELECT namespace FROM reeve_namespaces');
-    const count = await this.#whileClaimed(async (sql) => {
+    const hasMore = await this.#whileClaimed(async (sql) => {
+      let hasMoreExpired = false;
+      for (const { namespace } of namespaces) {
+        const expired = await deleteExpired(sql, namespace, now);
+        surplus -= sumBytes(expired);
+        hasMoreExpired ||= expired.length === DELETED_PER_STEP;
+      }
       const oldest: (RunKey & { readonly namespace: string })[] = [];
       for (const { namespace } of namespaces) {
         const keys = await readOldest(sql, namespace, surplus > 0 ? undefined : expiry);
@@ -173,10 +181,10 @@ export class HistoryWriter {
         await deleteKeys(sql, namespace, keys);
         await deleteSummaries(sql, namespace, before);
       }
-      return overdue.length;
+      return hasMoreExpired || overdue.length > 0;
     });
     await this.#driver.compact();
-    return count > 0 ? 'more' : 'done';
+    return hasMore ? 'more' : 'done';
   }
 
   /** Fails if the database rejects even a plain run. Then no task is at fault, and all must wait for a repair. */
@@ -269,6 +277,23 @@ function readOldest(sql: Sql, namespace: string, before = Number.MAX_SAFE_INTEGE
       ORDER BY finished_at LIMIT ${DELETED_PER_STEP}`,
     [namespace, before],
   );
+}
+
+/** Deletes runs whose `retain` has passed, with the earlier runs of their tasks, which have the same payload. */
+async function deleteExpired(sql: Sql, namespace: string, now: number): Promise<readonly RunKey[]> {
+  const keys = await sql.query<RunKey>(
+    `SELECT task_id, run, finished_at, bytes FROM reeve_runs WHERE namespace = ? AND expires_at < ?
+      ORDER BY expires_at LIMIT ${DELETED_PER_STEP}`,
+    [namespace, toTime(now)],
+  );
+  for (const run of new Set(keys.map((key) => key.run))) {
+    const taskIds = keys.filter((key) => key.run === run).map((key) => key.task_id);
+    await deleteRuns(sql, namespace, {
+      where: `task_id IN ${toList(taskIds)} AND run <= ?`,
+      values: [...taskIds, run],
+    });
+  }
+  return keys;
 }
 
 async function deleteKeys(sql: Sql, namespace: string, keys: readonly RunKey[]): Promise<void> {

@@ -1,5 +1,5 @@
 import { type ArchivedLog, type ArchivedRun, payloadSearchText, toCause } from '@reeve/task-index';
-import { programName, type TaskId } from '@reeve/tasks';
+import { findRetainMs, programName, RETAIN_GRACE_MS, type TaskId } from '@reeve/tasks';
 import { toStorable } from './driver.ts';
 
 /** A finished run as the archiver read it. */
@@ -46,6 +46,7 @@ export function toRunRow(namespace: string, { taskId, run, spec, status, steps, 
     steps: steps === undefined ? null : JSON.stringify(steps),
   };
   const stored = [...Object.values(texts), ...logs.map(({ text }) => text)];
+  const retainMs = findRetainMs(spec, status);
   const overhead = RUN_BYTES + TAG_BYTES * Object.keys(spec.tags ?? {}).length;
   return {
     namespace,
@@ -69,6 +70,7 @@ export function toRunRow(namespace: string, { taskId, run, spec, status, steps, 
     submitted_at: toTime(spec.submittedAt),
     started_at: status.startedAt === undefined ? null : toTime(status.startedAt),
     finished_at: toTime(status.finishedAt),
+    expires_at: retainMs === undefined ? null : toTime(status.finishedAt + Math.max(retainMs, RETAIN_GRACE_MS)),
     bytes: stored.reduce((sum: number, text) => sum + Buffer.byteLength(text ?? ''), overhead),
     ...texts,
   };

@@ -64,6 +64,10 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
         (name) => `ALTER TABLE reeve_namespaces ADD COLUMN ${name} BIGINT`,
       ),
     ],
+    [
+      'ALTER TABLE reeve_runs ADD COLUMN expires_at BIGINT',
+      'CREATE INDEX reeve_runs_expires_at ON reeve_runs (namespace, expires_at) WHERE expires_at IS NOT NULL',
+    ],
   ];
 }
 

@@ -51,7 +51,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
   });
 
   beforeEach(async () => {
-    for (const table of TABLES) await driver.query(`DELETE FROM reeve_${table}`);
+    for (const table of [...TABLES, 'expiries']) await driver.query(`DELETE FROM reeve_${table}`);
     writer = new HistoryWriter(driver);
     await writer.claim();
   });
@@ -96,7 +96,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     await prune({}, START + 60_000);
     expect([await listAll({}), await countRows('runs'), await countRows('logs')]).toEqual([[idOf(3), idOf(2)], 2, 1]);
     await prune({}, START + 2 * HOUR_MS);
-    expect(await listAll({})).toEqual([idOf(2)]);
+    expect([await listAll({}), await countRows('expiries')]).toEqual([[idOf(2)], 0]);
     const { aggregates } = await reader.statistics({ from: START, to: START + HOUR_MS, stepMs: HOUR_MS });
     expect(aggregates).toMatchObject([{ succeeded: 2, failed: 2 }]);
   });
@@ -249,7 +249,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     for (const one of [{}, filter, { finishedSince: START }]) await reads.list({ filter: one, limit: 50 });
     await writes.eraseTasks('a', range(100).map(idOf));
     await writes.prune({ ...FOREVER, retainMs: 1 }, START + 200_000);
-    const isBounded = (scan: string) => /task_id ?= ?|task_id\) ?< ?|(finished|expires)_at ?[<>]/.test(scan);
+    const isBounded = (scan: string) => /task_id ?= ?|task_id\) ?< ?|finished_at ?[<>]/.test(scan);
     expect(scans.size).toBeGreaterThan(5);
     expect([...scans].filter((scan) => !isBounded(scan))).toEqual([]);
   });

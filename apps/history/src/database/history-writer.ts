@@ -5,7 +5,7 @@ import { addToAggregates, SPANS_MS } from './aggregates.ts';
 import { type Driver, type Sql, type SqlValue, toList } from './driver.ts';
 import { measureDatabase, OLDEST_FINISH } from './history-reader.ts';
 import { addToIdRanges } from './id-ranges.ts';
-import { type NewRun, toLogRows, toRunRow, toTagRows, toTime } from './rows.ts';
+import { type NewRun, toExpiryRows, toLogRows, toRunRow, toTagRows, toTime } from './rows.ts';
 
 const DELETED_PER_STEP = 1_000;
 
@@ -154,16 +154,15 @@ export class HistoryWriter {
 
   /** Deletes some expired runs, and the oldest of all namespaces if a limit is exceeded. Call it again until it returns `done`. */
   async prune({ retainMs, retainBytes }: HistoryRetention, now: number): Promise<'more' | 'done'> {
+    const namespaces = await this.#driver.query<{ namespace: string }>('SELECT namespace FROM reeve_namespaces');
+    const hasMoreExpired = await this.#whileClaimed(async (sql) => {
+      const counts: number[] = [];
+      for (const { namespace } of namespaces) counts.push(await deleteExpired(sql, namespace, now));
+      return counts.includes(DELETED_PER_STEP);
+    });
     let surplus = (await measureDatabase(this.#driver)) - retainBytes;
     const expiry = toTime(now - retainMs);
-    const namespaces = await this.#driver.query<{ namespace: string }>('SELECT namespace FROM reeve_namespaces');
     const hasMore = await this.#whileClaimed(async (sql) => {
-      let hasMoreExpired = false;
-      for (const { namespace } of namespaces) {
-        const expired = await deleteExpired(sql, namespace, now);
-        surplus -= sumBytes(expired);
-        hasMoreExpired ||= expired.length === DELETED_PER_STEP;
-      }
       const oldest: (RunKey & { readonly namespace: string })[] = [];
       for (const { namespace } of namespaces) {
         const keys = await readOldest(sql, namespace, surplus > 0 ? undefined : expiry);
@@ -254,6 +253,10 @@ async function insertRuns(sql: Sql, namespace: string, runs: readonly NewRun[]):
   const [tags, logs] = [toTagRows, toLogRows].map((toRows) => added.flatMap((run) => toRows(namespace, run)));
   await sql.insert('reeve_runs', rows);
   await sql.insert('reeve_tags', tags ?? []);
+  await sql.insert(
+    'reeve_expiries',
+    added.flatMap((run) => toExpiryRows(namespace, run)),
+  );
   await sql.insert('reeve_logs', logs ?? []);
   await addToAggregates(sql, namespace, added);
   await addToIdRanges(sql, namespace, added);
@@ -280,9 +283,9 @@ function readOldest(sql: Sql, namespace: string, before = Number.MAX_SAFE_INTEGE
 }
 
 /** Deletes runs whose `retain` has passed, with the earlier runs of their tasks, which have the same payload. */
-async function deleteExpired(sql: Sql, namespace: string, now: number): Promise<readonly RunKey[]> {
-  const keys = await sql.query<RunKey>(
-    `SELECT task_id, run, finished_at, bytes FROM reeve_runs WHERE namespace = ? AND expires_at < ?
+async function deleteExpired(sql: Sql, namespace: string, now: number): Promise<number> {
+  const keys = await sql.query<Pick<RunKey, 'task_id' | 'run'>>(
+    `SELECT task_id, run FROM reeve_expiries WHERE namespace = ? AND expires_at < ?
       ORDER BY expires_at LIMIT ${DELETED_PER_STEP}`,
     [namespace, toTime(now)],
   );
@@ -293,7 +296,7 @@ async function deleteExpired(sql: Sql, namespace: string, now: number): Promise<
       values: [...taskIds, run],
     });
   }
-  return keys;
+  return keys.length;
 }
 
 async function deleteKeys(sql: Sql, namespace: string, keys: readonly RunKey[]): Promise<void> {
@@ -312,6 +315,7 @@ async function deleteRuns(
     sql.query<Row>(`DELETE FROM ${table} WHERE namespace = ? AND ${where} ${returning}`, [namespace, ...values]);
   await remove('reeve_tags');
   await remove('reeve_logs');
+  await remove('reeve_expiries');
   const deleted = await remove<{ bytes: number }>('reeve_runs', 'RETURNING bytes');
   await addToTotals(sql, namespace, { runs: -deleted.length, bytes: -sumBytes(deleted) });
 }

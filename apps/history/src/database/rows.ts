@@ -46,7 +46,6 @@ export function toRunRow(namespace: string, { taskId, run, spec, status, steps, 
     steps: steps === undefined ? null : JSON.stringify(steps),
   };
   const stored = [...Object.values(texts), ...logs.map(({ text }) => text)];
-  const retainMs = findRetainMs(spec, status);
   const overhead = RUN_BYTES + TAG_BYTES * Object.keys(spec.tags ?? {}).length;
   return {
     namespace,
@@ -70,7 +69,6 @@ export function toRunRow(namespace: string, { taskId, run, spec, status, steps, 
     submitted_at: toTime(spec.submittedAt),
     started_at: status.startedAt === undefined ? null : toTime(status.startedAt),
     finished_at: toTime(status.finishedAt),
-    expires_at: retainMs === undefined ? null : toTime(status.finishedAt + Math.max(retainMs, RETAIN_GRACE_MS)),
     bytes: stored.reduce((sum: number, text) => sum + Buffer.byteLength(text ?? ''), overhead),
     ...texts,
   };
@@ -89,6 +87,13 @@ export function toTagRows(namespace: string, { taskId, run, spec }: NewRun): rea
     name: toIndexed(name),
     value: toIndexed(value),
   }));
+}
+
+export function toExpiryRows(namespace: string, { taskId, run, spec, status }: NewRun): readonly object[] {
+  const retainMs = findRetainMs(spec, status);
+  if (retainMs === undefined) return [];
+  const expiresAt = toTime(status.finishedAt + Math.max(retainMs, RETAIN_GRACE_MS));
+  return [{ namespace, task_id: taskId, run, expires_at: expiresAt }];
 }
 
 export function toLogRows(namespace: string, { taskId, run, logs = [] }: NewRun): readonly object[] {

@@ -65,8 +65,10 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
       ),
     ],
     [
-      'ALTER TABLE reeve_runs ADD COLUMN expires_at BIGINT',
-      'CREATE INDEX reeve_runs_expires_at ON reeve_runs (namespace, expires_at) WHERE expires_at IS NOT NULL',
+      // A new index on `reeve_runs` would scan that table, which can take longer than a statement may.
+      `CREATE TABLE reeve_expiries (${run}, expires_at BIGINT NOT NULL,
+        PRIMARY KEY (task_id, namespace, run, expires_at)) ${clustered}`,
+      'CREATE INDEX reeve_expiries_expires_at ON reeve_expiries (namespace, expires_at) WHERE expires_at IS NOT NULL',
     ],
   ];
 }

@@ -2,7 +2,6 @@
 
 export {
   limitKeys,
-  limitQueue,
   type Pausable,
   pauseTasks,
   type QueueChange,

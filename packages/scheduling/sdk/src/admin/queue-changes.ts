@@ -43,15 +43,6 @@ export async function resumeTasks(
   return (await removeSetting(client, layout, { key: pauseKey(of), ...change })) ? 'resumed' : 'was not paused';
 }
 
-/** Sets the concurrency limit of a queue; `none` removes it. Running tasks continue. */
-export async function limitQueue(
-  client: Coordination,
-  layout: Layout,
-  { queue, limit, ...change }: QueueChange & { readonly limit: number | 'none' },
-): Promise<void> {
-  await setSetting(client, layout, { key: `queues/${queue}/limit`, value: limit, ...change });
-}
-
 /** Sets a per-key concurrency limit. `setting` is the config key of the limit. */
 export async function limitKeys(
   client: Coordination,
@@ -75,7 +66,7 @@ export async function updateQueue(
   layout: Layout,
   { queue, limit, lateMs, maxBacklog, ...change }: QueueChange & QueueUpdate,
 ): Promise<void> {
-  if (limit !== undefined) await limitQueue(client, layout, { queue, limit, ...change });
+  if (limit !== undefined) await setSetting(client, layout, { key: `queues/${queue}/limit`, value: limit, ...change });
   if (lateMs !== undefined) await setSetting(client, layout, { key: `late/${queue}`, value: lateMs, ...change });
   if (maxBacklog !== undefined)
     await setSetting(client, layout, { key: `${BACKLOGS}/${queue}`, value: maxBacklog, ...change });

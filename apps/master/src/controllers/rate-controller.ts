@@ -43,7 +43,7 @@ export class RateController implements Controller {
   constructor(options: RateControllerOptions) {
     this.#options = options;
     this.#settingsPrefix = `${configPath(options.layout.root)}/scopes/${RATES}/`;
-    options.gate.isRestoring = true;
+    options.gate.beginRestore();
   }
 
   /** A task that is submitted right after a limit was set must not overtake the read of that limit. */
@@ -71,7 +71,7 @@ export class RateController implements Controller {
     const now = clock.now();
     for (const [at, { charges = [] }] of decisions.entries()) {
       for (const charge of charges) {
-        if (refusals[at] === undefined) gate.buckets.settle(charge, now);
+        if (refusals[at] === undefined) gate.settle(charge, now);
         else gate.refund(charge);
       }
     }
@@ -120,7 +120,7 @@ export class RateController implements Controller {
       this.#stored.add(id);
       if (usage !== undefined) gate.restore(id, usage, now);
     }
-    gate.isRestoring = false;
+    gate.endRestore();
     const damaged = ids.filter((id) => !gate.buckets.has(id));
     await this.#delete(damaged);
   }

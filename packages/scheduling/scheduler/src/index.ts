@@ -7,9 +7,10 @@ export { ClusterState, type ClusterStateListener, type Folder, type JournalFolde
 export type { GivenBatch } from './cluster/open-batches.ts';
 export { isCancelled, type Phase, TaskView } from './cluster/task-view.ts';
 export type { WorkerView } from './cluster/worker-view.ts';
+export type { QueueLimits } from './gates/concurrency-gate.ts';
 export type { RateGate } from './gates/rate-gate.ts';
-export type { QueueLimits } from './placement/concurrency-counts.ts';
-export type { Decision, Plan, PlanLimits } from './placement/placement.ts';
+export type { Decision } from './placement/decision.ts';
+export type { Plan, PlanLimits } from './placement/placement.ts';
 export type { PrefetchLimits, WorkerLoad } from './placement/worker-load.ts';
 export type { Repair } from './repair.ts';
 export type { FinishedParent, FinishedTasks, Retention } from './retention/finished-tasks.ts';

@@ -12,8 +12,9 @@ import {
   toTaskProgress,
   type WorkerRecord,
 } from '@reeve/tasks';
-import { PendingTask, type Stage, type StoredSpec } from './backlog/pending-task.ts';
+import { PendingTask, type StoredSpec } from './backlog/pending-task.ts';
 import type { ReadyQueue } from './backlog/ready-queue.ts';
+import { ReadyQueues } from './backlog/ready-queues.ts';
 import { Successors } from './backlog/successors.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
@@ -23,10 +24,9 @@ import { Deadlines } from './deadlines.ts';
 import { Cancellations } from './durable/cancellations.ts';
 import { SuspendedTasks } from './durable/suspended-tasks.ts';
 import type { FairShares } from './fairness/fair-shares.ts';
-import { countStartable, type Gate } from './gates/gate.ts';
-import { RateGate } from './gates/rate-gate.ts';
-import { Reservations } from './gates/reservations.ts';
-import { ConcurrencyCounts, type QueueLimits } from './placement/concurrency-counts.ts';
+import type { QueueLimits } from './gates/concurrency-gate.ts';
+import { Gates } from './gates/gates.ts';
+import type { RateGate } from './gates/rate-gate.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
 import { ResourceLedger } from './placement/resource-plan.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
@@ -35,6 +35,7 @@ import type { Repair } from './repair.ts';
 import { ExpiringTasks } from './retention/expiring-tasks.ts';
 import { FinishedTasks } from './retention/finished-tasks.ts';
 import { PreloadedSpecs, type PreloadedTask } from './standby/preloaded-specs.ts';
+import { countStartable } from './statistics/count-startable.ts';
 import { type QueueBacklog, summarizeBacklogs } from './statistics/queue-backlog.ts';
 import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
 import { QueueTally } from './statistics/queue-tally.ts';
@@ -66,20 +67,9 @@ export interface SchedulerCounts {
 export class SchedulerState implements ClusterStateListener {
   readonly #cluster: ClusterState;
   readonly #backlog: TaskBacklog;
-  readonly #workerLoads: WorkerLoads;
-  readonly #concurrency = new ConcurrencyCounts();
-  /** The limits that hold ready tasks back, for statistics and autoscaling. */
-  readonly #gates: readonly Gate[];
-  /** Rate limits and holds. */
-  readonly rates: RateGate;
-  readonly #reservations = new Reservations({
-    canStart: (task) =>
-      IN_LINE.has(task.stage) && this.#backlog.canStart(task, (queue) => this.#concurrency.isPaused(queue)),
-    onFree: (key) => {
-      this.#concurrency.free(key);
-      this.#backlog.throttled.checkBy(key, 0);
-    },
-  });
+  readonly #readyQueues = new ReadyQueues();
+  readonly #workerLoads = new WorkerLoads(this.#readyQueues);
+  readonly #gates: Gates;
   readonly #successors = new Successors((taskId) => this.#cluster.task(taskId));
   readonly #deadlines = new Deadlines();
   readonly resources = new ResourceLedger((taskId) => this.#cluster.task(taskId)?.pending);
@@ -116,76 +106,73 @@ export class SchedulerState implements ClusterStateListener {
   #arrivals = 0;
   #now: number;
   #room: Plan['room'] = 'none';
+  /** Whether the last plan reached its bound before it had decided anything. */
+  #isPlanUnfinished = false;
 
   constructor(cluster: ClusterState, now: number, preloaded = new PreloadedSpecs()) {
     this.census = new TaskCensus(cluster.tasks());
     this.#cluster = cluster;
     this.#preloaded = preloaded;
     this.#now = now;
-    this.#backlog = new TaskBacklog((readyQueue) => this.#workerLoads.admit(readyQueue));
-    this.#workerLoads = new WorkerLoads(() => this.#backlog.readyQueues());
-    this.rates = new RateGate({
-      backlog: this.#backlog,
-      concurrency: this.#concurrency,
-      reservations: this.#reservations,
+    this.#gates = new Gates({
       now,
+      findView: (taskId) => cluster.task(taskId),
+      isServed: (task) => this.#readyQueues.ofTask(task)?.isServed === true,
     });
-    this.#gates = [this.#concurrency, this.rates];
+    this.#backlog = new TaskBacklog(this.#readyQueues, this.#workerLoads, this.#gates);
     for (const worker of cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
     for (const view of cluster.tasks()) this.#adopt(view);
     cluster.listener = this;
   }
 
   get counts(): SchedulerCounts {
-    let ready = 0;
-    let served = 0;
-    for (const readyQueue of this.#backlog.readyQueues()) {
-      ready += readyQueue.ready;
-      if (readyQueue.workers.length > 0) served += readyQueue.ready;
-    }
-    const unread = this.#backlog.unread + this.#preloaded.count;
-    return { unread, ready, served, finished: this.finishedTasks.count };
+    const { ready, served } = this.#readyQueues.totals;
+    return { unread: this.#backlog.unread + this.#preloaded.count, ready, served, finished: this.finishedTasks.count };
   }
 
   /** Number of waiting and running tasks. */
   get unfinished(): number {
     let count = this.#backlog.unread + this.#preloaded.count + this.#suspended.count;
-    for (const { ready, delayed, parked } of this.#backlog.readyQueues()) count += ready + delayed + parked;
+    const { ready, delayed, parked } = this.#readyQueues.totals;
+    count += ready + delayed + parked;
     for (const { worker } of this.#workerLoads.all()) count += worker.tasks.size;
     return count;
   }
 
   /** The backlog of each queue that has tasks or workers. */
   get queues(): readonly QueueBacklog[] {
-    return summarizeBacklogs(this.#workerLoads.all(), this.#backlog.readyQueues());
+    return summarizeBacklogs(this.#workerLoads.all(), this.#readyQueues.all());
   }
 
   /** Returns detailed statistics per queue. Scans every ready task. */
   survey(): readonly QueueSurvey[] {
     return surveyQueues({
-      readyQueues: this.#backlog.readyQueues(),
+      readyQueues: this.#readyQueues.all(),
       loads: [...this.#workerLoads.all()],
       pendingOf: (taskId) => this.#cluster.task(taskId)?.pending,
       gates: this.#gates,
       lacksResources: (readyQueue) => this.resources.isBlocked(readyQueue),
-      isPaused: (queue) => this.#concurrency.isPaused(queue),
     });
   }
 
-  /** Counts the ready tasks whose requirements pass `suits`, and that no pause or gate holds back. */
+  /** Counts the ready tasks whose requirements pass `suits`, and that no gate holds back. */
   readyWhere(suits: (requirements: TaskRequirements) => boolean): number {
-    const isWanted = ({ requirements, ready, isPaused }: ReadyQueue) => ready > 0 && !isPaused && suits(requirements);
-    return countStartable(this.#gates, [...this.#backlog.readyQueues()].filter(isWanted));
+    const isWanted = ({ requirements, ready }: ReadyQueue) => ready > 0 && suits(requirements);
+    return countStartable(this.#gates, [...this.#readyQueues.all()].filter(isWanted));
   }
 
   /** When the next delayed, suspended or rate-limited task or deadline is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
+    if (this.#isPlanUnfinished) return this.#now;
     const dueAt = Math.min(
-      ...[this.#backlog, this.rates, this.#reservations, this.#suspended, this.#deadlines].map(
-        ({ dueAt }) => dueAt ?? Infinity,
-      ),
+      ...[this.#backlog, this.#gates, this.#suspended, this.#deadlines].map(({ dueAt }) => dueAt ?? Infinity),
     );
     return dueAt === Infinity ? undefined : dueAt;
+  }
+
+  /** Rate limits and holds. */
+  get rates(): RateGate {
+    return this.#gates.rates;
   }
 
   get shares(): FairShares {
@@ -204,51 +191,34 @@ export class SchedulerState implements ClusterStateListener {
     this.#backlog.wake(now);
     for (let task = this.#deadlines.takeDue(now); task !== undefined; task = this.#deadlines.takeDue(now))
       this.#checkDeadlines(task);
-    this.shares.prepare(this.#workerLoads);
-    this.#reservations.wake(now);
-    for (;;) {
-      this.rates.wake(now);
-      this.#unpark();
-      const input = {
-        readyQueues: this.#backlog.readyQueues(),
-        workers: this.#workerLoads.all(),
-        shares: this.shares,
-        rooms: this.#concurrency.rooms(),
-        rates: this.rates,
-        reservations: this.#reservations,
-        resources: this.resources,
-        roomOfKey: (key: string) => this.#concurrency.roomOfKey(key),
-        isNext: (task: PendingTask, key: string) => this.#backlog.serialOrder.isNext(task, key),
-      };
-      const decided = plan(input, limits, now);
-      if (this.#concurrency.isCounting)
-        for (const { taskId } of decided.decisions) this.#updateConcurrency(this.#cluster.task(taskId));
-      this.#room = decided.room;
-      // Parking a task may free its other keys for another task.
-      const isFreeing = this.#park(decided.parked) || decided.throttled > 0;
-      if (!isFreeing || decided.decisions.length > 0) return decided;
-    }
+    const { shares, resources } = this;
+    const { awake } = this.#readyQueues;
+    const decided = plan({ awake, workers: this.#workerLoads, gates: this.#gates, shares, resources }, limits, now);
+    this.#room = decided.room;
+    this.#isPlanUnfinished = decided.decisions.length === 0 && awake.size > 0;
+    return decided;
   }
 
   /** Sets the queue concurrency limits. Existing assignments are unaffected. */
   limitQueues(limits: QueueLimits): void {
-    this.#concurrency.limitQueues(limits, this.#adoptedTasks());
+    this.#gates.pauses.pauseQueues(limits);
+    this.#gates.concurrency.limitQueues(limits, this.#adoptedTasks());
   }
 
   /** Sets the per-key concurrency limits. Existing assignments are unaffected. */
   limitKeys(limits: KeyLimits): void {
-    this.#concurrency.limitKeys(limits);
+    this.#gates.concurrency.limitKeys(limits);
   }
 
   /** Sets the paused handlers. Existing assignments are unaffected. */
   pauseHandlers(handlers: ReadonlySet<string>): void {
-    this.#backlog.pauseHandlers(handlers);
+    this.#gates.pauses.pauseHandlers(handlers);
   }
 
   /** Takes tasks whose spec must be read to learn which queue and keys they hold. */
   takeUncounted(countMax: number): readonly PendingTask[] {
     // While limits are counted, every unknown task must be read.
-    if (this.#concurrency.isCounting) return this.#concurrency.takeUnknown(countMax).map(ensurePending);
+    if (this.#gates.concurrency.isCounting) return this.#gates.concurrency.takeUnknown(countMax).map(ensurePending);
     return this.#inherited.splice(0, countMax).filter(({ requirements }) => requirements === undefined);
   }
 
@@ -260,8 +230,10 @@ export class SchedulerState implements ClusterStateListener {
     if (spec?.kind === 'found') this.#applySpec(task, spec);
     this.shares.update(view);
     // It may have lost its worker meanwhile.
-    if (view.phase === 'waiting') this.#backlog.serialOrder.add(task);
-    this.#concurrency.learned(view);
+    if (view.phase === 'waiting') this.#gates.serial.add(task);
+    this.#gates.concurrency.learned(view);
+    // The resources of its worker may be known now.
+    this.#workerLoads.get(view.workerId)?.markChanged();
   }
 
   /** Handles a rejected assignment: the task waits again, at least `until`, unless it has changed meanwhile. */
@@ -299,7 +271,7 @@ export class SchedulerState implements ClusterStateListener {
    */
   takeUnread(countMax: number, lookahead: number): readonly PendingTask[] {
     if (this.#backlog.unread === 0) return NONE;
-    const isUrgent = this.#room === 'left' || this.#backlog.serialOrder.awaitsReads || !this.#hasEnoughReady(lookahead);
+    const isUrgent = this.#room === 'left' || this.#gates.serial.awaitsReads || !this.#hasEnoughReady(lookahead);
     return this.#backlog.takeUnread(countMax, isUrgent ? 'full' : 'background');
   }
 
@@ -316,7 +288,7 @@ export class SchedulerState implements ClusterStateListener {
     if (spec?.kind === 'found') this.#learnSpec(task, spec);
     if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
     const view = retry === undefined ? undefined : this.#cluster.task(task.taskId);
-    if (view !== undefined) this.#concurrency.update(view);
+    if (view !== undefined) this.#gates.concurrency.update(view);
     if (view !== undefined && awaitsCancellation(view)) task.notBefore = 0;
     const suspended = retry?.kind === 'found' && !task.retryUnread ? toTaskProgress(retry.value).wake : undefined;
     if (suspended === undefined) this.#enter(task);
@@ -332,8 +304,7 @@ export class SchedulerState implements ClusterStateListener {
   #countRetried(task: PendingTask, { history }: RetryRecord): void {
     const last = history?.at(-1);
     if (task.requirements === undefined || last === undefined || last.attempt <= task.attempts) return;
-    const load = this.#workerLoads.get(last.workerId);
-    if (load !== undefined) load.ended += 1;
+    this.#workerLoads.get(last.workerId)?.countEnded();
   }
 
   /** Applies a spec that was read again. It may have been written while the task was assigned. */
@@ -352,7 +323,7 @@ export class SchedulerState implements ClusterStateListener {
   #learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.isUnreadArrival) this.submitted.add(spec.value.queue);
     this.#applySpec(task, spec);
-    if (task.keys.length > 0) this.#concurrency.keysSeen(this.#adoptedTasks());
+    if (task.keys.length > 0) this.#gates.concurrency.keysSeen(this.#adoptedTasks());
   }
 
   #applySpec(task: PendingTask, spec: StoredSpec): void {
@@ -454,8 +425,7 @@ export class SchedulerState implements ClusterStateListener {
     }
     for (const view of this.#recheck) this.#markIfRepairable(view);
     this.#recheck.clear();
-    // A task unparked for a free slot may since have been cancelled, or may be waiting for a busy worker.
-    if (this.#room === 'left') this.#concurrency.freeAll();
+    this.#workerLoads.sweep();
   }
 
   /** Returns the dead workers whose assignment folders are empty. */
@@ -539,40 +509,18 @@ export class SchedulerState implements ClusterStateListener {
     for (const taskId of worker.tasks) this.#markDirty(this.#cluster.task(taskId));
   }
 
+  loadChanged(workerId: string): void {
+    this.#workerLoads.get(workerId)?.markChanged();
+  }
+
   assignedTwice(view: TaskView): void {
     this.#assignedTwice.push(view.taskId);
   }
 
   #updateConcurrency(view: TaskView | undefined): void {
     if (view === undefined) return;
-    this.#concurrency.update(view);
+    this.#gates.concurrency.update(view);
     this.shares.update(view);
-  }
-
-  /** Parks the blocked tasks. Returns whether that may let others start. */
-  #park(parked: Plan['parked']): boolean {
-    let isFreeing = false;
-    for (const { task, key } of parked) {
-      this.#backlog.park(task, key);
-      for (const other of task.keys) {
-        if (other === key) continue;
-        this.#concurrency.free(other);
-        isFreeing = true;
-      }
-    }
-    return isFreeing;
-  }
-
-  /** Unparks the tasks whose keys may have capacity. */
-  #unpark(): void {
-    const freed = this.#concurrency.takeFreed();
-    const isHeld = (queue: string) => this.#concurrency.isHeld(queue);
-    for (const key of freed === 'all' ? this.#backlog.parkedKeys : freed) {
-      const first = this.#backlog.firstParked(key);
-      const reserved = first === undefined ? 0 : this.#reservations.countSlots(first, 'key', key);
-      this.#backlog.unpark(key, { countMax: this.#concurrency.roomOfKey(key) - reserved, isHeld, now: this.#now });
-    }
-    this.#backlog.unparkSerial((key) => this.#concurrency.roomOfKey(key) > 0, this.#now);
   }
 
   #hasEnoughReady(lookahead: number): boolean {
@@ -653,8 +601,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #onFinished(view: TaskView, before: Phase): void {
-    const load = before === 'assigned' ? this.#workerLoads.get(view.workerId) : undefined;
-    if (load !== undefined) load.ended += 1;
+    if (before === 'assigned') this.#workerLoads.get(view.workerId)?.countEnded();
     this.finishedTasks.add(view, this.#now);
     this.#forget(view);
   }
@@ -664,7 +611,7 @@ export class SchedulerState implements ClusterStateListener {
     if (task === undefined) return;
     task.unreserve();
     this.#suspended.remove(task);
-    this.#reservations.remove(task);
+    this.#gates.reservations.remove(task);
     this.#backlog.forget(task);
     this.#deadlines.forget(task);
     view.pending = undefined;
@@ -723,8 +670,6 @@ export class SchedulerState implements ClusterStateListener {
 }
 
 const NONE: readonly never[] = [];
-/** The stages of a task that is due. A plan reserves a task before it parks it. */
-const IN_LINE: ReadonlySet<Stage> = new Set(['ready', 'parked', 'reserved']);
 
 function ensurePending(view: TaskView): PendingTask {
   view.pending ??= newPending(view);

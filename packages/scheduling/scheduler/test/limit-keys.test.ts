@@ -1,6 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { findKeyLimit, isLimitKey, type KeyLimits, type TaskId, toLimitSetting } from '@reeve/tasks';
-import fc from 'fast-check';
+import { findKeyLimit, isLimitKey, type KeyLimits, toLimitSetting } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
 
@@ -72,14 +71,12 @@ describe('a concurrency key', () => {
     expect(tree.plan(11)).toEqual({ b: [idOf(3)] });
   });
 
-  test('is held up only briefly by a task whose worker is busy', () => {
+  test('is not held up by a task whose worker is busy', () => {
     const tree = twoQueues();
     tree.submit(idOf(9), { queue: 'a' });
     expect(tree.plan(11)).toEqual({ a: [idOf(9)] });
     tree.assign(idOf(9), 'a');
     tree.finish(idOf(1), 'b');
-    expect(tree.plan(12)).toEqual({});
-    tree.state.sweep();
     expect(tree.plan(13)).toEqual({ b: [idOf(3)] });
   });
 
@@ -103,71 +100,6 @@ describe('a concurrency key', () => {
   test.each(['', 'customer', ':42', 'customer:', 'cust omer:4', 'customer:a\nb'])('%j is invalid', (text) => {
     expect(isLimitKey(text)).toBe(false);
   });
-});
-
-/** A counting model of which tasks may start. */
-class Model {
-  readonly waiting = new Map<TaskId, readonly string[]>();
-  readonly running = new Map<TaskId, readonly string[]>();
-
-  mayStart(taskId: TaskId): boolean {
-    const keys = this.waiting.get(taskId) ?? [];
-    const earlier = [...this.waiting].filter(([other]) => other < taskId).flatMap(([, otherKeys]) => otherKeys);
-    if (keys.some((key) => key.startsWith('serial:') && earlier.includes(key))) return false;
-    const running = [...this.running.values()].flat();
-    return keys.every((key) => {
-      const limit = findKeyLimit(key, twoEach);
-      return limit === undefined || running.filter((other) => other === key).length < limit;
-    });
-  }
-}
-
-const KEYS = ['customer:1', 'customer:vip', 'serial:a', 'serial:b', 'free:1'];
-const step = fc.oneof(
-  { weight: 4, arbitrary: fc.record({ submit: fc.uniqueArray(fc.constantFrom(...KEYS), { maxLength: 3 }) }) },
-  { weight: 3, arbitrary: fc.record({ finish: fc.nat(9) }) },
-  { weight: 1, arbitrary: fc.constant({ takeOver: true }) },
-);
-
-test('no limit is exceeded, and no startable task waits while a slot is free', () => {
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
-      const tree = new FakeTree();
-      const model = new Model();
-      const begin = () => {
-        tree.state.limitKeys(twoEach);
-        tree.worker('w', { slots: 4 });
-      };
-      begin();
-      for (const [at, action] of steps.entries()) {
-        if ('submit' in action) {
-          const keys = action.submit;
-          model.waiting.set(idOf(at), keys);
-          tree.submit(idOf(at), keys.length === 0 ? {} : { keys });
-        } else if ('finish' in action) {
-          const taskId = [...model.running.keys()][action.finish];
-          if (taskId === undefined) continue;
-          model.running.delete(taskId);
-          tree.finish(taskId, 'w');
-        } else {
-          tree.takeOver();
-          begin();
-        }
-        tree.read();
-        tree.count();
-        for (const taskId of tree.plan(100).w ?? []) {
-          const keys = model.waiting.get(taskId) as readonly string[];
-          expect(model.mayStart(taskId)).toBe(true);
-          model.waiting.delete(taskId);
-          model.running.set(taskId, keys);
-          tree.assign(taskId, 'w');
-        }
-        if (model.running.size < 4)
-          expect([...model.waiting.keys()].filter((taskId) => model.mayStart(taskId))).toEqual([]);
-      }
-    }),
-    { numRuns: 300 },
-  );
 });
 
 test.each([

@@ -39,7 +39,7 @@ class Stage extends FakeTree {
       const { decisions } = this.state.plan(limits, this.#now);
       for (const { taskId, charges = [] } of decisions) {
         this.assign(taskId, 'w');
-        for (const charge of charges) this.state.rates.buckets.settle(charge, this.#now);
+        for (const charge of charges) this.state.rates.settle(charge, this.#now);
         this.finish(taskId, 'w');
         this.starts.set([...this.specs.keys()].indexOf(taskId), this.#now - START);
       }
@@ -75,7 +75,7 @@ describe('the rate limit of a queue or handler', () => {
     state.release(idOf(0), { code: 'no_node', part: 0 }, START);
     const [stalled] = state.plan(limits, START).decisions.flatMap(({ charges = [] }) => charges);
     expect(state.plan(limits, START + 5_000).decisions).toEqual([]);
-    if (stalled !== undefined) state.rates.buckets.settle(stalled, START + 5_000);
+    if (stalled !== undefined) state.rates.settle(stalled, START + 5_000);
     expect([5_049, 5_050].map((ms) => state.plan(limits, START + ms).decisions.length)).toEqual([0, 1]);
   });
 

@@ -64,7 +64,7 @@ class Stage extends FakeTree {
     const given: Record<string, TaskId[]> = {};
     const limits = { decisionsMax: 1_000, prefetch: { horizonMs: 0, tasksMax: 0 } };
     for (const { taskId, workerId, charges = [] } of this.state.plan(limits, now).decisions) {
-      for (const charge of charges) this.state.rates.buckets.settle(charge, now);
+      for (const charge of charges) this.state.rates.settle(charge, now);
       given[workerId] = [...(given[workerId] ?? []), taskId];
     }
     return given;

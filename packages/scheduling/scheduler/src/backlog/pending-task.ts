@@ -11,6 +11,7 @@ import {
   toTaskProgress,
 } from '@reeve/tasks';
 import type { Tenant } from '../fairness/pool.ts';
+import type { KeyLine } from '../gates/key-line.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** A waiting task's stage on its way to a worker. */
@@ -78,7 +79,7 @@ class Details {
   keys = NO_KEYS;
   cost: TaskSpec['cost'] = undefined;
   unstarted: string | undefined = undefined;
-  parkedUnder: string | undefined = undefined;
+  line: KeyLine | undefined = undefined;
   follows: TaskId | undefined = undefined;
   headStartMs = 0;
   setbacks = 0;
@@ -249,13 +250,13 @@ export class PendingTask {
     details.blockedBy = undefined;
   }
 
-  /** The key that blocks it while it is parked. */
-  get parkedUnder(): string | undefined {
-    return this.#details.parkedUnder;
+  /** The line in which it is parked, or from which it was released into its ready queue. */
+  get line(): KeyLine | undefined {
+    return this.#details.line;
   }
 
-  set parkedUnder(key: string | undefined) {
-    PendingTask.#edit(this).parkedUnder = key;
+  set line(line: KeyLine | undefined) {
+    PendingTask.#edit(this).line = line;
   }
 
   /** `outdated` if the spec was rewritten after it was read. */
@@ -297,7 +298,7 @@ export class PendingTask {
   /** Releases the worker reservation, after the assignment was written or abandoned. */
   unreserve(): void {
     if (this.reservedFor === undefined) return;
-    this.reservedFor.reserved -= 1;
+    this.reservedFor.unreserve();
     this.reservedFor = undefined;
   }
 
@@ -356,7 +357,8 @@ export class PendingTask {
 export function goesFirst(a: PendingTask, b: PendingTask): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   const laterByMs = a.queuedAt - b.queuedAt;
-  return laterByMs === 0 ? a.attempts > b.attempts : laterByMs < 0;
+  if (laterByMs !== 0) return laterByMs < 0;
+  return a.attempts === b.attempts ? a.arrivedAs < b.arrivedAs : a.attempts > b.attempts;
 }
 
 /** Whether `a` was submitted before `b`. */

@@ -1,33 +1,53 @@
 import type { TaskRequirements } from '@reeve/tasks';
 import { FairQueue } from '../fairness/fair-queue.ts';
 import type { Account } from '../fairness/pool.ts';
+import type { WorkerGroup } from '../placement/worker-group.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 import type { PendingTask } from './pending-task.ts';
+
+/** Task counts over all ready queues. `served` counts the ready tasks that some worker is eligible for. */
+export type BacklogTotals = Record<'ready' | 'delayed' | 'parked' | 'served', number>;
+
+interface Owner {
+  readonly totals: BacklogTotals;
+  readonly awake: Set<ReadyQueue>;
+}
 
 /** The ready tasks with identical worker requirements, in start order. */
 export class ReadyQueue {
   readonly requirements: TaskRequirements;
   /** The eligible workers, whether or not they have free slots. Maintained by `WorkerLoads`. */
-  workers: WorkerLoad[] = [];
-  /** Whether its handler is paused. */
-  isPaused = false;
+  readonly groups: WorkerGroup[] = [];
   /** Number of known tasks with these requirements, ready or not. */
   members = 0;
-  /** Number of ready tasks. */
-  ready = 0;
   /** Number of tasks that are not due yet. */
   delayed = 0;
-  /** Number of tasks blocked by a concurrency key. */
+  /** Number of tasks blocked by a key. */
   parked = 0;
   readonly #tasks = new FairQueue(({ stage }) => stage === 'ready');
+  readonly #owner: Owner;
+  #hasWorkers = false;
 
-  constructor(requirements: TaskRequirements) {
+  constructor(requirements: TaskRequirements, owner: Owner) {
     this.requirements = requirements;
+    this.#owner = owner;
   }
 
-  /** Whether some worker will eventually take its tasks. */
+  /** Number of ready tasks. */
+  get ready(): number {
+    return this.#tasks.size;
+  }
+
+  /** Lists the eligible workers, which takes O(n). */
+  get workers(): readonly WorkerLoad[] {
+    const workers: WorkerLoad[] = [];
+    for (const { members } of this.groups) for (const load of members) workers.push(load);
+    return workers;
+  }
+
+  /** Whether an eligible worker accepts tasks. */
   get isServed(): boolean {
-    return !this.isPaused && this.workers.some(({ record }) => record.phase === 'accepting');
+    return this.groups.some(({ accepting }) => accepting > 0);
   }
 
   /** When the longest-waiting task became ready. Scans all tasks. */
@@ -47,10 +67,29 @@ export class ReadyQueue {
     return this.#tasks.tasks();
   }
 
+  /** Has the next plan visit it. */
+  wake(): void {
+    this.#owner.awake.add(this);
+  }
+
+  /** Call when one of its groups has gained its first worker or lost its last. */
+  workersChanged(): void {
+    const hasWorkers = this.groups.some(({ members }) => members.size > 0);
+    if (hasWorkers !== this.#hasWorkers) this.#owner.totals.served += hasWorkers ? this.ready : -this.ready;
+    this.#hasWorkers = hasWorkers;
+  }
+
+  /** Counts a task with these requirements that waits elsewhere. */
+  count(stage: 'delayed' | 'parked', change: 1 | -1): void {
+    this[stage] += change;
+    this.#owner.totals[stage] += change;
+  }
+
   add(task: PendingTask): void {
     task.stage = 'ready';
-    this.ready += 1;
     this.#tasks.add(task);
+    this.#countReady(1);
+    this.wake();
   }
 
   /** Returns the next task to start. */
@@ -62,15 +101,23 @@ export class ReadyQueue {
   take(): PendingTask | undefined {
     const first = this.peek();
     if (first === undefined) return undefined;
-    this.drop(first);
     first.stage = 'reserved';
+    this.#tasks.remove(first);
+    this.#countReady(-1);
     return first;
   }
 
-  /** Removes a task that is no longer ready. */
+  /** Removes a task that is no longer ready. It may have held back other tasks. */
   drop(task: PendingTask): void {
     task.stage = 'away';
-    this.ready -= 1;
     this.#tasks.remove(task);
+    this.#countReady(-1);
+    this.wake();
+  }
+
+  #countReady(change: 1 | -1): void {
+    const { totals } = this.#owner;
+    totals.ready += change;
+    if (this.#hasWorkers) totals.served += change;
   }
 }

@@ -16,6 +16,8 @@ export interface ClusterStateListener {
   signalSent?(view: TaskView, name: string): void;
   /** A worker joined, updated its record (`written`) or left, or its assignment folder changed. */
   workerChanged(view: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void;
+  /** A worker gained or lost an assignment. */
+  loadChanged?(workerId: string): void;
   /** A task has two assignments, which violates invariant I3. */
   assignedTwice(view: TaskView, workerId: string): void;
 }
@@ -265,6 +267,7 @@ export class ClusterState {
     const view = this.#ensureView(taskId);
     if (view === undefined) return;
     this.#ensureWorker(workerId).tasks.add(view.taskId);
+    this.listener.loadChanged?.(workerId);
     if (view.workerId === workerId) return;
     if (view.workerId !== undefined) return this.#assignedTwice(view, workerId);
     const before = view.phase;
@@ -281,6 +284,7 @@ export class ClusterState {
   #unassigned(taskId: TaskId, workerId: string): void {
     const worker = this.#workers.get(workerId);
     worker?.tasks.delete(taskId);
+    this.listener.loadChanged?.(workerId);
     if (worker !== undefined) this.#forgetWorker(worker);
     const view = this.task(taskId);
     if (view?.workerId !== workerId) return this.#removeDouble(taskId, workerId);

@@ -1,5 +1,5 @@
-import { Heap } from '@reeve/base';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
+import { type Indexed, IndexedHeap } from './indexed-heap.ts';
 import type { Pool, Tenant } from './pool.ts';
 import type { Standing } from './standing.ts';
 import { startsBefore } from './start-order.ts';
@@ -9,10 +9,16 @@ interface Source {
   peek(): PendingTask | undefined;
 }
 
-interface Entry<T> {
+interface Entry<T> extends Indexed {
   readonly source: T;
+  readonly rivals: Rivals<T>;
   head: PendingTask;
   standing: Standing;
+}
+
+/** The sources of one pool. */
+interface Rivals<T> extends Indexed {
+  readonly entries: IndexedHeap<Entry<T>>;
 }
 
 /**
@@ -20,53 +26,70 @@ interface Entry<T> {
  * not comparable, so the first tasks of the pools are compared by priority and age.
  */
 export class Contenders<T extends Source> {
-  readonly #pools = new Heap<Heap<Entry<T>>>((a, b) => goesFirst(firstHead(a), firstHead(b)));
+  readonly #entries = new Map<T, Entry<T>>();
+  readonly #byPool = new Map<Pool, Rivals<T>>();
+  readonly #pools = new IndexedHeap<Rivals<T>>((a, b) => goesFirst(firstHead(a), firstHead(b)));
 
-  constructor(sources: Iterable<T>) {
-    const byPool = new Map<Pool, Heap<Entry<T>>>();
-    for (const source of sources) {
-      const head = source.peek();
-      if (head === undefined) continue;
-      const { pool, standing } = (head.tenant as Tenant).account;
-      const entries = byPool.get(pool) ?? new Heap<Entry<T>>(startsBefore);
-      byPool.set(pool, entries);
-      entries.push({ source, head, standing });
-    }
-    for (const entries of byPool.values()) this.#pools.push(entries);
+  constructor(sources: Iterable<T> = []) {
+    for (const source of sources) this.add(source);
   }
 
-  /** The source of the next task to start. */
+  /** The source of the next task. Taking or starting a task only moves sources back, so each is refreshed at the top. */
   get first(): T | undefined {
-    return this.#pools.peek()?.peek()?.source;
-  }
-
-  /** Leaves out the remaining tasks of the first source. */
-  skipFirst(): void {
-    this.#pools.peek()?.pop();
-    this.settle();
-  }
-
-  /**
-   * Restores the order after a task of the first source was taken. A start only worsens a standing, so the other
-   * sources of that tenant can be refreshed when they reach the top.
-   */
-  settle(): void {
-    const entries = this.#pools.peek();
-    for (let first = entries?.peek(); entries !== undefined && first !== undefined; first = entries.peek()) {
-      const head = first.source.peek();
-      const standing = head?.tenant?.account.standing;
-      if (head === first.head && standing === first.standing) return this.#pools.settleFirst();
-      if (head === undefined || standing === undefined) entries.pop();
-      else {
-        first.head = head;
-        first.standing = standing;
-        entries.settleFirst();
-      }
+    for (;;) {
+      const entry = this.#pools.peek()?.entries.peek();
+      if (entry === undefined || !this.#refresh(entry)) return entry?.source;
     }
-    this.#pools.pop();
+  }
+
+  sources(): Iterable<T> {
+    return this.#entries.keys();
+  }
+
+  /** Adds a source, or reorders one that has gained tasks. */
+  add(source: T): void {
+    const known = this.#entries.get(source);
+    if (known !== undefined) return void this.#refresh(known);
+    const head = source.peek();
+    if (head === undefined) return;
+    const { pool, standing } = (head.tenant as Tenant).account;
+    const rivals = this.#byPool.get(pool) ?? { entries: new IndexedHeap<Entry<T>>(startsBefore), heapIndex: 0 };
+    const wasEmpty = rivals.entries.peek() === undefined;
+    const entry = { source, rivals, head, standing, heapIndex: 0 };
+    this.#byPool.set(pool, rivals);
+    this.#entries.set(source, entry);
+    rivals.entries.push(entry);
+    if (wasEmpty) this.#pools.push(rivals);
+    else this.#pools.reorder(rivals);
+  }
+
+  /** Leaves out the remaining tasks of a source. */
+  remove(source: T): void {
+    const entry = this.#entries.get(source);
+    if (entry === undefined) return;
+    const { rivals } = entry;
+    this.#entries.delete(source);
+    rivals.entries.remove(entry);
+    if (rivals.entries.peek() === undefined) this.#pools.remove(rivals);
+    else this.#pools.reorder(rivals);
+  }
+
+  /** Returns whether the entry was out of date. */
+  #refresh(entry: Entry<T>): boolean {
+    const head = entry.source.peek();
+    const standing = head?.tenant?.account.standing;
+    if (head === entry.head && standing === entry.standing) return false;
+    if (head === undefined || standing === undefined) this.remove(entry.source);
+    else {
+      entry.head = head;
+      entry.standing = standing;
+      entry.rivals.entries.reorder(entry);
+      this.#pools.reorder(entry.rivals);
+    }
+    return true;
   }
 }
 
-function firstHead<T>(entries: Heap<Entry<T>>): PendingTask {
+function firstHead<T>({ entries }: Rivals<T>): PendingTask {
   return (entries.peek() as Entry<T>).head;
 }

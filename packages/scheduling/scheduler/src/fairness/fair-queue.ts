@@ -56,6 +56,8 @@ interface Contest {
 
 /** Waiting tasks of one queue in start order, with a lane for each tenant. All operations take O(log n). */
 export class FairQueue {
+  /** Number of tasks. */
+  size = 0;
   readonly #isCurrent: (task: PendingTask) => boolean;
   #only: Lane | undefined = undefined;
   #contest: Contest | undefined = undefined;
@@ -63,11 +65,6 @@ export class FairQueue {
   /** @param isCurrent whether a task that was added is still here. It must turn false for each task that is removed. */
   constructor(isCurrent: (task: PendingTask) => boolean) {
     this.#isCurrent = isCurrent;
-  }
-
-  /** The queue of its tasks; undefined if it is empty. */
-  get queue(): string | undefined {
-    return (this.#only ?? this.#contest?.heap.peek())?.tenant.queue;
   }
 
   /** The account of all its tasks, if they have the same one. */
@@ -86,6 +83,7 @@ export class FairQueue {
     const lane = this.#find(tenant) ?? this.#open(new Lane(tenant, task));
     lane.tasks.push(task);
     lane.count += 1;
+    this.size += 1;
     tenant.addWaiting(1);
     if (lane.tasks.peek() !== lane.head) lane.headChanged();
   }
@@ -104,6 +102,7 @@ export class FairQueue {
   remove(task: PendingTask): void {
     const lane = this.#find(task.tenant as Tenant) as Lane;
     lane.count -= 1;
+    this.size -= 1;
     lane.tenant.addWaiting(-1);
     if (lane.count === 0) return this.#close(lane);
     if (lane.head !== task) return;

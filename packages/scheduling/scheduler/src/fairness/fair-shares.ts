@@ -1,11 +1,8 @@
 import { findWeight, type TaskSpec, type Weights } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
-import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { TaskView } from '../cluster/task-view.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
 import { Account, namePools, Pool, Tenant } from './pool.ts';
-
-const NO_POOLS: ReadonlySet<Pool> = new Set();
 
 /**
  * Tracks how many slots each fairness key holds, which orders the waiting tasks. Keys are compared within a pool, so
@@ -15,8 +12,10 @@ const NO_POOLS: ReadonlySet<Pool> = new Set();
 export class FairShares {
   /** By queue, then by key. */
   readonly #tenants = new Map<string, Map<string | undefined, Tenant>>();
+  /** The pool of each queue that has workers. Any other queue is a pool of its own. */
   #pools = new Map<string, Pool>();
-  #poolNames: ReadonlyMap<string, string> = new Map();
+  /** Without fairness keys, all queues form this pool, and tasks are ordered by priority and age alone. */
+  readonly #keyless = new Pool();
   #weights: Weights = new Map();
   #hasSeenKeys = false;
   #workersVersion = -1;
@@ -33,28 +32,7 @@ export class FairShares {
 
   /** Brings the pools up to date for a plan. */
   prepare(loads: WorkerLoads): void {
-    if (!this.#hasSeenKeys) return;
-    if (loads.version !== this.#workersVersion) this.#regroup(loads);
-    const slots = new Map<Pool | undefined, number>();
-    for (const { record } of loads.all()) {
-      const pool = this.#pools.get(this.#poolName(record.queues[0] ?? ''));
-      if (record.phase === 'accepting') slots.set(pool, (slots.get(pool) ?? 0) + record.slots);
-    }
-    for (const [pool, count] of slots) pool?.resize(count);
-  }
-
-  /** Returns the pools in which several fairness keys have ready tasks. */
-  findContested(readyQueues: readonly ReadyQueue[]): ReadonlySet<Pool> {
-    if (!this.#hasSeenKeys) return NO_POOLS;
-    const contested = new Set<Pool>();
-    const accounts = new Map<Pool, Account>();
-    for (const readyQueue of readyQueues) {
-      const account = readyQueue.peek()?.tenant?.account;
-      if (account === undefined) continue;
-      if (readyQueue.soleAccount !== (accounts.get(account.pool) ?? account)) contested.add(account.pool);
-      accounts.set(account.pool, account);
-    }
-    return contested;
+    if (this.#hasSeenKeys && loads.version !== this.#workersVersion) this.#regroup(loads);
   }
 
   /** Adds a task whose spec was read to its tenant. */
@@ -113,7 +91,7 @@ export class FairShares {
 
   #addTenant(queue: string, key: string | undefined): Tenant {
     const tenants = this.#tenants.get(queue) ?? new Map<string | undefined, Tenant>();
-    const tenant = new Tenant(queue, key, this.#openAccount(queue, key));
+    const tenant = new Tenant(queue, key, this.#openAccount(this.#findPool(queue), key));
     this.#tenants.set(queue, tenants.set(key, tenant));
     return tenant;
   }
@@ -122,50 +100,61 @@ export class FairShares {
     const tenants = this.#tenants.get(queue);
     tenants?.delete(key);
     if (tenants?.size === 0) this.#tenants.delete(queue);
-    account.members -= 1;
-    if (account.members === 0) account.pool.accounts.delete(key);
-    if (account.pool.accounts.size === 0) this.#pools.delete(this.#poolName(queue));
+    closeAccount(account, key);
   }
 
-  #openAccount(queue: string, key: string | undefined): Account {
-    const pool = this.#pools.get(this.#poolName(queue)) ?? new Pool();
-    this.#pools.set(this.#poolName(queue), pool);
+  #openAccount(pool: Pool, key: string | undefined): Account {
     const account = pool.accounts.get(key) ?? new Account(pool, findWeight(key, this.#weights));
     pool.accounts.set(key, account);
     account.members += 1;
     return account;
   }
 
-  /** Without fairness keys, all queues form one pool, and tasks are ordered by priority and age alone. */
-  #poolName(queue: string): string {
-    return this.#hasSeenKeys ? (this.#poolNames.get(queue) ?? queue) : '';
+  #findPool(queue: string): Pool {
+    if (!this.#hasSeenKeys) return this.#keyless;
+    return this.#pools.get(queue) ?? this.#tenants.get(queue)?.values().next().value?.account.pool ?? new Pool();
   }
 
+  /** Follows the queues that workers connect. When pools merge or split, the queue with the most tenants keeps its pool. */
   #regroup(loads: WorkerLoads): void {
     this.#workersVersion = loads.version;
-    const poolNames = namePools(loads.all());
-    if (haveSameEntries(poolNames, this.#poolNames)) return;
-    this.#poolNames = poolNames;
-    this.#reopenAccounts();
+    const names = namePools(loads.classes());
+    const countTenants = (queue: string) => this.#tenants.get(queue)?.size ?? 0;
+    const queues = [...new Set([...names.keys(), ...this.#pools.keys()])];
+    const byName = new Map<string, Pool>();
+    const taken = new Set<Pool>();
+    for (const queue of queues.sort((a, b) => countTenants(b) - countTenants(a))) {
+      const name = names.get(queue) ?? queue;
+      const before = this.#findPool(queue);
+      const pool = byName.get(name) ?? (taken.has(before) ? new Pool() : before);
+      byName.set(name, pool);
+      taken.add(pool);
+      pool.classes = [];
+      if (pool !== before) this.#moveTenants(queue, pool);
+    }
+    this.#pools = new Map([...names].map(([queue, name]) => [queue, byName.get(name) as Pool]));
+    for (const one of loads.classes()) this.#pools.get(one.queues[0] ?? '')?.classes.push(one);
   }
 
-  /** Moves every tenant to a new account with the current pool and weight. The turns start again. */
+  /** Gives every tenant a new account with its current weight. The turns start again, and the next plan joins the pools. */
   #reopenAccounts(): void {
-    const followers = [...this.#pools.values()]
-      .flatMap(({ accounts }) => [...accounts.values()])
-      .flatMap((account) => [...(account.followers ?? [])]);
-    this.#pools = new Map();
-    for (const tenant of this.tenants()) {
-      const account = this.#openAccount(tenant.queue, tenant.key);
-      tenant.account = account;
-      account.pool.addWaiting(account, tenant.waiting);
-      if (this.#hasSeenKeys) account.pool.addAssigned(account, tenant.assigned);
-    }
-    for (const follower of followers) {
-      follower.tenant.account.follow(follower);
-      follower.standingChanged();
+    if (!this.#hasSeenKeys) return;
+    this.#pools.clear();
+    this.#workersVersion = -1;
+    for (const queue of this.#tenants.keys()) this.#moveTenants(queue, new Pool());
+  }
+
+  #moveTenants(queue: string, pool: Pool): void {
+    for (const tenant of this.#tenants.get(queue)?.values() ?? []) {
+      closeAccount(tenant.account, tenant.key);
+      tenant.moveTo(this.#openAccount(pool, tenant.key));
     }
   }
+}
+
+function closeAccount(account: Account, key: string | undefined): void {
+  account.members -= 1;
+  if (account.members === 0) account.pool.accounts.delete(key);
 }
 
 function haveSameEntries<T>(a: ReadonlyMap<string, T>, b: ReadonlyMap<string, T>): boolean {

@@ -1,4 +1,4 @@
-import type { WorkerLoad } from '../placement/worker-load.ts';
+import type { WorkerClass } from '../placement/worker-class.ts';
 import { type Standing, UNSERVED } from './standing.ts';
 
 /** The unfinished tasks of one queue that have the same fairness key, or none. */
@@ -23,6 +23,22 @@ export class Tenant {
   addWaiting(count: number): void {
     this.waiting += count;
     this.account.pool.addWaiting(this.account, count);
+  }
+
+  /** Takes its counts and its followers to another account. */
+  moveTo(account: Account): void {
+    const before = this.account;
+    const followers = [...(before.followers ?? [])].filter(({ tenant }) => tenant === this);
+    for (const follower of followers) before.followers?.delete(follower);
+    before.pool.addWaiting(before, -this.waiting);
+    before.pool.addAssigned(before, -this.assigned);
+    this.account = account;
+    account.pool.addWaiting(account, this.waiting);
+    account.pool.addAssigned(account, this.assigned);
+    for (const follower of followers) {
+      account.follow(follower);
+      follower.standingChanged();
+    }
   }
 }
 
@@ -60,6 +76,8 @@ export class Account {
 /** Queues that compete for the same workers, and the accounts among which their slots are divided. */
 export class Pool {
   readonly accounts = new Map<string | undefined, Account>();
+  /** The workers that serve its queues. */
+  classes: WorkerClass[] = [];
   /** The accounts with assigned tasks. */
   readonly #running = new Set<Account>();
   /** For each weight, the number of accounts with waiting tasks. */
@@ -75,7 +93,8 @@ export class Pool {
    * weight: the lightest account gets one slot, or less if there are too few. Comparing whole rounds leaves the
    * remainder to be shared by turns, so weights hold on average even with fewer slots than accounts.
    */
-  resize(slots: number): void {
+  resize(): void {
+    const slots = this.classes.reduce((sum, one) => sum + one.slots, 0);
     if (slots === 0 || this.#waitingWeights.size === 0) return;
     let [total, lightest] = [0, Number.POSITIVE_INFINITY];
     for (const [weight, accounts] of this.#waitingWeights) {
@@ -130,16 +149,16 @@ function setStanding(account: Account, standing: Standing): void {
 }
 
 /** Names the pool of each served queue. Queues are in one pool if a worker serves both, or through a chain of such. */
-export function namePools(loads: Iterable<WorkerLoad>): ReadonlyMap<string, string> {
+export function namePools(classes: Iterable<WorkerClass>): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   const findRoot = (queue: string): string => {
     let root = queue;
     for (let next = names.get(root); next !== undefined && next !== root; next = names.get(root)) root = next;
     return root;
   };
-  for (const { record } of loads) {
+  for (const { queues } of classes) {
     // The first name in sort order, so that the name does not depend on the order of the workers.
-    const roots = record.queues.map(findRoot).sort();
+    const roots = queues.map(findRoot).sort();
     for (const root of roots) names.set(root, roots[0] as string);
   }
   return new Map([...names.keys()].map((queue) => [queue, findRoot(queue)]));

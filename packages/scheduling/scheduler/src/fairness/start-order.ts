@@ -15,3 +15,11 @@ export function startsBefore(a: Contender, b: Contender): boolean {
   if (a.standing.servedAs !== b.standing.servedAs) return a.standing.servedAs < b.standing.servedAs;
   return goesFirst(a.head, b.head);
 }
+
+/** Whether `a` starts before `b` at the current standings. They may be in different pools. */
+export function precedes(a: PendingTask, b: PendingTask): boolean {
+  const own = a.tenant?.account;
+  const other = b.tenant?.account;
+  if (own === undefined || own.pool !== other?.pool) return goesFirst(a, b);
+  return startsBefore({ head: a, standing: own.standing }, { head: b, standing: other.standing });
+}

@@ -1,83 +1,55 @@
-import type { TaskRequirements, WaitingReason } from '@reeve/tasks';
+import type { WaitingReason } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
-import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import type { Charge } from './token-buckets.ts';
 
-/** How many more tasks one limit lets start now. */
+/** The room that one limit has for one task now. The limit blocks the task if `room` is less than `cost`. */
 export interface Allowance {
   /** The waiting reason of the tasks that it blocks, which is also their label in `reeve_tasks_blocked`. */
   readonly code: WaitingReason['code'];
-  /** Identifies the limit among those with this code. Tasks with the same code and name share its room. */
+  /** The queue, handler or key. Tasks with the same code and name share the room. */
   readonly name: string;
-  /** The remaining capacity. Each task uses 1, unless `cost` says otherwise. */
   readonly room: number;
-  readonly cost?: number;
+  readonly cost: number;
+  /** When to check a blocked task again. Without it, the task waits until the gate reports the name to `BlockedTasks`. */
+  readonly waitMs?: number | undefined;
+  /** Whether later tasks can use up the room, so that a blocked task may need a reservation. */
+  readonly isContended: boolean;
+  /** The earlier tasks with reservations, if the task leaves room to any of them. */
+  readonly reservedFor?: readonly PendingTask[];
 }
 
 /**
- * A limit that keeps ready tasks from starting although slots are free. More workers would not help such tasks, so they are
- * not demand for a fleet.
+ * One kind of limit, which keeps ready tasks from starting although slots are free. Placement, statistics and autoscaling
+ * all read the same allowances. A gate holds no blocked tasks: it notifies `BlockedTasks` when a limit may have gained room.
  */
 export interface Gate {
-  /** Returns the limits on all tasks with these requirements. */
-  ofQueue(requirements: TaskRequirements): readonly Allowance[];
-  /** Returns the limits on one task with keys. */
-  ofTask?(task: PendingTask): readonly Allowance[];
-  /** Reports the parked tasks that wait for this gate. Those that no gate reports count as `key_limited`. */
-  forEachParked?(visit: (task: PendingTask, code: Allowance['code']) => void): void;
+  /** Returns the limits on a whole ready queue, given its first task. */
+  ofQueue?(head: PendingTask): readonly Allowance[];
+  /** Returns the limit on one of a task's keys. Later tasks pass a task that it blocks. */
+  ofKey?(task: PendingTask, key: string): Allowance | undefined;
+  /** Returns the only task that may start with a key, if the gate has an order of its own. */
+  findNext?(key: string): PendingTask | undefined;
+  /** Starts a plan at `now`. */
+  wake?(now: number): void;
+  /** Uses up room for a task that has been given a worker. Returns the charges that its write must settle. */
+  take?(task: PendingTask): readonly Charge[];
 }
 
-/** The number of tasks with keys that are inspected per ready queue. */
-const SAMPLE_MAX = 2_000;
-
-/** Returns the reason why none of the tasks with these requirements can start, if a gate is closed for them. */
-export function findClosedGate(gates: readonly Gate[], requirements: TaskRequirements): Allowance['code'] | undefined {
-  return gates.flatMap((gate) => gate.ofQueue(requirements)).find(({ room }) => room < 1)?.code;
+/** A key that blocks a task. */
+export interface KeyBlock {
+  readonly gate: Gate;
+  readonly allowance: Allowance;
 }
 
-/** Counts the ready tasks that would start now if there were enough slots. */
-export function countStartable(gates: readonly Gate[], readyQueues: Iterable<ReadyQueue>): number {
-  const rooms = new Rooms();
-  let total = 0;
-  for (const readyQueue of readyQueues) {
-    const shared = gates.flatMap((gate) => gate.ofQueue(readyQueue.requirements));
-    const most = Math.min(readyQueue.ready, ...shared.map((allowance) => Math.floor(rooms.left(allowance))));
-    if (most <= 0) continue;
-    const mayHaveKeys = readyQueue.requirements.prefetch !== 'allowed';
-    const count = mayHaveKeys ? Math.min(most, countPassingKeys(gates, readyQueue, rooms)) : most;
-    for (const allowance of shared) rooms.take(allowance, count);
-    total += count;
-  }
-  return total;
+/** Shared, so that a task without limits allocates nothing. */
+export const NONE: readonly never[] = [];
+
+/** @param promised the room that other tasks are about to use */
+export function isBlocking({ room, cost }: Allowance, promised = 0): boolean {
+  return room - promised < cost;
 }
 
-/** Tasks are parked under their keys only once a slot is free, so a ready queue may hold tasks that cannot start. */
-function countPassingKeys(gates: readonly Gate[], readyQueue: ReadyQueue, rooms: Rooms): number {
-  const counts = { seen: 0, unlimited: 0, limited: 0 };
-  for (const task of readyQueue.tasks()) {
-    if (counts.seen === SAMPLE_MAX) {
-      // At least 1, so that a fleet without workers wakes up and the remaining tasks are examined.
-      return Math.max(1, counts.limited + Math.floor((counts.unlimited * readyQueue.ready) / counts.seen));
-    }
-    counts.seen += 1;
-    const allowances = task.keys.length === 0 ? [] : gates.flatMap((gate) => gate.ofTask?.(task) ?? []);
-    if (allowances.length === 0) counts.unlimited += 1;
-    else if (allowances.every((allowance) => rooms.left(allowance) >= (allowance.cost ?? 1))) {
-      for (const allowance of allowances) rooms.take(allowance, allowance.cost ?? 1);
-      counts.limited += 1;
-    }
-  }
-  return counts.unlimited + counts.limited;
-}
-
-/** Tracks how much of each allowance has been counted. */
-class Rooms {
-  readonly #taken = new Map<string, number>();
-
-  left({ code, name, room }: Allowance): number {
-    return room - (this.#taken.get(`${code} ${name}`) ?? 0);
-  }
-
-  take({ code, name }: Allowance, amount: number): void {
-    this.#taken.set(`${code} ${name}`, (this.#taken.get(`${code} ${name}`) ?? 0) + amount);
-  }
+/** Builds the allowance of a limit that lets no task pass. */
+export function toClosed(code: Allowance['code'], name: string, waitMs?: number): Allowance {
+  return { code, name, room: 0, cost: 1, waitMs, isContended: false };
 }

@@ -11,34 +11,23 @@ import {
   type RateUsage,
   type TaskRequirements,
   TOKEN_EPSILON,
-  toBucketId,
   waitForTokens,
 } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
-import type { TaskBacklog } from '../backlog/task-backlog.ts';
-import type { ConcurrencyCounts } from '../placement/concurrency-counts.ts';
-import type { Allowance, Gate } from './gate.ts';
+import { precedes } from '../fairness/start-order.ts';
+import type { BlockedTasks } from './blocked-tasks.ts';
+import { type Allowance, type Gate, NONE, toClosed } from './gate.ts';
 import type { Reservations } from './reservations.ts';
 import { type Charge, TokenBuckets } from './token-buckets.ts';
 
-/** A released task may not start after all. Its key is checked again after this time, so that the tokens get used. So are reserved tokens. */
-const RECHECK_MS = 1_000;
-
-const NEVER = Number.POSITIVE_INFINITY;
-const NONE: readonly never[] = [];
-
 export interface RateGateOptions {
-  readonly backlog: TaskBacklog;
+  readonly blocked: BlockedTasks;
+  readonly reservations: Reservations;
   /** The start of the term. */
   readonly now: number;
-  readonly concurrency: Pick<ConcurrencyCounts, 'isPaused' | 'free'>;
-  readonly reservations: Reservations;
 }
 
-/**
- * Enforces rate limits and the holds of keys. The limit of a queue or handler closes whole ready queues. A task that is
- * blocked by a key is set aside, so that it delays no other key.
- */
+/** Enforces the rate limits of queues, handlers and keys, and the holds of keys. */
 export class RateGate implements Gate {
   readonly buckets: TokenBuckets;
   readonly #options: RateGateOptions;
@@ -46,13 +35,10 @@ export class RateGate implements Gate {
   readonly #holds = new Map<string, number>();
   #limits = NO_RATE_LIMITS;
   #hasSharedLimits = false;
-  /** When the first ready queue that the last plan found closed opens again. */
-  #opensAt = NEVER;
   /** Until when all tasks wait for limits that have changed but are not read yet. */
   #awaitsLimitsUntil = 0;
   #now: number;
-  /** While the holds and usage of earlier terms are being read, the tasks that they may apply to wait. */
-  isRestoring = false;
+  #isRestoring = false;
 
   constructor(options: RateGateOptions) {
     this.#options = options;
@@ -60,10 +46,14 @@ export class RateGate implements Gate {
     this.buckets = new TokenBuckets(options.now);
   }
 
-  /** When a blocked task may be able to start. */
-  get dueAt(): number | undefined {
-    const dueAt = Math.min(this.#opensAt, this.#options.backlog.throttled.dueAt ?? NEVER);
-    return dueAt === NEVER ? undefined : dueAt;
+  /** Holds back the tasks to which the holds and usage of earlier terms may apply, until `endRestore`. */
+  beginRestore(): void {
+    this.#isRestoring = true;
+  }
+
+  endRestore(): void {
+    this.#isRestoring = false;
+    this.#options.blocked.openAllQueues();
   }
 
   setLimits(limits: RateLimits): void {
@@ -72,7 +62,8 @@ export class RateGate implements Gate {
     this.#awaitsLimitsUntil = 0;
     this.#hasSharedLimits = limits.queue.size + limits.handler.size > 0;
     this.buckets.changeRates((target) => this.#findRate(target), this.#now);
-    this.#options.backlog.throttled.checkAll();
+    this.#options.blocked.openAllQueues();
+    this.#options.blocked.openAllKeys();
   }
 
   /** Holds back all tasks until `setLimits` is called with new limits, or at most `until`. */
@@ -84,7 +75,7 @@ export class RateGate implements Gate {
   setHold(key: string, until: number | undefined): void {
     if (until === undefined) this.#holds.delete(key);
     else this.#holds.set(key, until);
-    this.#options.backlog.throttled.checkBy(key, until ?? 0);
+    this.#options.blocked.open(key);
   }
 
   /** Applies the usage that an earlier term stored. */
@@ -94,12 +85,8 @@ export class RateGate implements Gate {
       this.buckets.restore({ ...target, rate: this.#findRate(target) ?? usage.rate }, usage, now);
   }
 
-  /** Starts a plan at `now`, and returns the tasks whose keys have tokens again to their ready queues. */
   wake(now: number): void {
     this.#now = now;
-    this.#opensAt = NEVER;
-    const { throttled } = this.#options.backlog;
-    for (let key = throttled.takeDue(now); key !== undefined; key = throttled.takeDue(now)) this.#release(key);
   }
 
   /** Whether the queue or handler has a rate limit. Such tasks must start when they are assigned. */
@@ -107,137 +94,71 @@ export class RateGate implements Gate {
     return this.#sharedBuckets(requirements).length > 0;
   }
 
-  /** Whether a ready queue, whose first task is `head`, must wait. */
-  isClosed(requirements: TaskRequirements, head: PendingTask): boolean {
+  ofQueue(head: PendingTask): readonly Allowance[] {
+    const requirements = head.requirements as TaskRequirements;
     const buckets = this.#sharedBuckets(requirements);
-    if (this.isRestoring && buckets.length + head.keys.length > 0) return true;
-    let waitMs = Math.max(0, this.#awaitsLimitsUntil - this.#now);
-    let slowest: RateBucket | undefined;
-    for (const bucket of buckets) {
-      const own = this.#waitMs(head, bucket);
-      if (own > waitMs) [slowest, waitMs] = [bucket, own];
-    }
-    if (slowest !== undefined) this.#options.reservations.noteSetback(head, { by: toBucketId(slowest), waitMs });
-    if (waitMs > 0) this.#opensAt = Math.min(this.#opensAt, this.#now + waitMs);
-    return waitMs > 0;
+    const awaitsMs = this.#awaitsLimitsUntil - this.#now;
+    if (awaitsMs > 0) return [toClosed('next_in_line', requirements.queue, awaitsMs)];
+    if (this.#isRestoring && buckets.length + head.keys.length > 0)
+      return [toClosed('next_in_line', requirements.queue)];
+    return buckets.length === 0 ? NONE : buckets.map((bucket) => this.#toAllowance(head, bucket, 1));
   }
 
-  /** Returns the key whose rate limit or hold blocks the task for longest. */
-  findBlocking(task: PendingTask): string | undefined {
-    if (this.#limits.key.size + this.#holds.size === 0) return undefined;
-    let blocking: string | undefined;
-    let longest = 0;
-    for (const key of task.keys) {
-      const waitMs = Math.max(this.#keyWaitMs(task, key), this.#mustYield(task, key) ? 1 : 0);
-      if (waitMs > longest) [blocking, longest] = [key, waitMs];
-    }
-    return blocking;
-  }
-
-  /** Sets aside a task that was taken from its ready queue because `findBlocking` returned `key`. */
-  throttle(task: PendingTask, key: string): void {
-    const { backlog, concurrency, reservations } = this.#options;
-    const waitMs = this.#keyWaitMs(task, key);
-    backlog.throttle(task, key);
-    backlog.throttled.checkBy(key, this.#now + waitMs);
-    reservations.noteSetback(task, { by: key, waitMs, isParked: true });
-    // The task may have been unparked for the concurrency limit of another key, whose room is still unused.
-    for (const other of task.keys) if (other !== key) concurrency.free(other);
+  ofKey(task: PendingTask, key: string): Allowance | undefined {
+    const heldMs = (this.#holds.get(key) ?? 0) - this.#now;
+    if (heldMs > 0) return { ...toClosed('key_held', key, heldMs), isContended: true };
+    const bucket = findKeyBucket(this.#limits, key);
+    return bucket && this.#toAllowance(task, bucket, costOfKey(task.cost, key));
   }
 
   /** Takes a task's cost from all its buckets. */
-  charge(requirements: TaskRequirements, { keys, cost }: PendingTask): readonly Charge[] {
+  take(task: PendingTask): readonly Charge[] {
     if (!this.#hasSharedLimits && this.#limits.key.size === 0) return NONE;
-    const charges = this.#sharedBuckets(requirements).map((bucket) => this.buckets.charge(bucket, 1, this.#now));
+    const { requirements, keys, cost } = task;
+    const shared = this.#sharedBuckets(requirements as TaskRequirements);
+    const charges = shared.map((bucket) => this.buckets.charge(bucket, 1, this.#now));
     for (const key of keys) {
       const bucket = findKeyBucket(this.#limits, key);
       const amount = costOfKey(cost, key);
       if (bucket === undefined || amount === 0) continue;
       charges.push(this.buckets.charge(bucket, amount, this.#now));
       // It may be another tenant's turn now, with a lower cost.
-      this.#options.backlog.throttled.checkBy(key, 0);
+      this.#options.blocked.open(key);
     }
     return charges;
+  }
+
+  /** Confirms a charge whose assignment was acknowledged at `now`. Its refill is backdated, so a wait may end sooner. */
+  settle(charge: Charge, now: number): void {
+    const bucket = this.buckets.settle(charge, now);
+    if (bucket !== undefined) this.#options.blocked.open(bucket.name);
   }
 
   /** Returns the tokens of an assignment that was refused. */
   refund(charge: Charge): void {
     const bucket = this.buckets.refund(charge);
-    if (bucket?.kind === 'key') this.#options.backlog.throttled.checkBy(bucket.name, 0);
+    if (bucket !== undefined) this.#options.blocked.open(bucket.name);
   }
 
-  ofQueue(requirements: TaskRequirements): readonly Allowance[] {
-    return this.#sharedBuckets(requirements).map((bucket) => this.#toAllowance(bucket, 1));
-  }
-
-  ofTask({ keys, cost }: PendingTask): readonly Allowance[] {
-    return keys.flatMap((key): readonly Allowance[] => {
-      if (this.#heldMs(key) > 0) return [{ code: 'key_held', name: key, room: 0 }];
-      const bucket = findKeyBucket(this.#limits, key);
-      return bucket === undefined ? NONE : [this.#toAllowance(bucket, costOfKey(cost, key))];
-    });
-  }
-
-  forEachParked(visit: (task: PendingTask, code: Allowance['code']) => void): void {
-    const { throttled } = this.#options.backlog;
-    throttled.visitAll((task, key) => visit(task, this.#heldMs(key) > 0 ? 'key_held' : 'key_rate_limited'));
-  }
-
-  /** Releases as many of a key's tasks as its bucket can pay for, and sets the timer for the next one. */
-  #release(key: string): void {
-    const { backlog, concurrency } = this.#options;
-    const { throttled } = backlog;
-    const heldMs = this.#heldMs(key);
-    const bucket = findKeyBucket(this.#limits, key);
-    let released = 0;
-    for (let task = throttled.first(key); task !== undefined; task = throttled.first(key)) {
-      const cost = costOfKey(task.cost, key);
-      const waitMs = Math.max(heldMs, bucket ? this.#waitMs(task, bucket, released) : 0);
-      if (waitMs > 0) return throttled.checkBy(key, this.#now + Math.min(waitMs, released > 0 ? RECHECK_MS : NEVER));
-      if (backlog.canStart(task, (queue) => concurrency.isPaused(queue))) released += cost;
-      throttled.remove(task);
-      backlog.resume(task, this.#now);
-      concurrency.free(key);
-    }
-  }
-
-  /** Whether a waiting task is saving up for a higher cost, which cheaper tasks would postpone for ever. */
-  #mustYield(task: PendingTask, key: string): boolean {
-    const { throttled } = this.#options.backlog;
-    const first = throttled.first(key);
-    const cost = costOfKey(task.cost, key);
-    return first !== undefined && cost > 0 && costOfKey(first.cost, key) > cost && !throttled.wasReleased(task, key);
-  }
-
-  #keyWaitMs(task: PendingTask, key: string): number {
-    const bucket = findKeyBucket(this.#limits, key);
-    return Math.max(this.#heldMs(key), bucket === undefined ? 0 : this.#waitMs(task, bucket));
-  }
-
-  #heldMs(key: string): number {
-    return Math.max(0, (this.#holds.get(key) ?? 0) - this.#now);
-  }
-
-  /** @param promised the tokens that released tasks are about to take */
-  #waitMs(task: PendingTask, bucket: RateBucket, promised = 0): number {
-    const { backlog, reservations } = this.#options;
+  #toAllowance(task: PendingTask, bucket: RateBucket, fullCost: number): Allowance {
     const { kind, name, rate } = bucket;
-    const cost = kind === 'key' ? costOfKey(task.cost, name) : 1;
-    const used = this.buckets.used(bucket, this.#now) + promised;
-    const waitMs = waitForTokens(rate, { used, cost });
-    if (waitMs > 0) return waitMs;
-    const reserved = reservations.countTokens(
-      task,
-      bucket,
-      (other) => kind === 'key' && backlog.throttled.has(other, name),
-    );
-    return reserved > 0 && waitForTokens(rate, { used: used + reserved, cost }) > 0 ? RECHECK_MS : 0;
+    const cost = Math.min(fullCost, rate.burst);
+    const used = this.buckets.used(bucket, this.#now);
+    const waitMs = waitForTokens(rate, { used, cost: cost && Math.max(cost, this.#findCostAhead(task, bucket)) });
+    const room = waitMs > 0 ? 0 : Math.max(cost, rate.burst - used + TOKEN_EPSILON);
+    const allowance: Allowance = { code: `${kind}_rate_limited`, name, room, cost, waitMs, isContended: true };
+    const { reservations } = this.#options;
+    const reserved = waitMs > 0 ? 0 : reservations.countTokens(task, bucket, this);
+    const lacksTokens = reserved > 0 && waitForTokens(rate, { used: used + reserved, cost }) > 0;
+    return lacksTokens ? { ...allowance, room: 0, ...reservations.toWait(task, bucket) } : allowance;
   }
 
-  #toAllowance(bucket: RateBucket, cost: number): Allowance {
-    const { kind, name, rate } = bucket;
-    const room = Math.max(0, rate.burst - this.buckets.used(bucket, this.#now) + TOKEN_EPSILON);
-    return { code: `${kind}_rate_limited`, name, room, cost: Math.min(cost, rate.burst) };
+  /** Returns the cost for which an earlier task is saving up, and which cheaper tasks would postpone for ever. */
+  #findCostAhead(task: PendingTask, { kind, name }: RateBucket): number {
+    const line = kind === 'key' ? this.#options.blocked.findLine(this, name) : undefined;
+    // The tasks of the line get their turns in order.
+    const first = task.line === line ? undefined : line?.first;
+    return first === undefined || precedes(task, first) ? 0 : costOfKey(first.cost, name);
   }
 
   #sharedBuckets(requirements: TaskRequirements): readonly RateBucket[] {

@@ -1,6 +1,8 @@
 import { costOfKey, isSerialKey, type RateBucket, type RateTarget, toBucketId } from '@reeve/tasks';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
 import { TimerHeap } from '../backlog/timer-heap.ts';
+import type { BlockedTasks } from './blocked-tasks.ts';
+import { type Allowance, type Gate, NONE } from './gate.ts';
 
 /** Two setbacks only show that a task has several limits. The third shows that it has lost a turn that it had. */
 const SETBACKS_MIN = 3;
@@ -11,17 +13,15 @@ const SETBACKS_MIN = 3;
 const SPAN_MS = 60_000;
 /** Bounds the work per decision. Later tasks get their reservations once these have started. */
 const PER_LIMIT_MAX = 16;
-
-const NONE: readonly never[] = [];
+/** Reserved room is checked at this interval, because no event reports that its task has been paused or has lost its workers. */
+const RECHECK_MS = 1_000;
 
 /** What keeps a task from starting. */
 export interface Setback {
   /** Identifies the limit. */
   readonly by: string;
   /** When that limit lets the task pass, if that is known. */
-  readonly waitMs?: number;
-  /** Whether the task leaves its ready queue to wait for a key. */
-  readonly isParked?: boolean;
+  readonly waitMs?: number | undefined;
 }
 
 interface Reservation {
@@ -36,8 +36,7 @@ interface Reservation {
 export interface ReservationsOptions {
   /** Whether a worker will eventually take the task. */
   readonly canStart: (task: PendingTask) => boolean;
-  /** Called for each key of a reservation that has ended. */
-  readonly onFree: (key: string) => void;
+  readonly blocked: BlockedTasks;
 }
 
 /**
@@ -76,9 +75,9 @@ export class Reservations {
   }
 
   /** Records why the first task of a ready queue cannot start. Staying behind the same limit is no new setback. */
-  noteSetback(task: PendingTask, { by, waitMs = 0, isParked = false }: Setback): void {
-    if (!isParked && task.blockedBy === by) return;
-    task.addSetback(by);
+  noteSetback(task: PendingTask, { by, waitMs = 0 }: Setback): void {
+    if (task.blockedBy !== by) task.addSetback(by);
+    else if (task.stage !== 'parked') return;
     if (task.setbacks < SETBACKS_MIN) return;
     const reservation = this.#byTask.get(task) ?? this.#add(task);
     if (reservation === undefined) return;
@@ -97,32 +96,33 @@ export class Reservations {
       if (others.length > 0) this.#byLimit.set(limit, others);
       else this.#byLimit.delete(limit);
     }
-    for (const key of task.keys) this.#options.onFree(key);
+    for (const { name } of listLimits(task)) this.#options.blocked.open(name);
   }
 
   /** Returns how much of the concurrency limit of a queue or key the task has to leave to earlier tasks. */
-  countSlots(task: PendingTask, kind: 'queue' | 'key', name: string): number {
+  countSlots(task: PendingTask, { kind, name }: RateTarget, gate: Gate): number {
     if (this.#byTask.size === 0) return 0;
     const needsSlot = ({ task: other, dueAt, spanMs }: Reservation) =>
       dueAt - spanMs <= this.#now &&
       (kind === 'queue' ? other.requirements?.isWorkflow !== true : !other.keptKeys.includes(name)) &&
-      !(other.stage === 'parked' && other.parkedUnder === name);
+      !isInLine(other, gate, name);
     return this.#listAhead(task, { kind, name }).some(needsSlot) ? 1 : 0;
   }
 
-  /**
-   * Returns how many tokens of a bucket the task has to leave to earlier tasks: those that would not refill in time.
-   *
-   * @param isInLine whether a task waits for this very bucket, and gets its turn there
-   */
-  countTokens(task: PendingTask, bucket: RateBucket, isInLine: (other: PendingTask) => boolean): number {
+  /** Returns how many tokens of a bucket the task has to leave to earlier tasks: those that would not refill in time. */
+  countTokens(task: PendingTask, bucket: RateBucket, gate: Gate): number {
     if (this.#byTask.size === 0) return 0;
     const { kind, name, rate } = bucket;
     const needs = this.#listAhead(task, bucket).map(({ task: other, dueAt }) => {
       const cost = kind === 'key' ? Math.min(costOfKey(other.cost, name), rate.burst) : 1;
-      return isInLine(other) ? 0 : cost - (Math.max(0, dueAt - this.#now) * rate.limit) / rate.periodMs;
+      return isInLine(other, gate, name) ? 0 : cost - (Math.max(0, dueAt - this.#now) * rate.limit) / rate.periodMs;
     });
     return Math.max(0, ...needs);
+  }
+
+  /** Describes the wait of a task that has to leave room to earlier tasks. */
+  toWait(task: PendingTask, target: RateTarget): Pick<Allowance, 'waitMs' | 'reservedFor'> {
+    return { waitMs: RECHECK_MS, reservedFor: this.#listAhead(task, target).map((one) => one.task) };
   }
 
   #listAhead(task: PendingTask, target: RateTarget): readonly Reservation[] {
@@ -137,7 +137,13 @@ export class Reservations {
 
   /** Reserves all of a task's limits or none. */
   #add(task: PendingTask): Reservation | undefined {
-    const reservation = { task, limits: listLimits(task), sequence: this.#sequence++, dueAt: 0, spanMs: 0 };
+    const reservation = {
+      task,
+      limits: listLimits(task).map(toBucketId),
+      sequence: this.#sequence++,
+      dueAt: 0,
+      spanMs: 0,
+    };
     const findLast = (limit: string) => this.#byLimit.get(limit)?.[PER_LIMIT_MAX - 1];
     if (reservation.limits.map(findLast).some((last) => last !== undefined && isAhead(last, reservation)))
       return undefined;
@@ -155,12 +161,17 @@ export class Reservations {
   }
 }
 
-function listLimits({ requirements, keys }: PendingTask): readonly string[] {
+/** Whether a task waits for this very limit, and gets its turn there. */
+function isInLine({ stage, line }: PendingTask, gate: Gate, key: string): boolean {
+  return stage === 'parked' && line?.gate === gate && line.key === key;
+}
+
+function listLimits({ requirements, keys }: PendingTask): readonly RateTarget[] {
   return [
-    toBucketId({ kind: 'queue', name: requirements?.queue ?? '' }),
-    toBucketId({ kind: 'handler', name: requirements?.handler ?? '' }),
+    { kind: 'queue', name: requirements?.queue ?? '' },
+    { kind: 'handler', name: requirements?.handler ?? '' },
     // A serial key has its own order.
-    ...keys.filter((key) => !isSerialKey(key)).map((name) => toBucketId({ kind: 'key', name })),
+    ...keys.filter((key) => !isSerialKey(key)).map((name) => ({ kind: 'key' as const, name })),
   ];
 }
 

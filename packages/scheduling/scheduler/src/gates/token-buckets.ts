@@ -63,12 +63,13 @@ export class TokenBuckets {
   }
 
   /** Confirms a charge whose assignment was acknowledged at `now`. */
-  settle(charge: Charge, now: number): void {
+  settle(charge: Charge, now: number): Bucket | undefined {
     const bucket = this.refund(charge);
-    if (bucket === undefined) return;
+    if (bucket === undefined) return undefined;
     const at = Math.max(bucket.at, charge.plannedAt, now - WRITE_SLACK_MS);
     bucket.used = usedAt(bucket, bucket.rate, at) + charge.cost;
     bucket.at = at;
+    return bucket;
   }
 
   /** Returns the tokens of an assignment that was refused. */

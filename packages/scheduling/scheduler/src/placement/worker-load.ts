@@ -1,6 +1,8 @@
 import type { TaskRequirements, WorkerRecord } from '@reeve/tasks';
 import type { WorkerView } from '../cluster/worker-view.ts';
 import { RateMeter } from './rate-meter.ts';
+import type { WorkerClass } from './worker-class.ts';
+import type { Rank } from './worker-group.ts';
 
 /** Limits on prefetching: assigning tasks to a worker beyond its slots. */
 export interface PrefetchLimits {
@@ -19,8 +21,24 @@ const CHUNKED_REFILL_MIN = 32;
 /** Number of slotless tasks assigned to a worker with full slots, until it reports more slots. */
 const WITHOUT_SLOT_MAX = 100;
 
-/** The number of assignments so far, shared by all workers. */
-export type AssignmentCounter = { given: number };
+/** The state that all loads of a term share. */
+export class LoadTracker {
+  /** Number of assignments so far. */
+  given = 0;
+  /** Number of workers that can take another task. */
+  withRoom = 0;
+  /** The current plan. Its identity shows whether a load has been refreshed for it. */
+  plan: { readonly now: number; readonly limits: PrefetchLimits } = { now: 0, limits: { horizonMs: 0, tasksMax: 0 } };
+  changed: WorkerLoad[] = [];
+
+  /** Returns the loads that have changed since the last plan. */
+  beginPlan(now: number, limits: PrefetchLimits): readonly WorkerLoad[] {
+    const { changed } = this;
+    this.plan = { now, limits };
+    this.changed = [];
+    return changed;
+  }
+}
 
 /** A live worker and its load, as known to the primary. */
 export class WorkerLoad {
@@ -37,12 +55,27 @@ export class WorkerLoad {
   /** Number of tasks that may be queued beyond its slots, as of the last plan. */
   prefetch = 0;
   readonly #meter = new RateMeter();
-  readonly #order: AssignmentCounter;
+  /** Its place in each of its groups. Maintained by `WorkerGroup`. */
+  ranks: Rank[] = [];
+  readonly #tracker: LoadTracker;
+  #refreshedFor: LoadTracker['plan'] | undefined = undefined;
+  #isChanged = false;
+  #hasRoom = false;
 
-  constructor(worker: WorkerView, record: WorkerRecord, order: AssignmentCounter) {
+  constructor(worker: WorkerView, record: WorkerRecord, tracker: LoadTracker) {
     this.worker = worker;
     this.record = record;
-    this.#order = order;
+    this.#tracker = tracker;
+  }
+
+  /** Undefined after it has left. */
+  get workerClass(): WorkerClass | undefined {
+    return this.ranks[0]?.group.workerClass;
+  }
+
+  /** Whether it has been refreshed for the current plan. */
+  get isCurrent(): boolean {
+    return this.#refreshedFor === this.#tracker.plan;
   }
 
   /** Number of assigned and reserved tasks. */
@@ -58,8 +91,50 @@ export class WorkerLoad {
   /** Reserves capacity for one task. */
   reserve(): void {
     this.reserved += 1;
-    this.#order.given += 1;
-    this.lastGiven = this.#order.given;
+    this.#tracker.given += 1;
+    this.lastGiven = this.#tracker.given;
+    this.#reorder();
+  }
+
+  unreserve(): void {
+    this.reserved -= 1;
+    this.markChanged();
+  }
+
+  /** Counts an attempt that has ended. */
+  countEnded(): void {
+    this.ended += 1;
+    this.markChanged();
+  }
+
+  /** Has the next plan refresh it, and wake the ready queues that wait for it. */
+  markChanged(): void {
+    if (!this.#isChanged) this.#tracker.changed.push(this);
+    this.#isChanged = true;
+  }
+
+  /** Brings its prefetch and its ranks up to date for the current plan. */
+  refresh(): void {
+    const { plan } = this.#tracker;
+    this.#refreshedFor = plan;
+    this.#isChanged = false;
+    this.updatePrefetch(plan.now, plan.limits);
+    this.#reorder();
+  }
+
+  /** Queues no more tasks beyond its slots during the current plan. */
+  stopPrefetch(): void {
+    this.prefetch = 0;
+    this.#refreshedFor = this.#tracker.plan;
+    this.#reorder();
+    this.markChanged();
+  }
+
+  #reorder(): void {
+    for (const rank of this.ranks) rank.group.reorder(rank);
+    const hasRoom = this.ranks.length > 0 && this.room('allowed') > 0;
+    if (hasRoom !== this.#hasRoom) this.#tracker.withRoom += hasRoom ? 1 : -1;
+    this.#hasRoom = hasRoom;
   }
 
   /** Sets `prefetch` to the number of tasks it finishes within the horizon, at its recent rate. */

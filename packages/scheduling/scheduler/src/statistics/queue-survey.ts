@@ -1,7 +1,7 @@
-import { describeMissingWorker, type TaskId, type WaitingReason } from '@reeve/tasks';
+import { type BusyWorker, describeMissingWorker, type TaskId, type WaitingReason } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
-import { findClosedGate, type Gate } from '../gates/gate.ts';
+import type { Gates } from '../gates/gates.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** Statistics on the tasks of one queue whose specs have been read. */
@@ -25,9 +25,8 @@ export interface SurveySources {
   readonly readyQueues: Iterable<ReadyQueue>;
   readonly loads: readonly WorkerLoad[];
   readonly pendingOf: (taskId: TaskId) => PendingTask | undefined;
-  readonly gates: readonly Gate[];
+  readonly gates: Gates;
   readonly lacksResources: (readyQueue: ReadyQueue) => boolean;
-  readonly isPaused: (queue: string) => boolean;
 }
 
 /** Scans every ready and running task, so call it only occasionally. */
@@ -37,7 +36,6 @@ export function surveyQueues({
   pendingOf,
   gates,
   lacksResources,
-  isPaused,
 }: SurveySources): readonly QueueSurvey[] {
   const found = new Map<string, QueueSurvey>();
   const ensureSurvey = (queue: string): QueueSurvey => {
@@ -59,36 +57,29 @@ export function surveyQueues({
       if (requirements !== undefined) ensureSurvey(requirements.queue).running += 1;
     }
   }
+  const workers = loads.map(({ record, tasks }) => ({ record, assigned: tasks }));
   for (const readyQueue of readyQueues) {
     const { requirements, ready, delayed, parked } = readyQueue;
-    const isHeld = isPaused(requirements.queue);
     const survey = ensureSurvey(requirements.queue);
     survey.ready += ready;
     survey.delayed += delayed;
     survey.held += parked;
-    if (ready === 0) continue;
-    if (isHeld || readyQueue.isPaused) {
-      block(survey, isHeld ? 'queue_paused' : 'handler_paused', ready);
+    const head = readyQueue.peek();
+    if (head === undefined) continue;
+    const [pause] = gates.pauses.ofQueue(head);
+    if (pause !== undefined) {
+      block(survey, pause.code, ready);
       continue;
     }
     const { readySince } = readyQueue;
     survey.readySince = Math.min(survey.readySince ?? readySince, readySince);
-    const reason = findBlockingReason(readyQueue, loads, gates);
+    const reason = findWorkerReason(readyQueue, workers) ?? gates.findQueueBlock(head)?.code ?? 'next_in_line';
     if (reason !== 'next_in_line') block(survey, reason, ready);
     else if (lacksResources(readyQueue)) block(survey, 'resources_busy', ready);
   }
-  const explained = new Map<QueueSurvey, number>();
-  for (const gate of gates) {
-    gate.forEachParked?.(({ requirements }, code) => {
-      const survey = ensureSurvey(requirements?.queue ?? '');
-      block(survey, code, 1);
-      explained.set(survey, (explained.get(survey) ?? 0) + 1);
-    });
-  }
-  for (const survey of found.values()) {
-    const rest = survey.held - (explained.get(survey) ?? 0);
-    if (rest > 0) block(survey, 'key_limited', rest);
-  }
+  for (const line of gates.blocked.lines())
+    for (const { readyQueue, size } of line.sections())
+      block(ensureSurvey(readyQueue.requirements.queue), line.code, size);
   return [...found.values()];
 }
 
@@ -96,18 +87,10 @@ function block({ blocked }: QueueSurvey, reason: WaitingReason['code'], tasks: n
   blocked.set(reason, (blocked.get(reason) ?? 0) + tasks);
 }
 
-/** Returns the reason that `explainWaiting` would give for a ready task in this queue. */
-function findBlockingReason(
-  { requirements, workers }: ReadyQueue,
-  loads: readonly WorkerLoad[],
-  gates: readonly Gate[],
-): WaitingReason['code'] {
-  if (workers.length === 0) {
-    const all = loads.map(({ record, tasks }) => ({ record, assigned: tasks }));
-    return describeMissingWorker(requirements, all)?.code ?? 'next_in_line';
-  }
-  const accepting = workers.filter(({ record }) => record.phase === 'accepting');
-  if (accepting.length === 0) return 'workers_draining';
-  if (accepting.every(({ tasks, record }) => tasks >= record.slots)) return 'slots_busy';
-  return findClosedGate(gates, requirements) ?? 'next_in_line';
+/** Returns the reason that `explainWaiting` would give, if no worker can take a task of this ready queue. */
+function findWorkerReason(readyQueue: ReadyQueue, all: readonly BusyWorker[]): WaitingReason['code'] | undefined {
+  const { requirements, workers, isServed } = readyQueue;
+  if (workers.length === 0) return describeMissingWorker(requirements, all)?.code;
+  if (!isServed) return 'workers_draining';
+  return workers.every((load) => load.room('never') === 0) ? 'slots_busy' : undefined;
 }

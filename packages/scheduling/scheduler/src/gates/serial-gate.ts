@@ -1,23 +1,35 @@
 import { Heap } from '@reeve/base';
 import { isSerialKey } from '@reeve/tasks';
-import { NearlySortedQueue } from './nearly-sorted-queue.ts';
-import type { PendingTask } from './pending-task.ts';
+import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
+import type { PendingTask } from '../backlog/pending-task.ts';
+import type { BlockedTasks } from './blocked-tasks.ts';
+import type { ConcurrencyGate } from './concurrency-gate.ts';
+import type { Allowance, Gate } from './gate.ts';
 
 /**
  * Decides which task of each `serial` key starts next: the first in commit order. A task that is delayed, or waits for a
  * retry, lets later ones pass until it is due.
  */
-export class SerialOrder {
+export class SerialGate implements Gate {
   /** Entries are removed lazily, when they reach the top. */
   readonly #byKey = new Map<string, Heap<PendingTask>>();
   /** Tasks whose spec is unread. Any of them may have a serial key, so they hold back serial tasks that arrived later. */
   readonly #unread = new NearlySortedQueue<PendingTask>((a, b) => a.arrivedAs < b.arrivedAs);
-  /** Keys whose first task may be able to start. */
-  readonly #dirty = new Set<string>();
+  /** The keys whose first task waits for such reads, with its arrival number. */
+  readonly #awaitingReads = new Map<string, number>();
+  readonly #blocked: BlockedTasks;
+  readonly #holders: ConcurrencyGate;
+  /** The arrival number of the first unread task, as of the last plan. */
+  #readUpTo = 0;
+
+  constructor(blocked: BlockedTasks, holders: ConcurrencyGate) {
+    this.#blocked = blocked;
+    this.#holders = holders;
+  }
 
   /** Whether a serial task waits for the specs of other tasks to be read. */
   get awaitsReads(): boolean {
-    return this.#dirty.size > 0;
+    return this.#awaitingReads.size > 0;
   }
 
   /** Adds a task that waits and is not delayed. */
@@ -33,48 +45,41 @@ export class SerialOrder {
 
   /** Handles a task that has stopped waiting or is delayed. */
   remove({ keys }: PendingTask): void {
-    for (const key of keys) if (isSerialKey(key)) this.#dirty.add(key);
+    for (const key of keys) if (isSerialKey(key) && this.findNext(key) !== undefined) this.#blocked.open(key);
   }
 
-  /** Marks a key so that its first task is checked again. */
-  recheck(key: string): void {
-    this.#dirty.add(key);
-  }
-
-  keys(): Iterable<string> {
-    return this.#byKey.keys();
-  }
-
-  /** Whether no task with this key has to start before `task`. */
-  isNext(task: PendingTask, key: string): boolean {
-    if (this.#first(key) !== task) return false;
-    if (task.arrivedAs < this.#firstUnread()) return true;
-    this.#dirty.add(key);
-    return false;
-  }
-
-  /** Returns the parked tasks that are next for their key. */
-  takeNext(hasRoom: (key: string) => boolean): readonly PendingTask[] {
+  wake(): void {
     const firstUnread = this.#firstUnread();
-    const next: PendingTask[] = [];
-    for (const key of this.#dirty) {
-      const first = this.#first(key);
-      const isParked = first?.stage === 'parked' && first.parkedUnder === key && hasRoom(key);
-      if (isParked && first.arrivedAs >= firstUnread) continue;
-      this.#dirty.delete(key);
-      if (isParked) next.push(first);
+    if (firstUnread === this.#readUpTo) return;
+    this.#readUpTo = firstUnread;
+    for (const [key, arrivedAs] of this.#awaitingReads) {
+      if (arrivedAs >= firstUnread) continue;
+      this.#awaitingReads.delete(key);
+      this.#blocked.open(key);
     }
-    return next;
   }
 
-  #first(key: string): PendingTask | undefined {
+  ofKey(task: PendingTask, key: string): Allowance | undefined {
+    if (!isSerialKey(key) || task.keptKeys.includes(key)) return undefined;
+    const room = this.#isNext(task, key) ? this.#holders.roomOfKey(key) : 0;
+    return { code: 'key_limited', name: key, room, cost: 1, isContended: false };
+  }
+
+  findNext(key: string): PendingTask | undefined {
     const tasks = this.#byKey.get(key);
     for (let first = tasks?.peek(); first !== undefined; first = tasks?.peek()) {
-      if (first.stage !== 'away' && first.stage !== 'delayed') return first;
+      if (first.stage !== 'away' && first.stage !== 'delayed' && first.stage !== 'suspended') return first;
       tasks?.pop();
     }
     this.#byKey.delete(key);
     return undefined;
+  }
+
+  #isNext(task: PendingTask, key: string): boolean {
+    if (this.findNext(key) !== task) return false;
+    if (task.arrivedAs < this.#firstUnread()) return true;
+    this.#awaitingReads.set(key, task.arrivedAs);
+    return false;
   }
 
   #firstUnread(): number {

@@ -1,7 +1,9 @@
-import { findKeyLimit, type KeyLimits, type TaskRequirements } from '@reeve/tasks';
+import { findKeyLimit, isSerialKey, type KeyLimits, type TaskId, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { TaskView } from '../cluster/task-view.ts';
-import type { Allowance, Gate } from '../gates/gate.ts';
+import type { BlockedTasks } from './blocked-tasks.ts';
+import { type Allowance, type Gate, NONE } from './gate.ts';
+import type { Reservations } from './reservations.ts';
 
 /** The concurrency limit of each queue. A queue without an entry is unlimited. */
 export type QueueLimits = ReadonlyMap<string, number>;
@@ -9,11 +11,18 @@ export type QueueLimits = ReadonlyMap<string, number>;
 /** At most this many batches of unknown tasks are read at a time. */
 const READS_IN_FLIGHT = 4;
 
+export interface ConcurrencyGateOptions {
+  readonly blocked: BlockedTasks;
+  readonly reservations: Reservations;
+  readonly findView: (taskId: TaskId) => TaskView | undefined;
+}
+
 /**
- * Counts the assigned and reserved tasks per queue and per concurrency key, and the waiting tasks per key that they keep.
- * It is idle until a queue has a limit or a task has keys.
+ * Enforces concurrency limits. It counts the assigned and reserved tasks per queue and per key, and the waiting tasks per key
+ * that they keep. It is idle until a queue has a limit or a task has keys.
  */
-export class ConcurrencyCounts implements Gate {
+export class ConcurrencyGate implements Gate {
+  readonly #options: ConcurrencyGateOptions;
   #queueLimits: QueueLimits = new Map();
   #keyLimits: KeyLimits = new Map();
   #hasSeenKeys = false;
@@ -26,8 +35,10 @@ export class ConcurrencyCounts implements Gate {
   readonly #reading = new Set<TaskView>();
   /** Those of both sets that are waiting, and so count towards no queue. */
   readonly #unknownWaiting = new Set<TaskView>();
-  /** Keys that may have gained capacity since the last `takeFreed`. */
-  #freed: Set<string> | 'all' = new Set();
+
+  constructor(options: ConcurrencyGateOptions) {
+    this.#options = options;
+  }
 
   /** Whether a queue has a limit or a task has keys. */
   get isCounting(): boolean {
@@ -38,19 +49,15 @@ export class ConcurrencyCounts implements Gate {
   limitQueues(limits: QueueLimits, tasks: Iterable<TaskView>): void {
     const wasCounting = this.isCounting;
     this.#queueLimits = limits;
+    this.#options.blocked.openAllQueues();
     if (!this.isCounting) this.#clear();
     else if (!wasCounting) this.#countAll(tasks);
-  }
-
-  /** Whether a queue is paused. */
-  isHeld(queue: string): boolean {
-    return this.#queueLimits.get(queue) === 0;
   }
 
   /** Sets the key limits. */
   limitKeys(limits: KeyLimits): void {
     this.#keyLimits = limits;
-    this.#freed = 'all';
+    this.#options.blocked.openAllKeys();
   }
 
   /** Starts counting when the first task with keys is seen. */
@@ -78,56 +85,32 @@ export class ConcurrencyCounts implements Gate {
     else this.#unknownWaiting.add(view);
   }
 
-  /**
-   * Returns the remaining capacity of each limited queue. A task with an unknown queue counts against all of them, so
-   * that no limit is exceeded.
-   */
-  rooms(): ReadonlyMap<string, number> {
-    if (this.#queueLimits.size === 0) return noRooms;
-    return new Map([...this.#queueLimits].map(([queue, limit]) => [queue, this.#roomOfQueue(queue, limit)] as const));
-  }
-
-  /** Whether a queue is paused. */
-  isPaused(queue: string): boolean {
-    return this.#queueLimits.get(queue) === 0;
-  }
-
   /** Returns the remaining capacity of a key; infinite without a limit. */
   roomOfKey(key: string): number {
     const limit = findKeyLimit(key, this.#keyLimits);
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#room(key, limit - this.#unknowns);
   }
 
-  ofQueue({ queue, isWorkflow }: TaskRequirements): readonly Allowance[] {
-    const limit = this.#queueLimits.get(queue);
-    if (limit === undefined) return [];
-    const room = this.#roomOfQueue(queue, limit);
+  ofQueue(head: PendingTask): readonly Allowance[] {
+    const { queue, isWorkflow } = head.requirements as TaskRequirements;
+    const limit = this.#queueLimits.size === 0 ? undefined : this.#queueLimits.get(queue);
+    if (limit === undefined) return NONE;
+    // A task with an unknown queue counts against all of them, so that no limit is exceeded.
+    const room = this.#room(queue, limit - this.#unknowns + this.#unknownWaiting.size);
     // A workflow needs room in its queue, but uses none.
-    return isWorkflow && room > 0 ? [] : [{ code: 'queue_limited', name: queue, room }];
+    return isWorkflow && room > 0 ? NONE : [this.#toAllowance(head, { kind: 'queue', name: queue }, room)];
   }
 
-  ofTask({ keys, keptKeys }: PendingTask): readonly Allowance[] {
-    const all = keys
-      .filter((key) => !keptKeys.includes(key))
-      .map((name): Allowance => ({ code: 'key_limited', name, room: this.roomOfKey(name) }));
-    return all.filter(({ room }) => room !== Number.POSITIVE_INFINITY);
+  /** A key that the task has kept is counted already. `SerialGate` applies the count of a serial key. */
+  ofKey(task: PendingTask, key: string): Allowance | undefined {
+    if (isSerialKey(key) || task.keptKeys.includes(key)) return undefined;
+    const room = this.roomOfKey(key);
+    return room === Number.POSITIVE_INFINITY ? undefined : this.#toAllowance(task, { kind: 'key', name: key }, room);
   }
 
-  /** Returns the keys that may have gained capacity since the last call, or `all`. */
-  takeFreed(): ReadonlySet<string> | 'all' {
-    const freed = this.#freed;
-    if (freed === 'all' || freed.size > 0) this.#freed = new Set();
-    return freed;
-  }
-
-  /** Marks all keys for rechecking. */
-  freeAll(): void {
-    this.#freed = 'all';
-  }
-
-  /** Marks a key for rechecking, because a task released for it is now blocked by another key. */
-  free(key: string): void {
-    if (this.#freed !== 'all') this.#freed.add(key);
+  take({ taskId }: PendingTask): readonly never[] {
+    if (this.isCounting) this.update(this.#options.findView(taskId) as TaskView);
+    return NONE;
   }
 
   /** Takes tasks whose spec is unknown. Call `learned` for each once its spec is read. */
@@ -154,8 +137,12 @@ export class ConcurrencyCounts implements Gate {
     return this.#unknown.size + this.#reading.size;
   }
 
-  #roomOfQueue(queue: string, limit: number): number {
-    return this.#room(queue, limit - this.#unknowns + this.#unknownWaiting.size);
+  #toAllowance(task: PendingTask, limit: { kind: 'queue' | 'key'; name: string }, free: number): Allowance {
+    const { reservations } = this.#options;
+    const reserved = free === 0 ? 0 : reservations.countSlots(task, limit, this);
+    const code = limit.kind === 'key' ? 'key_limited' : 'queue_limited';
+    const allowance: Allowance = { code, name: limit.name, room: free - reserved, cost: 1, isContended: true };
+    return reserved === 0 ? allowance : { ...allowance, ...reservations.toWait(task, limit) };
   }
 
   #room(name: string, limit: number): number {
@@ -170,17 +157,18 @@ export class ConcurrencyCounts implements Gate {
   #count(view: TaskView, names: readonly string[] | undefined): void {
     if (this.#unknown.delete(view) || this.#reading.delete(view)) {
       this.#unknownWaiting.delete(view);
-      if (this.#unknowns === 0) this.#freed = 'all';
+      this.#options.blocked.openAllQueues();
+      if (this.#unknowns === 0) this.#options.blocked.openAllKeys();
     }
-    for (const name of this.#counted.get(view) ?? NO_NAMES) {
+    for (const name of this.#counted.get(view) ?? NONE) {
       const load = (this.#loads.get(name) ?? 1) - 1;
       if (load === 0) this.#loads.delete(name);
       else this.#loads.set(name, load);
-      if (name.includes(':') && names?.includes(name) !== true) this.free(name);
+      if (names?.includes(name) !== true) this.#options.blocked.open(name);
     }
     if (names === undefined) this.#counted.delete(view);
     else this.#counted.set(view, names);
-    for (const name of names ?? NO_NAMES) this.#loads.set(name, (this.#loads.get(name) ?? 0) + 1);
+    for (const name of names ?? NONE) this.#loads.set(name, (this.#loads.get(name) ?? 0) + 1);
   }
 
   #clear(): void {
@@ -192,11 +180,7 @@ export class ConcurrencyCounts implements Gate {
   }
 }
 
-const NO_NAMES: readonly string[] = [];
-
 /** A workflow does not count against its queue's limit, or it could deadlock with its own steps in that queue. */
 function listNames({ queue, isWorkflow }: TaskRequirements, keys: readonly string[]): readonly string[] {
   return isWorkflow ? keys : [queue, ...keys];
 }
-
-const noRooms: ReadonlyMap<string, number> = new Map();

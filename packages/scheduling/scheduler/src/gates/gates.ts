@@ -1,0 +1,128 @@
+import type { TaskId } from '@reeve/tasks';
+import type { PendingTask, Stage } from '../backlog/pending-task.ts';
+import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import type { TaskView } from '../cluster/task-view.ts';
+import { BlockedTasks } from './blocked-tasks.ts';
+import { ConcurrencyGate } from './concurrency-gate.ts';
+import { type Allowance, type Gate, isBlocking, type KeyBlock, NONE } from './gate.ts';
+import { PauseGate } from './pause-gate.ts';
+import { RateGate } from './rate-gate.ts';
+import { Reservations } from './reservations.ts';
+import { SerialGate } from './serial-gate.ts';
+import type { Charge } from './token-buckets.ts';
+
+const DUE_STAGES: ReadonlySet<Stage> = new Set(['ready', 'parked']);
+
+export interface GatesOptions {
+  /** The start of the term. */
+  readonly now: number;
+  readonly findView: (taskId: TaskId) => TaskView | undefined;
+  /** Whether an accepting worker is eligible for the task. */
+  readonly isServed: (task: PendingTask) => boolean;
+}
+
+/** The admission path: a task starts only if no gate blocks it, and then takes its room from all of them at once. */
+export class Gates {
+  readonly blocked = new BlockedTasks();
+  readonly pauses = new PauseGate(this.blocked);
+  readonly serial: SerialGate;
+  readonly concurrency: ConcurrencyGate;
+  readonly rates: RateGate;
+  readonly reservations: Reservations;
+  /** A task that several gates block waits for the first of them. */
+  readonly #all: readonly Gate[];
+
+  constructor({ now, findView, isServed }: GatesOptions) {
+    const { blocked, pauses } = this;
+    const reservations = new Reservations({
+      blocked,
+      canStart: (task) => DUE_STAGES.has(task.stage) && isServed(task) && pauses.ofQueue(task).length === 0,
+    });
+    this.reservations = reservations;
+    this.concurrency = new ConcurrencyGate({ blocked, reservations, findView });
+    this.serial = new SerialGate(blocked, this.concurrency);
+    this.rates = new RateGate({ blocked, reservations, now });
+    this.#all = [pauses, this.serial, this.concurrency, this.rates];
+  }
+
+  /** When a blocked task may be able to start. */
+  get dueAt(): number {
+    return Math.min(this.blocked.dueAt, this.reservations.dueAt ?? Infinity);
+  }
+
+  /** Starts a plan at `now`. */
+  wake(now: number): void {
+    this.reservations.wake(now);
+    for (const gate of this.#all) gate.wake?.(now);
+    this.blocked.wake(now);
+  }
+
+  /** Lists the limits on a ready queue, given its first task. */
+  ofQueue(head: PendingTask): readonly Allowance[] {
+    return this.#all.flatMap((gate) => gate.ofQueue?.(head) ?? NONE);
+  }
+
+  /** Lists the limits on a task's keys. */
+  ofKeys(task: PendingTask): readonly Allowance[] {
+    return task.keys.flatMap((key) => this.#all.flatMap((gate) => gate.ofKey?.(task, key) ?? NONE));
+  }
+
+  /** Returns the limit that blocks a ready queue, given its first task. */
+  findQueueBlock(head: PendingTask): Allowance | undefined {
+    for (const gate of this.#all) {
+      const allowances = gate.ofQueue?.(head) ?? NONE;
+      const block = allowances.length === 0 ? undefined : allowances.reduce(pickLongerBlock, undefined);
+      if (block !== undefined) return block;
+    }
+    return undefined;
+  }
+
+  findKeyBlock(task: PendingTask): KeyBlock | undefined {
+    if (task.keys.length === 0) return undefined;
+    for (const gate of this.#all) {
+      let allowance: Allowance | undefined;
+      for (const key of task.keys) allowance = pickLongerBlock(allowance, gate.ofKey?.(task, key));
+      if (allowance !== undefined) return { gate, allowance };
+    }
+    return undefined;
+  }
+
+  /** Has a ready queue wait for the result of `findQueueBlock`. */
+  blockQueue(readyQueue: ReadyQueue, block: Allowance): void {
+    this.blocked.addQueue(readyQueue, block);
+    this.#noteSetback(readyQueue.peek() as PendingTask, block);
+  }
+
+  /** Sets the first task of a ready queue aside for the result of `findKeyBlock`. */
+  park(readyQueue: ReadyQueue, block: KeyBlock): void {
+    const task = readyQueue.take() as PendingTask;
+    this.blocked.add(task, readyQueue, block);
+    this.#noteSetback(task, block.allowance);
+  }
+
+  /** Uses up room for a task that has been given a worker. */
+  take(task: PendingTask, readyQueue: ReadyQueue): readonly Charge[] {
+    this.blocked.remove(task, readyQueue);
+    if (task.setbacks > 0) {
+      this.reservations.remove(task);
+      task.clearSetbacks();
+    }
+    let charges: readonly Charge[] = NONE;
+    for (const gate of this.#all) {
+      const own = gate.take?.(task) ?? NONE;
+      if (own.length > 0) charges = [...charges, ...own];
+    }
+    return charges;
+  }
+
+  #noteSetback(task: PendingTask, { code, name, waitMs, isContended }: Allowance): void {
+    if (isContended) this.reservations.noteSetback(task, { by: `${code} ${name}`, waitMs });
+    // Reserved room would stay unused, or be missing for the tasks that precede this one under a serial key.
+    else this.reservations.remove(task);
+  }
+}
+
+function pickLongerBlock(block: Allowance | undefined, other: Allowance | undefined): Allowance | undefined {
+  if (other === undefined || !isBlocking(other)) return block;
+  return block === undefined || (other.waitMs ?? Infinity) > (block.waitMs ?? Infinity) ? other : block;
+}

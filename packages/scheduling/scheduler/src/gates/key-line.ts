@@ -1,0 +1,141 @@
+import type { PendingTask } from '../backlog/pending-task.ts';
+import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import { Contenders } from '../fairness/contenders.ts';
+import { FairQueue } from '../fairness/fair-queue.ts';
+import { precedes } from '../fairness/start-order.ts';
+import { type Allowance, type Gate, isBlocking, NONE } from './gate.ts';
+
+/** The tasks of a line that come from one ready queue, and so need the same workers. */
+class Section extends FairQueue {
+  readonly readyQueue: ReadyQueue;
+  /** The task that was released last, while it is in the ready queue. The others could not start before it. */
+  released: PendingTask | undefined = undefined;
+
+  constructor(line: KeyLine, readyQueue: ReadyQueue) {
+    super((task) => line.has(task));
+    this.readyQueue = readyQueue;
+  }
+
+  /** Whether its first task is not represented in the ready queue by an earlier one. */
+  get needsRelease(): boolean {
+    return this.released === undefined || precedes(this.peek() as PendingTask, this.released);
+  }
+}
+
+/**
+ * The tasks that one gate blocks for one key, in start order. Tenants that share the key share it fairly.
+ *
+ * A released task may not start: it can be cancelled, lack a worker or meet another limit. So while the key has room,
+ * every ready queue with tasks here has at least one released task, and the line is checked again when that task leaves.
+ */
+export class KeyLine {
+  readonly gate: Gate;
+  readonly key: string;
+  /** When to check it again. Maintained by `BlockedTasks`. */
+  dueAt = Infinity;
+  /** The reason why it was last found blocked. */
+  code: Allowance['code'];
+  readonly #sections = new Map<ReadyQueue, Section>();
+
+  constructor(gate: Gate, { name, code }: Allowance) {
+    this.gate = gate;
+    this.key = name;
+    this.code = code;
+  }
+
+  get isEmpty(): boolean {
+    return this.#sections.size === 0;
+  }
+
+  /** The first task that waits for nothing but its turn. */
+  get first(): PendingTask | undefined {
+    let first: PendingTask | undefined;
+    for (const section of this.#sections.values()) {
+      const head = section.peek() as PendingTask;
+      if (section.needsRelease && (first === undefined || precedes(head, first))) first = head;
+    }
+    return first;
+  }
+
+  has({ stage, line }: PendingTask): boolean {
+    return stage === 'parked' && line === this;
+  }
+
+  sections(): Iterable<Pick<Section, 'readyQueue' | 'size'>> {
+    return this.#sections.values();
+  }
+
+  add(task: PendingTask, readyQueue: ReadyQueue): void {
+    const section = this.#sections.get(readyQueue) ?? new Section(this, readyQueue);
+    this.#sections.set(readyQueue, section);
+    task.stage = 'parked';
+    task.line = this;
+    section.add(task);
+    readyQueue.count('parked', 1);
+  }
+
+  /** Removes a parked or released task. Returns whether the line must be checked again. */
+  remove(task: PendingTask, readyQueue: ReadyQueue): boolean {
+    const section = this.#sections.get(readyQueue);
+    const isParked = this.has(task);
+    task.line = undefined;
+    if (section === undefined) return false;
+    // The task behind a parked one may cost less.
+    if (isParked) this.#takeOut(task, section);
+    else if (section.released === task) section.released = undefined;
+    else return false;
+    return true;
+  }
+
+  /** Has the next `release` use all room, whatever earlier calls have released. */
+  reset(): void {
+    for (const section of this.#sections.values()) section.released = undefined;
+  }
+
+  /** Returns tasks to their ready queues while the key has room. Returns the limit if it blocks the next task. */
+  release(): Allowance | undefined {
+    if (this.gate.findNext !== undefined) return this.#releaseOnly(this.gate.findNext(this.key));
+    const sections = [...this.#sections.values()].filter(({ needsRelease }) => needsRelease);
+    // The room is promised already if tasks from an earlier call have yet to start.
+    let promised = sections.some(({ released }) => released !== undefined) ? Infinity : 0;
+    const contenders = new Contenders(sections);
+    for (let section = contenders.first; section !== undefined; section = contenders.first) {
+      const task = section.peek() as PendingTask;
+      const allowance = this.gate.ofKey?.(task, this.key);
+      if (allowance !== undefined && isBlocking(allowance, promised) && !section.needsRelease) {
+        contenders.remove(section);
+        continue;
+      }
+      if (allowance !== undefined && isBlocking(allowance)) {
+        // Reservations go by age and the line by fairness, so a task may stand behind one that waits for it.
+        for (const earlier of allowance.reservedFor ?? NONE) this.#releaseOnly(earlier);
+        return allowance;
+      }
+      promised += allowance?.cost ?? 0;
+      this.#release(task, section);
+    }
+    return undefined;
+  }
+
+  #releaseOnly(task: PendingTask | undefined): Allowance | undefined {
+    if (task === undefined || !this.has(task)) return undefined;
+    const allowance = this.gate.ofKey?.(task, this.key);
+    if (allowance !== undefined && isBlocking(allowance)) return allowance;
+    for (const [{ requirements }, section] of this.#sections)
+      if (requirements === task.requirements) this.#release(task, section);
+    return undefined;
+  }
+
+  #release(task: PendingTask, section: Section): void {
+    this.#takeOut(task, section);
+    section.released = task;
+    section.readyQueue.add(task);
+  }
+
+  #takeOut(task: PendingTask, section: Section): void {
+    task.stage = 'away';
+    section.remove(task);
+    section.readyQueue.count('parked', -1);
+    if (section.peek() === undefined) this.#sections.delete(section.readyQueue);
+  }
+}

@@ -1,0 +1,49 @@
+import type { Assignment, TaskId } from '@reeve/tasks';
+import type { PendingTask } from '../backlog/pending-task.ts';
+import type { Charge } from '../gates/token-buckets.ts';
+import type { WorkerLoad } from './worker-load.ts';
+
+/** A task and the worker that is to run it. */
+export interface Decision {
+  readonly taskId: TaskId;
+  readonly workerId: string;
+  readonly assignment: Assignment;
+  /** The hash of its deduplication key, if that key still marks the task as never assigned. */
+  readonly unstarted?: string;
+  /** Set if it may be assigned in a batch, which records only its id. */
+  readonly batch?: 'possible';
+  /** What it takes from rate limits, if anything. */
+  readonly charges?: readonly Charge[];
+}
+
+export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonly Charge[]): Decision {
+  const { taskId, unstarted } = task;
+  const assignment = assignmentFor(task, load);
+  const decision: { -readonly [K in keyof Decision]: Decision[K] } = {
+    taskId,
+    workerId: load.worker.workerId,
+    assignment,
+  };
+  if (unstarted !== undefined) decision.unstarted = unstarted;
+  if (task.isUntried && assignment.repeat === 'repeatable' && load.record.takes === 'batches')
+    decision.batch = 'possible';
+  return withCharges(decision, charges);
+}
+
+/** An at-most-once task that never started may still be reassigned, so its worker must announce the start. */
+function assignmentFor({ assignment }: PendingTask, { record }: WorkerLoad): Assignment {
+  const isAnnounced = assignment.repeat === 'once' && record.announces === 'starts';
+  return isAnnounced ? { ...assignment, started: 'not_yet' } : assignment;
+}
+
+/** Ordinary latency must not make a worker hand back a rate-limited task. */
+const START_WITHIN_MS_MIN = 250;
+
+/** A charged task gets an assignment of its own, because the usage of its buckets is written with it. */
+function withCharges(decision: Decision, charges: readonly Charge[]): Decision {
+  if (charges.length === 0) return decision;
+  const { batch: _, ...single } = decision;
+  // A delay of one refill adds at most one start to a window, and is not worth the loss of a token.
+  const startWithinMs = Math.max(START_WITHIN_MS_MIN, Math.min(...charges.map(({ refillMs }) => refillMs)));
+  return { ...single, assignment: { ...single.assignment, startWithinMs }, charges };
+}

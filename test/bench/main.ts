@@ -12,6 +12,7 @@ import { Fleet, WORKER_KINDS } from './fleet.ts';
 import { benchGrowth, dimensionNames } from './growth/growth.ts';
 import { benchHistory } from './history.ts';
 import { benchRates } from './rates.ts';
+import { benchScheduler } from './scheduler.ts';
 import { benchSchedules } from './schedules.ts';
 import { benchServices, chapterNames } from './services/services.ts';
 import { type SideName, sideKinds } from './services/side.ts';
@@ -27,6 +28,7 @@ npm run bench -- growth [--only workers,takeover] [--sizes 100,1000]
 npm run bench -- durable-peers [--reps 3] [--functions 3000] [--peers DIR]
 npm run bench -- failover [--rounds 9] [--engines reeve,zookeeper]
 npm run bench -- services [--reps 3] [--only locks,publish] [--sides reeve,curator] [--subscribers 1000] [--sessions 1000]
+npm run bench -- scheduler
 npm run bench -- schedules [--idle 10000] [--due 100000]
 npm run bench -- waiting [--at-once 200,2000]
 npm run bench -- crash [--rounds 9]
@@ -54,6 +56,8 @@ durable-peers runs durable functions on Reeve, DBOS and Restate. --peers is wher
 worker drains a queue with handlers in isolated processes, in a shared process, or in the application's own process.
 
 failover kills the leader of three members and measures the time until a new client can write.
+
+scheduler measures the scheduler without I/O beside 100 and 10,000 workers, queues, keys and tenants. It fails if a cost doubles.
 
 schedules measures the cost of idle schedules, a master failover with them, and many schedules that are due at once.
 
@@ -129,6 +133,7 @@ else if (what === 'failover') {
 } else if (what === 'schedules') {
   await benchSchedules({ idle: Number(options.idle), due: Number(options.due) }, say);
 } else if (what === 'waiting') await benchWaiting(options['at-once'].split(',').map(Number), say);
+else if (what === 'scheduler') benchScheduler(say);
 else if (what === 'crash') await benchCrash(Number(options.rounds), say);
 else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
 else if (what === 'sizing') await benchSizing(Number(options.tasks), say);

@@ -1,6 +1,6 @@
-import { busyWorkers, findPausesAndLimits } from '@reeve/sdk/following';
+import { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from '@reeve/sdk/following';
 import type { OpenTasks, TaskKind } from '@reeve/task-index';
-import { explainWaiting, SPEC_DEFAULTS, type TaskSpec, type WaitingReason } from '@reeve/tasks';
+import { SPEC_DEFAULTS, type TaskSpec, type WaitingReason } from '@reeve/tasks';
 import type { ClusterMembership } from '../cache/cluster-caches.ts';
 
 /** The ready tasks of one kind, with the reason why they wait. */
@@ -8,28 +8,17 @@ export interface WaitingKind extends OpenTasks {
   readonly reason: WaitingReason | { readonly code: 'no_primary'; readonly message: string };
 }
 
-const NO_PRIMARY = { code: 'no_primary', message: 'no primary master; start one with "reeve master"' } as const;
-
 /** Explains why each kind of task waits. Tasks of one kind have the same requirements, so they share a reason. */
 export function explainKinds(
   open: readonly OpenTasks[],
   cluster: ClusterMembership,
   now: number,
 ): readonly WaitingKind[] {
-  const workers = busyWorkers(cluster.workers);
+  const { primary, workers, throttles } = cluster;
+  const explain = primary && buildExplainer({ ...NO_TASK_FACTS, primary, workers, throttles, settings: cluster }, now);
   return open
     .filter(({ ready }) => ready > 0)
-    .map((tasks) => {
-      if (cluster.primary === undefined) return { ...tasks, reason: NO_PRIMARY };
-      const spec = toSampleSpec(tasks.kind);
-      const task = {
-        spec,
-        primary: cluster.primary,
-        ...findPausesAndLimits(cluster, spec),
-        throttle: cluster.throttles.find(spec, now),
-      };
-      return { ...tasks, reason: explainWaiting(task, workers, now) };
-    });
+    .map((tasks) => ({ ...tasks, reason: explain?.({ spec: toSampleSpec(tasks.kind) }) ?? NO_PRIMARY }));
 }
 
 /** Builds a representative spec for a task kind. */

@@ -18,7 +18,6 @@ export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
 export { explainTasks } from './query/explain-tasks.ts';
 export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
 export {
-  findPausesAndLimits,
   type PausesAndLimits,
   readHandlerPauses,
   readKeyLimits,
@@ -31,7 +30,7 @@ export {
 export { MembershipReader } from './query/membership-reader.ts';
 export { warnAboutOldMasters } from './query/old-masters.ts';
 export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
-export { busyWorkers } from './query/waiting-reasons.ts';
+export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from './query/waiting-facts.ts';
 export {
   checkRate,
   checkRateTarget,

@@ -165,9 +165,12 @@ describe('a suspended task', () => {
       'awaiting_signal',
       'awaiting_children',
     ]);
+    const listAwaited = async () => (await reeve.overview()).reasons.filter(({ code }) => code.startsWith('awaiting_'));
+    expect(await listAwaited()).toHaveLength(2);
     await tasks[0]?.sendSignal('yes');
     await stage.finish([sleeper.taskId]);
     expect(await Promise.all(tasks.map(reasonOf))).toEqual(['handler_not_loaded', 'handler_not_loaded']);
+    expect(await listAwaited()).toEqual([]);
   });
 
   test('cannot be started early', async () => {

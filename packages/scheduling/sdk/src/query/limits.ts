@@ -92,7 +92,7 @@ export async function readPausesAndLimits(
 export function findPausesAndLimits(
   { limits, pauses, handlerPauses }: PausesAndLimits,
   { queue, work }: Pick<TaskSpec, 'queue' | 'work'>,
-): Pick<WaitingTask, 'limit' | 'paused' | 'pausedHandler'> {
+): Required<Pick<WaitingTask, 'limit' | 'paused' | 'pausedHandler'>> {
   const pausedHandler = work.kind === 'handler' ? handlerPauses.get(work.handler) : undefined;
   return { limit: limits.get(queue), paused: pauses.get(queue), pausedHandler };
 }

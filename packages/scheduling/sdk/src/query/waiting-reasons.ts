@@ -1,14 +1,11 @@
 import type { Coordination } from '@reeve/client';
-import { type BusyWorker, explainWaiting, type TaskId, type TaskSpec, type WaitingReason } from '@reeve/tasks';
-import { Throttles } from '../rates/throttles.ts';
-import { type HeldResources, readHeldResources } from './held-resources.ts';
-import { KeyLoads } from './key-loads.ts';
-import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
+import type { TaskId, TaskSpec, WaitingReason } from '@reeve/tasks';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
 import type { ReasonSummary } from './overview.ts';
 import { parentsByWorker } from './parents.ts';
 import { listTaskIds, readRetries } from './retry-records.ts';
 import type { Running, ScanOptions } from './task-scan.ts';
+import { buildExplainer, NO_PRIMARY, readWaitingFacts } from './waiting-facts.ts';
 
 /** The maximum number of distinct reasons to return. */
 const REASONS_MAX = 100;
@@ -19,9 +16,6 @@ const GROUP_PREFIXES: Readonly<Record<string, string>> = {
   awaiting_signal: 'waiting for a signal; for example',
   awaiting_children: 'waiting for child tasks; for example',
 };
-
-/** The waiting reason of every task while there is no primary. */
-export const NO_PRIMARY = { code: 'no_primary', message: 'no primary master; start one with "reeve master"' } as const;
 
 export interface Waiting {
   readonly taskId: TaskId;
@@ -67,51 +61,24 @@ export async function reasonOfEach(
 ): Promise<readonly (Reason & Pick<Group, 'dueAt'>)[]> {
   if (waiting.length === 0) return [];
   if (primary === undefined) return waiting.map(() => ({ ...NO_PRIMARY, dueAt: 0 }));
-  const { layout, request } = scan;
+  const { layout } = scan;
   const specs = waiting.map(({ spec }) => spec);
-  const [retried, cancels, settings] = await Promise.all([
+  const [retried, cancels] = await Promise.all([
     listTaskIds(client, scan, layout.retries),
     listTaskIds(client, scan, layout.cancels),
-    readPausesAndLimits(client, layout, request),
   ]);
   const retries = await readRetries(
     client,
     scan,
     waiting.map(({ taskId }) => taskId).filter((taskId) => retried.has(taskId)),
   );
-  const keys = await KeyLoads.read(client, layout, { specs, queueLimits: settings.limits, request });
-  const throttles = await Throttles.read(client, layout, { specs, primary, request });
-  const held = await readHeldResources(client, scan, { specs, workers });
-  const busy = busyWorkers(workers, parentsByWorker(running, specs), held);
-  const now = Date.now();
-  return waiting.map(({ taskId, spec }) => {
+  const tasks = waiting.map(({ taskId, spec }) => {
     const retry = retries.get(taskId);
-    const task = {
-      spec,
-      primary,
-      ...findPausesAndLimits(settings, spec),
-      ...keys.findLimits(spec, retry),
-      throttle: throttles.find(spec, now),
-      ...(retry === undefined ? {} : { retry }),
-      ...(cancels.has(taskId) ? { cancel: 'requested' as const } : {}),
-    };
-    const dueAt = Math.max(spec.notBefore, retry?.notBefore ?? 0);
-    return { ...explainWaiting(task, busy, now), dueAt };
+    return { taskId, spec, ...(retry && { retry }), ...(cancels.has(taskId) && { cancel: 'requested' as const }) };
   });
-}
-
-/**
- * Returns the load of the workers with readable records. `parents` counts each worker's tasks that have a waiting
- * child.
- */
-export function busyWorkers(
-  workers: readonly WorkerSummary[],
-  parents: ReadonlyMap<string, number> = new Map(),
-  held: HeldResources = new Map(),
-): readonly BusyWorker[] {
-  return workers.flatMap(({ workerId, record, assigned }) =>
-    record === undefined ? [] : [{ record, assigned, parents: parents.get(workerId) ?? 0, held: held.get(workerId) }],
-  );
+  const facts = await readWaitingFacts(client, scan, { tasks, workers, primary, parents: parentsByWorker(running, specs) });
+  const explain = buildExplainer(facts, Date.now());
+  return tasks.map((task) => ({ ...explain(task), dueAt: Math.max(task.spec.notBefore, task.retry?.notBefore ?? 0) }));
 }
 
 /** Tasks that are not due or suspended share one group per code, although each has its own message. */

@@ -19,7 +19,7 @@ import { waitForTask } from '../handlers/current-task.ts';
 import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
-import type { NO_PRIMARY } from '../query/waiting-reasons.ts';
+import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { requireBoolean, requireText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';

@@ -336,3 +336,19 @@ test('a task with a reservation does not deadlock with a costlier task whose ten
   submit(1, { priority: 1 });
   stage.drain();
 });
+
+test('a task whose reservation ends because its queue is paused starts after the pause', () => {
+  const stage = new Stage();
+  const spec = specOf({ work: { kind: 'handler', handler: 'x', payload: null }, queue: 'a' });
+  stage.join('w', {});
+  stage.toggleRate('queue:a');
+  stage.submit(spec, 4, 0);
+  stage.submit({ ...spec, keys: ['api:1'] }, 1, 0);
+  stage.submit({ ...spec, queue: 'b' }, 1, 0);
+  stage.wait(1_000);
+  stage.finish(0);
+  stage.plan();
+  stage.limit('queue:a', 0);
+  stage.plan();
+  stage.drain();
+});

@@ -100,6 +100,26 @@ describe('fair scheduling', () => {
     expect(shareOf('a', steps(cluster, 120))).toBeCloseTo(0.75, 1);
   });
 
+  test.each([1, 2, 3, 6].flatMap((slots) => ['a', 'b'].map((slow) => [slots, slow] as const)))(
+    'weights of 3:1 give 75 percent of the time of %i slots if the tasks of %s take 20 times as long',
+    (slots, slow) => {
+      const cluster = new Cluster(slots, { a: 3 });
+      const endsAt = new Map<TaskId, number>();
+      let held = '';
+      for (const key of 'ab') cluster.submit(key, slots + 1);
+      for (cluster.now = 1_000; cluster.now <= 400_000; cluster.now += 1_000) {
+        for (const taskId of cluster.running.keys()) if (endsAt.get(taskId) === cluster.now) cluster.finish(taskId);
+        for (const taskId of cluster.assign()) {
+          const key = cluster.keysOf([taskId]);
+          endsAt.set(taskId, cluster.now + (key === slow ? 20_000 : 1_000));
+          cluster.submit(key, 1);
+        }
+        held += cluster.keysOf(cluster.running.keys());
+      }
+      expect(shareOf('a', held)).toBeCloseTo(0.75, 1);
+    },
+  );
+
   test('weights hold with more tenants than slots', () => {
     const cluster = new Cluster(4, { a: 5 });
     for (const key of 'abcdefghijklmnop') cluster.submit(key, key === 'a' ? 60 : 12);

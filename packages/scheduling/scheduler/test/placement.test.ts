@@ -207,6 +207,21 @@ describe('prefetch', () => {
     expect(tree.plan(now).w).toHaveLength(ahead + 1);
   });
 
+  test.each([
+    [10, 200],
+    [50, 100],
+    [250, 0],
+  ])('after a first round of %i ms on 50 slots, queues %i tasks', (ms, ahead) => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 50 });
+    for (let n = 1; n <= 400; n += 1) tree.submit(idOf(n));
+    for (const taskId of tree.plan(1_000).w ?? []) {
+      tree.assign(taskId, 'w');
+      tree.finish(taskId, 'w');
+    }
+    expect(tree.plan(1_000 + ms).w).toHaveLength(50 + ahead);
+  });
+
   test('is off for long tasks', () => {
     const tree = busyTable(4);
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));

@@ -90,7 +90,7 @@ class Details {
   isOutdated = false;
   wasRead = false;
   isRetryInherited = false;
-  holdsSlot = false;
+  slotSince: number | undefined = undefined;
   isParent = false;
 }
 
@@ -277,13 +277,13 @@ export class PendingTask {
     PendingTask.#edit(this).reservedFor = load;
   }
 
-  /** Whether it counts towards the share of its tenant. Maintained by `FairShares`. */
-  get holdsSlot(): boolean {
-    return this.#details.holdsSlot;
+  /** Since when it counts towards the share of its tenant, if it does. Maintained by `FairShares`. */
+  get slotSince(): number | undefined {
+    return this.#details.slotSince;
   }
 
-  setSlot(state: 'taken' | 'free'): void {
-    PendingTask.#edit(this).holdsSlot = state === 'taken';
+  set slotSince(time: number | undefined) {
+    PendingTask.#edit(this).slotSince = time;
   }
 
   /** Whether the spec of a child task was read. */

@@ -19,6 +19,10 @@ export class FairShares {
   #weights: Weights = new Map();
   #hasSeenKeys = false;
   #workersVersion = -1;
+  /** The slots that were freed since the last plan. Events carry no time, so the next plan charges for them. */
+  #freed: { readonly tenant: Tenant; readonly since: number }[] = [];
+  /** The time of the last plan; 0 until a task has a fairness key. */
+  #now = 0;
 
   *tenants(): Iterable<Tenant> {
     for (const tenants of this.#tenants.values()) yield* tenants.values();
@@ -30,9 +34,13 @@ export class FairShares {
     this.#reopenAccounts();
   }
 
-  /** Brings the pools up to date for a plan. */
-  prepare(loads: WorkerLoads): void {
-    if (this.#hasSeenKeys && loads.version !== this.#workersVersion) this.#regroup(loads);
+  /** Brings the pools and turns up to date for a plan. */
+  prepare(loads: WorkerLoads, now: number): void {
+    if (!this.#hasSeenKeys) return;
+    this.#now = now;
+    if (loads.version !== this.#workersVersion) this.#regroup(loads);
+    for (const { tenant, since } of this.#freed) tenant.account.pool.charge(tenant.account, Math.max(0, now - since));
+    this.#freed = [];
   }
 
   /** Adds a task whose spec was read to its tenant. */
@@ -73,10 +81,11 @@ export class FairShares {
    * while they wait. Otherwise enough waiting parents would starve their own children.
    */
   #count(task: PendingTask, state: 'taken' | 'free'): void {
-    const { tenant } = task;
+    const { tenant, slotSince: since } = task;
     const holdsSlot = state === 'taken' && !task.isParent && task.requirements?.prefetch !== 'no_slot';
-    if (tenant === undefined || holdsSlot === task.holdsSlot) return;
-    task.setSlot(holdsSlot ? 'taken' : 'free');
+    if (tenant === undefined || holdsSlot === (since !== undefined)) return;
+    task.slotSince = holdsSlot ? this.#now : undefined;
+    if (since !== undefined && since > 0) this.#freed.push({ tenant, since });
     const change = holdsSlot ? 1 : -1;
     tenant.assigned += change;
     if (this.#hasSeenKeys) tenant.account.pool.addAssigned(tenant.account, change);

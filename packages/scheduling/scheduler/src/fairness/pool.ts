@@ -87,6 +87,8 @@ export class Pool {
   #starts = 0;
   #roundWeight = 1;
   #lightest = 1;
+  /** The longest recent task, and the virtual time by which other accounts have made up for it. */
+  #longest = { ms: START_MS, until: 0 };
 
   /**
    * Sizes the rounds for the accounts that wait now. In one round, an account gets one slot per `roundWeight` of its
@@ -127,10 +129,24 @@ export class Pool {
   /** Records a start. An account that was passed over or blocked keeps the turns of one round, and no more. */
   serve(account: Account): void {
     const { turn, servedAs } = account.standing;
-    const start = servedAs === 0 ? this.#clock : Math.max(turn, this.#clock - 1 / this.#lightest);
+    const start = servedAs === 0 ? this.#clock : Math.max(turn, this.#clock - this.#roundSpan);
     this.#clock = Math.max(this.#clock, start);
     this.#starts += 1;
-    setStanding(account, { round: account.standing.round, turn: start + 1 / account.weight, servedAs: this.#starts });
+    setStanding(account, { round: account.standing.round, turn: start + START_MS / account.weight, servedAs: this.#starts });
+  }
+
+  /** Moves an account's turn back by the time for which it has held a slot. It owes two rounds at most. */
+  charge(account: Account, ms: number): void {
+    if (ms >= this.#longest.ms || this.#clock > this.#longest.until)
+      this.#longest = { ms: Math.max(START_MS, ms), until: this.#clock + (2 * ms) / this.#lightest };
+    const { round, turn, servedAs } = account.standing;
+    const next = Math.min(turn + ms / account.weight, this.#clock + 2 * this.#roundSpan);
+    if (next > turn) setStanding(account, { round, turn: next, servedAs });
+  }
+
+  /** The virtual time in which every waiting account can run a task. */
+  get #roundSpan(): number {
+    return this.#longest.ms / this.#lightest;
   }
 
   #updateRound(account: Account): void {
@@ -139,6 +155,9 @@ export class Pool {
     if (round !== account.standing.round) setStanding(account, { round, turn, servedAs });
   }
 }
+
+/** The charge for a start, so that tenants also take turns before any of their tasks has finished. */
+const START_MS = 1;
 
 /** Keeps a quotient such as 0.3 / 0.1 from being rounded down to 2. */
 const ROUNDING_MARGIN = 1e-9;

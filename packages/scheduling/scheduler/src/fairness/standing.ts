@@ -2,7 +2,7 @@
 export interface Standing {
   /** Its assigned tasks per weight, rounded down to whole rounds; see `Pool.resize`. */
   readonly round: number;
-  /** The virtual time of its next start. Each start adds the inverse of its weight, as in stride scheduling. */
+  /** The virtual time of its next start. Each task adds its slot time divided by the weight, as in stride scheduling. */
   readonly turn: number;
   /** The sequence number of its last start. */
   readonly servedAs: number;

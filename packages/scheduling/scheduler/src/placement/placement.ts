@@ -8,7 +8,8 @@ import type { Gates } from '../gates/gates.ts';
 import { type Decision, toDecision } from './decision.ts';
 import { LeastLoaded } from './least-loaded.ts';
 import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
-import type { PrefetchLimits, WorkerLoad } from './worker-load.ts';
+import type { PrefetchLimits } from './prefetch.ts';
+import type { WorkerLoad } from './worker-load.ts';
 import type { WorkerLoads } from './worker-loads.ts';
 
 /** Keeps a plan that parks a large backlog from blocking the event loop. The next plan continues. */
@@ -42,7 +43,7 @@ export interface Plan {
  */
 export function plan(input: PlacementInput, { decisionsMax, prefetch }: PlanLimits, now: number): Plan {
   const { awake, workers, gates, shares } = input;
-  shares.prepare(workers);
+  shares.prepare(workers, now);
   workers.wake(now, prefetch);
   gates.wake(now);
   gates.blocked.release();
@@ -83,12 +84,12 @@ class Placement {
     const { awake, workers } = this.#input;
     for (const readyQueue of awake) {
       workers.wakeRivals(readyQueue);
+      awake.delete(readyQueue);
       const head = readyQueue.peek();
       if (head === undefined) continue;
       if (!readyQueue.isServed) workers.awaitRoom(readyQueue);
       else if (this.#passesQueueLimits(readyQueue, head)) this.#enter(readyQueue, (head.tenant as Tenant).account.pool);
     }
-    awake.clear();
   }
 
   #enter(readyQueue: ReadyQueue, pool: Pool): void {

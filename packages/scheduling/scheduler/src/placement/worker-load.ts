@@ -1,19 +1,8 @@
 import type { TaskRequirements, WorkerRecord } from '@reeve/tasks';
 import type { WorkerView } from '../cluster/worker-view.ts';
-import { RateMeter } from './rate-meter.ts';
+import { PrefetchEstimate, type PrefetchLimits } from './prefetch.ts';
 import type { WorkerClass } from './worker-class.ts';
 import type { Rank } from './worker-group.ts';
-
-/** Limits on prefetching: assigning tasks to a worker beyond its slots. */
-export interface PrefetchLimits {
-  /** Milliseconds of work that may be queued at the worker. */
-  readonly horizonMs: number;
-  /** Maximum number of tasks queued at the worker. */
-  readonly tasksMax: number;
-}
-
-// No prefetching if a worker's tasks average longer than this, because they would delay one another.
-const SHORT_TASK_MS = 200;
 
 // From this prefetch size on, refill in chunks. Refilling per finished task would cost one write each.
 const CHUNKED_REFILL_MIN = 32;
@@ -54,7 +43,7 @@ export class WorkerLoad {
   #seen = 0;
   /** Number of tasks that may be queued beyond its slots, as of the last plan. */
   prefetch = 0;
-  readonly #meter = new RateMeter();
+  readonly #estimate = new PrefetchEstimate();
   /** Its place in each of its groups. Maintained by `WorkerGroup`. */
   ranks: Rank[] = [];
   readonly #tracker: LoadTracker;
@@ -93,6 +82,7 @@ export class WorkerLoad {
     this.reserved += 1;
     this.#tracker.given += 1;
     this.lastGiven = this.#tracker.given;
+    if (this.tasks >= this.record.slots) this.#estimate.markFull(this.#tracker.plan.now);
     this.#reorder();
   }
 
@@ -139,11 +129,9 @@ export class WorkerLoad {
 
   /** Sets `prefetch` to the number of tasks it finishes within the horizon, at its recent rate. */
   updatePrefetch(now: number, limits: PrefetchLimits): void {
-    this.#meter.add(now, this.ended - this.#seen);
+    this.#estimate.addEnded(now, this.ended - this.#seen);
     this.#seen = this.ended;
-    const isShort = this.#meter.perSecond(now) * SHORT_TASK_MS >= this.record.slots * 1000;
-    const rate = this.#meter.recentPerSecond(now);
-    const ahead = isShort ? Math.min(limits.tasksMax, Math.floor((rate * limits.horizonMs) / 1000)) : 0;
+    const ahead = this.#estimate.count(now, this.record.slots, limits);
     const isAboveRefillMark = ahead >= CHUNKED_REFILL_MIN && this.tasks > this.record.slots + ahead / 2;
     this.prefetch = isAboveRefillMark ? 0 : ahead;
   }

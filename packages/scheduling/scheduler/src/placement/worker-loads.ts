@@ -4,7 +4,8 @@ import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { ReadyQueues } from '../backlog/ready-queues.ts';
 import type { WorkerView } from '../cluster/worker-view.ts';
 import { toClassKey, WorkerClass } from './worker-class.ts';
-import { LoadTracker, type PrefetchLimits, WorkerLoad } from './worker-load.ts';
+import type { PrefetchLimits } from './prefetch.ts';
+import { LoadTracker, WorkerLoad } from './worker-load.ts';
 
 /** Whether a worker must be treated as draining, regardless of its record. */
 export type HeldBack = (worker: WorkerView, record: WorkerRecord) => boolean;

@@ -165,7 +165,7 @@ describe('a suspended task', () => {
       'awaiting_signal',
       'awaiting_children',
     ]);
-    const listAwaited = async () => (await reeve.overview()).reasons.filter(({ code }) => code.startsWith('awaiting_'));
+    const listAwaited = async () => (await reeve.status()).reasons.filter(({ code }) => code.startsWith('awaiting_'));
     expect(await listAwaited()).toHaveLength(2);
     await tasks[0]?.sendSignal('yes');
     await stage.finish([sleeper.taskId]);

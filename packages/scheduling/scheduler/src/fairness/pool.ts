@@ -132,7 +132,11 @@ export class Pool {
     const start = servedAs === 0 ? this.#clock : Math.max(turn, this.#clock - this.#roundSpan);
     this.#clock = Math.max(this.#clock, start);
     this.#starts += 1;
-    setStanding(account, { round: account.standing.round, turn: start + START_MS / account.weight, servedAs: this.#starts });
+    setStanding(account, {
+      round: account.standing.round,
+      turn: start + START_MS / account.weight,
+      servedAs: this.#starts,
+    });
   }
 
   /** Moves an account's turn back by the time for which it has held a slot. It owes two rounds at most. */

@@ -7,8 +7,8 @@ import type { Account, Pool, Tenant } from '../fairness/pool.ts';
 import type { Gates } from '../gates/gates.ts';
 import { type Decision, toDecision } from './decision.ts';
 import { LeastLoaded } from './least-loaded.ts';
-import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
 import type { PrefetchLimits } from './prefetch.ts';
+import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
 import type { WorkerLoad } from './worker-load.ts';
 import type { WorkerLoads } from './worker-loads.ts';
 

@@ -3,8 +3,8 @@ import { MultiMap } from '../backlog/multi-map.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { ReadyQueues } from '../backlog/ready-queues.ts';
 import type { WorkerView } from '../cluster/worker-view.ts';
-import { toClassKey, WorkerClass } from './worker-class.ts';
 import type { PrefetchLimits } from './prefetch.ts';
+import { toClassKey, WorkerClass } from './worker-class.ts';
 import { LoadTracker, WorkerLoad } from './worker-load.ts';
 
 /** Whether a worker must be treated as draining, regardless of its record. */

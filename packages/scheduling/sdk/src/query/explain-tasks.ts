@@ -16,10 +16,7 @@ export async function explainTasks(
 ): Promise<readonly (WaitingReason | typeof NO_PRIMARY)[]> {
   const { layout, request } = scan;
   const members = new MembershipReader(client, layout, request);
-  const [workers, primary] = await Promise.all([
-    members.workers(),
-    members.primary(),
-  ]);
+  const [workers, primary] = await Promise.all([members.workers(), members.primary()]);
   if (primary === undefined) return tasks.map(() => NO_PRIMARY);
   // Finding the parents takes a scan, so it waits until a reason depends on them.
   const facts = await readWaitingFacts(client, scan, { tasks, workers, primary, parents: new Map() });

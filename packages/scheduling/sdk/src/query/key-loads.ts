@@ -71,7 +71,10 @@ export class KeyLoads {
   }
 
   /** Finds the limits that block a waiting task. */
-  findLimits(spec: TaskSpec, retry?: RetryRecord): Required<Pick<WaitingTask, 'fullKey' | 'share' | 'heldByAncestors'>> {
+  findLimits(
+    spec: TaskSpec,
+    retry?: RetryRecord,
+  ): Required<Pick<WaitingTask, 'fullKey' | 'share' | 'heldByAncestors'>> {
     const { keptKeys } = toTaskProgress(retry);
     const full = listLimitNames(spec).flatMap((name): FullKey[] => {
       if (keptKeys.includes(name)) return [];

@@ -42,7 +42,10 @@ export const NO_TASK_FACTS: Pick<WaitingFacts, 'keys' | 'held' | 'woken' | 'pare
 export async function readWaitingFacts(
   client: Coordination,
   scan: ScanOptions,
-  { tasks, ...known }: Pick<WaitingFacts, 'primary' | 'workers' | 'parents'> & { readonly tasks: readonly StoredTask[] },
+  {
+    tasks,
+    ...known
+  }: Pick<WaitingFacts, 'primary' | 'workers' | 'parents'> & { readonly tasks: readonly StoredTask[] },
 ): Promise<WaitingFacts> {
   const { layout, request } = scan;
   const specs = tasks.map(({ spec }) => spec);
@@ -81,19 +84,30 @@ async function findWoken(
   { layout, request }: ScanOptions,
   tasks: readonly StoredTask[],
 ): Promise<ReadonlySet<StoredTask>> {
-  const waits = tasks.flatMap((task) => (task.retry?.suspended === undefined ? [] : [{ task, ...task.retry.suspended }]));
+  const waits = tasks.flatMap((task) =>
+    task.retry?.suspended === undefined ? [] : [{ task, ...task.retry.suspended }],
+  );
   const listening = waits.filter(({ signals = [] }) => signals.length > 0);
-  const pending = await new SignalStore(client, layout).listPending(listening.map(({ task }) => task.taskId), request);
+  const pending = await new SignalStore(client, layout).listPending(
+    listening.map(({ task }) => task.taskId),
+    request,
+  );
   const signalled = listening.filter(({ signals }, at) => pending[at]?.some((name) => signals?.includes(name)));
   const finished = new Set<TaskId | undefined>();
   const readFinished = async (children: readonly TaskId[]) => {
-    const exists = await existAll(client, children.map((child) => layout.status(child)), request);
+    const exists = await existAll(
+      client,
+      children.map((child) => layout.status(child)),
+      request,
+    );
     for (const [at, child] of children.entries()) if (exists[at]) finished.add(child);
   };
   // While a fan-out runs, its last child is rarely finished, which saves reading the others.
   await readFinished(waits.flatMap(({ anyOf = [], allOf = [] }) => [...anyOf, ...allOf.slice(-1)]));
   await readFinished(waits.flatMap(({ allOf = [] }) => (finished.has(allOf.at(-1)) ? allOf.slice(0, -1) : [])));
   const hasFinished = (child: TaskId) => finished.has(child);
-  const joined = waits.filter(({ anyOf = [], allOf = [] }) => anyOf.some(hasFinished) || (allOf.length > 0 && allOf.every(hasFinished)));
+  const joined = waits.filter(
+    ({ anyOf = [], allOf = [] }) => anyOf.some(hasFinished) || (allOf.length > 0 && allOf.every(hasFinished)),
+  );
   return new Set([...signalled, ...joined].map(({ task }) => task));
 }

@@ -76,7 +76,12 @@ export async function reasonOfEach(
     const retry = retries.get(taskId);
     return { taskId, spec, ...(retry && { retry }), ...(cancels.has(taskId) && { cancel: 'requested' as const }) };
   });
-  const facts = await readWaitingFacts(client, scan, { tasks, workers, primary, parents: parentsByWorker(running, specs) });
+  const facts = await readWaitingFacts(client, scan, {
+    tasks,
+    workers,
+    primary,
+    parents: parentsByWorker(running, specs),
+  });
   const explain = buildExplainer(facts, Date.now());
   return tasks.map((task) => ({ ...explain(task), dueAt: Math.max(task.spec.notBefore, task.retry?.notBefore ?? 0) }));
 }

@@ -170,7 +170,8 @@ async function readMarkedKeys(
 function heldBy(hash: string, record: ReadResult | undefined, marks: ReadResult | undefined): readonly Held[] {
   const found = toRecordResult('unique', record, decodeUnique);
   if (found.kind === 'unreadable') throw found.error;
-  if (found.kind === 'missing') return [];
+  if (found.kind === 'missing' || record === undefined || !('stat' in record)) return [];
+  const value = found.value.storedSince === 0 ? { ...found.value, storedSince: record.stat.mtime } : found.value;
   const children = marks !== undefined && 'children' in marks ? marks.children : [];
-  return [{ hash, record: found.value, version: found.version, marks: children as readonly TaskId[] }];
+  return [{ hash, record: value, version: found.version, marks: children as readonly TaskId[] }];
 }

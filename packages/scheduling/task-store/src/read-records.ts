@@ -98,11 +98,13 @@ export function toCarriedSpecResult(assignment: Znode): RecordResult<TaskSpec> |
 
 function correctClockSkew(found: RecordResult<TaskSpec>): RecordResult<TaskSpec> {
   if (found.kind !== 'found' || found.value.notBefore === 0) return found;
-  const { notBefore, submittedAt } = found.value;
+  const { notBefore, submittedAt, unique } = found.value;
   const lateMs = found.ctime - submittedAt;
-  if (lateMs >= 0 && lateMs <= TRANSIT_MS_MAX) return found;
-  const delayMs = Math.max(0, notBefore - submittedAt);
-  return { ...found, value: { ...found.value, notBefore: found.ctime + delayMs } };
+  const isAccurate = lateMs >= 0 && lateMs <= TRANSIT_MS_MAX;
+  if (isAccurate && unique?.due === undefined) return found;
+  const from = isAccurate ? submittedAt : found.ctime;
+  const { delayMs = notBefore - submittedAt, latestAt = Number.POSITIVE_INFINITY } = unique?.due ?? {};
+  return { ...found, value: { ...found.value, notBefore: Math.max(from, Math.min(from + delayMs, latestAt)) } };
 }
 
 function refused(record: RecordName, result: ReadResult | undefined): RecordResult<never> {

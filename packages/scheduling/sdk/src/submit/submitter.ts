@@ -382,7 +382,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const ignored = { ...given, ...inherited, ...moved, ...unretried };
   const asked = (spec: TaskSpec) => {
     // These depend on the task that held the key before.
-    const unique = spec.unique && { ...spec.unique, since: undefined, follows: undefined };
+    const unique = spec.unique && { ...spec.unique, since: undefined, due: undefined, follows: undefined };
     return JSON.parse(JSON.stringify({ ...spec, ...ignored, unique })) as unknown;
   };
   return isDeepStrictEqual(asked(a), asked(b));

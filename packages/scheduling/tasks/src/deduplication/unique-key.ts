@@ -33,6 +33,11 @@ export interface UniqueKey {
   readonly debounceMs?: number;
   /** When the first of the tasks that it replaced was submitted. It has that task's place in the start order. */
   readonly since?: number;
+  /**
+   * The task's own delay, and the end of its maximum wait by the coordinators' clock. For earlier releases, `notBefore` has
+   * the result by the submitters' clocks.
+   */
+  readonly due?: { readonly delayMs: number; readonly latestAt: number };
   /** The cancelled task from which it took the key. It starts after that task has finished. */
   readonly follows?: TaskId;
 }
@@ -45,6 +50,8 @@ export interface UniqueRecord {
   readonly takenUntil?: number;
   /** When the first of the replaced tasks was submitted. */
   readonly since?: number;
+  /** `since` by the coordinators' clock. 0 stands for the time of this record's write. Earlier releases omit it. */
+  readonly storedSince?: number;
   /** The task that has to finish before the holder starts. */
   readonly follows?: TaskId;
   /** Set if the holder has a deadline, so that submitters read its spec only then. */

@@ -68,8 +68,13 @@ export function buildClaimedSpec({ spec, found }: Pick<Claim, 'spec' | 'found'>)
   const claimed = follows === undefined ? spec : { ...spec, unique: { ...unique, follows } };
   if (!isReplacing({ spec, found })) return claimed;
   const since = found.since ?? spec.submittedAt;
-  const notBefore = Math.min(spec.notBefore, since + (unique.replaceWithinMs ?? Number.POSITIVE_INFINITY));
-  return { ...claimed, notBefore, unique: { ...unique, ...claimed.unique, since } };
+  const replacing = { ...unique, ...claimed.unique, since };
+  const { replaceWithinMs } = unique;
+  if (replaceWithinMs === undefined) return { ...claimed, unique: replacing };
+  const notBefore = Math.min(spec.notBefore, since + replaceWithinMs);
+  if (!found.storedSince) return { ...claimed, notBefore, unique: replacing };
+  const due = { delayMs: Math.max(0, spec.notBefore - spec.submittedAt), latestAt: found.storedSince + replaceWithinMs };
+  return { ...claimed, notBefore, unique: { ...replacing, due } };
 }
 
 /** Returns the earlier task of a key that may still run, although it was cancelled. */
@@ -87,12 +92,13 @@ function buildRecord({ taskId, spec, found }: Claim): UniqueRecord {
   const ownUntil = unique?.forMs === undefined ? 0 : submittedAt + unique.forMs;
   const takenUntil = Math.max((isInherited && found.takenUntil) || 0, ownUntil);
   const since = (isReplacement ? found?.since : undefined) ?? submittedAt;
+  const storedSince = isReplacement && found?.since !== undefined ? found.storedSince : 0;
   const follows = found && findPredecessor(found);
   return {
     taskId,
     ...(unique?.while === undefined ? {} : { while: unique.while }),
     ...(takenUntil === 0 ? {} : { takenUntil }),
-    ...(unique?.ifTaken === undefined ? {} : { since }),
+    ...(unique?.ifTaken === undefined ? {} : { since, ...(storedSince !== undefined && { storedSince }) }),
     ...(follows === undefined || follows === taskId ? {} : { follows }),
     ...(hasDeadline(spec) && { hasDeadline: true }),
   };

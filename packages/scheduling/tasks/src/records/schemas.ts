@@ -79,6 +79,7 @@ const spec = z.object({
       replaceWithinMs: count.exactOptional(),
       debounceMs: count.exactOptional(),
       since: z.number().exactOptional(),
+      due: z.object({ delayMs: z.number(), latestAt: z.number() }).exactOptional(),
       follows: z.string().refine(isTaskId).exactOptional(),
     })
     .exactOptional(),
@@ -304,6 +305,7 @@ const unique = z.object({
   takenUntil: count.exactOptional(),
   follows: z.string().refine(isTaskId).exactOptional(),
   hasDeadline: z.literal(true).exactOptional(),
+  storedSince: z.number().exactOptional(),
   since: z.number().exactOptional(),
 });
 

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { FinishedParent, Retention, SchedulerState, TaskView } from '@reeve/scheduler';
 import { type PrimaryStore, runNumber } from '@reeve/task-store';
-import { isWorkflow, type RecordResult, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { isUndone, isWorkflow, type RecordResult, type TaskId, type TaskStatus } from '@reeve/tasks';
 import type { KeySweeper } from './key-sweeper.ts';
 
 const SWEEP_TASKS_MAX = 500;
@@ -92,6 +92,7 @@ export class Janitor {
     const [statuses, archivedZxid] = await Promise.all([store.readStatuses(taskIds), store.readArchivedZxid()]);
     const context = { parents: await this.#readParents(statuses), now: clock.now() };
     const overdue: TaskView[] = [];
+    const undone: TaskId[] = [];
     const lost = new Map<TaskId, number>();
     let held = 0;
     for (const [i, task] of tasks.entries()) {
@@ -105,9 +106,11 @@ export class Janitor {
         continue;
       }
       if (isUnarchived) lost.set(task.view.taskId, status.value.finishedAt);
+      if (status.kind === 'found' && isUndone(status.value)) undone.push(task.view.taskId);
       overdue.push(task.view);
     }
     await this.#recordGap(lost);
+    if (undone.length > 0) await this.#options.keys.markUndone(undone);
     await this.#delete(overdue);
     state.unlock(taskIds);
     return tasks.length - held;

@@ -1,6 +1,6 @@
 import type { Clock } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { type PrimaryStore, sweepKeys } from '@reeve/task-store';
+import { type PrimaryStore, planUndoneMarkers, sweepKeys } from '@reeve/task-store';
 import { buckets, type Layout, type TaskId } from '@reeve/tasks';
 
 /** Keys checked per deleted task. This keeps the number of stale keys proportional to the live ones. */
@@ -26,6 +26,13 @@ export class KeySweeper {
   constructor(options: KeySweeperOptions) {
     this.#options = options;
     this.#next = options.store.epoch * 101;
+  }
+
+  /** Call it before deleting tasks that were cancelled or have expired, so that their throttles stay ended. */
+  async markUndone(taskIds: readonly TaskId[]): Promise<void> {
+    const { client, layout, store } = this.#options;
+    const specs = (await store.readSpecs(taskIds)).map((spec) => (spec.kind === 'found' ? spec.value : undefined));
+    await store.write(await planUndoneMarkers(client, { layout, specs }));
   }
 
   /** Sweeps in proportion to `count` deleted tasks. */

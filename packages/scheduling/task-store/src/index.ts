@@ -9,7 +9,7 @@ export * from './history-store.ts';
 export * from './initialise.ts';
 export { planJournalDeletes } from './journal-folders.ts';
 export { JournalStore, readJournal } from './journal-store.ts';
-export { readKeys } from './key-holders.ts';
+export { planUndoneMarkers, readKeys } from './key-holders.ts';
 export { countFitting, type MultiWrite, writeMulti } from './multi-write.ts';
 export * from './namespace-bounds.ts';
 export * from './namespace-store.ts';

@@ -4,12 +4,15 @@ import {
   decodeStatus,
   decodeUnique,
   type FoundKey,
+  isUndone,
   type KeyHolder,
   type Layout,
   type TaskId,
+  type TaskSpec,
   toDeadlineTimes,
   type UniqueRecord,
 } from '@reeve/tasks';
+import type { MultiWrite } from './multi-write.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
 
 interface KeysToRead {
@@ -126,10 +129,17 @@ async function readStates(
     existAll(client, pathsOf(unfinished, 'task'), options).then((all) => byKey(unfinished, all)),
     readAll(client, pathsOf(throttled, 'status'), options).then((all) => byKey(throttled, all)),
   ]);
+  // The marker is written before the task is deleted, so it is read last.
+  const deleted = keys.filter(
+    (key) => key.record.takenUntil !== undefined && hasSpec.get(key) !== true && statuses.get(key)?.ok !== true,
+  );
+  const markers = deleted.map(({ hash, version }) => layout.undone(hash, version));
+  const wasUndone = byKey(deleted, await existAll(client, markers, options));
   return keys.map((key, at): HolderState => {
     const isUnstarted = key.marks.includes(key.record.taskId);
-    if (finished.has(key)) return { task: 'finished', ...(isUndone(statuses.get(key)) && { isCancelled: true }) };
-    if (hasSpec.get(key) !== true) return { task: 'gone' };
+    const undone = (wasUndone.get(key) ?? hasUndoneStatus(statuses.get(key))) && { isCancelled: true };
+    if (finished.has(key)) return { task: 'finished', ...undone };
+    if (hasSpec.get(key) !== true) return { task: 'gone', ...undone };
     const task = isUnstarted ? 'waiting' : 'started';
     return exists[2 * at] ? { task, isCancelled: true } : { task };
   });
@@ -139,10 +149,26 @@ function byKey<T>(keys: readonly Held[], values: readonly T[]): ReadonlyMap<Held
   return new Map(keys.map((key, at) => [key, values[at]]));
 }
 
-/** Whether a status shows that its task was cancelled or has expired. */
-function isUndone(result: ReadResult | undefined): boolean {
+function hasUndoneStatus(result: ReadResult | undefined): boolean {
   const status = result && toRecordResult('status', result, decodeStatus);
-  return status?.kind === 'found' && (status.value.outcome === 'cancelled' || status.value.outcome === 'expired');
+  return status?.kind === 'found' && isUndone(status.value);
+}
+
+/** Plans the markers that keep a throttle ended once the status of its task is gone. Write them before deleting the tasks. */
+export async function planUndoneMarkers(
+  client: Coordination,
+  { layout, specs }: { readonly layout: Layout; readonly specs: readonly (TaskSpec | undefined)[] },
+  options?: RequestOptions,
+): Promise<MultiWrite<readonly [string, FoundKey]>> {
+  const hashes = specs.flatMap((spec) => spec?.unique?.hash ?? []);
+  const keys = hashes.length === 0 ? [] : [...(await readKeys(client, { layout, hashes }, options))];
+  return {
+    items: keys.filter(([, { task, isCancelled }]) => task === 'finished' && isCancelled),
+    toParts: ([hash, { version }]) => [
+      { op: 'check', path: layout.unique(hash), version },
+      { op: 'create', path: layout.undone(hash, version), data: null },
+    ],
+  };
 }
 
 interface Held extends Pick<FoundKey, 'version' | 'marks'> {

@@ -18,6 +18,8 @@ import {
 import { planCancelRequest } from './cancel-requests.ts';
 import { markIncompleteParents, requireResumable } from './families.ts';
 import { planJournalDeletes } from './journal-folders.ts';
+import { planUndoneMarkers } from './key-holders.ts';
+import { writeMulti } from './multi-write.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
   changeRuns,
@@ -186,6 +188,8 @@ export class TaskChangesStore {
       const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
       const finished = runs.filter(({ taskId }) => existing.has(layout.status(taskId)));
       if (isRerun !== true) await markIncompleteParents({ client: this.#client, layout }, finished, options);
+      const specs = finished.map(({ spec }) => spec);
+      await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs }, options), options);
       const journals = await this.#planJournalDeletes(finished, options);
       return finished.map((run) => {
         const task = { op: 'delete', path: layout.task(run.taskId), version: run.znode.stat.version } as const;

@@ -19,6 +19,8 @@ function listWithKey(job: Job, { subjects }: Evidence): Subject[] {
 
 const assignedMs = ({ assignments }: Subject) => assignments[0]?.from ?? NEVER;
 
+const isUndone = ({ run }: Subject) => run.status?.outcome === 'cancelled' || run.status?.outcome === 'expired';
+
 /** From when the task may count as having missed its start deadline. */
 function findExpiryMs(subject: Subject, evidence: Evidence): number {
   if (subject.passes.length > 0) return NEVER;
@@ -56,12 +58,15 @@ export function* checkSubmission(
   });
   if (holders.length === 0)
     return yield ['unique', `a submit was ${how} because of ${taskId}, which did not hold its key`];
-  const isCancelled = ({ calls, from }: Subject) =>
-    calls.some(
-      (call) => call.method === 'cancel' && !call.error && call.start.atMs >= from && timeOf(call.end) <= start.atMs,
-    );
-  if (how === 'joined' && !unique.forMs && holders.every(isCancelled))
-    yield ['absorbed', `a submit joined ${taskId}, which was being cancelled`];
+  // A task that succeeds or fails despite its cancellation keeps its throttle.
+  const isCancelled = (holder: Subject) =>
+    (isUndone(holder) && holder.to <= start.atMs) ||
+    ((!unique.forMs || isUndone(holder)) &&
+      holder.calls.some(
+        (call) =>
+          call.method === 'cancel' && !call.error && call.start.atMs >= holder.from && timeOf(call.end) <= start.atMs,
+      ));
+  if (holders.every(isCancelled)) yield ['absorbed', `a submit was ${how} because of ${taskId}, which was cancelled`];
   if (unique.then === 'replace' && holders.every((one) => assignedMs(one) > timeOf(end) && !one.run.isRetry))
     yield ['unique', `a submit joined ${taskId} instead of replacing it`];
 }
@@ -93,6 +98,8 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
       unique?.forMs &&
       !run.isRetry &&
       !isLeaving &&
+      // The throttle follows the latest run of its task.
+      rival === rivals.findLast(({ task, from }) => task === rival.task && from <= subject.from) &&
       ageMs >= 0 &&
       ageMs < THROTTLE_MS - SLACK_MS &&
       evidence.calm.covers({ from: rival.from, to: subject.from })

@@ -71,6 +71,11 @@ export function isUniqueKey(text: unknown): text is string {
   return typeof text === 'string' && TEXT.test(text) && Buffer.byteLength(text) <= UNIQUE_KEY_BYTES_MAX;
 }
 
+/** Whether a task with this status ends its throttle. */
+export function isUndone({ outcome }: { readonly outcome: string }): boolean {
+  return outcome === 'cancelled' || outcome === 'expired';
+}
+
 /** Whether the holder will not do the work of a submit that joins it. */
 export function isAbandoned({ isCancelled, isOverdue }: KeyHolder): boolean {
   return isCancelled === true || isOverdue === true;

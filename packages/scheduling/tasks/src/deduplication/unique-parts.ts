@@ -9,7 +9,7 @@ import { decideClaim, isAbandoned, isHolding, type KeyHolder, type UniqueRecord 
 /** A key as it was read, with the version that a takeover must expect. */
 export interface FoundKey extends KeyHolder {
   readonly version: number;
-  /** The tasks with a never-assigned marker: the holder, or leftovers of earlier holders. */
+  /** The key's children, which the next claim deletes. The holder's id is among them until it is first assigned. */
   readonly marks: readonly TaskId[];
 }
 

@@ -153,6 +153,11 @@ export class Layout {
     return `${this.progress}/${workerId}`;
   }
 
+  /** Exists if the holder in this version of a key was deleted after it was cancelled or had expired. */
+  undone(hash: string, version: number): string {
+    return `${this.unique(hash)}/undone-${version}`;
+  }
+
   /** The holder of a deduplication key, by its hash. */
   unique(hash: string): string {
     return `${this.uniques}/${hash.slice(-2)}/${hash}`;

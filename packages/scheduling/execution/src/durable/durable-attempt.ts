@@ -117,12 +117,11 @@ export class DurableAttempt {
     this.#suspension = end.kind === 'suspended' ? end.conditions : undefined;
     if (end.kind === 'suspended') return undefined;
     if (end.kind === 'failed' && !(end.error instanceof MisuseError)) throw end.error;
+    const mayBeRetried = end.kind === 'threw' && !attempt.isAborted && !journal.cancellation.aborted;
+    if (mayBeRetried) await children?.outcomes.forgetFinalFailure();
     if (journal.cancellation.aborted) throw toCancelledError(end, replay);
     if (end.kind === 'returned') return end.value;
-    if (end.kind === 'threw') {
-      if (!attempt.isAborted) await children?.outcomes.forgetFinalFailure();
-      throw end.error;
-    }
+    if (end.kind === 'threw') throw end.error;
     const { errorCode: _, ...error } = toTaskError(end.error);
     throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
   }

@@ -85,9 +85,7 @@ export class CascadeStore {
 
   #plan({ parent, taskId }: ReachedChild, task?: ReadResult, request?: ReadResult): readonly TransactionPart[] {
     const spec = toSpecResult(task);
-    if (spec.kind !== 'found' || task === undefined || !('stat' in task)) return [];
-    // An operator has retried the child after its parent had finished.
-    if (runNumber(spec.version, spec.value) > 0 && task.stat.mzxid > (parent.finishedZxid ?? Infinity)) return [];
+    if (spec.kind !== 'found' || isRetriedSince(task, parent.finishedZxid ?? Infinity)) return [];
     const { by, force, cascade } = parent.cancellation;
     const cancellation = buildCancellation('parent', {
       ...(by !== undefined && { by }),
@@ -105,4 +103,11 @@ export class CascadeStore {
       ...writes,
     ];
   }
+}
+
+/** Whether an operator has retried a child after its parent had finished. The parent's cancellation then spares it. */
+export function isRetriedSince(task: ReadResult | undefined, finishedZxid: number): boolean {
+  if (task === undefined || !('stat' in task) || task.stat.mzxid <= finishedZxid) return false;
+  const spec = toSpecResult(task);
+  return spec.kind === 'found' && runNumber(spec.version, spec.value) > 0;
 }

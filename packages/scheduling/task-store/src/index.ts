@@ -1,7 +1,7 @@
 /** Reads and fenced writes of task records on the coordinator. */
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
 export { readCancellation } from './cancel-requests.ts';
-export { type CancelledTask, CascadeStore } from './cascade-store.ts';
+export { type CancelledTask, CascadeStore, isRetriedSince } from './cascade-store.ts';
 export * from './change-zxid.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export { requireResumable } from './families.ts';

@@ -5,6 +5,7 @@ import { timeOf } from './timing.ts';
 
 export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind === 'fan-out') yield* checkFanOut(subject, evidence);
+  if (subject.kind === 'durable' && subject.run.isRetry) yield* checkChildrenRetried(subject, evidence);
   const { parent, run, task, job, part } = subject;
   if (parent === undefined) return;
   const inherited = job.args.tenant ? `tenant-${job.args.tenant}` : parent.task.spec.fairnessKey;
@@ -21,6 +22,20 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
     previous.calls.every(({ method, isByParent }) => method !== 'cancel' || isByParent);
   if (outcome === 'succeeded' || error?.code === 'replaced' || (outcome === 'cancelled' && isByHandler && isAlone))
     yield ['child-revived', `was retried with its parent after it had ended as ${error?.code ?? outcome}`];
+}
+
+/** A retry reruns the attached children that had failed, or that the cancellation of their parent has ended. */
+function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const earlier = evidence.subjects.filter(({ from }) => from < subject.from);
+  const previous = earlier.findLast(({ task }) => task === subject.task);
+  if (previous?.identity !== subject.identity) return;
+  for (const child of previous.children.filter(({ job, from }) => job.isAttached && from <= previous.to)) {
+    if (child.task.isDeleted || earlier.findLast(({ task }) => task === child.task) !== child) continue;
+    const { outcome = '', cancellation } = child.run.status ?? {};
+    const isWithParent = previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
+    if (isWithParent || (child.to <= previous.to && ['failed', 'lost', 'expired'].includes(outcome)))
+      yield ['child-not-retried', `was retried without its child ${child.task.id}, which ended as ${outcome}`];
+  }
 }
 
 function* checkFanOut(whole: Subject, evidence: Evidence): Generator<Finding> {

@@ -1,13 +1,15 @@
-import { codeOf, eachLimited } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf, eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { requireResumable, TaskChangesStore, TaskStore } from '@reeve/task-store';
+import { existAll, isRetriedSince, readAll, requireResumable, TaskChangesStore, TaskStore, toSpecResult } from '@reeve/task-store';
 import {
   buckets,
   classifyWork,
   isSettledChild,
   type Layout,
+  type RecordResult,
   type Retried,
   type TaskId,
+  type TaskSpec,
   taskIdTime,
 } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
@@ -16,6 +18,19 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { listFolders } from '../query/task-scan.ts';
 
 const RETRIES_IN_FLIGHT = 16;
+const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
+
+type Folder = 'tasks' | 'statuses';
+
+/** Task ids by the time in them. */
+type Listing = ReadonlyMap<number, readonly TaskId[]>;
+
+interface FinishedParent {
+  readonly taskId: TaskId;
+  readonly journalZxid: number;
+  /** The czxid of its status, if it was cancelled. */
+  readonly cancelledZxid: number | undefined;
+}
 
 export interface RetryRequest extends CallOptions {
   readonly retried: Retried;
@@ -24,13 +39,12 @@ export interface RetryRequest extends CallOptions {
 
 /**
  * Retries finished tasks. A durable task resumes with the children that it had, so those that did not succeed are retried
- * too, unless its handler cancelled them or they were replaced. The finished tasks are listed at most once, so use one instance per operation.
+ * too, unless its handler cancelled them or they were replaced. Listings are cached, so use one instance per operation.
  */
 export class TaskRetrier {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
-  /** By the time in their ids. */
-  #finished: Promise<ReadonlyMap<number, readonly TaskId[]>> | undefined;
+  readonly #listings: Partial<Record<Folder, Promise<Listing>>> = {};
 
   constructor({ connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout }) {
     this.#connection = connection;
@@ -80,13 +94,12 @@ export class TaskRetrier {
 
   async #findFailedChildren(parent: TaskId, options: CallOptions): Promise<readonly TaskId[]> {
     const layout = this.#layout;
-    const sinceZxid = await this.#connection.run(
-      (client, request) => this.#findJournal(client, parent, request),
-      options,
-    );
-    if (sinceZxid === undefined) return [];
-    this.#finished ??= this.#connection.run((client, request) => this.#listFinished(client, request), options);
-    const candidates = (await this.#finished).get(childTime(parent)) ?? [];
+    const ended = await this.#connection.run((client, request) => this.#readParent(client, parent, request), options);
+    if (ended === undefined) return [];
+    const folder = ended.cancelledZxid === undefined ? 'statuses' : 'tasks';
+    this.#listings[folder] ??= this.#connection.run((client, request) => this.#list(client, folder, request), options);
+    const candidates = (await this.#listings[folder]).get(childTime(parent)) ?? [];
+    await this.#awaitStopped(ended, candidates, options);
     return this.#connection.run(async (client, request) => {
       const store = new TaskStore(client, layout);
       const statuses = await store.readStatuses(candidates, request);
@@ -94,34 +107,53 @@ export class TaskRetrier {
         (_, at) => statuses[at]?.kind === 'found' && !isSettledChild(statuses[at].value),
       );
       const specs = await store.readSpecs(failed, request);
-      return failed.filter((_, at) => {
-        const spec = specs[at];
-        // An older child belongs to a journal that a fresh retry has discarded.
-        return (
-          spec?.kind === 'found' &&
-          spec.value.parent === parent &&
-          spec.value.attached === true &&
-          spec.czxid > sinceZxid
-        );
-      });
+      return failed.filter((_, at) => isChildOf(ended, specs[at]));
     }, options);
   }
 
-  /** Returns the czxid of the journal of a finished durable handler. A workflow retries its failed steps itself. */
-  async #findJournal(client: Coordination, taskId: TaskId, request: RequestOptions): Promise<number | undefined> {
+  /** A cancelled parent may finish before its children. Retried then, it would only receive their cancellations. */
+  async #awaitStopped(parent: FinishedParent, candidates: readonly TaskId[], options: CallOptions): Promise<void> {
+    const { cancelledZxid } = parent;
+    if (cancelledZxid === undefined) return;
     const layout = this.#layout;
-    const [, journal, status] = await Promise.all([
-      client.sync(layout.root, request),
-      client.exists(layout.stepsOf(taskId), request),
-      client.exists(layout.status(taskId), request),
-    ]);
-    if (journal === undefined || status === undefined) return undefined;
-    const [spec] = await new TaskStore(client, layout).readSpecs([taskId], request);
-    return spec?.kind === 'found' && classifyWork(spec.value.work).kind === 'handler' ? journal.czxid : undefined;
+    await this.#connection.run(async (client, _request, call) => {
+      let stopping = candidates;
+      for (let round = 1; ; round += 1) {
+        const statuses = [parent.taskId, ...stopping].map((taskId) => layout.status(taskId));
+        const [isParentFinished, ...isFinished] = await existAll(client, statuses, call.request);
+        const unfinished = stopping.filter((_, at) => !isFinished[at]);
+        const tasks = await readAll(client, unfinished.map((taskId) => layout.task(taskId)), call.request);
+        stopping = unfinished.filter(
+          (_, at) => isChildOf(parent, toSpecResult(tasks[at])) && !isRetriedSince(tasks[at], cancelledZxid),
+        );
+        if (stopping.length === 0 || !isParentFinished) return;
+        await call.pause(backoffMs(POLLING, round, Math.random));
+        call.check({ what: `child ${stopping[0]} is still being cancelled. Retry later, or force its cancellation.` });
+      }
+    }, options);
   }
 
-  async #listFinished(client: Coordination, request: RequestOptions): Promise<ReadonlyMap<number, readonly TaskId[]>> {
-    const folders = buckets.map((bucket) => `${this.#layout.statuses}/${bucket}`);
+  /** Returns undefined unless the task is a finished durable handler. A workflow retries its failed steps itself. */
+  async #readParent(client: Coordination, taskId: TaskId, request: RequestOptions): Promise<FinishedParent | undefined> {
+    const layout = this.#layout;
+    const [, journal] = await Promise.all([
+      client.sync(layout.root, request),
+      client.exists(layout.stepsOf(taskId), request),
+    ]);
+    if (journal === undefined) return undefined;
+    const store = new TaskStore(client, layout);
+    const [[spec], [status]] = await Promise.all([
+      store.readSpecs([taskId], request),
+      store.readStatuses([taskId], request),
+    ]);
+    if (status?.kind === 'missing' || spec?.kind !== 'found' || classifyWork(spec.value.work).kind !== 'handler')
+      return undefined;
+    const isCancelled = status?.kind === 'found' && status.value.outcome === 'cancelled';
+    return { taskId, journalZxid: journal.czxid, cancelledZxid: isCancelled ? status.czxid : undefined };
+  }
+
+  async #list(client: Coordination, folder: Folder, request: RequestOptions): Promise<Listing> {
+    const folders = buckets.map((bucket) => `${this.#layout[folder]}/${bucket}`);
     const byTime = new Map<number, TaskId[]>();
     for (const taskId of (await listFolders(client, folders, request)).flat()) {
       const time = taskIdTime(taskId);
@@ -131,6 +163,11 @@ export class TaskRetrier {
     }
     return byTime;
   }
+}
+
+/** An older child belongs to a journal that a fresh retry has discarded. */
+function isChildOf({ taskId, journalZxid }: FinishedParent, spec: RecordResult<TaskSpec> | undefined): boolean {
+  return spec?.kind === 'found' && spec.value.parent === taskId && spec.value.attached === true && spec.czxid > journalZxid;
 }
 
 /** Ignores that another client has retried or deleted a child. */

@@ -4,6 +4,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import {
   DoNotRetry,
   type DurableContext,
+  type DurableHandlerContext,
   defineWorker,
   durableHandler,
   handler,
@@ -18,7 +19,7 @@ import { type DurableRun, type RunDurableOptions, runHandler } from '../src/test
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
-type Flow<Result = unknown> = (context: DurableContext) => Promise<Result>;
+type Flow<Result = unknown> = (context: DurableHandlerContext) => Promise<Result>;
 
 function run<Result>(flow: Flow<Result>, options?: RunDurableOptions<Result>): Promise<DurableRun<Result>> {
   return runHandler(durableHandler({ run: (_: null, context) => flow(context) }), null, options);
@@ -160,6 +161,11 @@ describe('sleep() and waitForSignal()', () => {
 });
 
 describe('sleepUntil()', () => {
+  test('may be missing from a mock that is annotated as DurableContext', () => {
+    const mock: DurableContext = { attempt: 3 } as Omit<DurableHandlerContext, 'sleepUntil'>;
+    expect(durableHandler({ run: (_: null, context: DurableContext) => context.attempt }).run(null, mock)).toBe(3);
+  });
+
   test.each<[string, (at: number) => Date | number | string]>([
     ['a Date', (at) => new Date(at)],
     ['a number', (at) => at],
@@ -177,7 +183,7 @@ describe('sleepUntil()', () => {
 });
 
 describe('a replay', () => {
-  test.each<[string, (context: DurableContext, duration: number) => Promise<unknown>]>([
+  test.each<[string, (context: DurableHandlerContext, duration: number) => Promise<unknown>]>([
     ['sleep', ({ sleep }, duration) => sleep('x', duration)],
     ['sleepUntil', ({ sleepUntil }, duration) => sleepUntil('x', Date.now() + duration)],
     ['signal wait', ({ waitForSignal }, timeout) => waitForSignal('x', { timeout })],
@@ -422,7 +428,7 @@ describe('durableHandler()', () => {
     result: number,
     run: async (value, context) => {
       await context.sleep('night', '8h');
-      return value + (context as { bonus: number } & DurableContext).bonus;
+      return value + (context as { bonus: number } & DurableHandlerContext).bonus;
     },
   });
 

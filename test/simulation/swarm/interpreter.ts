@@ -1,7 +1,7 @@
 import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { AttemptContext, TaskHandle } from '@reeve/sdk';
-import type { DurableContext, StepContext } from '@reeve/sdk/handlers';
+import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import type { Recorder } from '../recorder.ts';
 import { EPOCH_MS } from '../runtime/process.ts';
 import type { ContextCall, Job, Pass } from './observations.ts';
@@ -18,7 +18,7 @@ export interface InterpreterOptions {
   readonly job: Job;
   readonly pass: Pass;
   /** A plain program uses only the members of a plain context. */
-  readonly context: DurableContext & Pick<AttemptContext, 'save'>;
+  readonly context: DurableHandlerContext & Pick<AttemptContext, 'save'>;
 }
 
 /** An instruction and its place in the program, such as `0.2`. */

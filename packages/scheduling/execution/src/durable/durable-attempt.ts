@@ -1,5 +1,5 @@
 import {
-  type DurableContext,
+  type DurableHandlerContext,
   type MiddlewareContext,
   type SignalWaitOptions,
   StepFailedError,
@@ -21,7 +21,7 @@ import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
 type DurableMembers = Pick<
-  DurableContext,
+  DurableHandlerContext,
   'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'signal'
 >;
 

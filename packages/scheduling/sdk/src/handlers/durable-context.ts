@@ -96,7 +96,7 @@ type ItemResult<Item> = Item extends TaskHandle<infer Result> ? Result : Item;
  * The second argument of a durable handler. The handler runs from the top whenever its task resumes, so all I/O, clock
  * reads and randomness belong inside steps. Each step, sleep and signal wait needs a name that is unique in the task.
  */
-export interface DurableContext extends Omit<HandlerContext, 'submit' | 'save' | 'saved'> {
+export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | 'save' | 'saved'> {
   /**
    * Runs a function and records its result as JSON. A replay returns the recorded result without running the function.
    * Rejects with a `StepFailedError` after the last retry.
@@ -140,3 +140,8 @@ export interface DurableContext extends Omit<HandlerContext, 'submit' | 'save' |
     items: Items,
   ) => Promise<AllResults<Items>>;
 }
+
+/** A durable context in which `sleepUntil` is optional, so that a mock may omit it. */
+export interface DurableContext
+  extends Omit<DurableHandlerContext, 'sleepUntil'>,
+    Partial<Pick<DurableHandlerContext, 'sleepUntil'>> {}

@@ -1,6 +1,6 @@
 import { ReeveError } from '../reeve-error.ts';
 import type { AsJson } from './as-json.ts';
-import type { DurableContext } from './durable-context.ts';
+import type { DurableContext, DurableHandlerContext } from './durable-context.ts';
 import { DURABLE_MARK } from './durable-mark.ts';
 import type { Handler, HandlerParts, NamedHandler } from './handler.ts';
 import type { Schema } from './schema.ts';
@@ -8,17 +8,14 @@ import type { Schema } from './schema.ts';
 /** The definition of a durable handler, as passed to `durableHandler()`. */
 export interface DurableHandlerParts<Input, Payload, Result> extends Omit<HandlerParts<Input, Payload, Result>, 'run'> {
   /** Runs from the top when the task starts, and again whenever it resumes. The return value is stored as JSON. */
-  run(payload: Payload, context: DurableContext): Result | Promise<Result>;
+  run(payload: Payload, context: DurableHandlerContext): Result | Promise<Result>;
 }
-
-/** A context that a test builds by hand. Members that version 1.1 lacks are optional. */
-type MockContext = Omit<DurableContext, 'sleepUntil'> & Partial<Pick<DurableContext, 'sleepUntil'>>;
 
 /** A handler created by `durableHandler()`. It is accepted wherever a `Handler` is. */
 export interface DurableHandler<Input = unknown, Payload = unknown, Result = unknown>
   extends Handler<Input, Payload, Result> {
   /** Tests call this through `runHandler()` from `reeve/testing`, which provides the context. */
-  run(payload: Payload, context: MockContext): Result | Promise<Result>;
+  run(payload: Payload, context: DurableContext): Result | Promise<Result>;
   readonly [DURABLE_MARK]: object;
 }
 

@@ -30,7 +30,9 @@ export class Journals {
       const [, , folder, , taskId] = path.split('/');
       if ((folder !== 'steps' && folder !== 'signals') || taskId === undefined || op === 'check') continue;
       const claims = [...(tasks.get(taskId)?.claims.values() ?? [])];
-      if (workerId !== undefined && !claims.some((claim) => claim.workerId === workerId)) {
+      // Any process may add to a task's signals. Only consuming one is fenced.
+      const isFenced = folder === 'steps' || op !== 'create';
+      if (isFenced && workerId !== undefined && !claims.some((claim) => claim.workerId === workerId)) {
         yield { rule: 'journal-fence', taskId, message: `${workerId} wrote ${path} without holding the task` };
       }
       const earlier = this.#znodes.get(path);

@@ -7,6 +7,9 @@ export type Args<Name extends string> = { readonly [Key in Name]?: number };
 export const THROTTLE_MS = 1_500;
 const REPLACE_WITHIN_MS = 600;
 
+/** The serial keys from this number on are the same in every lineage, so a family can deadlock over one. */
+const FAMILY_SERIAL = 3;
+
 /** The values of each parameter. */
 export const OPTION_CHOICES = {
   /** Selects a handler that has a rate limit. */
@@ -128,7 +131,7 @@ export function toUnique({ unique }: OptionArgs, lineage: Lineage): UniqueOption
 
 export function listKeys(args: OptionArgs, lineage: Lineage): string[] {
   const limited = isBelowPlain(lineage) ? lineage : '';
-  const scopes = { serial: lineage, pair: limited, tuned: limited, tokens: '', slow: '' } as const;
+  const scopes = { serial: (args.serial ?? 0) >= FAMILY_SERIAL ? '' : lineage, pair: limited, tuned: limited, tokens: '', slow: '' } as const;
   return (['serial', 'pair', 'tuned', 'tokens', 'slow'] as const)
     .flatMap((family) => (args[family] ? [`${family}:${args[family]}${scopes[family]}`] : []))
     .slice(0, args.debounceMs ? 3 : 4);

@@ -31,6 +31,7 @@ async function openGate(...masters: readonly (readonly string[])[]) {
     const record = encodePrimary({ masterId: `m${at}`, host: 'box', pid: 1, since: 0, features });
     await client.create(`${layout.masters}/m${at}`, record);
   }
+  await client.create(layout.task(sleeping.taskId), encodeSpec(specOf({ keys: [SERIAL] })));
   const warned = deferred();
   const logger = { ...silent, warn: () => warned.resolve() };
   const waiter = new WakeWaiter({ client, layout, clock: Date, awaitChild: async () => {} });
@@ -82,6 +83,7 @@ describe('SuspensionGate', () => {
     await client.create(layout.task(child), encodeSpec(specOf({ unique })));
     const suspension = { ...sleeping, wake: { anyOf: [child] }, isCleaningUp: true };
     expect(await gate.check(suspension, NEVER)).toMatchObject({ kind: 'deadlock' });
+    await client.create(layout.task(idOf(3)), encodeSpec(specOf({})));
     expect(await gate.check({ ...suspension, taskId: idOf(3) }, NEVER)).toEqual({ kind: 'suspend' });
   });
 });

@@ -26,5 +26,6 @@ export * from './task-store.ts';
 export * from './task-store-error.ts';
 export * from './throttle-store.ts';
 export * from './unique-store.ts';
+export { WaitChecker } from './wait-checker.ts';
 export { recordWorkerStop, type WorkerStop } from './worker-stops.ts';
 export * from './worker-store.ts';

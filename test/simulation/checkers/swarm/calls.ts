@@ -1,6 +1,7 @@
 /* What each call of a context may return, and when: steps and their policies, sleeps, signals and children. */
 import { toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution } from '../../swarm/observations.ts';
+import { isDeadlocked } from './deadlocks.ts';
 import {
   type Caller,
   findEndMs,
@@ -134,8 +135,9 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
 
 function* checkChildResult(
   { name, taskIds = [], value, error, end, instruction }: ContextCall,
-  { evidence }: Caller,
+  { subject, evidence }: Caller,
 ): Generator<Finding> {
+  if (error?.code === 'task_deadlock' && isDeadlocked(subject, timeOf(end), evidence)) return;
   const statuses = taskIds.map((taskId) =>
     evidence.subjects.flatMap(({ task, run, to }) =>
       task.id === taskId && to <= timeOf(end) && run.status ? [run.status] : [],

@@ -1,5 +1,6 @@
 /* Parents and their children: shards, broadcasts, retries and retention. */
 import type { HostResults } from '@reeve/sdk';
+import { isDeadlocked } from './deadlocks.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { timeOf } from './timing.ts';
 
@@ -49,6 +50,7 @@ function* checkFanOut(whole: Subject, evidence: Evidence): Generator<Finding> {
   }
   const { outcome, result, error } = run.status ?? {};
   if (outcome !== 'succeeded' && outcome !== 'failed') return;
+  if (error?.message.includes('Deadlock') && isDeadlocked(whole, whole.to, evidence)) return;
   if (children.some(({ to }) => to > whole.to)) yield fail(`ended as ${outcome} while a part was unfinished`);
   const expected = args.shards ?? (whole.job.args.pinned ? 1 : evidence.workers.length);
   // A broadcast lists its hosts when it first starts.

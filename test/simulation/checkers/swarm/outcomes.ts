@@ -1,6 +1,7 @@
 /* Guarantee 9, and its counterpart for the other outcomes: each final status has a cause in what the handler did. */
 import type { TaskStatus } from '@reeve/sdk';
 import type { Pass } from '../../swarm/observations.ts';
+import { isDeadlocked } from './deadlocks.ts';
 import { listWaits, toPolicy } from './due.ts';
 import { type Evidence, type Finding, findCancellation, findPeriod, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, timeOf } from './timing.ts';
@@ -31,6 +32,7 @@ export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<F
   if (status?.outcome === 'lost' && (evidence.calm.covers(subject) || (!args.once && run.claims.length < WORKERS_LOST)))
     yield ['outcome', `ended as lost after ${run.claims.length} assignments`];
   if (kind === 'fan-out') return;
+  if (status?.error?.errorCode === 'task_deadlock' && isDeadlocked(subject, subject.to, evidence)) return;
   if (status?.outcome === 'succeeded') yield* checkSuccess(subject, status);
   if (status?.outcome === 'failed') yield* checkFailure(subject, { status, failures: failures + 1 });
 }

@@ -19,6 +19,8 @@ import type { WorkerPool } from '../pool/worker-pool.ts';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
 import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
 
+const RECHECK_MS_MIN = 2_000;
+
 export interface DurableAssignmentsOptions extends Pick<WakeWaiterOptions, 'awaitChild'> {
   readonly client: Coordination;
   readonly layout: Layout;
@@ -117,7 +119,7 @@ export class DurableAssignments {
     // The attempt may have chosen its conditions before it knew of the cancellation.
     if (this.#isDraining || (cancellation !== undefined && !suspension.isCleaningUp)) suspending.abort();
     void this.#gate.check(suspension, suspending.signal).then((verdict) => {
-      if (!task.released.signal.aborted) this.#options.finish(active, applyVerdict(result, verdict));
+      if (!task.released.signal.aborted) this.#options.finish(active, applyVerdict(result, verdict, this.#options.clock.now()));
     });
     return undefined;
   }
@@ -164,7 +166,7 @@ export class DurableAssignments {
 
   #toSuspension(active: ActiveAssignment, task: DurableTask, wake: WakeConditions): Suspension {
     const keptKeys = findKeepableKeys(active.keys ?? [], toKind(active));
-    return { taskId: active.taskId, wake, keptKeys, isCleaningUp: isCleaningUp(task) };
+    return { taskId: active.taskId, parent: active.parent, wake, keptKeys, isCleaningUp: isCleaningUp(task) };
   }
 
   #force(active: ActiveAssignment, task: DurableTask): void {
@@ -228,9 +230,14 @@ function isCleaningUp({ cancellation, beganCancelled, server }: DurableTask): bo
   return cancellation !== undefined && (beganCancelled || server?.isCleaningUp === true);
 }
 
-function applyVerdict(suspension: Failure, verdict: Verdict): AttemptResult {
-  if (verdict.kind !== 'deadlock')
-    return verdict.kind === 'suspend' ? suspension : { ...suspension, wake: { until: 0 } };
+function applyVerdict(suspension: Failure, verdict: Verdict, now: number): AttemptResult {
+  if (verdict.kind === 'resume') return { ...suspension, wake: { until: 0 } };
+  if (verdict.kind === 'suspend') {
+    if (verdict.blockedSince === undefined) return suspension;
+    // An ancestor may be suspended at this very moment, so the task checks again, at doubling intervals.
+    const checkAt = Math.ceil(now + Math.max(RECHECK_MS_MIN, now - verdict.blockedSince));
+    return { ...suspension, wake: { ...suspension.wake, until: Math.min(checkAt, suspension.wake?.until ?? checkAt) } };
+  }
   const message = `${verdict.message} ${verdict.advice}`;
   return withStart(toFailure({ code: 'handler_failed', errorCode: 'task_deadlock', message }, 'never'), suspension);
 }

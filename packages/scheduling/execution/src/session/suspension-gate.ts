@@ -1,10 +1,9 @@
 import type { Backoff, Logger } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
-import { readAll, TaskStore } from '@reeve/task-store';
+import { WaitChecker } from '@reeve/task-store';
 import {
   type Feature,
-  findKeyDeadlock,
   isSerialKey,
   type KeyDeadlock,
   type Layout,
@@ -26,13 +25,14 @@ export interface SuspensionGateOptions {
 /** A suspension that is about to be recorded. */
 export interface Suspension {
   readonly taskId: TaskId;
+  readonly parent?: TaskId | undefined;
   readonly wake: WakeConditions;
   readonly keptKeys: readonly string[];
   readonly isCleaningUp: boolean;
 }
 
 /** `resume`: the wait is over or was aborted. `deadlock`: the awaited task needs a key that this one keeps. */
-export type Verdict = { readonly kind: 'suspend' | 'resume' } | ({ readonly kind: 'deadlock' } & KeyDeadlock);
+export type Verdict = { readonly kind: 'suspend'; readonly blockedSince?: number | undefined } | { readonly kind: 'resume' } | ({ readonly kind: 'deadlock' } & KeyDeadlock);
 
 /** Checks that a suspension will end, and that every master can enforce it, before it is recorded. */
 export class SuspensionGate {
@@ -57,16 +57,16 @@ export class SuspensionGate {
     const signal = AbortSignal.any([abort, over.signal]);
     const retrying = { backoff: retryBackoff, signal };
     try {
-      const deadlock = await retry(() => this.#findDeadlock(suspension), retrying);
-      if (deadlock !== undefined) return deadlock;
+      const verdict = await retry(() => this.#checkWaits(suspension), retrying);
+      if (verdict.kind === 'deadlock') return verdict;
       const isSupported = async () =>
         (await retry(() => this.masters.read(), retrying)).includes(toFeature(suspension));
-      if (await isSupported()) return { kind: 'suspend' };
+      if (await isSupported()) return verdict;
       this.#warn(taskId);
       void this.#options.waiter.wait(taskId, wake, signal).then(() => over.abort());
       do await this.masters.changed(signal);
       while (!signal.aborted && !(await isSupported()));
-      return { kind: signal.aborted ? 'resume' : 'suspend' };
+      return signal.aborted ? { kind: 'resume' } : verdict;
     } catch {
       // The retries end only when they are aborted.
       return { kind: 'resume' };
@@ -76,20 +76,14 @@ export class SuspensionGate {
   }
 
   /** A wait on a worker rejects with `task_deadlock` after a moment, but the attempt may be suspended before that. */
-  async #findDeadlock(suspension: Suspension): Promise<Verdict | undefined> {
-    const { client, layout } = this.#options;
-    const waiter = { taskId: suspension.taskId, keys: suspension.keptKeys };
+  async #checkWaits(suspension: Suspension): Promise<Verdict> {
+    const { taskId, isCleaningUp } = suspension;
+    const checker = new WaitChecker(this.#options.client, this.#options.layout);
     const suspects = listSuspects(suspension);
-    const specs = suspects.length === 0 ? [] : await new TaskStore(client, layout).readSpecs(suspects);
-    for (const [at, spec] of specs.entries()) {
-      const awaited = suspects[at] as TaskId;
-      const deadlock =
-        spec.kind === 'found' ? findKeyDeadlock(waiter, { taskId: awaited, spec: spec.value }) : undefined;
-      if (deadlock === undefined) continue;
-      const [status] = await readAll(client, [layout.status(awaited)]);
-      if (status?.ok !== true) return { kind: 'deadlock', ...deadlock };
-    }
-    return undefined;
+    if (suspects.length === 0 || !(isCleaningUp || (await checker.hasSerialKey(taskId)))) return { kind: 'suspend' };
+    const { deadlocks, blockedSince } = await checker.check(taskId, suspects);
+    const [deadlock] = deadlocks.values();
+    return deadlock === undefined ? { kind: 'suspend', blockedSince } : { kind: 'deadlock', ...deadlock };
   }
 
   #warn(taskId: TaskId): void {
@@ -106,7 +100,7 @@ function toFeature({ keptKeys, isCleaningUp }: Suspension): Feature {
   return keptKeys.length > 0 || isCleaningUp ? 'kept_keys' : 'durable';
 }
 
-/** The awaited tasks that may need a serial key of the suspended task, or may have taken over its deduplication key. */
-function listSuspects({ keptKeys, isCleaningUp, wake: { anyOf = [], allOf = [] } }: Suspension): readonly TaskId[] {
-  return isCleaningUp || keptKeys.some(isSerialKey) ? [...anyOf, ...allOf] : [];
+/** The awaited tasks that may need a serial key of the task or an ancestor, or may have taken over its deduplication key. */
+function listSuspects({ keptKeys, isCleaningUp, parent, wake: { anyOf = [], allOf = [] } }: Suspension): readonly TaskId[] {
+  return isCleaningUp || parent !== undefined || keptKeys.some(isSerialKey) ? [...anyOf, ...allOf] : [];
 }

@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
-import { TaskStore } from '@reeve/task-store';
-import { findKeyDeadlock, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { TaskStore, WaitChecker } from '@reeve/task-store';
+import type { KeyDeadlock, TaskId, TaskSpec } from '@reeve/tasks';
 import type { ScanOptions } from '../query/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -15,45 +15,66 @@ interface TaskWait {
 
 /**
  * Finds waits that can never end: a task waiting for itself, for an ancestor that it joined through a deduplication
- * key, or for a task that needs its serial key. Limits that an operator can raise are reported by `status` instead.
+ * key, or for a task that needs a serial key of its family. Limits that an operator can raise are reported by `status` instead.
  */
-export async function findDeadlocks<Wait extends TaskWait>(
-  client: Coordination,
-  { layout, request }: ScanOptions,
-  waits: readonly Wait[],
-): Promise<ReadonlyMap<Wait, ReeveError>> {
-  const store = new TaskStore(client, layout);
+export class DeadlockFinder<Wait extends TaskWait> {
+  /** `safe`: it cannot deadlock. `cleared`: only a descendant of the awaited task can make it deadlock. */
+  readonly #verdicts = new WeakMap<Wait, 'safe' | 'cleared'>();
+
+  async find(
+    client: Coordination,
+    { layout, request }: ScanOptions,
+    waits: readonly Wait[],
+  ): Promise<ReadonlyMap<Wait, ReeveError>> {
+    const checker = new WaitChecker(client, layout, request);
+    const store = new TaskStore(client, layout);
+    const readSpec = cacheSpecs(store, request);
+    const errors = new Map<Wait, ReeveError>();
+    for (const [waiter, own] of groupByWaiter(waits.filter((wait) => this.#verdicts.get(wait) !== 'safe'))) {
+      const awaited = own.map(({ taskId }) => taskId);
+      const cleared = new Set(own.filter((wait) => this.#verdicts.has(wait)).map(({ taskId }) => taskId));
+      const { deadlocks, mayDeadlock, blockedSince } = await checker.check(waiter, awaited, cleared);
+      for (const wait of own) {
+        const { taskId } = wait;
+        const found = (await findCycle(wait, waiter, readSpec)) ?? deadlocks.get(taskId);
+        if (found === undefined) {
+          if (blockedSince === undefined) this.#verdicts.set(wait, mayDeadlock ? 'cleared' : 'safe');
+        } else if ((await store.readStatuses([taskId], request))[0]?.kind === 'missing')
+          errors.set(wait, new ReeveError({ code: 'task_deadlock', taskId, advice: found.advice }, found.message));
+      }
+    }
+    return errors;
+  }
+}
+
+function groupByWaiter<Wait extends TaskWait>(waits: readonly Wait[]): ReadonlyMap<TaskId, readonly Wait[]> {
+  const groups = new Map<TaskId, Wait[]>();
+  for (const wait of waits) {
+    if (wait.waiter !== undefined && groups.get(wait.waiter)?.push(wait) === undefined) groups.set(wait.waiter, [wait]);
+  }
+  return groups;
+}
+
+type ReadSpec = (taskId: TaskId) => Promise<TaskSpec | undefined>;
+
+function cacheSpecs(store: TaskStore, request: ScanOptions['request']): ReadSpec {
   const specs = new Map<TaskId, TaskSpec | undefined>();
-  const readSpec = async (taskId: TaskId) => {
+  return async (taskId) => {
     if (!specs.has(taskId)) {
       const [found] = await store.readSpecs([taskId], request);
       specs.set(taskId, found?.kind === 'found' ? found.value : undefined);
     }
     return specs.get(taskId);
   };
-  const deadlocks = new Map<Wait, ReeveError>();
-  for (const wait of waits) {
-    const error = await findDeadlock(wait, readSpec);
-    if (error === undefined) continue;
-    const [status] = await store.readStatuses([wait.taskId], request);
-    if (status?.kind === 'missing') deadlocks.set(wait, error);
-  }
-  return deadlocks;
 }
 
-type ReadSpec = (taskId: TaskId) => Promise<TaskSpec | undefined>;
-
-async function findDeadlock({ taskId, waiter, origin }: TaskWait, readSpec: ReadSpec): Promise<ReeveError | undefined> {
-  if (waiter === undefined) return undefined;
-  if (taskId === waiter || (origin === 'joined' && (await isAncestor(taskId, waiter, readSpec)))) {
-    const target = taskId === waiter ? 'itself' : `its ancestor ${taskId}`;
-    const advice = 'A submit with the unique key of a running ancestor joins that task. Give the child its own key.';
-    return new ReeveError({ code: 'task_deadlock', taskId, advice }, `Deadlock: task ${waiter} waits for ${target}.`);
-  }
-  const spec = await readSpec(taskId);
-  const keys = (await readSpec(waiter))?.keys ?? [];
-  const found = spec && findKeyDeadlock({ taskId: waiter, keys }, { taskId, spec });
-  return found && new ReeveError({ code: 'task_deadlock', taskId, advice: found.advice }, found.message);
+async function findCycle({ taskId, origin }: TaskWait, waiter: TaskId, readSpec: ReadSpec): Promise<KeyDeadlock | undefined> {
+  const isCycle = taskId === waiter || (origin === 'joined' && (await isAncestor(taskId, waiter, readSpec)));
+  if (!isCycle) return undefined;
+  return {
+    message: `Deadlock: task ${waiter} waits for ${taskId === waiter ? 'itself' : `its ancestor ${taskId}`}.`,
+    advice: 'A submit with the unique key of a running ancestor joins that task. Give the child its own key.',
+  };
 }
 
 async function isAncestor(candidate: TaskId, taskId: TaskId, readSpec: ReadSpec): Promise<boolean> {

@@ -5,7 +5,7 @@ import { bucketOf, type Layout, type TaskId, type TaskStatus } from '@reeve/task
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { findDeadlocks } from './deadlocks.ts';
+import { DeadlockFinder } from './deadlocks.ts';
 import type { PendingWaits, Wait } from './pending-waits.ts';
 import { unknownTaskError } from './task-result.ts';
 
@@ -25,7 +25,6 @@ interface Progress {
   ticks: number;
   checkAt: number;
   hasExisted: boolean;
-  checkedForDeadlock: boolean;
   /** The final status, if the task was found in history. */
   archived?: TaskStatus;
 }
@@ -40,6 +39,7 @@ export class WaitMonitor {
   readonly #history: HistoryClient | undefined;
   readonly #waits: PendingWaits;
   readonly #progress = new WeakMap<Wait, Progress>();
+  readonly #deadlocks = new DeadlockFinder<Wait>();
   #isTicking = false;
 
   constructor({ connection, layout, history, waits }: WaitMonitorOptions) {
@@ -63,7 +63,7 @@ export class WaitMonitor {
     const due = new Map<Wait, Progress>();
     for (const wait of this.#waits.list()) {
       const hasExisted = wait.origin !== 'by_id';
-      const progress = this.#progress.get(wait) ?? { ticks: 0, checkAt: 1, hasExisted, checkedForDeadlock: false };
+      const progress = this.#progress.get(wait) ?? { ticks: 0, checkAt: 1, hasExisted };
       this.#progress.set(wait, progress);
       progress.ticks += 1;
       if (progress.ticks < progress.checkAt) continue;
@@ -89,19 +89,18 @@ export class WaitMonitor {
     const exists = await existAll(client, paths, request);
     const outage = await this.#searchHistory(waits.filter((_, at) => exists[at] !== true));
     const fail = (wait: Wait) => this.#reject(wait, outage ?? unknownTaskError(wait.taskId));
-    const unchecked: Wait[] = [];
+    const existing: Wait[] = [];
     for (const [at, [wait, progress]] of waits.entries()) {
       if (exists[at] === true) {
         progress.hasExisted = true;
-        if (!progress.checkedForDeadlock) unchecked.push(wait);
+        existing.push(wait);
       } else if (progress.archived !== undefined) {
         if (this.#waits.remove(wait)) wait.resolve(progress.archived);
       } else if (progress.hasExisted) fail(wait);
       else if (progress.ticks < GRACE_TICKS) progress.checkAt = Math.min(progress.checkAt, GRACE_TICKS);
       else if (await this.#mayBeDeleted(client, wait.taskId, request)) fail(wait);
     }
-    for (const [wait, error] of await findDeadlocks(client, { layout, request }, unchecked)) this.#reject(wait, error);
-    for (const wait of unchecked) (due.get(wait) as Progress).checkedForDeadlock = true;
+    for (const [wait, error] of await this.#deadlocks.find(client, { layout, request }, existing)) this.#reject(wait, error);
   }
 
   #reject(wait: Wait, error: ReeveError): void {

@@ -138,6 +138,11 @@ export class Layout {
     return `${this.signalsOf(taskId)}/~incomplete`;
   }
 
+  /** With an id appended, exists if the task has waited for that task, which needs a serial key of an ancestor. */
+  blockedBy(taskId: TaskId): string {
+    return `${this.signalsOf(taskId)}/~blocked-by-`;
+  }
+
   /** Audit entries of signals that the primary has not moved into the log yet. */
   signalAuditInbox(inbox: SignalAuditInbox): string {
     return `${this.signalAudit}/${inbox}`;

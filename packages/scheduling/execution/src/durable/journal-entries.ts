@@ -14,7 +14,7 @@ export class JournalEntries {
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
   #steps = 0;
-  /** Whether this attempt has recorded anything. */
+  /** Whether this attempt has recorded anything, or has a record in flight. */
   hasChanged = false;
 
   constructor(journal: Journal, loaded: readonly JournalEntry[]) {
@@ -62,8 +62,8 @@ export class JournalEntries {
     }
     this.#checkTotal(entry.name, bytes);
     this.#keep(entry, bytes);
-    await this.#journal.record(entry);
     this.hasChanged = true;
+    await this.#journal.record(entry);
     return entry;
   }
 

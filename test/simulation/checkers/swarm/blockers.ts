@@ -125,9 +125,16 @@ export function* listOtherBlockers(subject: Subject, window: Period, evidence: E
   }
   const isSerial = listSerialKeys(subject).length > 0;
   if (isSerial && others.some((other) => keepsSerialPlace({ other, subject, evidence }, window))) yield 'serial';
+  if (others.some((other) => isPredecessor(other, subject))) yield 'serial';
   if (subject.args.pair && listHolds(evidence).some((hold) => subject.keys.includes(hold.key) && overlap(hold, window)))
     yield 'hold';
   yield* listWorkerBlockers({ subject, others, window }, evidence);
+}
+
+/** A task that has taken its deduplication key from a cancelled task starts after that one. */
+function isPredecessor(other: Subject, { task, from }: Subject): boolean {
+  const { unique } = task.spec;
+  return unique !== undefined && !unique.while && other.task.spec.unique?.hash === unique.hash && other.from < from;
 }
 
 /** Only a task that is delayed or waits for a retry lets later ones pass. */

@@ -56,7 +56,11 @@ function hasCleanUp(
   const hasBegun =
     subject.kind === 'fan-out' || subject.assignments.length > 0 || subject.run.isRetry || subject.part !== undefined;
   const running = subject.passes.map((pass) => findPeriod(pass, subject)).filter((period) => overlap(period, window));
-  const waiting = { from: window.from, to: Math.min(window.to, ...running.map(({ from }) => from)) };
+  // The first part of the window in which no pass runs.
+  const waiting = {
+    from: Math.max(window.from, ...running.filter(({ from }) => from <= window.from).map(({ to }) => to)),
+    to: Math.min(window.to, ...running.map(({ from }) => from).filter((from) => from > window.from)),
+  };
   if (hasBegun && waiting.from < waiting.to && !listBlockers(subject, waiting, evidence).next().done) return true;
   const wait = listWaits(subject, evidence).find((one) => overlap(one, window) && one.cause !== 'first');
   return subject.passes.some((pass) => {

@@ -111,7 +111,11 @@ function explainWait(
     from: Math.min(from, ...started.map(({ start }) => start.atMs)),
     to: atMs + delayMs,
   });
-  const deferred = pass?.executions.filter(({ outcome }) => outcome === 'deferred') ?? [];
+  // A handler that has thrown has failed, even if a step that was still running defers afterwards.
+  const hasThrown = pass?.error !== undefined && pass.error.code !== 'deferred';
+  const isFailure = hasThrown && findCancellation(subject, ended.evidence).from > timeOf(pass.end);
+  const failedAt = isFailure ? positionOf(pass.end) : NEVER;
+  const deferred = pass?.executions.filter(({ outcome, end }) => outcome === 'deferred' && positionOf(end) < failedAt) ?? [];
   if (deferred.length > 0 && code !== 'timed_out' && code !== 'step_failed') {
     const delayOf = ({ instruction }: Execution) => instruction.args.deferMs ?? 1;
     const from = Math.min(...deferred.map((execution) => timeOf(execution.end) + delayOf(execution)));

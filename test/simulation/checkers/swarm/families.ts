@@ -2,7 +2,7 @@
 import type { HostResults } from '@reeve/sdk';
 import { isDeadlocked } from './deadlocks.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
-import { timeOf } from './timing.ts';
+import { overlap, type Period, timeOf } from './timing.ts';
 
 export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind === 'fan-out') yield* checkFanOut(subject, evidence);
@@ -39,10 +39,25 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
   }
 }
 
+/** A retry is refused while another task holds the deduplication key of a descendant that it has to rerun. */
+function needsTakenKey({ children }: Subject, period: Period, evidence: Evidence): boolean {
+  const isTaken = ({ task }: Subject) =>
+    task.spec.unique !== undefined &&
+    evidence.subjects.some(
+      (other) => other.task !== task && other.task.spec.unique?.hash === task.spec.unique?.hash && overlap(other, period),
+    );
+  return children.some(
+    (child) => child.run.status?.outcome !== 'succeeded' && (isTaken(child) || needsTakenKey(child, period, evidence)),
+  );
+}
+
 function* checkFanOut(whole: Subject, evidence: Evidence): Generator<Finding> {
   const { args, run, children, identity } = whole;
   const fail = (message: string): Finding => ['fan-out', message];
-  const parts = evidence.subjects.filter(({ parent, from }) => parent?.identity === identity && from <= whole.to);
+  const first = evidence.subjects.find((other) => other.identity === identity) ?? whole;
+  // A submit that is repeated after retention has deleted the task finds the parts that are left.
+  const isOwner = (parent?: Subject) => parent?.identity === identity || (!first.run.isRetry && parent?.task === whole.task);
+  const parts = evidence.subjects.filter(({ parent, from }) => isOwner(parent) && from <= whole.to);
   const latest = new Map(parts.map((part) => [part.part, part]));
   for (const { from } of children) {
     const open = children.filter((other) => other.from <= from && from < other.to).length;
@@ -54,15 +69,14 @@ function* checkFanOut(whole: Subject, evidence: Evidence): Generator<Finding> {
   if (children.some(({ to }) => to > whole.to)) yield fail(`ended as ${outcome} while a part was unfinished`);
   const expected = args.shards ?? (whole.job.args.pinned ? 1 : evidence.workers.length);
   // A broadcast lists its hosts when it first starts.
-  const { from } = evidence.subjects.find((other) => other.identity === identity) ?? whole;
-  const isCertain = args.shards !== undefined || evidence.calm.covers({ from, to: whole.to });
+  const isCertain = args.shards !== undefined || evidence.calm.covers({ from: first.from, to: whole.to });
   if (!isCertain || (args.eachHost && [...evidence.departures.values()].some((atMs) => atMs < whole.to))) return;
   if (latest.size !== expected)
     return yield fail(`ended as ${outcome} with ${latest.size} of ${expected} parts: ${error?.message}`);
   const failed = [...latest.values()].filter((part) => part.run.status?.outcome !== 'succeeded');
   if ((outcome === 'succeeded') !== (failed.length === 0))
     yield fail(`ended as ${outcome} with ${failed.length} failed parts: ${error?.message}`);
-  if (failed.some(({ to }) => to < whole.from)) yield fail('a retry did not run a part that had failed');
+  if (run.isRetry && failed.some((part) => part.to < whole.from && !needsTakenKey(part, whole, evidence))) yield fail('a retry did not run a part that had failed');
   for (const [name = '', part] of outcome === 'succeeded' ? latest : []) {
     const listed = args.shards ? (result as unknown[])[Number(name)] : (result as HostResults<unknown>)[name];
     const value = args.shards ? listed : (listed as { result?: unknown } | undefined)?.result;

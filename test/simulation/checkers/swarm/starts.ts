@@ -110,7 +110,7 @@ function* checkOvertaking({ subject, wait, ready }: Waiting, evidence: Evidence)
       taskIdTime(other.task.id as TaskId) > taskIdTime(first.task.id as TaskId) &&
       readTenant(other) === readTenant(subject);
     if (lead < 0 || (lead === 0 && !isOlder)) continue;
-    if (listSerialKeys(subject).length > 0 && [...listBlockers(subject, window, evidence)].includes('serial')) continue;
+    if ([...listBlockers(subject, window, evidence)].includes('serial')) continue;
     yield [lead > 0 ? 'priority' : 'overtaken', `waited while ${other.task.id} started ahead of it`];
   }
 }

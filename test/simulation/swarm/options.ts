@@ -131,7 +131,13 @@ export function toUnique({ unique }: OptionArgs, lineage: Lineage): UniqueOption
 
 export function listKeys(args: OptionArgs, lineage: Lineage): string[] {
   const limited = isBelowPlain(lineage) ? lineage : '';
-  const scopes = { serial: (args.serial ?? 0) >= FAMILY_SERIAL ? '' : lineage, pair: limited, tuned: limited, tokens: '', slow: '' } as const;
+  const scopes = {
+    serial: (args.serial ?? 0) >= FAMILY_SERIAL ? '' : lineage,
+    pair: limited,
+    tuned: limited,
+    tokens: '',
+    slow: '',
+  } as const;
   return (['serial', 'pair', 'tuned', 'tokens', 'slow'] as const)
     .flatMap((family) => (args[family] ? [`${family}:${args[family]}${scopes[family]}`] : []))
     .slice(0, args.debounceMs ? 3 : 4);

@@ -115,7 +115,9 @@ export class WaitChecker {
     return taskIds.map((taskId, at) => {
       const listing = listings[at];
       const names = listing !== undefined && 'children' in listing ? listing.children : [];
-      return names.map((name) => `${layout.signalsOf(taskId)}/${name}`.replace(layout.blockedBy(taskId), '')).filter(isTaskId);
+      return names
+        .map((name) => `${layout.signalsOf(taskId)}/${name}`.replace(layout.blockedBy(taskId), ''))
+        .filter(isTaskId);
     });
   }
 
@@ -126,7 +128,8 @@ export class WaitChecker {
     const unfinished = new Map<TaskId, Unfinished>();
     for (const [at, taskId] of taskIds.entries()) {
       const spec = specs[at];
-      if (spec?.kind === 'found' && !isFinished[at]) unfinished.set(taskId, { taskId, spec: spec.value, ctime: spec.ctime });
+      if (spec?.kind === 'found' && !isFinished[at])
+        unfinished.set(taskId, { taskId, spec: spec.value, ctime: spec.ctime });
     }
     return unfinished;
   }

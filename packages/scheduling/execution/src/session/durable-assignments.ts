@@ -119,7 +119,8 @@ export class DurableAssignments {
     // The attempt may have chosen its conditions before it knew of the cancellation.
     if (this.#isDraining || (cancellation !== undefined && !suspension.isCleaningUp)) suspending.abort();
     void this.#gate.check(suspension, suspending.signal).then((verdict) => {
-      if (!task.released.signal.aborted) this.#options.finish(active, applyVerdict(result, verdict, this.#options.clock.now()));
+      if (!task.released.signal.aborted)
+        this.#options.finish(active, applyVerdict(result, verdict, this.#options.clock.now()));
     });
     return undefined;
   }

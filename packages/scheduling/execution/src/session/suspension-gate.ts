@@ -32,7 +32,10 @@ export interface Suspension {
 }
 
 /** `resume`: the wait is over or was aborted. `deadlock`: the awaited task needs a key that this one keeps. */
-export type Verdict = { readonly kind: 'suspend'; readonly blockedSince?: number | undefined } | { readonly kind: 'resume' } | ({ readonly kind: 'deadlock' } & KeyDeadlock);
+export type Verdict =
+  | { readonly kind: 'suspend'; readonly blockedSince?: number | undefined }
+  | { readonly kind: 'resume' }
+  | ({ readonly kind: 'deadlock' } & KeyDeadlock);
 
 /** Checks that a suspension will end, and that every master can enforce it, before it is recorded. */
 export class SuspensionGate {
@@ -101,6 +104,11 @@ function toFeature({ keptKeys, isCleaningUp }: Suspension): Feature {
 }
 
 /** The awaited tasks that may need a serial key of the task or an ancestor, or may have taken over its deduplication key. */
-function listSuspects({ keptKeys, isCleaningUp, parent, wake: { anyOf = [], allOf = [] } }: Suspension): readonly TaskId[] {
+function listSuspects({
+  keptKeys,
+  isCleaningUp,
+  parent,
+  wake: { anyOf = [], allOf = [] },
+}: Suspension): readonly TaskId[] {
   return isCleaningUp || parent !== undefined || keptKeys.some(isSerialKey) ? [...anyOf, ...allOf] : [];
 }

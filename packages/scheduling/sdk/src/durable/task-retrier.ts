@@ -1,6 +1,14 @@
 import { type Backoff, backoffMs, codeOf, eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { existAll, isRetriedSince, readAll, requireResumable, TaskChangesStore, TaskStore, toSpecResult } from '@reeve/task-store';
+import {
+  existAll,
+  isRetriedSince,
+  readAll,
+  requireResumable,
+  TaskChangesStore,
+  TaskStore,
+  toSpecResult,
+} from '@reeve/task-store';
 import {
   buckets,
   classifyWork,
@@ -122,7 +130,11 @@ export class TaskRetrier {
         const statuses = [parent.taskId, ...stopping].map((taskId) => layout.status(taskId));
         const [isParentFinished, ...isFinished] = await existAll(client, statuses, call.request);
         const unfinished = stopping.filter((_, at) => !isFinished[at]);
-        const tasks = await readAll(client, unfinished.map((taskId) => layout.task(taskId)), call.request);
+        const tasks = await readAll(
+          client,
+          unfinished.map((taskId) => layout.task(taskId)),
+          call.request,
+        );
         stopping = unfinished.filter(
           (_, at) => isChildOf(parent, toSpecResult(tasks[at])) && !isRetriedSince(tasks[at], cancelledZxid),
         );
@@ -134,7 +146,11 @@ export class TaskRetrier {
   }
 
   /** Returns undefined unless the task is a finished durable handler. A workflow retries its failed steps itself. */
-  async #readParent(client: Coordination, taskId: TaskId, request: RequestOptions): Promise<FinishedParent | undefined> {
+  async #readParent(
+    client: Coordination,
+    taskId: TaskId,
+    request: RequestOptions,
+  ): Promise<FinishedParent | undefined> {
     const layout = this.#layout;
     const [, journal] = await Promise.all([
       client.sync(layout.root, request),
@@ -167,7 +183,9 @@ export class TaskRetrier {
 
 /** An older child belongs to a journal that a fresh retry has discarded. */
 function isChildOf({ taskId, journalZxid }: FinishedParent, spec: RecordResult<TaskSpec> | undefined): boolean {
-  return spec?.kind === 'found' && spec.value.parent === taskId && spec.value.attached === true && spec.czxid > journalZxid;
+  return (
+    spec?.kind === 'found' && spec.value.parent === taskId && spec.value.attached === true && spec.czxid > journalZxid
+  );
 }
 
 /** Ignores that another client has retried or deleted a child. */

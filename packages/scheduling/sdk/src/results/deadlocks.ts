@@ -68,7 +68,11 @@ function cacheSpecs(store: TaskStore, request: ScanOptions['request']): ReadSpec
   };
 }
 
-async function findCycle({ taskId, origin }: TaskWait, waiter: TaskId, readSpec: ReadSpec): Promise<KeyDeadlock | undefined> {
+async function findCycle(
+  { taskId, origin }: TaskWait,
+  waiter: TaskId,
+  readSpec: ReadSpec,
+): Promise<KeyDeadlock | undefined> {
   const isCycle = taskId === waiter || (origin === 'joined' && (await isAncestor(taskId, waiter, readSpec)));
   if (!isCycle) return undefined;
   return {

@@ -100,7 +100,8 @@ export class WaitMonitor {
       else if (progress.ticks < GRACE_TICKS) progress.checkAt = Math.min(progress.checkAt, GRACE_TICKS);
       else if (await this.#mayBeDeleted(client, wait.taskId, request)) fail(wait);
     }
-    for (const [wait, error] of await this.#deadlocks.find(client, { layout, request }, existing)) this.#reject(wait, error);
+    for (const [wait, error] of await this.#deadlocks.find(client, { layout, request }, existing))
+      this.#reject(wait, error);
   }
 
   #reject(wait: Wait, error: ReeveError): void {

@@ -73,7 +73,10 @@ export function buildClaimedSpec({ spec, found }: Pick<Claim, 'spec' | 'found'>)
   if (replaceWithinMs === undefined) return { ...claimed, unique: replacing };
   const notBefore = Math.min(spec.notBefore, since + replaceWithinMs);
   if (!found.storedSince) return { ...claimed, notBefore, unique: replacing };
-  const due = { delayMs: Math.max(0, spec.notBefore - spec.submittedAt), latestAt: found.storedSince + replaceWithinMs };
+  const due = {
+    delayMs: Math.max(0, spec.notBefore - spec.submittedAt),
+    latestAt: found.storedSince + replaceWithinMs,
+  };
   return { ...claimed, notBefore, unique: { ...replacing, due } };
 }
 

@@ -161,6 +161,13 @@ class Run {
       calm: new Calm([...faults, ...reconnects], this.world.timeline.nowMs),
       workers: nodeNames(this.#setup, 'workers'),
       departures: this.#cluster.departures,
+      processPauses: steps
+        .filter(({ action }) => action === 'pause')
+        .map(({ target, atMs, params: { ms = 0 } }) => ({
+          name: target,
+          from: this.#readyAtMs + atMs,
+          to: this.#readyAtMs + atMs + ms,
+        })),
       slots: this.#setup.slots,
       hasOneClock: this.#setup.clockSkewMs === 0,
     };

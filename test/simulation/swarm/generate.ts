@@ -54,7 +54,7 @@ class Generator {
     this.#enabled = new Set([
       ...theme,
       ...draw(OPTIONS, 0.14).filter(() => theme.length === 0 || random.happens(0.5)),
-      ...draw([...programArgs, ...LEAVES, ...BLOCKS, 'retention', 'stream'], 0.35),
+      ...draw([...programArgs, ...LEAVES, ...BLOCKS, 'retention', 'stream', 'saga'], 0.35),
       ...draw(OPERATIONS, 0.2),
       ...(random.happens(0.4) ? draw(FAULTS, 0.2) : []),
     ]);
@@ -130,7 +130,10 @@ class Generator {
       const successor = this.#enabled.has('successor') && random.happens(0.3) ? [this.#draw('successor', depth)] : [];
       return [...children, this.#draw('work', depth), ...successor];
     }
-    const program = this.#repeat(1, depth.tasks === 0 ? 3 : 2, () => this.#drawDurable(depth));
+    const body = this.#repeat(1, depth.tasks === 0 ? 3 : 2, () => this.#drawDurable(depth));
+    const program: Program = this.#enabled.has('saga')
+      ? [{ op: 'finally', args: {}, body: [{ op: 'seq', args: {}, body }, this.#draw('step', depth)] }]
+      : body;
     // Code outside steps differs between replays, so it stands last, where no branch depends on it.
     if (!random.happens(0.15)) return program;
     return [...program, { op: 'work', args: this.#drawArgs({ failures: [1, 2], defers: [1] }, 0.7), body: [] }];

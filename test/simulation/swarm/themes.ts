@@ -2,8 +2,8 @@ import type { FaultName } from '../faults.ts';
 import type { OperatorActionName } from './operator.ts';
 import type { ArgName, Op } from './program.ts';
 
-/** `stream` repeats a submit, and `retention` keeps only one or two finished tasks. */
-export type Feature = ArgName | Op | OperatorActionName | FaultName | 'retention' | 'stream';
+/** `stream` repeats a submit, `retention` keeps only one or two finished tasks, and `saga` ends programs with a clean-up. */
+export type Feature = ArgName | Op | OperatorActionName | FaultName | 'retention' | 'stream' | 'saga';
 
 /** Features that get deep only together. A seed with a theme enables them all, and draws a few more. */
 export const THEMES = {
@@ -32,6 +32,7 @@ export const THEMES = {
     'hangs',
     'cancel-task',
   ],
+  sagas: ['saga', 'durable', 'cancel-task', 'retry-task', 'sleep', 'stream', 'pair', 'unique', 'pause-tasks'],
   families: ['durable', 'child', 'gather', 'cancels', 'try', 'failures', 'retention', 'retry-task', 'cancel-task'],
   shards: ['durable', 'shards', 'parallel', 'failures', 'retry-task', 'cancel-task'],
   broadcasts: ['eachHost', 'hangs', 'failures', 'retries', 'leave', 'retry-task'],

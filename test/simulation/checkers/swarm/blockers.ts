@@ -22,6 +22,12 @@ export function findQueue({ run }: Subject, atMs: number): string {
   return (run.specs.findLast(({ commit }) => commit.atMs <= atMs) ?? run.specs[0])?.spec.queue ?? 'default';
 }
 
+/** A task that is moved just as it is assigned counts towards either queue until that attempt ends. */
+export function listQueues(subject: Subject, atMs: number): string[] {
+  const assignedMs = subject.assignments.find(({ from, to }) => from <= atMs && atMs <= to)?.from ?? atMs;
+  return [findQueue(subject, assignedMs), findQueue(subject, atMs)];
+}
+
 /** Debounced tasks of one key run in order, as if they had a serial key. */
 export function listSerialKeys({ keys, args, handler, job }: Subject): string[] {
   const serial = keys.filter((key) => key.startsWith('serial:'));
@@ -62,7 +68,7 @@ export interface Limit {
 
 export function listConcurrencyLimits(subject: Subject, atMs: number): Limit[] {
   const queue = findQueue(subject, atMs);
-  const isInQueue = (other: Subject) => other.kind !== 'fan-out' && findQueue(other, atMs) === queue;
+  const isInQueue = (other: Subject) => other.kind !== 'fan-out' && listQueues(other, atMs).includes(queue);
   const ofKeys = subject.keys
     .filter((key) => key.startsWith(`${LIMITS.keyFamily}:`) || key.startsWith(`${TUNED}:`))
     .map(

@@ -40,10 +40,11 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
     const held = findPeriod(pass, subject);
     // A pass that is about to end waits for its running steps, and settles nothing more.
     const deferred = pass.executions.filter(({ outcome }) => outcome === 'deferred').map(({ end }) => timeOf(end));
-    const activeMs = Math.min(held.to, timeOf(pass.abort), cancelled.from, ...deferred);
+    const openMs = Math.min(held.to, ...deferred);
+    const activeMs = Math.min(openMs, timeOf(pass.abort), cancelled.from);
     for (const call of pass.calls.filter(({ kind }) => kind !== 'decision')) {
       const dueMs = findSettleMs(call, caller) + pauseMs;
-      if (evidence.calm.isLate(dueMs, Math.min(timeOf(call.end), call.isCleanUp ? held.to : activeMs)))
+      if (evidence.calm.isLate(dueMs, Math.min(timeOf(call.end), call.isCleanUp ? openMs : activeMs)))
         yield ['call-late', `${call.kind} ${call.name} was still waiting long after ${formatMs(dueMs)}`];
       if (call.end !== undefined && timeOf(call.end) <= held.to) yield* checkSettled(call, caller);
     }

@@ -98,6 +98,8 @@ function* checkCleanUp(subject: Subject, evidence: Evidence): Generator<Finding>
       start.atMs < subject.to && calls.some(({ kind, end }) => kind === 'step' && timeOf(end) < subject.to),
   );
   if (!hasBegun || findForcedMs(subject, evidence) < NEVER) return;
+  // A retry that is replaced before it starts leaves the task as its last run had left it.
+  if (status?.error?.code === 'replaced' && subject.run.isRetry && subject.assignments.length === 0) return;
   const last = subject.passes.at(-1);
   // An uncaught failure of a step is final. It has dropped the other steps, not the cancellation that came after it.
   if (last?.error?.code === 'step_failed' && timeOf(last.end) < findCancellation(subject, evidence).from) return;
@@ -130,7 +132,8 @@ function* checkStartDeadline(subject: Subject, evidence: Evidence): Generator<Fi
   }
   const due = findDueTime(subject, evidence);
   const endMs = Math.min(assignments[0]?.from ?? NEVER, subject.to);
-  if (isExpired && subject.to < due.from + args.startWithinMs - CLOCK_ERROR_MS && evidence.calm.covers(subject))
+  const toleranceMs = evidence.calm.covers(subject) ? CLOCK_ERROR_MS : 10 * CLOCK_ERROR_MS;
+  if (isExpired && subject.to < due.from + args.startWithinMs - toleranceMs)
     yield ['deadline-early', `expired ${formatMs(subject.to - due.from)} after it was due`];
   if (evidence.calm.isLate(due.to + args.startWithinMs, Math.min(endMs, findCancellation(subject, evidence).from)))
     yield ['deadline-late', `had neither started nor expired ${formatMs(endMs - due.to)} after it was due`];

@@ -11,6 +11,7 @@ export function isDeadlocked(subject: Subject, atMs: number, evidence: Evidence)
   };
   const needed = listAwaited(subject).flatMap(({ keys }) => keys.filter((key) => key.startsWith('serial:')));
   return evidence.subjects.some(
-    (holder) => holder.keys.some((key) => needed.includes(key)) && (holder === subject || listAwaited(holder).includes(subject)),
+    (holder) =>
+      holder.keys.some((key) => needed.includes(key)) && (holder === subject || listAwaited(holder).includes(subject)),
   );
 }

@@ -115,7 +115,8 @@ function explainWait(
   const hasThrown = pass?.error !== undefined && pass.error.code !== 'deferred';
   const isFailure = hasThrown && findCancellation(subject, ended.evidence).from > timeOf(pass.end);
   const failedAt = isFailure ? positionOf(pass.end) : NEVER;
-  const deferred = pass?.executions.filter(({ outcome, end }) => outcome === 'deferred' && positionOf(end) < failedAt) ?? [];
+  const deferred =
+    pass?.executions.filter(({ outcome, end }) => outcome === 'deferred' && positionOf(end) < failedAt) ?? [];
   if (deferred.length > 0 && code !== 'timed_out' && code !== 'step_failed') {
     const delayOf = ({ instruction }: Execution) => instruction.args.deferMs ?? 1;
     const from = Math.min(...deferred.map((execution) => timeOf(execution.end) + delayOf(execution)));

@@ -33,7 +33,8 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
   for (const child of previous.children.filter(({ job, from }) => job.isAttached && from <= previous.to)) {
     if (child.task.isDeleted || earlier.findLast(({ task }) => task === child.task) !== child) continue;
     const { outcome = '', cancellation } = child.run.status ?? {};
-    const isWithParent = previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
+    const isWithParent =
+      previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
     if (isWithParent || (child.to <= previous.to && ['failed', 'lost', 'expired'].includes(outcome)))
       yield ['child-not-retried', `was retried without its child ${child.task.id}, which ended as ${outcome}`];
   }
@@ -44,7 +45,8 @@ function needsTakenKey({ children }: Subject, period: Period, evidence: Evidence
   const isTaken = ({ task }: Subject) =>
     task.spec.unique !== undefined &&
     evidence.subjects.some(
-      (other) => other.task !== task && other.task.spec.unique?.hash === task.spec.unique?.hash && overlap(other, period),
+      (other) =>
+        other.task !== task && other.task.spec.unique?.hash === task.spec.unique?.hash && overlap(other, period),
     );
   return children.some(
     (child) => child.run.status?.outcome !== 'succeeded' && (isTaken(child) || needsTakenKey(child, period, evidence)),
@@ -56,7 +58,8 @@ function* checkFanOut(whole: Subject, evidence: Evidence): Generator<Finding> {
   const fail = (message: string): Finding => ['fan-out', message];
   const first = evidence.subjects.find((other) => other.identity === identity) ?? whole;
   // A submit that is repeated after retention has deleted the task finds the parts that are left.
-  const isOwner = (parent?: Subject) => parent?.identity === identity || (!first.run.isRetry && parent?.task === whole.task);
+  const isOwner = (parent?: Subject) =>
+    parent?.identity === identity || (!first.run.isRetry && parent?.task === whole.task);
   const parts = evidence.subjects.filter(({ parent, from }) => isOwner(parent) && from <= whole.to);
   const latest = new Map(parts.map((part) => [part.part, part]));
   for (const { from } of children) {
@@ -76,7 +79,8 @@ function* checkFanOut(whole: Subject, evidence: Evidence): Generator<Finding> {
   const failed = [...latest.values()].filter((part) => part.run.status?.outcome !== 'succeeded');
   if ((outcome === 'succeeded') !== (failed.length === 0))
     yield fail(`ended as ${outcome} with ${failed.length} failed parts: ${error?.message}`);
-  if (run.isRetry && failed.some((part) => part.to < whole.from && !needsTakenKey(part, whole, evidence))) yield fail('a retry did not run a part that had failed');
+  if (run.isRetry && failed.some((part) => part.to < whole.from && !needsTakenKey(part, whole, evidence)))
+    yield fail('a retry did not run a part that had failed');
   for (const [name = '', part] of outcome === 'succeeded' ? latest : []) {
     const listed = args.shards ? (result as unknown[])[Number(name)] : (result as HostResults<unknown>)[name];
     const value = args.shards ? listed : (listed as { result?: unknown } | undefined)?.result;

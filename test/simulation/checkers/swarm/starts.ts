@@ -9,11 +9,12 @@ import {
   listLimits,
   listOtherBlockers,
   listPayments,
+  listQueues,
   listSerialKeys,
 } from './blockers.ts';
 import { listWaits, type Wait } from './due.ts';
 import { type Evidence, type Finding, findCancellation, findFirstReplaced, type Subject } from './subject.ts';
-import { CLOCK_ERROR_MS, formatMs, type Period, SLACK_MS } from './timing.ts';
+import { CLOCK_ERROR_MS, formatMs, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
 
 export function* checkStarts(subject: Subject, evidence: Evidence): Generator<Finding> {
   const cancelled = findCancellation(subject, evidence);
@@ -33,11 +34,31 @@ export function* checkStarts(subject: Subject, evidence: Evidence): Generator<Fi
     yield* checkLimits(subject, wait, evidence);
     yield* checkSerialOrder(subject, wait, evidence);
   }
+  yield* checkOverlap(subject, evidence);
   const { pinned, eachHost } = subject.args;
   for (const { worker } of subject.assignments) {
     if (pinned && worker !== 'w1') yield ['labels', `requires w1, and was assigned to ${worker}`];
     if (eachHost && (subject.part ?? worker) !== worker)
       yield ['fan-out', `the part of ${subject.part} ran on ${worker}`];
+  }
+}
+
+/** User code has ended or was aborted before the next attempt of its task, serial key or debounce key starts (I6). */
+function* checkOverlap(subject: Subject, { subjects, processPauses }: Evidence): Generator<Finding> {
+  const keys = listSerialKeys(subject);
+  const rivals = subjects
+    .filter((other) => other.task === subject.task || listSerialKeys(other).some((key) => keys.includes(key)))
+    .flatMap(({ passes }) => passes);
+  for (const pass of subject.passes) {
+    // An execution without an end has died with its process.
+    for (const { name, start, end, abort } of pass.executions.filter(({ end }) => end !== undefined)) {
+      const live = { from: start.atMs, to: Math.min(timeOf(end), timeOf(abort)) };
+      if (processPauses.some((pause) => pause.name === pass.process && overlap(pause, live))) continue;
+      const rival = rivals.find(
+        (other) => other !== pass && live.from < other.start.atMs && other.start.atMs < live.to,
+      );
+      if (rival !== undefined) yield ['overlap', `${name} was still running when ${rival.taskId} started`];
+    }
   }
 }
 
@@ -47,7 +68,8 @@ function* checkLimits(subject: Subject, { from, to: atMs }: Wait, evidence: Evid
   );
   for (const { subject: name, blocker, counts } of listConcurrencyLimits(subject, atMs)) {
     const limit = Math.max(...listLimits(name, { from: atMs, to: atMs }, evidence));
-    const count = assigned.filter(counts).length;
+    const isCertain = (other: Subject) => blocker !== 'queue-limit' || new Set(listQueues(other, atMs)).size === 1;
+    const count = assigned.filter(counts).filter(isCertain).length;
     if (count > limit) yield [blocker, `was assigned as number ${count} under "${name}", which allows ${limit}`];
   }
   for (const { key, holder, from: thrownMs } of listHolds(evidence)) {

@@ -42,6 +42,8 @@ export interface Evidence extends Observations {
   readonly workers: readonly string[];
   /** When each worker left for good. */
   readonly departures: ReadonlyMap<string, number>;
+  /** When a process stood still, so that it could not abort its attempts. */
+  readonly processPauses: readonly (Period & { readonly name: string })[];
   readonly slots: number;
   /** Whether the wall clocks of all processes agree. */
   readonly hasOneClock: boolean;

@@ -35,6 +35,9 @@ interface Outcome extends Omit<Fetched<unknown>, 'value'> {
 const STORED_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES_MAX = 128 * 1024;
 
+/** A call that has once succeeded never gets these. It has failed before too, and a manual retry has deleted that record. */
+const FIRST_CALL_ERRORS: ReadonlySet<string> = new Set(['invalid_task', 'task_duplicate', 'task_deadlock']);
+
 const FAILURE_PREFIX = `${ORDER_PREFIX}of failure `;
 
 /**
@@ -93,7 +96,7 @@ export class ChildOutcomes {
 
   /** A call that an earlier pass has got past must not send a replay into a `catch` block. It fails the attempt instead. */
   #refuseNewError(stored: Stored): void {
-    if (!('facts' in stored) || stored.facts.code === 'invalid_task') return;
+    if (!('facts' in stored) || FIRST_CALL_ERRORS.has(stored.facts.code)) return;
     this.#replay.fail(new ReeveError(stored.facts, stored.message));
   }
 

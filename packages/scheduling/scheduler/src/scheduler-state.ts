@@ -118,6 +118,7 @@ export class SchedulerState implements ClusterStateListener {
       now,
       findView: (taskId) => cluster.task(taskId),
       isServed: (task) => this.#readyQueues.ofTask(task)?.isServed === true,
+      mayWaitForParents: (task) => this.#readyQueues.ofTask(task)?.mayWaitForParents === true,
     });
     this.#backlog = new TaskBacklog(this.#readyQueues, this.#workerLoads, this.#gates);
     for (const worker of cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);

@@ -50,6 +50,15 @@ export class ReadyQueue {
     return this.groups.some(({ accepting }) => accepting > 0);
   }
 
+  /** Whether its tasks need resources, and every eligible worker has a task that holds some while it waits for another. */
+  get mayWaitForParents(): boolean {
+    if (this.requirements.needs === undefined) return false;
+    for (const { members } of this.groups) {
+      for (const { record } of members) if (record.hasBlockedHolder !== true) return false;
+    }
+    return true;
+  }
+
   /** When the longest-waiting task became ready. Scans all tasks. */
   get readySince(): number {
     let since = Number.POSITIVE_INFINITY;

@@ -19,6 +19,8 @@ export interface GatesOptions {
   readonly findView: (taskId: TaskId) => TaskView | undefined;
   /** Whether an accepting worker is eligible for the task. */
   readonly isServed: (task: PendingTask) => boolean;
+  /** Whether waiting parents may hold its resources. Its reservation could then keep their children from starting. */
+  readonly mayWaitForParents: (task: PendingTask) => boolean;
 }
 
 /** The admission path: a task starts only if no gate blocks it, and then takes its room from all of them at once. */
@@ -32,11 +34,12 @@ export class Gates {
   /** A task that several gates block waits for the first of them. */
   readonly #all: readonly Gate[];
 
-  constructor({ now, findView, isServed }: GatesOptions) {
+  constructor({ now, findView, isServed, mayWaitForParents }: GatesOptions) {
     const { blocked, pauses } = this;
     const reservations = new Reservations({
       blocked,
-      canStart: (task) => DUE_STAGES.has(task.stage) && isServed(task) && pauses.ofQueue(task).length === 0,
+      canStart: (task) =>
+        DUE_STAGES.has(task.stage) && isServed(task) && !mayWaitForParents(task) && pauses.ofQueue(task).length === 0,
     });
     this.reservations = reservations;
     this.concurrency = new ConcurrencyGate({ blocked, reservations, findView });

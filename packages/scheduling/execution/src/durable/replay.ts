@@ -164,10 +164,15 @@ export class Replay {
       (error: unknown) => this.#onHandlerEnd({ kind: 'threw', error }),
     );
     const end = await this.#end.promise;
+    const leavesProtectedStep =
+      end.kind === 'threw' && !cancellation.aborted && [...this.runningSteps].some((step) => !step.isCancellable);
     // The writes of an attempt that has lost its task never finish, so an aborted one waits only for its steps.
     await Promise.race([this.suspender.close(), aborted.promise]);
     for (const unsubscribe of subscriptions) unsubscribe();
     if (this.#stuckStep !== undefined) this.#closed.abort();
+    // The cancellation replaces the task's retry, so another pass has to give that step its own retries.
+    if (leavesProtectedStep && cancellation.aborted)
+      return { kind: 'suspended', conditions: { until: this.journal.now() } };
     return end;
   }
 

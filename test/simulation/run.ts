@@ -133,7 +133,9 @@ class Run {
       world.timeline.nowMs > (history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
     let result = await runUntil(world, isIdle, Math.max(0, ...steps.map(({ atMs }) => atMs)) + RECOVERY_MS);
     const isProgressing = () =>
-      (recorder.observations.passes.at(-1)?.start.atMs ?? 0) > world.timeline.nowMs - RECOVERY_MS;
+      recorder.observations.passes.some(
+        (pass) => (pass.executions.at(-1) ?? pass).start.atMs > world.timeline.nowMs - RECOVERY_MS,
+      );
     for (let round = 1; result === 'timeout' && round < RECOVERY_ROUNDS_MAX && isProgressing(); round += 1)
       result = await runUntil(world, isIdle, RECOVERY_MS);
     if (result === 'busy-loop')

@@ -110,7 +110,10 @@ function* checkCleanUp(subject: Subject, evidence: Evidence): Generator<Finding>
       subject.journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= subject.to)?.entry ?? {};
     return state === 'succeeded' || (state === 'failed' && !isCleanUp);
   };
-  const open = last?.calls.filter(
+  // No worker can know of a branch that awaits a plain timer when the handler and all its calls have ended.
+  const overMs = Math.max(timeOf(last?.end), ...(last?.calls.map(({ end }) => end?.atMs ?? 0) ?? []));
+  const known = last?.calls.filter(({ start }) => start.atMs <= overMs);
+  const open = known?.filter(
     ({ kind, name, end, isCleanUp, instruction }) =>
       kind === 'step' && end === undefined && (isCleanUp || instruction.args.shielded) && !isRecorded(name, isCleanUp),
   );

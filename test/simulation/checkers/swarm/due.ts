@@ -194,6 +194,6 @@ function findStepDueMs({ name, instruction }: ContextCall, { subject, evidence, 
   const endMs = isOwn ? findEndMs(last) : Math.min(findEndMs(last), pass.start.atMs);
   const policy = toPolicy(subject, instruction);
   const attempt = last.step?.attempt ?? 1;
-  if (last.outcome === 'deferred') return endMs + (instruction.args.deferMs ?? 1);
+  if (last.outcome === 'deferred' && !hasFailed(last)) return endMs + (instruction.args.deferMs ?? 1);
   return hasFailed(last) && attempt < policy.attempts ? endMs + toBackoffMs(policy, attempt) : endMs;
 }

@@ -29,6 +29,7 @@ import time
 import traceback
 import urllib.parse
 import uuid
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Tuple, Union
 
@@ -218,6 +219,8 @@ class Task:
 
     def progress(self, fraction: float, note: str = "") -> None:
         """Reports progress, from 0 to 1."""
+        if float(fraction) > 1.000001:
+            warnings.warn("progress above 1 is shown as 100%. Pass a fraction, such as 0.5 for 50%.", stacklevel=2)
         self.report = {**self.report, "progress": min(1.0, max(0.0, float(fraction))), "note": str(note)[:NOTE_MAX]}
 
     def save(self, state: Any) -> None:

@@ -58,6 +58,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   fleet_worker_ended: "`reeve fleet get NAME` shows the worker's last output.",
   handler_error_uncaught: 'Fix the handler, using the stack in `reason`. The usual cause is a missing `await`.',
   handler_not_stopped: 'Make the handler stop when its `signal` fires.',
+  handler_warning: 'Change the handler or its project as `reason` says.',
   handlers_changed: 'Nothing, if the change was intended.',
   handlers_held_up: 'Give the CPU-bound handler `isolate: true`, or make it yield.',
   handlers_unusable: 'Fix or restore the handler module.',

@@ -253,8 +253,15 @@ type Task struct {
 	stop                context.CancelFunc
 }
 
+var progressWarning sync.Once
+
 // Progress reports progress, from 0 to 1.
 func (t *Task) Progress(fraction float64, note string) {
+	if fraction > 1.000001 {
+		progressWarning.Do(func() {
+			log.Printf("reeve: progress %v is shown as 100%%; pass a fraction, such as 0.5 for 50%%", fraction)
+		})
+	}
 	if !(fraction > 0) { // Also catches NaN.
 		fraction = 0
 	} else if fraction > 1 {

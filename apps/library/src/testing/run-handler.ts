@@ -3,7 +3,7 @@ import {
   type DurableHandler,
   defineWorker,
   type Handler,
-  type HandlerContext,
+  type RunContext,
   type HandlerDefinition,
   type HandlerFunction,
   type HandlerParts,
@@ -11,7 +11,7 @@ import {
   ReeveError,
   type WorkerDefinition,
 } from '@reeve/sdk';
-import { isDurable, quoteValue } from '@reeve/sdk/in-handler';
+import { FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk/in-handler';
 import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';
 import { runDurable } from './run-durable.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
@@ -51,7 +51,7 @@ export async function runHandler<Payload, Result>(
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;
 export async function runHandler<Payload, Result>(
-  handler: (payload: Payload, context: HandlerContext) => Result | Promise<Result>,
+  handler: (payload: Payload, context: RunContext) => Result | Promise<Result>,
   payload: Payload,
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;
@@ -91,6 +91,8 @@ function toHandlers(subject: Subject, listed: WorkerDefinition['handlers']): obj
     return { [name || UNNAMED]: subject };
   }
   if (Object.hasOwn(listed, subject)) return { [subject]: listed[subject] };
+  const fallback = listed[FALLBACK_HANDLER];
+  if (fallback !== undefined) return { [subject]: { ...fallback, name: subject } };
   const known = Object.keys(listed).join(', ') || 'none';
   const message = `Unknown handler "${subject.slice(0, 200)}". Handlers in the option worker: ${known}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);

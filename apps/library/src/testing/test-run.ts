@@ -50,6 +50,7 @@ export class TestRun {
   );
   readonly #progress: { fraction: number; note?: string }[] = [];
   readonly #deferrals: { delayMs?: number; key?: string }[] = [];
+  readonly #submittedAt = Date.now();
   #thrown: { readonly thrown: unknown } | undefined;
   #saved: { state: unknown };
   #failures = 0;
@@ -142,6 +143,7 @@ export class TestRun {
       workerId: 'test',
       queue: this.#defaults.queue ?? 'default',
       fence: attempt,
+      submittedAt: this.#submittedAt,
       ...context,
       attempt,
       timeoutMs,
@@ -174,7 +176,9 @@ export class TestRun {
 
   /** Records what the attempt throws, and every progress update; a worker keeps only the latest. */
   readonly #observe: Middleware = async (context, next) => {
+    const report = context.progress;
     const progress: AttemptContext['progress'] = (fraction, note) => {
+      report(fraction, note);
       this.#progress.push({ fraction, ...(note === undefined ? {} : { note }) });
     };
     Object.defineProperty(context, 'progress', { value: progress });

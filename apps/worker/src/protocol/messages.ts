@@ -39,6 +39,7 @@ export type FromRunner =
   | ResultReport
   /** A line of `context.logger`. */
   | { readonly kind: 'log'; readonly record: LogRecord }
+  | { readonly kind: 'warning'; readonly message: string }
   | { readonly kind: 'hook_failed'; readonly failure: HookFailure }
   /** One of these handlers blocked a shared process for `ms`. */
   | { readonly kind: 'event_loop_blocked'; readonly ms: number; readonly handlers: readonly string[] }
@@ -79,6 +80,7 @@ const REPORT_KINDS: Readonly<Record<FromRunner['kind'], true>> = {
   stuck: true,
   log: true,
   hook_failed: true,
+  warning: true,
 };
 
 /** Returns undefined if the line is not a report. */

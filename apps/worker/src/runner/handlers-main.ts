@@ -21,6 +21,10 @@ const hooks = new WorkerHooks((failure) => reporter.sendNow({ kind: 'hook_failed
 async function start(): Promise<void> {
   const signals = new StopSignals();
   startWatchdog();
+  // The worker does not show the output of this process by default.
+  process.on('warning', ({ name, message }) => {
+    if (name === 'ReeveWarning') reporter.sendNow({ kind: 'warning', message });
+  });
   const handlers = await loadHandlers(settings.modules, hooks);
   const runOptions = collectRunOptions(handlers);
   const options = { handlers, hooks, reporter, settings, signals, exit };

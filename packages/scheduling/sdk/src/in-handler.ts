@@ -2,12 +2,13 @@
  * The parts of the SDK that runner processes need for child tasks. It does not import the client, so they start fast.
  */
 export { isSignalName, isStepEntry, SIGNAL_NAME_RULE } from '@reeve/tasks/journal';
+export { FALLBACK_HANDLER } from '@reeve/tasks/task';
 export type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export { isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, SubmitChild } from './handlers/handler.ts';
 export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
-export { warnUnknownOptions } from './options/warnings.ts';
+export { warnOnce, warnUnknownOptions } from './options/warnings.ts';
 export { ReeveError, type ReeveFacts } from './reeve-error.ts';
 export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';
 export { unwrapResult } from './results/task-result.ts';

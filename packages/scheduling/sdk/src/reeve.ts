@@ -82,6 +82,11 @@ const CONNECT_OPTIONS = Object.keys({
   middleware: true,
 } satisfies Record<keyof ConnectOptions, true>);
 
+interface SubmitArgument extends Omit<SubmitHandlerOptions, 'fairnessKey'> {
+  /** A tenant, such as `'acme'` or `42`. Tenants share the slots by weight. Child tasks inherit it. */
+  readonly fairnessKey?: string | number;
+}
+
 /** A connection to Reeve for submitting, tracking and querying tasks. Create it with `connect`. */
 export class Reeve {
   readonly #connection: ReconnectingClient;
@@ -152,24 +157,27 @@ export class Reeve {
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
-    options: SubmitHandlerOptions & { readonly shards: number },
+    options: SubmitArgument & { readonly shards: number },
   ): Promise<DurableTaskHandle<readonly Result[]>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
-    options: SubmitHandlerOptions & { readonly eachHost: true },
+    options: SubmitArgument & { readonly eachHost: true },
   ): Promise<DurableTaskHandle<HostResults<Result>>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
-    options?: SubmitHandlerOptions,
+    options?: SubmitArgument,
   ): Promise<DurableTaskHandle<Result>>;
-  submit(handler: string, payload?: unknown, options?: SubmitHandlerOptions): Promise<DurableTaskHandle>;
+  submit(handler: string, payload?: unknown, options?: SubmitArgument): Promise<DurableTaskHandle>;
   async submit(
     handler: string | NamedHandler<unknown, unknown, unknown>,
     payload: unknown = null,
-    { signal, ...options }: SubmitHandlerOptions = {},
+    { signal, ...given }: SubmitArgument = {},
   ): Promise<DurableTaskHandle> {
+    // Middleware expects a string.
+    if (Number.isSafeInteger(given.fairnessKey)) given.fairnessKey = `${given.fairnessKey}`;
+    const options = given as SubmitHandlerOptions;
     if (typeof handler === 'string') return this.#submitOne({ ...options, handler, payload }, signal);
     const name = await checkedName(handler, payload);
     return this.#submitOne({ ...mergeDefaults(handler.defaults, options), handler: name, payload }, signal);

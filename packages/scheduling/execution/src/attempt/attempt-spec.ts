@@ -8,6 +8,8 @@ export interface AttemptSpec {
   readonly taskId: TaskId;
   readonly workerId: string;
   readonly queue: string;
+  /** Default, for an attempt without a stored task: when it starts. */
+  readonly submittedAt?: number | undefined;
   readonly attempt: number;
   /** The fencing token: the czxid of the assignment. */
   readonly fence: number;
@@ -60,6 +62,7 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     n,
     taskId,
     queue,
+    submittedAt: spec.submittedAt ?? Date.now(),
     attempt,
     workerId,
     fence,

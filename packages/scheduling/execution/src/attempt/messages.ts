@@ -8,6 +8,7 @@ export interface RunMessage {
   readonly n: number;
   readonly taskId: TaskId;
   readonly queue: string;
+  readonly submittedAt: number;
   readonly attempt: number;
   readonly workerId: string;
   readonly fence: number;

@@ -1,6 +1,5 @@
 import {
   type DurableHandlerContext,
-  type MiddlewareContext,
   type SignalWaitOptions,
   StepFailedError,
 } from '@reeve/sdk/handlers';
@@ -41,8 +40,6 @@ interface OpenedJournal {
 
 /** One attempt of a durable handler. */
 export class DurableAttempt {
-  /** The context of the handler and of its middleware. */
-  readonly context: MiddlewareContext;
   readonly #attempt: RunningAttempt;
   readonly #journal: Journal;
   readonly #loaded: LoadedJournal;
@@ -50,7 +47,6 @@ export class DurableAttempt {
   readonly #timeoutAt: number | undefined;
   readonly #hooks: ReplayHooks | undefined;
   #suspension: WakeConditions | undefined;
-  #members: Partial<DurableMembers> = {};
 
   /** @throws AttemptError */
   static async load(attempt: RunningAttempt, hooks: ReplayHooks | undefined): Promise<DurableAttempt> {
@@ -71,11 +67,6 @@ export class DurableAttempt {
     this.#loaded = loaded;
     this.#entries = new JournalEntries(journal, loaded.entries);
     this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs - attempt.ranMs : undefined;
-    // A proxy, because the attempt has private fields, and middleware may add properties for the handler.
-    this.context = new Proxy(attempt, {
-      get: (target, key) => Reflect.get(Object.hasOwn(this.#members, key) ? this.#members : target, key),
-      has: (target, key) => key in this.#members || key in target,
-    });
   }
 
   get isSuspended(): boolean {
@@ -104,13 +95,14 @@ export class DurableAttempt {
     });
     let children: DurableChildren | undefined;
     const { run, retry } = this.#loaded;
-    this.#members = createMembers(replay, {
+    const members = createMembers(replay, {
       steps: new DurableSteps(replay, { taskId, run, retry }),
       openChildren: () => {
         children ??= new DurableChildren({ replay, submitter: attempt.children, taskId, run });
         return children;
       },
     });
+    Object.defineProperties(attempt.context, Object.getOwnPropertyDescriptors(members));
     attempt.setPass(replay);
     const end = await replay.run(handler);
     attempt.setPass(undefined);

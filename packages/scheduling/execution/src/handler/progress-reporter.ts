@@ -1,9 +1,14 @@
 import { setTimeout } from '@reeve/base/timers';
+import { quoteValue } from '@reeve/sdk/in-handler';
 import { PROGRESS_NOTE_BYTES_MAX } from '@reeve/tasks/task';
 import type { HandlerMessage } from '../attempt/messages.ts';
 
 /** Minimum interval between two messages to the worker. */
 const INTERVAL_MS = 250;
+/** A sum of fractions can end slightly outside the range. */
+const TOLERANCE = 1e-6;
+
+export const PROGRESS_ADVICE = 'Pass a number from 0 to 1, such as 0.5 for 50%.';
 
 /** Throttles a handler's progress updates. The latest update wins. */
 export class ProgressReporter {
@@ -12,14 +17,21 @@ export class ProgressReporter {
   #last: { readonly fraction: number; readonly note: string } | undefined;
   #sentMs = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
+  #onInvalid: ((problem: string) => void) | undefined;
 
-  constructor(n: number, send: (message: HandlerMessage) => void) {
+  /** @param onInvalid called for the first value that is not a fraction */
+  constructor(n: number, send: (message: HandlerMessage) => void, onInvalid: (problem: string) => void) {
+    this.#onInvalid = onInvalid;
     this.#n = n;
     this.#send = send;
   }
 
   /** Never throws: bad progress values must not fail a task. */
   report(fraction: number, note: unknown): void {
+    if (!Number.isFinite(fraction) || fraction < -TOLERANCE || fraction > 1 + TOLERANCE) {
+      this.#onInvalid?.(`progress(${quoteValue(fraction)}) is shown as ${clampFraction(fraction) * 100}%. ${PROGRESS_ADVICE}`);
+      this.#onInvalid = undefined;
+    }
     this.#last = { fraction: clampFraction(fraction), note: typeof note === 'string' ? note : '' };
     const waitMs = this.#sentMs + INTERVAL_MS - performance.now();
     if (waitMs <= 0) this.#flush();

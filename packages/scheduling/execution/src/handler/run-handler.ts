@@ -1,6 +1,7 @@
 import { check, type FailedAttempt, type Handler, type Middleware } from '@reeve/sdk/handlers';
 import { isDurable } from '@reeve/sdk/in-handler';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
+import { FALLBACK_HANDLER } from '@reeve/tasks/task';
 import { type AttemptResult, failed, toHandlerFailure, unknownHandlerFailure } from '../attempt/attempt-result.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
 import { AttemptError } from './failed-attempt.ts';
@@ -19,7 +20,7 @@ const NO_MIDDLEWARE: readonly Middleware[] = [];
 /** Calls the attempt's handler, and ends the attempt with its result. */
 export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string, HostedHandler>): void {
   const { work } = attempt.message;
-  const handler = work.kind === 'handler' ? handlers.get(work.handler) : undefined;
+  const handler = work.kind === 'handler' ? (handlers.get(work.handler) ?? handlers.get(FALLBACK_HANDLER)) : undefined;
   if (handler === undefined || work.kind !== 'handler') {
     return attempt.end(unknownHandlerFailure(work, [...handlers.keys()]));
   }
@@ -31,7 +32,7 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
   const run = () => {
     if (isDurable(handler)) attempt.endWith(runDurable(handler, attempt), toSuccess);
     else if (isPlain) runPlain(handler, work.payload, attempt);
-    else attempt.endWith(runMiddleware(middleware, attempt, validated), toSuccess);
+    else attempt.endWith(runMiddleware(middleware, attempt.context, validated), toSuccess);
   };
   const api = tracing();
   if (api === undefined) run();
@@ -56,7 +57,7 @@ function runInSpan(
 /** The hot path: creates no promise for a synchronous handler. */
 function runPlain(handler: Handler, payload: unknown, attempt: RunningAttempt): void {
   try {
-    const value = handler.run(payload, attempt);
+    const value = handler.run(payload, attempt.context);
     if (isThenable(value)) attempt.endWith(value, toSuccess);
     else attempt.end(toSuccess(value));
   } catch (thrown) {
@@ -65,16 +66,16 @@ function runPlain(handler: Handler, payload: unknown, attempt: RunningAttempt): 
 }
 
 async function runValidated(handler: Handler, payload: unknown, attempt: RunningAttempt): Promise<unknown> {
-  return parseResult(handler, await handler.run(await parsePayload(handler, payload), attempt));
+  return parseResult(handler, await handler.run(await parsePayload(handler, payload), attempt.context));
 }
 
 async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Promise<unknown> {
   // Loaded lazily: runner processes must start fast, and many have no durable handler.
   const { DurableAttempt } = await import('../durable/durable-attempt.ts');
   const durable = await DurableAttempt.load(attempt, handler.replayHooks);
-  const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, durable.context, async () => {
+  const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, attempt.context, async () => {
     const payload = await parsePayload(handler, attempt.payload);
-    const value = await durable.replay(() => handler.run(payload, durable.context));
+    const value = await durable.replay(() => handler.run(payload, attempt.context));
     return durable.isSuspended ? undefined : parseResult(handler, value);
   });
   durable.endIfSuspended();

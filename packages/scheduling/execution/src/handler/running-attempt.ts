@@ -1,7 +1,8 @@
 import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
-import type { FailedAttempt, HandlerContext, MiddlewareContext, TaskLogger } from '@reeve/sdk/handlers';
-import type { ReplayPosition, ScheduleTick, Shard, TaskError, TaskId } from '@reeve/tasks';
+import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
+import type { ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
+import { quoteValue, warnOnce } from '@reeve/sdk/in-handler';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,
@@ -16,9 +17,10 @@ import {
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
 import type { Journal } from '../durable/journal.ts';
 import { DurableChannel } from '../durable-rpc/durable-channel.ts';
+import { AttemptContext } from './attempt-context.ts';
 import { ChildSubmitter } from './child-submitter.ts';
 import { AttemptError, toFailedAttempt } from './failed-attempt.ts';
-import { ProgressReporter } from './progress-reporter.ts';
+import { PROGRESS_ADVICE, ProgressReporter } from './progress-reporter.ts';
 import { StateSaver } from './state-saver.ts';
 import { createTaskLogger, type LogRecord } from './task-logger.ts';
 
@@ -59,23 +61,13 @@ export interface DurablePass {
   takeOutputPosition(): ReplayPosition | undefined;
 }
 
-/**
- * A started attempt of a handler, and the context that the handler receives. Its helpers are created on first use, because most
- * handlers need none of them. The context functions are getters, so that handlers can destructure them.
- */
-export class RunningAttempt implements MiddlewareContext {
+/** A started attempt of a handler. Its helpers are created on first use, because most handlers need none of them. */
+export class RunningAttempt {
   readonly message: RunMessage;
   readonly host: AttemptHost;
   readonly startedAt = Date.now();
   readonly taskId: TaskId;
-  readonly queue: string;
-  readonly attempt: number;
-  readonly deferrals: number;
-  readonly workerId: string;
-  readonly fence: number;
-  readonly schedule: ScheduleTick | undefined;
-  readonly shard: Shard | undefined;
-  readonly saved: unknown;
+  readonly context: AttemptContext;
   /** Called when the attempt is aborted or times out. */
   onAbort: ((error: TaskError) => void) | undefined;
   /** Called with the result before the worker receives it. */
@@ -89,7 +81,6 @@ export class RunningAttempt implements MiddlewareContext {
   readonly #send: (message: HandlerMessage) => void;
   #pass: DurablePass | undefined;
   #isDraining = false;
-  #tags: HandlerContext['tags'] | undefined;
   #logger: TaskLogger | undefined;
   #thrown: { readonly value: unknown } | undefined;
   readonly #startedMs = performance.now();
@@ -109,16 +100,9 @@ export class RunningAttempt implements MiddlewareContext {
   constructor(message: RunMessage, host: AttemptHost) {
     this.message = message;
     this.taskId = message.taskId;
-    this.queue = message.queue;
-    this.attempt = message.attempt;
-    this.deferrals = message.deferrals ?? 0;
-    this.workerId = message.workerId;
-    this.fence = message.fence;
-    this.schedule = message.schedule;
-    this.shard = message.shard;
-    this.saved = message.saved;
     this.host = host;
     this.#send = host.send;
+    this.context = new AttemptContext(this);
   }
 
   get handler(): string {
@@ -131,18 +115,9 @@ export class RunningAttempt implements MiddlewareContext {
     return work.kind === 'handler' ? work.payload : undefined;
   }
 
-  get tags(): HandlerContext['tags'] {
-    // A copy, because children inherit the original.
-    this.#tags ??= { ...this.message.tags };
-    return this.#tags;
-  }
-
-  get devices(): RunMessage['devices'] {
-    return this.message.devices;
-  }
-
   get logger(): TaskLogger {
-    const { taskId, handler, queue, attempt } = this;
+    const { taskId, handler } = this;
+    const { queue, attempt } = this.message;
     this.#logger ??= createTaskLogger((record) => this.#writeLog(record), { taskId, handler, queue, attempt });
     return this.#logger;
   }
@@ -153,26 +128,21 @@ export class RunningAttempt implements MiddlewareContext {
     return this.#controller.signal;
   }
 
-  get save(): HandlerContext['save'] {
-    return (state) => this.#stateSaver.save(state);
+  save(state: unknown): Promise<void> {
+    return this.#stateSaver.save(state);
   }
 
-  get progress(): HandlerContext['progress'] {
-    return (fraction, note) => {
-      if (this.ended) return;
-      this.#progress ??= new ProgressReporter(this.message.n, this.#send);
-      this.#progress.report(fraction, note);
-    };
+  progress(fraction: number, note?: string): void {
+    if (this.ended) return;
+    this.#progress ??= new ProgressReporter(this.message.n, this.#send, (problem) => {
+      this.log(`Warning: ${problem}`);
+      warnOnce(`The handler ${quoteValue(this.handler)} reports invalid progress. ${PROGRESS_ADVICE}`, 'REEVE_PROGRESS_INVALID');
+    });
+    this.#progress.report(fraction, note);
   }
 
-  get log(): HandlerContext['log'] {
-    return (...values) => {
-      if (!this.ended) this.output.write('log', `${format(...values)}\n`);
-    };
-  }
-
-  get submit(): HandlerContext['submit'] {
-    return this.children.submit;
+  log(...values: readonly unknown[]): void {
+    if (!this.ended) this.output.write('log', `${format(...values)}\n`);
   }
 
   get children(): ChildSubmitter {

@@ -3,7 +3,6 @@ import { ReeveError, resolveNamespace, resolveSecurity, resolveTarget, translate
 import type { AttemptContext, Handler, HandlerFunction, WorkerDefinition } from '@reeve/sdk/handlers';
 import { abortError } from '../attempt/attempt-result.ts';
 import { isThenable } from '../handler/run-handler.ts';
-import { RunningAttempt } from '../handler/running-attempt.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
@@ -120,8 +119,8 @@ class WorkerProblem extends CodedError<{ readonly code: string }> {}
 function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnError): ReadonlyMap<string, Handler> {
   const wrapped = [...handlers].map(([name, one]) => {
     const report = (error: unknown, context: AttemptContext): never => {
-      const { taskId, attempt } = context;
-      if (!isAbortedByShutdown(context)) onError(error, { event: 'handler_failed', taskId, handler: name, attempt });
+      const { taskId, handler = name, attempt } = context;
+      if (!isAbortedByShutdown(context)) onError(error, { event: 'handler_failed', taskId, handler, attempt });
       throw error;
     };
     // Not async, so that a synchronous handler still needs no promise.
@@ -139,8 +138,6 @@ function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnEr
 }
 
 function isAbortedByShutdown(context: AttemptContext): boolean {
-  // Reading `signal` creates it, which takes several microseconds.
-  if (context instanceof RunningAttempt && !context.isAborted) return false;
   const { aborted, reason } = context.signal;
   return aborted && messageOf(reason) === abortError('draining').message;
 }

@@ -1,11 +1,15 @@
-import { type AttemptOptions, isQueueName } from '@reeve/tasks';
+import { type AttemptOptions, FALLBACK_HANDLER, isQueueName, isWorkflow, type Work } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { HandlerRunOptions, RunOptionsByHandler } from '../handler/run-options.ts';
+
+type HandlerWork = Extract<Work, { readonly kind: 'handler' }>;
 
 /** The loaded handlers, their run options, and the number of running attempts of each. */
 export class HandlerCatalog {
   #options = new Map<string, HandlerRunOptions | undefined>();
   readonly #running = new Map<string, number>();
+  /** The attempts that count against the fallback handler, even if a reload adds a handler with their name. */
+  readonly #inFallback = new WeakSet<AttemptSpec>();
 
   get names(): readonly string[] {
     return [...this.#options.keys()];
@@ -23,32 +27,40 @@ export class HandlerCatalog {
 
   /** Whether the attempt calls a loaded handler. */
   has({ work }: AttemptSpec): boolean {
-    return work.kind === 'handler' && this.#options.has(work.handler);
+    return work.kind === 'handler' && this.#options.has(this.#resolve(work));
   }
 
-  findDefaults(handler: string): AttemptOptions | undefined {
-    return this.#options.get(handler)?.defaults;
+  findDefaults(work: HandlerWork): AttemptOptions | undefined {
+    return this.#options.get(this.#resolve(work))?.defaults;
   }
 
   isIsolated({ work }: AttemptSpec): boolean {
-    return work.kind === 'handler' && this.#options.get(work.handler)?.isolate === true;
+    return work.kind === 'handler' && this.#options.get(this.#resolve(work))?.isolate === true;
   }
 
   isDurable({ work }: AttemptSpec): boolean {
-    return work.kind === 'handler' && this.#options.get(work.handler)?.durable === true;
+    return work.kind === 'handler' && this.#options.get(this.#resolve(work))?.durable === true;
   }
 
   /** Whether the attempt's handler has reached its concurrency limit. */
   isAtLimit({ work }: AttemptSpec): boolean {
     if (work.kind === 'command') return false;
-    const limit = this.#options.get(work.handler)?.concurrency;
-    return limit !== undefined && (this.#running.get(work.handler) ?? 0) >= limit;
+    const limit = this.#options.get(this.#resolve(work))?.concurrency;
+    return limit !== undefined && (this.#running.get(this.#resolve(work)) ?? 0) >= limit;
   }
 
-  count({ work }: AttemptSpec, change: 1 | -1): void {
+  count(spec: AttemptSpec, change: 1 | -1): void {
+    const { work } = spec;
     if (work.kind === 'command') return;
-    const running = (this.#running.get(work.handler) ?? 0) + change;
-    if (running === 0) this.#running.delete(work.handler);
-    else this.#running.set(work.handler, running);
+    if (change === 1 && this.#resolve(work) === FALLBACK_HANDLER) this.#inFallback.add(spec);
+    const name = this.#inFallback.has(spec) ? FALLBACK_HANDLER : work.handler;
+    const running = (this.#running.get(name) ?? 0) + change;
+    if (running === 0) this.#running.delete(name);
+    else this.#running.set(name, running);
+  }
+
+  /** The name of the handler that runs the work. A workflow never goes to the fallback handler. */
+  #resolve(work: HandlerWork): string {
+    return this.#options.has(work.handler) || isWorkflow({ work }) ? work.handler : FALLBACK_HANDLER;
   }
 }

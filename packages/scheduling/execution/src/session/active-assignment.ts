@@ -120,6 +120,7 @@ function toAttemptSpec(
     taskId,
     workerId,
     queue,
+    submittedAt: spec.value.submittedAt,
     attempt: assignment.attempt,
     fence,
     batch: batch ?? assignment.batch,

@@ -6,7 +6,7 @@ import type { WorkerPool } from '../pool/worker-pool.ts';
 export function withHandlerDefaults(task: AssignedTask, { handlers }: WorkerPool): AssignedTask {
   const { spec } = task;
   if (spec.kind !== 'found' || spec.value.work.kind !== 'handler') return task;
-  const defaults = handlers?.findDefaults(spec.value.work.handler);
+  const defaults = handlers?.findDefaults(spec.value.work);
   if (defaults === undefined) return task;
   return { ...task, spec: { ...spec, value: applyHandlerDefaults(spec.value, defaults) } };
 }

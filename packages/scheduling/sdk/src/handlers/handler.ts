@@ -16,6 +16,10 @@ export interface TaskContext {
   readonly attempt: number;
   /** How many earlier attempts threw `RetryAfter`. A worker always sets it; a context built by hand may omit it. */
   readonly deferrals?: number;
+  /** When the task was submitted, in milliseconds since the epoch. A worker always sets it: see `RunContext`. */
+  readonly submittedAt?: number;
+  /** How many retries remain if this attempt fails; 0 in the last attempt. A worker always sets it: see `RunContext`. */
+  readonly retriesLeft?: number;
   readonly workerId: string;
   /**
    * The fencing token of this attempt, which increases with every attempt. Send it with each write to an external
@@ -108,6 +112,13 @@ export interface HandlerContext extends AttemptContext {
   readonly logger: TaskLogger;
 }
 
+/** Everything that a worker passes to a handler. It gains members over time, so give a mock the type `AttemptContext`. */
+export interface RunContext extends HandlerContext {
+  readonly deferrals: number;
+  readonly submittedAt: number;
+  readonly retriesLeft: number;
+}
+
 /** The options of a handler, and a `run` function that needs only an `AttemptContext`. */
 export interface HandlerParts<Input, Payload, Result> {
   /** The name that tasks refer to. Defaults to the export name. Required for submitting by reference. */
@@ -136,6 +147,11 @@ export interface HandlerParts<Input, Payload, Result> {
 export interface HandlerDefinition<Input, Payload, Result> extends HandlerParts<Input, Payload, Result> {
   /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
   run(payload: Payload, context: HandlerContext): Result | Promise<Result>;
+}
+
+interface HandlerArgument<Input, Payload, Result> extends HandlerParts<Input, Payload, Result> {
+  /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
+  run(payload: Payload, context: RunContext): Result | Promise<Result>;
 }
 
 /** A function that runs one attempt, and needs only an `AttemptContext`. */
@@ -177,16 +193,16 @@ export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payloa
  * });
  */
 export function handler<Input, Payload, Result>(
-  parts: HandlerDefinition<Input, Payload, Result> & Named & { readonly payload: Schema<Input, Payload> },
+  parts: HandlerArgument<Input, Payload, Result> & Named & { readonly payload: Schema<Input, Payload> },
 ): DeclaredHandler<Input, Payload, Result>;
 export function handler<Payload, Result>(
-  parts: HandlerDefinition<Payload, Payload, Result> & Named,
+  parts: HandlerArgument<Payload, Payload, Result> & Named,
 ): DeclaredHandler<Payload, Payload, Result>;
 export function handler<Input, Payload, Result>(
-  parts: HandlerDefinition<Input, Payload, Result>,
+  parts: HandlerArgument<Input, Payload, Result>,
 ): Handler<Input, Payload, Result>;
 export function handler<Input, Payload, Result>(
-  parts: HandlerDefinition<Input, Payload, Result>,
+  parts: HandlerArgument<Input, Payload, Result>,
 ): Handler<Input, Payload, Result> {
   // Fail early for JavaScript callers; otherwise every attempt would fail.
   if (typeof parts?.run !== 'function') {

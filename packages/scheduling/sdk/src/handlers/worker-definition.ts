@@ -34,6 +34,7 @@ export interface WorkerParts {
   /**
    * The handlers to expose: an object of handlers by name, a class instance whose methods are handlers, or an array of
    * named handlers and class instances. A handler is a function, the result of `handler()`, or an object with `run`.
+   * The handler named `'*'` runs the tasks of all other names.
    */
   readonly handlers: object;
   /** Wraps every handler. The first one is the outermost. */

@@ -29,11 +29,11 @@ const BULLMQ_NAMES: Readonly<Record<string, ReadonlyMap<string, string>>> = {
   ]),
 };
 
-/** Emits a process warning about an ignored option, once per message. */
-export function warnOnce(message: string): void {
+/** Emits a process warning, once per message. */
+export function warnOnce(message: string, code = 'REEVE_OPTION_IGNORED'): void {
   if (warned.has(message) || warned.size === WARNINGS_MAX) return;
   warned.add(message);
-  process.emitWarning(message.trim(), { type: 'ReeveWarning', code: 'REEVE_OPTION_IGNORED' });
+  process.emitWarning(message.trim(), { type: 'ReeveWarning', code });
 }
 
 export interface KnownOptions {

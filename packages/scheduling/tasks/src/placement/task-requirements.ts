@@ -1,6 +1,6 @@
 import { classifyWork, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
 import { hasFeature } from '../records/features.ts';
-import type { TaskSpec, WorkerRecord } from '../records/task.ts';
+import { FALLBACK_HANDLER, type TaskSpec, type WorkerRecord } from '../records/task.ts';
 import { meets, type WorkerDemands } from './worker-demands.ts';
 
 /** What a worker must offer to run a task: the queue, the handler or permission to run commands, labels and memory. */
@@ -48,5 +48,6 @@ export function runsWork(record: WorkerRecord, requirements: TaskRequirements): 
   if (!record.queues.includes(queue) || (feature !== undefined && !hasFeature(record, feature))) return false;
   if (handler === undefined) return record.runs.includes('commands');
   if (record.workflows === 'run' && isWorkflow === true) return true;
-  return record.runs.includes('handlers') && record.handlers.includes(handler);
+  if (!record.runs.includes('handlers')) return false;
+  return record.handlers.includes(handler) || (isWorkflow !== true && record.handlers.includes(FALLBACK_HANDLER));
 }

@@ -637,3 +637,6 @@ export interface Records {
 
 /** The name of a stored record type. */
 export type RecordName = keyof Records;
+
+/** The name of the handler that runs the tasks for which its worker has no other handler. */
+export const FALLBACK_HANDLER = '*';

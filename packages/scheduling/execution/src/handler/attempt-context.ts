@@ -1,0 +1,73 @@
+import type { MiddlewareContext, RunContext, SubmitChild, TaskLogger } from '@reeve/sdk/handlers';
+import type { RunMessage } from '../attempt/messages.ts';
+
+/** The attempt behind a context. */
+interface ContextSource extends Pick<RunContext, 'handler' | 'signal' | 'logger' | 'save' | 'progress' | 'log'> {
+  readonly message: RunMessage;
+  readonly payload: unknown;
+  readonly children: { readonly submit: SubmitChild };
+}
+
+/**
+ * The context that a handler and its middleware receive. Every member is an own, enumerable property that needs no `this`,
+ * so that `{ ...context, db }` and destructuring keep it.
+ */
+export class AttemptContext implements MiddlewareContext, RunContext {
+  // These two are created on first use, because each takes microseconds and most handlers need neither.
+  static readonly #SIGNAL = lazyProperty(function (this: AttemptContext) {
+    return this.#attempt.signal;
+  });
+  static readonly #LOGGER = lazyProperty(function (this: AttemptContext) {
+    return this.#attempt.logger;
+  });
+
+  declare readonly signal: AbortSignal;
+  declare readonly logger: TaskLogger;
+  readonly taskId: RunContext['taskId'];
+  readonly handler: string;
+  readonly payload: unknown;
+  readonly queue: string;
+  readonly tags: RunContext['tags'];
+  readonly submittedAt: number;
+  readonly attempt: number;
+  readonly retriesLeft: number;
+  readonly deferrals: number;
+  readonly workerId: string;
+  readonly fence: number;
+  readonly schedule: RunContext['schedule'];
+  readonly shard: RunContext['shard'];
+  readonly devices: RunContext['devices'];
+  readonly saved: unknown;
+  readonly save: RunContext['save'] = (state) => this.#attempt.save(state);
+  readonly progress: RunContext['progress'] = (fraction, note) => this.#attempt.progress(fraction, note);
+  readonly log: RunContext['log'] = (...values) => this.#attempt.log(...values);
+  readonly submit = ((...args: Parameters<SubmitChild>) => this.#attempt.children.submit(...args)) as SubmitChild;
+  readonly #attempt: ContextSource;
+
+  constructor(attempt: ContextSource) {
+    const { message } = attempt;
+    this.#attempt = attempt;
+    this.taskId = message.taskId;
+    this.handler = attempt.handler;
+    this.payload = attempt.payload;
+    this.queue = message.queue;
+    // A copy, because children inherit the original.
+    this.tags = { ...message.tags };
+    this.submittedAt = message.submittedAt;
+    this.attempt = message.attempt;
+    this.retriesLeft = message.retriesLeft ?? 0;
+    this.deferrals = message.deferrals ?? 0;
+    this.workerId = message.workerId;
+    this.fence = message.fence;
+    this.schedule = message.schedule;
+    this.shard = message.shard;
+    this.devices = message.devices;
+    this.saved = message.saved;
+    Object.defineProperty(this, 'signal', AttemptContext.#SIGNAL);
+    Object.defineProperty(this, 'logger', AttemptContext.#LOGGER);
+  }
+}
+
+function lazyProperty(get: () => unknown): PropertyDescriptor {
+  return { get, enumerable: true, configurable: true };
+}

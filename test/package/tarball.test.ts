@@ -26,7 +26,8 @@ describe('the tarball, installed by npm into an empty directory,', () => {
     user.write(
       'handlers.ts',
       `import { handler } from 'reeve/handlers';
-enum Size { small = 100 }
+const hundred = (target: object, key: string) => void Reflect.set(target, key, 100);
+class Size { @hundred static small: number; }
 export const resize = handler({ run: async ({ width }: { width: number }, { attempt }) => ({ width: width + Size.small, attempt }) });
 `,
     );
@@ -131,6 +132,8 @@ await reeve.close();
       ['node16', 'node16'],
       ['nodenext', 'nodenext'],
       ['esnext', 'bundler'],
+      // The default of "module": "commonjs", which ignores `exports`. TypeScript 7 has removed it.
+      ...(compiler === 'typescript-5' ? [['commonjs', 'node10'] as [string, string]] : []),
     ])('with module %s and moduleResolution %s', async (module, resolution) => {
       const imports = entries.map((entry, at) => `import * as entry${at} from '${entry}';`).join('\n');
       const uses = `${entries.map((_, at) => `void entry${at};`).join('\n')}

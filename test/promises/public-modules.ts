@@ -4,6 +4,7 @@ import ts from 'typescript-5';
 
 /** The modules that applications import. */
 export const PUBLIC_MODULES = [
+  '@reeve/library/nestjs',
   '@reeve/library/testing',
   '@reeve/library/worker',
   '@reeve/sdk',

@@ -35,6 +35,16 @@ const ZOD_IN_ENGLISH: Plugin = {
   },
 };
 
+/** Nest injects by class, so `reeve/nestjs` must use the same `Reeve` as the application. CommonJS has no shared chunks. */
+const SHARED_MAIN_ENTRY: Plugin = {
+  name: 'shared-main-entry',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\.\/index\.ts$/ }, ({ importer }) =>
+      /library[\\/]src[\\/]nestjs[\\/]/.test(importer) ? { path: './index.cjs', external: true } : undefined,
+    );
+  },
+};
+
 /** Writes the JavaScript bundles and returns their metafiles. */
 export async function bundle(): Promise<readonly Metafile[]> {
   const common = {
@@ -70,8 +80,18 @@ export async function bundle(): Promise<readonly Metafile[]> {
       ignoreAnnotations: true,
       banner: { js: MODULE_URL },
       define: { 'import.meta.url': '$moduleUrl' },
+      plugins: [...common.plugins, SHARED_MAIN_ENTRY],
       entryPoints: LIBRARY,
       outdir: `${OUT}/cjs`,
+      outExtension: { '.js': '.cjs' },
+    }),
+    // A file of its own, which only the runners that need the compiler load.
+    build({
+      ...common,
+      format: 'cjs',
+      minify: true,
+      external: ['source-map-support'],
+      entryPoints: { typescript: 'typescript-5' },
       outExtension: { '.js': '.cjs' },
     }),
   ]);
@@ -103,9 +123,10 @@ function checkDynamicImports({ inputs }: Metafile): void {
 /** The runtime dependencies, which are not bundled. */
 function dependencies(): string[] {
   const manifest = JSON.parse(readFileSync(`${ROOT}/package.json`, 'utf8')) as Manifest;
-  return Object.keys(manifest.dependencies);
+  return Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies });
 }
 
 interface Manifest {
+  readonly peerDependencies: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
 }

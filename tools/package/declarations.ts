@@ -55,6 +55,8 @@ function reached(sources: readonly string[]): ReadonlyMap<string, Declaration> {
       .replace(SOURCE_MAP, '\n')
       .replace(SPECIFIER, (whole, before: string, quote: string, specifier: string) => {
         if (specifier.startsWith('node:')) return whole;
+        // Only applications that have NestJS import `reeve/nestjs`.
+        if (specifier === '@nestjs/common' && from.includes('/nestjs/')) return whole;
         const target = specifier.startsWith('.') ? join(dirname(from), specifier) : paths[specifier];
         if (target === undefined) throw foreign(specifier, from);
         waiting.push(target);

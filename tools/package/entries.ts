@@ -9,6 +9,7 @@ export const LIBRARY: Readonly<Record<string, string>> = {
   index: 'apps/library/src/index.ts',
   handlers: 'packages/scheduling/sdk/src/handlers.ts',
   testing: 'apps/library/src/testing.ts',
+  nestjs: 'apps/library/src/nestjs.ts',
   client: 'packages/coordination/client/src/index.ts',
   recipes: 'packages/coordination/recipes/src/index.ts',
   configuration: 'packages/coordination/configuration/src/index.ts',

@@ -29,7 +29,17 @@ export async function runDurable(
   const context = { submittedAt: options.steps?.[0]?.startedAt ?? startedAt, ...options.context };
   const start = (crash?: VirtualTaskOptions['crash'], probe?: VirtualTaskOptions['probe']) => {
     const childAnswers = new ChildAnswers(options.children ?? {}, taskId);
-    return runTrial(definition, payload, { ...options, context, steps, taskId, startedAt, retry, childAnswers, crash, probe });
+    return runTrial(definition, payload, {
+      ...options,
+      context,
+      steps,
+      taskId,
+      startedAt,
+      retry,
+      childAnswers,
+      crash,
+      probe,
+    });
   };
   if (crashTest === false) return (await start()).run;
   return runCrashTest(start, crashTest === true ? {} : crashTest);

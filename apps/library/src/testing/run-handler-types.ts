@@ -27,7 +27,10 @@ export interface RunHandlerOptions {
   /** Overrides fields of the handler's context. */
   readonly context?:
     | Partial<
-        Pick<HandlerContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'shard' | 'devices' | 'tags' | 'submittedAt'>
+        Pick<
+          HandlerContext,
+          'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'shard' | 'devices' | 'tags' | 'submittedAt'
+        >
       >
     | undefined;
 }

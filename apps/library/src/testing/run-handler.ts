@@ -3,12 +3,12 @@ import {
   type DurableHandler,
   defineWorker,
   type Handler,
-  type RunContext,
   type HandlerDefinition,
   type HandlerFunction,
   type HandlerParts,
   isWorkerDefinition,
   ReeveError,
+  type RunContext,
   type WorkerDefinition,
 } from '@reeve/sdk';
 import { FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk/in-handler';

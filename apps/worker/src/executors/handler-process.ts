@@ -128,7 +128,10 @@ export abstract class HandlerProcess implements SupervisedRunner {
       case 'log':
         return writeToWorkerLog(options.logger, report.record);
       case 'warning':
-        return options.logger.warn({ event: 'handler_warning', reason: report.message }, 'handler code has a likely mistake; it keeps running');
+        return options.logger.warn(
+          { event: 'handler_warning', reason: report.message },
+          'handler code has a likely mistake; it keeps running',
+        );
       case 'hook_failed':
         return logHookFailure(options.logger, report.failure);
       case 'abandoned':

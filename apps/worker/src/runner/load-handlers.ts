@@ -54,7 +54,7 @@ async function load(module: string): Promise<Record<string, unknown>> {
   try {
     if (!TYPESCRIPT.test(module)) return await import(pathToFileURL(module).href);
     // Loaded lazily: most workers need no compiler, and runners must start fast.
-    const { importTypeScript } = await import('./import-typescript.ts');
+    const { importTypeScript } = await import('./typescript/import-typescript.ts');
     return await importTypeScript(module);
   } catch (error) {
     const message = `Cannot load ${module}: ${describeLoadError(error)}`;

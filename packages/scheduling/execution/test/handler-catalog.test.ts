@@ -4,7 +4,8 @@ import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
 import { HandlerCatalog } from '../src/pool/handler-catalog.ts';
 
 const OPTIONS = { '*': { concurrency: 1 } };
-const attemptOf = (handler: string, payload: unknown = null) => ({ work: { kind: 'handler', handler, payload } }) as AttemptSpec;
+const attemptOf = (handler: string, payload: unknown = null) =>
+  ({ work: { kind: 'handler', handler, payload } }) as AttemptSpec;
 
 test('HandlerCatalog limits all names of the fallback handler together, also across a reload', () => {
   const catalog = new HandlerCatalog();

@@ -1,8 +1,4 @@
-import {
-  type DurableHandlerContext,
-  type SignalWaitOptions,
-  StepFailedError,
-} from '@reeve/sdk/handlers';
+import { type DurableHandlerContext, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
 import type { JournalEntry, WakeConditions } from '@reeve/tasks';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';

@@ -29,7 +29,9 @@ export class ProgressReporter {
   /** Never throws: bad progress values must not fail a task. */
   report(fraction: number, note: unknown): void {
     if (!Number.isFinite(fraction) || fraction < -TOLERANCE || fraction > 1 + TOLERANCE) {
-      this.#onInvalid?.(`progress(${quoteValue(fraction)}) is shown as ${clampFraction(fraction) * 100}%. ${PROGRESS_ADVICE}`);
+      this.#onInvalid?.(
+        `progress(${quoteValue(fraction)}) is shown as ${clampFraction(fraction) * 100}%. ${PROGRESS_ADVICE}`,
+      );
       this.#onInvalid = undefined;
     }
     this.#last = { fraction: clampFraction(fraction), note: typeof note === 'string' ? note : '' };

@@ -1,8 +1,8 @@
 import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
-import type { ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
 import { quoteValue, warnOnce } from '@reeve/sdk/in-handler';
+import type { TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,
@@ -136,7 +136,10 @@ export class RunningAttempt {
     if (this.ended) return;
     this.#progress ??= new ProgressReporter(this.message.n, this.#send, (problem) => {
       this.log(`Warning: ${problem}`);
-      warnOnce(`The handler ${quoteValue(this.handler)} reports invalid progress. ${PROGRESS_ADVICE}`, 'REEVE_PROGRESS_INVALID');
+      warnOnce(
+        `The handler ${quoteValue(this.handler)} reports invalid progress. ${PROGRESS_ADVICE}`,
+        'REEVE_PROGRESS_INVALID',
+      );
     });
     this.#progress.report(fraction, note);
   }

@@ -1,0 +1,12 @@
+/** The NestJS integration, `reeve/nestjs`. */
+export {
+  InjectReeve,
+  Process,
+  type ProcessOptions,
+  Processor,
+  type ProcessorOptions,
+  TASK_CONTEXT,
+} from './nestjs/decorators.ts';
+export type * from './nestjs/module-options.ts';
+export { ReeveModule } from './nestjs/reeve-module.ts';
+export { ReeveWorkers } from './nestjs/reeve-workers.ts';

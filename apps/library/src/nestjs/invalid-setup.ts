@@ -1,0 +1,6 @@
+import { ReeveError } from '../index.ts';
+
+/** Nest prints only the message of a start-up error, so it has to include the fix. */
+export function invalidSetup(message: string): ReeveError {
+  return new ReeveError({ code: 'invalid_argument' }, message);
+}

@@ -1,0 +1,85 @@
+import type { DynamicModule, OnApplicationBootstrap, OnModuleDestroy } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
+import { defineWorker, type ProgramWorker, Reeve, runWorker } from '../index.ts';
+import { type DiscoveredQueue, discoverQueues } from './discover-queues.ts';
+import { invalidSetup } from './invalid-setup.ts';
+import type { ReeveModuleOptions } from './module-options.ts';
+import { createNestLogger } from './nest-logger.ts';
+import { ReeveWorkers } from './reeve-workers.ts';
+
+export const MODULE_OPTIONS = Symbol('ReeveModuleOptions');
+
+class ReeveWorkerModule {}
+
+/** Starts one worker per queue when the application has started, and drains them before it shuts down. */
+class WorkerLifecycle implements ReeveWorkers, OnApplicationBootstrap, OnModuleDestroy {
+  readonly byQueue = new Map<string, ProgramWorker>();
+  readonly #options: ReeveModuleOptions;
+  readonly #modules: ModulesContainer;
+  readonly #client: Partial<Reeve>;
+
+  constructor(options: ReeveModuleOptions, modules: ModulesContainer, client: Reeve) {
+    this.#client = client;
+    this.#options = options;
+    this.#modules = modules;
+    // Handlers may use any provider. Nest starts the module with the lowest distance last, and destroys it first.
+    for (const module of modules.values()) if (module.metatype === ReeveWorkerModule) module.distance = -1;
+  }
+
+  async onApplicationBootstrap(): Promise<void> {
+    if (this.#options.worker === false) return;
+    try {
+      const queues = discoverQueues(this.#modules);
+      this.#rejectSharedResources(queues.size);
+      const started = await Promise.allSettled([...queues].map(([queue, found]) => this.#start(queue, found)));
+      const failure = started.find((result) => result.status === 'rejected');
+      if (failure !== undefined) throw failure.reason;
+    } catch (error) {
+      // Nest runs no shutdown hooks after a failed start, and open connections would keep the process alive.
+      await this.onModuleDestroy();
+      await this.#client.close?.();
+      throw error;
+    }
+  }
+
+  async onModuleDestroy(): Promise<void> {
+    await Promise.all([...this.byQueue.values()].map((worker) => worker.drain()));
+  }
+
+  #rejectSharedResources(workers: number): void {
+    const { resources, devices } = this.#options.worker || {};
+    if (workers > 1 && (resources ?? devices) !== undefined)
+      throw invalidSetup(
+        'The worker of each queue would offer the same resources and devices. Set them in @Processor().',
+      );
+  }
+
+  async #start(queue: string, { handlers, settings }: DiscoveredQueue): Promise<void> {
+    const { connect, root, namespace, auth, tls, logger = createNestLogger(), worker } = this.#options;
+    const { middleware, onError, ...shared } = worker || {};
+    const definition = defineWorker({
+      handlers: [...handlers.values()].map(({ handler }) => handler),
+      middleware,
+      onError,
+    });
+    const connection = { connect, root, namespace, auth, tls, logger };
+    // Nest handles the signals.
+    this.byQueue.set(
+      queue,
+      await runWorker(definition, { ...connection, ...shared, ...settings, queues: [queue], signals: [] }),
+    );
+  }
+}
+
+/** A module of its own, because the client has the opposite lifetime: it opens first and closes last. */
+export const WORKER_MODULE: DynamicModule = {
+  module: ReeveWorkerModule,
+  providers: [
+    {
+      provide: ReeveWorkers,
+      inject: [MODULE_OPTIONS, ModulesContainer, Reeve],
+      useFactory: (...injected: ConstructorParameters<typeof WorkerLifecycle>) => new WorkerLifecycle(...injected),
+    },
+  ],
+  exports: [ReeveWorkers],
+};

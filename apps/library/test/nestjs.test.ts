@@ -1,0 +1,136 @@
+import { beforeAll, expect, test } from '@jest/globals';
+import { type DynamicModule, Inject, type Provider, Scope, type Type } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { deferred } from '@reeve/base';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { type DurableContext, Reeve, type RunContext } from '../src/index.ts';
+import { Process, Processor, ReeveModule, ReeveWorkers, TASK_CONTEXT } from '../src/nestjs.ts';
+import { startReeve } from '../src/testing.ts';
+
+let connect: string;
+
+beforeAll(async () => {
+  const started = await startReeve();
+  atTestEnd(started.stop);
+  connect = started.connect;
+});
+
+/** Jest's compiler is not set up for decorator syntax. */
+function decorate(target: Type, processor: ClassDecorator, methods: Record<string, MethodDecorator>): Type {
+  for (const [key, decorator] of Object.entries(methods)) decorator(target.prototype, key, {});
+  processor(target);
+  return target;
+}
+
+async function start(providers: Provider[], imports: DynamicModule[] = [ReeveModule.forRoot({ connect })]) {
+  const root = { module: class App {}, imports, providers };
+  const app = await NestFactory.createApplicationContext(root, { logger: false, abortOnError: false });
+  atTestEnd(() => app.close());
+  return app;
+}
+
+test('ReeveModule runs named, inherited, durable and fallback methods on one worker per queue', async () => {
+  class Base {
+    other(_: null, { handler, retriesLeft, submittedAt }: RunContext) {
+      return [handler, retriesLeft, submittedAt];
+    }
+  }
+  class Mail extends Base {
+    readonly #greeting = 'hello';
+    greet(name: string) {
+      return `${this.#greeting} ${name}`;
+    }
+    remind(_: null, { step }: DurableContext) {
+      return step('only', () => 7);
+    }
+  }
+  decorate(Base, () => {}, { other: Process({ name: '*', defaults: { retries: 2 } }) });
+  decorate(Mail, Processor('mail', { concurrency: 3 }), { greet: Process(), remind: Process({ durable: true }) });
+  const app = await start([Mail, { provide: 'alias', useExisting: Mail }]);
+  const reeve = app.get(Reeve);
+  const submit = (name: string) => reeve.submit(name, 'ada', { queue: 'mail', fairnessKey: 42 });
+  expect(await (await submit('greet')).result()).toBe('hello ada');
+  expect(await (await submit('remind')).result()).toBe(7);
+  const made = await submit('made.up');
+  const { spec } = await made.describe();
+  expect([await made.result(), spec?.fairnessKey]).toEqual([['made.up', 2, spec?.submittedAt], '42']);
+  expect([...app.get(ReeveWorkers).byQueue].map(([queue, worker]) => [queue, worker.report().slots])).toEqual([
+    ['mail', 3],
+  ]);
+});
+
+test('a request-scoped processor is created for each attempt, with its context', async () => {
+  class Scoped {
+    readonly #context: RunContext;
+    constructor(context: RunContext) {
+      this.#context = context;
+    }
+    own() {
+      return this.#context.taskId;
+    }
+  }
+  Inject(TASK_CONTEXT)(Scoped, undefined, 0);
+  const app = await start([decorate(Scoped, Processor({ scope: Scope.REQUEST }), { own: Process() })]);
+  for (const task of await app.get(Reeve).submitAll([{ handler: 'own' }, { handler: 'own' }]))
+    expect(await task.result()).toBe(task.taskId);
+});
+
+test('close() drains the workers before any provider is destroyed, and closes the client last', async () => {
+  const [started, released] = [deferred(), deferred()];
+  const events: string[] = [];
+  class Slow {
+    async slow() {
+      started.resolve();
+      await released.promise;
+      events.push('finished');
+    }
+    async onModuleDestroy() {
+      events.push('destroyed');
+      events.push((await task.finished()).outcome);
+    }
+  }
+  const app = await start([decorate(Slow, Processor(), { slow: Process() })]);
+  const task = await app.get(Reeve).submit('slow');
+  await started.promise;
+  const closed = app.close();
+  await eventually(() => app.get(ReeveWorkers).byQueue.get('default')?.report().state === 'stopping', {
+    what: 'the worker drains',
+  });
+  released.resolve();
+  await closed;
+  expect(events).toEqual(['finished', 'destroyed', 'succeeded']);
+  await expect(app.get(Reeve).submit('slow')).rejects.toMatchObject({ code: 'closed' });
+});
+
+const processor = (name: string, concurrency = 1) =>
+  decorate(
+    class {
+      run() {}
+    },
+    Processor('q', { concurrency }),
+    { run: Process(name) },
+  );
+
+test('forRootAsync() takes its options from a class, and `worker: false` starts no worker', async () => {
+  class Options {
+    createReeveOptions = async () => ({ connect, worker: false as const });
+  }
+  const health = { provide: 'health', inject: [ReeveWorkers], useFactory: ({ byQueue }: ReeveWorkers) => byQueue };
+  const app = await start([processor('a'), health], [ReeveModule.forRootAsync({ useClass: Options })]);
+  expect(app.get('health')).toEqual(new Map());
+});
+
+test.each([
+  ['handle "a"', [processor('a'), processor('a')]],
+  ['disagree on "concurrency"', [processor('a'), processor('b', 2)]],
+  ['has no handler', [decorate(class {}, Processor('q'), {})]],
+  ['positive integer', [processor('a', 0)]],
+])('start-up fails with: %s', async (message, providers) => {
+  await expect(start(providers)).rejects.toThrow(message);
+});
+
+test('start-up fails if the module is configured twice', async () => {
+  await expect(start([], [ReeveModule.forRoot({ connect }), ReeveModule.forRoot({ connect })])).rejects.toThrow(
+    'more than once',
+  );
+});

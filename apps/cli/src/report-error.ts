@@ -118,7 +118,7 @@ const EXIT_CODE_BY_ERROR: Readonly<Record<string, ExitCode>> = {
 /** Converts any error to a report. */
 export function toReport(error: unknown): Report {
   // Drop a stack trace from user code that is quoted in the message.
-  const [message = ''] = withoutPasswords(messageOf(error)).split(/\n\s+at /, 1);
+  const [message = ''] = withoutPasswords(messageOf(error)).split(/\n[ \t]+at /, 1);
   if (error instanceof CliError) {
     return { exitCode: error.facts.exitCode, code: error.code, message, ...errorDetails(error.facts) };
   }

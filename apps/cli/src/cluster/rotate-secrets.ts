@@ -6,7 +6,7 @@ import { type ClusterFiles, createKeyStore, createPassword, editFiles, listHosts
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
 const TRUST_STORES = /(^|\/)ca\.pem$/;
 const PASSWORD_FILES = /\/jaas\.conf$/;
-const PREVIOUS_PASSWORD = /\s+previous_[^\s=]+="[^"]*"/g;
+const PREVIOUS_PASSWORD = /(?<!\s)\s+previous_[^\s=]+="[^"]*"/g;
 const FINISH_FIRST = 'Complete it with "reeve rotate finish" first.';
 
 /** Issues a new key and certificate to every host. */

@@ -52,7 +52,7 @@ export function readYaml(content: string, options: YamlOptions): Parsed<readonly
   const text = content.replace(/\r(?!\n)/g, '\n');
   const indented = text.split('\n').findIndex((line) => /^\s*\u00a0/.test(line));
   if (indented >= 0) return { problem: `line ${indented + 1} is indented with no-break spaces; use ordinary spaces` };
-  const afterKey = text.split('\n').findIndex((line) => /^[\s-]*[\w.-]+:\u00a0/.test(line));
+  const afterKey = text.split('\n').findIndex((line) => /^[\s-]*[\w.][\w.-]*:\u00a0/.test(line));
   const lineCounter = new LineCounter();
   // In JSON, `1.0` is unambiguously a number.
   const own = isJson(text) ? { classify: withoutItems(options.classify) } : options;

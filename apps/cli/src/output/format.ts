@@ -97,7 +97,7 @@ export function describeStatus(status: TaskStatus): string {
 }
 
 function inOneLine(text: string): string {
-  return text.trim().replaceAll(/\s*\n\s*/g, ' ');
+  return text.trim().replaceAll(/(?<!\s)\s*\n\s*/g, ' ');
 }
 
 /** Adds thousands separators. Avoids `toLocaleString`, which takes 50 ms to load locale data. */

@@ -84,7 +84,7 @@ function splitList(text: string): readonly string[] {
 function encodePairs({ label, schema: { additionalProperties: values } }: OptionField, text: string): string {
   const pairs = new Map<string, string | number>();
   for (const item of splitList(text)) {
-    const [, name, value] = /^([^=]+?)\s*=\s*(.*)$/.exec(item) ?? [];
+    const [, name, value] = /^([^=]*[^=\s])\s*=\s*(\S.*|)$/.exec(item) ?? [];
     if (name === undefined || value === undefined) throw invalid(label, item, 'name=value, or a JSON object');
     if (pairs.has(name)) throw invalid(label, item, 'each name only once');
     pairs.set(name, typeof values === 'object' ? toScalar(values, value) : value);

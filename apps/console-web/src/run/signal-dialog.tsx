@@ -24,7 +24,7 @@ export function SignalDialog({ taskId, awaited, onSent, onClose }: Props) {
     await post(`/tasks/${taskId}/signals/${encodeURIComponent(name)}`, body);
     onSent(`Signal "${name}" sent.`);
   };
-  const flag = payload && ` --payload ${shellWord(payload.replaceAll(/\s*\n\s*/g, ' '))}`;
+  const flag = payload && ` --payload ${shellWord(payload.replaceAll(/(?<!\s)\s*\n\s*/g, ' '))}`;
   return (
     <FormDialog
       title="Send signal"

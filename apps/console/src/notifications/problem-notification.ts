@@ -64,7 +64,7 @@ function identify(key: string): string {
   const [code = '', firstWord = ''] = key.split(' ');
   if (firstWord.startsWith('{') || code === 'paused') return key;
   if (code === 'skipping') return key.split(': ')[0] ?? key;
-  return code === 'coordinator_missing' ? `${code} ${key.match(/\S+:#/g)}` : code;
+  return code === 'coordinator_missing' ? `${code} ${key.match(/(?<!\S)\S+:#/g)}` : code;
 }
 
 function toReported(key: string, { code, message, since }: Problem): ReportedProblem {

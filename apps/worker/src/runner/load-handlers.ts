@@ -13,7 +13,7 @@ export class ModuleError extends CodedError<ModuleFacts> {}
 
 const REASON_CHARACTERS_MAX = 500;
 /** Matches the location of the first stack frame outside Node and node_modules. */
-const FRAME = /^\s+at (?:async )?(?:.*\()?((?!node:|.*\/node_modules\/)[^()\s]+:\d+:\d+)\)?$/m;
+const FRAME = /^ +at (?:async )?(?:.*\()?((?!node:|.*\/node_modules\/)[^()\s]+:\d+:\d+)\)?$/m;
 const TYPESCRIPT = /\.(?:[cm]?tsx?|jsx)$/;
 
 /** Loads modules and collects their handlers by name. Then starts the worker definitions among them, in order. */

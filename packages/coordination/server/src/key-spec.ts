@@ -61,7 +61,7 @@ export function list(allowed: string): KeySpec<readonly string[]> {
 
 /** A number from 0 to 1. */
 export const fraction: KeySpec<number> = key(
-  (value) => (/^(\d+\.?\d*|\.\d+)$/.test(value) ? within(Number(value), { min: 0, max: 1 }) : undefined),
+  (value) => (/^(\d+(?:\.\d*)?|\.\d+)$/.test(value) ? within(Number(value), { min: 0, max: 1 }) : undefined),
   'must be a number from 0 to 1',
 );
 

@@ -132,5 +132,5 @@ function isLegal(entry: Acl, rules: AccessRules): boolean {
 
 /** `user:digest`. As in DigestAuthenticationProvider, trailing colons are ignored. */
 function isDigestId(id: string): boolean {
-  return id.replace(/:+$/, '').split(':').length === 2;
+  return id.replace(/(?<!:):+$/, '').split(':').length === 2;
 }

@@ -15,7 +15,7 @@ export interface MissingRole {
 }
 
 /** Splits a path in a non-default namespace into the namespace and the path within it. */
-const INNER = /\/namespaces\/([^/]+)(?:\/(.+))?$/;
+const INNER = /\/namespaces\/([^/]+)(?:\/(.+))?$/s;
 
 /**
  * Explains an authorization failure below `root`. Returns undefined for any other error.

@@ -40,7 +40,7 @@ const UNSUPPORTED: readonly (readonly [pattern: RegExp, advice: string])[] = [
     /\dW|LW/i,
     '"W" (nearest weekday) is not supported; list the days, or run on weekdays and check the date in the task',
   ],
-  [/#.*,|,.*#/, '"#" cannot be part of a list; use two cron expressions'],
+  [/#[^#,]*,|,[^#,]*#/, '"#" cannot be part of a list; use two cron expressions'],
   [/[^\dA-Z*?,/#-]/i, 'only digits, names such as MON, and * , - / # L are allowed'],
 ];
 const STEP = /^(.*)\/(\d+)$/;

@@ -152,7 +152,7 @@ async function requireInSync({ settings }: Context, joining: Member): Promise<vo
 
 /** Unless its address has a client port, a member is expected on the same port as the others. */
 function findClientAddress({ host, address }: Member, connect: string) {
-  const [, port = parseAddresses(connect)[0]?.port] = /;(?:.*:)?(\d+)$/.exec(address) ?? [];
+  const [, port = parseAddresses(connect)[0]?.port] = /;(?:[^;]*:)?(\d+)$/.exec(address) ?? [];
   return { host, port: Number(port) };
 }
 

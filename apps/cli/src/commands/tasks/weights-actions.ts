@@ -40,7 +40,7 @@ export async function listShares(context: Context): Promise<ExitCode> {
 export async function setWeight(context: Context, fairnessKey: string, text: string): Promise<ExitCode> {
   const { output, signal } = context;
   const weight = Number(text);
-  if (!/^\d*\.?\d+$/.test(text) || !isWeight(weight))
+  if (!/^(?:\d*\.)?\d+$/.test(text) || !isWeight(weight))
     throw usageError(`Invalid weight ${JSON.stringify(text.slice(0, 200))}`, `Use ${WEIGHT_RULE}.`);
   const { warnings } = await withReeve(context, (reeve) =>
     reeve.weights.set(fairnessKey, weight, { by: localIdentity(), signal }),

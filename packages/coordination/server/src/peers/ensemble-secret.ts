@@ -30,7 +30,7 @@ export async function readEnsembleSecret(file: string, logger: Logger): Promise<
 async function contents(file: string): Promise<Buffer> {
   try {
     const bytes = await readFile(file);
-    return Buffer.from(bytes.toString('latin1').replace(/[\r\n]+$/, ''), 'latin1');
+    return Buffer.from(bytes.toString('latin1').replace(/(?<![\r\n])[\r\n]+$/, ''), 'latin1');
   } catch (error) {
     const reason = `${messageOf(error)}. All members need the same secret, readable by this user. Generate it with "openssl rand -hex 32".`;
     const facts = { code: 'security_file_unreadable', setting: SETTING, file, reason } as const;

@@ -66,7 +66,7 @@ function attribute(sequence: Der): string {
 
 function escaped(value: string): string {
   const special = value.replace(/[,=+<>#;"\\]/g, '\\$&').replaceAll('\0', '\\00');
-  return special.replace(/^ +| +$/g, (spaces) => spaces.replaceAll(' ', '\\ '));
+  return special.replace(/^ +|(?<! ) +$/g, (spaces) => spaces.replaceAll(' ', '\\ '));
 }
 
 function objectIdentifier(bytes: Buffer): string {

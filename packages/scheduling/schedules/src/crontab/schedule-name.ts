@@ -91,5 +91,5 @@ function unquoted(word: string): string {
 function slug(text: string): string {
   const plain = text.replaceAll('ß', 'ss').normalize('NFKD').replace(/\p{M}/gu, '');
   const name = plain.toLowerCase().replace(/[^a-z0-9._]+/g, '-');
-  return name.slice(0, LENGTH_MAX).replace(/^[-._]+|[-._]+$/g, '');
+  return name.slice(0, LENGTH_MAX).replace(/^[-._]+|(?<![-._])[-._]+$/g, '');
 }

@@ -2,7 +2,7 @@ import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
 import { quoteValue, warnOnce } from '@reeve/sdk/in-handler';
-import type { TaskError, TaskId } from '@reeve/tasks';
+import type { ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,

@@ -12,7 +12,7 @@ export interface ProcessorOptions extends Pick<ScopeOptions, 'scope'> {
 
 /** The options of `handler()`. The name defaults to that of the method. */
 export interface ProcessOptions extends Omit<HandlerParts<unknown, unknown, unknown>, 'run' | 'isolate'> {
-  /** Makes the method a durable handler, which receives a `DurableContext`. */
+  /** Makes the method a durable handler, which receives a `DurableHandlerContext`. */
   readonly durable?: boolean;
 }
 

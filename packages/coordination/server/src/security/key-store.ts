@@ -56,7 +56,10 @@ async function contents(store: StoreConfig): Promise<Contents> {
   const password =
     passwordPath === undefined
       ? store.password
-      : decode(await read(setting.replace('location', 'passwordPath'), passwordPath)).replace(/(?<![\r\n])[\r\n]+$/, '');
+      : decode(await read(setting.replace('location', 'passwordPath'), passwordPath)).replace(
+          /(?<![\r\n])[\r\n]+$/,
+          '',
+        );
   const ownKey = keyLocation === undefined ? '' : decode(await read('--tls-key', keyLocation));
   if (detectType(store, bytes) === 'PEM') return { pems: `${ownKey}\n${decode(bytes)}`, password };
   try {

@@ -83,9 +83,13 @@ function buildSources(context: LogRequest): LogSources {
     );
   const workers = () => readShared(context, 'workers', (options) => state.reeve.workers(options));
   const taskId = parseTaskId(params.id);
+  const logs = new AttemptLogs({ workers, token }, taskId);
+  // A worker checks each request with the coordinator.
+  const read: AttemptLogs['read'] = (location, from) =>
+    readShared(context, `log ${JSON.stringify([taskId, location, from])}`, () => logs.read(location, from));
   return {
     task: { taskId, describe: () => readRequestedTask(context) },
-    logs: new AttemptLogs({ workers, token }, taskId),
+    logs: { read },
     archive: (report, attempt) => readArchivedLog(state.reeve, { report, attempt }, context.signal),
   };
 }

@@ -12,7 +12,7 @@ export interface BacklogControllerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
-  readonly state: Pick<SchedulerState, 'queues' | 'counts'>;
+  readonly state: Pick<SchedulerState, 'countWaiting' | 'counts'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly getMaxBacklogs: () => Backlogs;
@@ -67,12 +67,11 @@ export class BacklogController implements Controller {
   }
 
   #findFull(maxima: Backlogs): Backlogs {
-    const { queues, counts } = this.#options.state;
-    const waiting = new Map(queues.map(({ queue, ready, delayed, parked }) => [queue, ready + delayed + parked]));
+    const { state } = this.#options;
     const isFull = ([queue, max]: readonly [string, number]) => {
       const wasReached = this.#published?.get(queue) === max;
       // A new primary has yet to learn the queues of most tasks.
-      return isLimitReached((waiting.get(queue) ?? 0) + (wasReached ? counts.unread : 0), { max, wasReached });
+      return isLimitReached(state.countWaiting(queue) + (wasReached ? state.counts.unread : 0), { max, wasReached });
     };
     return new Map([...maxima].filter(isFull));
   }

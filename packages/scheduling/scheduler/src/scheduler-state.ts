@@ -18,7 +18,7 @@ import { ReadyQueues } from './backlog/ready-queues.ts';
 import { Successors } from './backlog/successors.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
-import { awaitsCancellation, hasOrphanedJournal, isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
+import { awaitsCancellation, isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
 import { Deadlines } from './deadlines.ts';
 import { Cancellations } from './durable/cancellations.ts';
@@ -27,6 +27,7 @@ import type { FairShares } from './fairness/fair-shares.ts';
 import type { QueueLimits } from './gates/concurrency-gate.ts';
 import { Gates } from './gates/gates.ts';
 import type { RateGate } from './gates/rate-gate.ts';
+import { PendingRepairs } from './pending-repairs.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
 import { ResourceLedger } from './placement/resource-plan.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
@@ -82,16 +83,7 @@ export class SchedulerState implements ClusterStateListener {
     find: (taskId) => this.#cluster.task(taskId),
     onWake: (view) => this.#onWaiting(view),
   });
-  /** Views that may need a repair. Checked by `takeRepairs`. */
-  readonly #dirty = new Set<TaskView>();
-  /** Views that still needed a repair after one was attempted. `sweep` checks them again. */
-  readonly #recheck = new Set<TaskView>();
-  /** How many operations of the primary have locked each task; see `lock`. */
-  readonly #locks = new Map<TaskId, number>();
-  /** Views that may need a repair once they are unlocked. */
-  readonly #blocked = new Set<TaskView>();
-  /** Assigned tasks whose cancellation request was relayed to the worker. */
-  readonly #relayed = new Set<TaskView>();
+  readonly #repairs: PendingRepairs;
   /** Live workers whose record must be read. */
   readonly #newcomers = new Set<WorkerView>();
   readonly #assignedTwice: TaskId[] = [];
@@ -114,6 +106,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#cluster = cluster;
     this.#preloaded = preloaded;
     this.#now = now;
+    this.#repairs = new PendingRepairs(cluster, (view) => this.#deadlines.findMissed(view, this.#now));
     this.#gates = new Gates({
       now,
       findView: (taskId) => cluster.task(taskId),
@@ -143,6 +136,13 @@ export class SchedulerState implements ClusterStateListener {
   /** The backlog of each queue that has tasks or workers. */
   get queues(): readonly QueueBacklog[] {
     return summarizeBacklogs(this.#workerLoads.all(), this.#readyQueues.all());
+  }
+
+  /** Counts the ready, delayed and parked tasks of one queue. */
+  countWaiting(queue: string): number {
+    let count = 0;
+    for (const { ready, delayed, parked } of this.#readyQueues.ofQueue(queue)) count += ready + delayed + parked;
+    return count;
   }
 
   /** Returns detailed statistics per queue. Scans every ready task. */
@@ -251,7 +251,7 @@ export class SchedulerState implements ClusterStateListener {
     if (task.spec === 'outdated') this.#reread(view);
     else if (view.phase === 'waiting') this.#classifyWaiting(view);
     // A cancellation request may have arrived meanwhile.
-    this.#markDirty(view);
+    this.#repairs.mark(view);
     this.#updateConcurrency(view);
   }
 
@@ -318,7 +318,7 @@ export class SchedulerState implements ClusterStateListener {
     const view = this.#deadlines.has(task) ? this.#cluster.task(task.taskId) : undefined;
     if (view === undefined || this.#deadlines.findMissed(view, this.#now) === undefined) return;
     if (task.stage !== 'reserved') this.#backlog.leave(task);
-    this.#dirty.add(view);
+    this.#repairs.mark(view);
   }
 
   #learnSpec(task: PendingTask, spec: StoredSpec): void {
@@ -365,45 +365,26 @@ export class SchedulerState implements ClusterStateListener {
    * operation of the primary is in flight; the lock ensures that the operation cannot hit a new attempt.
    */
   lock(taskIds: readonly TaskId[]): void {
-    for (const taskId of taskIds) this.#locks.set(taskId, (this.#locks.get(taskId) ?? 0) + 1);
+    this.#repairs.lock(taskIds);
   }
 
   unlock(taskIds: readonly TaskId[]): void {
+    this.#repairs.unlock(taskIds);
     for (const taskId of taskIds) {
-      const locks = (this.#locks.get(taskId) ?? 1) - 1;
-      if (locks > 0) this.#locks.set(taskId, locks);
-      else this.#locks.delete(taskId);
       const view = this.#cluster.task(taskId);
       if (view?.phase === 'waiting') this.#onWaiting(view);
     }
-    for (const view of this.#blocked) this.#dirty.add(view);
-    this.#blocked.clear();
   }
 
   /** At most `countMax` repairs. Their tasks are locked until `done` is called. */
   takeRepairs(countMax: number): readonly Repair[] {
-    if (this.#dirty.size === 0) return NONE;
-    const repairs: Repair[] = [];
-    for (const view of this.#dirty) {
-      if (repairs.length >= countMax) break;
-      this.#dirty.delete(view);
-      const repair = this.#findRepair(view);
-      if (repair === undefined) continue;
-      if (this.#locks.has(view.taskId)) this.#blocked.add(view);
-      else repairs.push(repair);
-    }
-    this.lock(repairs.map(({ view }) => view.taskId));
-    return repairs;
+    return this.#repairs.take(countMax);
   }
 
   /** Call after a repair was carried out, or was rejected because the task had changed. */
-  done({ kind, view }: Repair): void {
-    // A task that is still in a batch has no assignment that could carry the cancellation.
-    const isRelayed =
-      kind === 'relay_cancel' && view.phase === 'assigned' && this.#cluster.batches.of([view.taskId]).length === 0;
-    if (isRelayed) this.#relayed.add(view);
-    else if (this.#mayNeedRepair(view)) this.#recheck.add(view);
-    this.unlock([view.taskId]);
+  done(repair: Repair): void {
+    this.#repairs.done(repair);
+    this.unlock([repair.view.taskId]);
   }
 
   /** Applies the spec of a cancelled task, which shows whether it is a workflow that must still clean up. */
@@ -421,11 +402,7 @@ export class SchedulerState implements ClusterStateListener {
 
   /** Rechecks everything that events might have missed. This keeps the scheduler level-triggered. */
   sweep(): void {
-    for (const worker of this.#cluster.workers.values()) {
-      for (const taskId of worker.tasks) this.#markIfRepairable(this.#cluster.task(taskId));
-    }
-    for (const view of this.#recheck) this.#markIfRepairable(view);
-    this.#recheck.clear();
+    this.#repairs.sweep();
     this.#workerLoads.sweep();
   }
 
@@ -444,7 +421,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#preloaded.delete(view);
     this.census.taskChanged(view, before);
     this.expiringTasks.taskChanged(view, before);
-    this.#markDirty(view);
+    this.#repairs.mark(view);
     this.#suspended.taskChanged(view);
     this.#onPhaseChange(view, before);
     this.cancellations.taskChanged(view);
@@ -507,7 +484,7 @@ export class SchedulerState implements ClusterStateListener {
     }
     this.#newcomers.delete(worker);
     this.#workerLoads.remove(worker.workerId);
-    for (const taskId of worker.tasks) this.#markDirty(this.#cluster.task(taskId));
+    for (const taskId of worker.tasks) this.#repairs.mark(this.#cluster.task(taskId));
   }
 
   loadChanged(workerId: string): void {
@@ -536,7 +513,7 @@ export class SchedulerState implements ClusterStateListener {
     // The request may have been replaced while this master missed events.
     view.setFlag('isForced', 'gone');
     if (this.#preloaded.has(view)) return;
-    this.#markDirty(view);
+    this.#repairs.mark(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#now);
     if (view.phase === 'waiting') this.#onWaiting(view);
     if (view.phase === 'assigned') this.#inherited.push(ensurePending(view));
@@ -584,7 +561,7 @@ export class SchedulerState implements ClusterStateListener {
     if (task.stage === 'reserved') return;
     if (isCancelled(view) || this.#deadlines.findMissed(view, this.#now)) return this.#backlog.leave(task);
     if (task.stage !== 'away' && task.stage !== 'locked') return;
-    if (this.#locks.has(view.taskId)) this.#backlog.lock(task);
+    if (this.#repairs.isLocked(view.taskId)) this.#backlog.lock(task);
     else this.#enter(task);
   }
 
@@ -616,57 +593,6 @@ export class SchedulerState implements ClusterStateListener {
     this.#backlog.forget(task);
     this.#deadlines.forget(task);
     view.pending = undefined;
-  }
-
-  /** Marks a task that may need a repair. Runs on every change of every task, so it must be cheap. */
-  #markDirty(view: TaskView | undefined): void {
-    if (view === undefined) return;
-    if (this.#relayed.size > 0 && view.phase !== 'assigned') this.#relayed.delete(view);
-    if (this.#mayNeedRepair(view)) this.#dirty.add(view);
-  }
-
-  #markIfRepairable(view: TaskView | undefined): void {
-    if (view !== undefined && this.#findRepair(view) !== undefined) this.#dirty.add(view);
-  }
-
-  /**
-   * A cheap over-approximation. An assignment that outlives its task only within one write's events is left to `sweep`.
-   */
-  #mayNeedRepair(view: TaskView): boolean {
-    if (view.cancelRequested || this.#deadlines.findMissed(view, this.#now)) return true;
-    if (hasOrphanedJournal(view)) return true;
-    if (view.finished) return view.retried || view.hasCheckpoint;
-    if (view.workerId === undefined) return (view.retried || view.hasCheckpoint) && !view.hasSpec;
-    return this.#cluster.workers.get(view.workerId)?.alive !== true;
-  }
-
-  #findRepair(view: TaskView): Repair | undefined {
-    const { phase, workerId } = view;
-    const missed = this.#deadlines.findMissed(view, this.#now);
-    if (missed !== undefined) return { kind: missed, view };
-    switch (phase) {
-      case 'waiting':
-        return isCancelled(view) && view.pending?.stage !== 'reserved' ? { kind: 'end_waiting', view } : undefined;
-      case 'assigned':
-        return workerId === undefined ? undefined : this.#findAssignedRepair(view, workerId);
-      case 'finished':
-      case 'absent':
-        return view.cancelRequested ||
-          view.retried ||
-          view.hasCheckpoint ||
-          workerId !== undefined ||
-          hasOrphanedJournal(view)
-          ? { kind: 'tidy', view }
-          : undefined;
-      default:
-        return unreachable(phase);
-    }
-  }
-
-  #findAssignedRepair(view: TaskView, workerId: string): Repair | undefined {
-    const worker = this.#cluster.workers.get(workerId);
-    if (worker?.alive !== true) return { kind: 'move', view, workerId, place: worker?.place };
-    return view.cancelRequested && !this.#relayed.has(view) ? { kind: 'relay_cancel', view, workerId } : undefined;
   }
 }
 

@@ -403,6 +403,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Rechecks everything that events might have missed. This keeps the scheduler level-triggered. */
   sweep(): void {
     this.#repairs.sweep();
+    this.#backlog.sweep();
     this.#workerLoads.sweep();
   }
 

@@ -66,9 +66,10 @@ const steps = fc.oneof(
   step(1, 'leave', workerIds),
   step(1, 'refuseNext'),
   step(1, 'failOver'),
+  step(1, 'sweep'),
 );
 
-/** Applies each step to a scheduler and to the model. It never sweeps, so a missed wake-up shows. */
+/** Applies each step to a scheduler and to the model. It rarely sweeps, so a missed wake-up shows. */
 class Stage {
   readonly #tree = new FakeTree();
   readonly #model = new LimitsModel();
@@ -163,6 +164,10 @@ class Stage {
     this.#tree.deleted(this.#tree.layout.worker(workerId));
     for (const task of this.#model.running)
       if (task.workerId === workerId) this.retry(this.#model.running.indexOf(task), 0, 'release');
+  }
+
+  sweep(): void {
+    this.#tree.state.sweep();
   }
 
   refuseNext(): void {

@@ -3,7 +3,7 @@ import { MultiMap } from './multi-map.ts';
 import type { PendingTask } from './pending-task.ts';
 import { type BacklogTotals, ReadyQueue } from './ready-queue.ts';
 
-/** The ready queues, each of which exists while an unfinished task has its requirements. */
+/** The ready queues, one for each set of requirements. */
 export class ReadyQueues {
   readonly totals: BacklogTotals = { ready: 0, delayed: 0, parked: 0, served: 0 };
   /** The ready queues that the next plan visits. All others are empty, or wait for a limit or a worker. */
@@ -12,8 +12,9 @@ export class ReadyQueues {
   readonly #byRequirements = new Map<TaskRequirements, ReadyQueue>();
   readonly #byQueue = new MultiMap<string, ReadyQueue>();
 
-  all(): Iterable<ReadyQueue> {
-    return this.#byKey.values();
+  /** Yields those with unfinished tasks. */
+  *all(): Iterable<ReadyQueue> {
+    for (const readyQueue of this.#byKey.values()) if (readyQueue.members > 0) yield readyQueue;
   }
 
   ofQueue(queue: string): Iterable<ReadyQueue> {

@@ -17,6 +17,8 @@ export class TaskBacklog {
   readonly #readyQueues: ReadyQueues;
   readonly #workers: WorkerLoads;
   readonly #gates: Gates;
+  /** Ready queues that have lost their last task since the last sweep. */
+  readonly #emptied = new Set<ReadyQueue>();
 
   constructor(readyQueues: ReadyQueues, workers: WorkerLoads, gates: Gates) {
     this.#readyQueues = readyQueues;
@@ -74,7 +76,7 @@ export class TaskBacklog {
   learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.requirements !== undefined) return;
     const readyQueue = this.#readyQueues.ensure(spec.requirements ?? toRequirements(spec.value));
-    if (readyQueue.members === 0) this.#workers.addQueue(readyQueue);
+    if (readyQueue.members === 0 && !this.#emptied.has(readyQueue)) this.#workers.addQueue(readyQueue);
     readyQueue.members += 1;
     task.learnSpec(spec, readyQueue.requirements);
     this.shares.enrol(task, spec.value);
@@ -100,9 +102,22 @@ export class TaskBacklog {
     task.requirements = undefined;
     readyQueue.members -= 1;
     if (readyQueue.members > 0) return;
-    this.#readyQueues.delete(readyQueue);
-    this.#workers.removeQueue(readyQueue);
+    this.#emptied.add(readyQueue);
     this.#gates.blocked.removeQueue(readyQueue);
+  }
+
+  /**
+   * Drops the ready queues without tasks. Doing so at once would rebuild one for each of a series of single tasks, and V8
+   * slows down when the same key keeps entering and leaving a large map.
+   */
+  sweep(): void {
+    for (const readyQueue of this.#emptied) {
+      if (readyQueue.members > 0) continue;
+      this.#readyQueues.delete(readyQueue);
+      this.#workers.removeQueue(readyQueue);
+      this.shares.dropIfEmpty(readyQueue.requirements.queue);
+    }
+    this.#emptied.clear();
   }
 
   #enterUnread(task: PendingTask): void {

@@ -63,6 +63,10 @@ export class FairShares {
     if (tenant.members === 0) this.#removeTenant(tenant);
   }
 
+  dropIfEmpty(queue: string): void {
+    if (this.#tenants.get(queue)?.size === 0) this.#tenants.delete(queue);
+  }
+
   /** Records that a task was given to a worker. This may reorder its ready queue, so take the task out first. */
   serve(task: PendingTask): void {
     this.#count(task, 'taken');
@@ -106,9 +110,7 @@ export class FairShares {
   }
 
   #removeTenant({ queue, key, account }: Tenant): void {
-    const tenants = this.#tenants.get(queue);
-    tenants?.delete(key);
-    if (tenants?.size === 0) this.#tenants.delete(queue);
+    this.#tenants.get(queue)?.delete(key);
     closeAccount(account, key);
   }
 

@@ -71,7 +71,6 @@ export class WorkerClass {
     }
   }
 
-  /** Groups outlive their ready queues until this call, or each of a series of single tasks would build one. */
   dropUnusedGroups(): void {
     for (const [key, group] of this.#labelled) {
       if (group.readyQueues.size > 0) continue;

@@ -488,7 +488,7 @@ export class SchedulerState implements ClusterStateListener {
     for (const taskId of worker.tasks) this.#repairs.mark(this.#cluster.task(taskId));
   }
 
-  loadChanged(workerId: string): void {
+  loadChanged({ workerId }: WorkerView): void {
     this.#workerLoads.get(workerId)?.markChanged();
   }
 

@@ -357,3 +357,42 @@ test('a task whose reservation ends because its queue is paused starts after the
   stage.plan();
   stage.drain();
 });
+
+test('a task with a reservation does not deadlock behind another tenant in its ready queue', () => {
+  const stage = new Stage();
+  const spec = specOf({ work: { kind: 'handler', handler: 'x', payload: null }, queue: 'a' });
+  const large = { ...spec, needs: { gpu: 2 } };
+  const script = [
+    () => stage.join('w', {}),
+    () => stage.toggleRate('queue:a'),
+    ...[large, spec, spec].map((one) => () => stage.submit(one, 2, 0)),
+    () => stage.submit({ ...spec, queue: 'b' }, 1, 1_500),
+    () => stage.finish(1),
+    () => stage.wait(2_000),
+    () => stage.submit({ ...large, fairnessKey: 'p' }, 1, 0),
+    () => stage.wait(1_000),
+    () => stage.limit('queue:a', 1),
+    () => stage.retry(0, 0, 'release'),
+  ];
+  for (const run of script) {
+    run();
+    stage.plan();
+  }
+  stage.drain();
+});
+
+test('a parked task with a reservation does not block the task that was released before it', () => {
+  const stage = new Stage();
+  const spec = specOf({ work: { kind: 'handler', handler: 'x', payload: null }, queue: 'a' });
+  const rated = { ...spec, keys: ['api:2'] };
+  stage.join('w', {});
+  stage.toggleRate('key:api:2');
+  stage.limit('queue:a', 0);
+  stage.submit({ ...spec, fairnessKey: 'q' }, 1, 0);
+  stage.submit(rated, 1, 0);
+  stage.submit({ ...rated, priority: 1, cost: { api: 4 }, on: { zone: 'a' } }, 2, 0);
+  stage.submit({ ...rated, fairnessKey: 'q' }, 1, 0);
+  stage.plan();
+  stage.submit({ ...rated, queue: 'b' }, 1, 0);
+  stage.drain();
+});

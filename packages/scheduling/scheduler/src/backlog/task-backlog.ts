@@ -63,7 +63,7 @@ export class TaskBacklog {
     const readyQueue = this.#readyQueues.ofTask(task);
     if (task.stage === 'ready') readyQueue?.drop(task);
     if (task.stage === 'delayed') readyQueue?.count('delayed', -1);
-    if (readyQueue !== undefined) this.#gates.blocked.remove(task, readyQueue);
+    this.#gates.blocked.remove(task);
     task.stage = 'away';
     this.#gates.serial.remove(task);
   }

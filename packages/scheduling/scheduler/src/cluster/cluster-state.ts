@@ -17,7 +17,7 @@ export interface ClusterStateListener {
   /** A worker joined, updated its record (`written`) or left, or its assignment folder changed. */
   workerChanged(view: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void;
   /** A worker gained or lost an assignment. */
-  loadChanged?(workerId: string): void;
+  loadChanged?(view: WorkerView): void;
   /** A task has two assignments, which violates invariant I3. */
   assignedTwice(view: TaskView, workerId: string): void;
 }
@@ -266,8 +266,9 @@ export class ClusterState {
   #assigned(taskId: TaskId, workerId: string): void {
     const view = this.#ensureView(taskId);
     if (view === undefined) return;
-    this.#ensureWorker(workerId).tasks.add(view.taskId);
-    this.listener.loadChanged?.(workerId);
+    const worker = this.#ensureWorker(workerId);
+    worker.tasks.add(view.taskId);
+    this.listener.loadChanged?.(worker);
     if (view.workerId === workerId) return;
     if (view.workerId !== undefined) return this.#assignedTwice(view, workerId);
     const before = view.phase;
@@ -284,7 +285,7 @@ export class ClusterState {
   #unassigned(taskId: TaskId, workerId: string): void {
     const worker = this.#workers.get(workerId);
     worker?.tasks.delete(taskId);
-    this.listener.loadChanged?.(workerId);
+    if (worker !== undefined) this.listener.loadChanged?.(worker);
     if (worker !== undefined) this.#forgetWorker(worker);
     const view = this.task(taskId);
     if (view?.workerId !== workerId) return this.#removeDouble(taskId, workerId);

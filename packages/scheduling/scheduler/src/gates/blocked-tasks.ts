@@ -52,16 +52,16 @@ export class BlockedTasks {
 
   /** Parks a task that was taken from its ready queue. */
   add(task: PendingTask, readyQueue: ReadyQueue, { gate, allowance }: KeyBlock): void {
-    this.remove(task, readyQueue);
+    this.remove(task);
     const line = this.findLine(gate, allowance.name) ?? this.#addLine(new KeyLine(gate, allowance));
     line.add(task, readyQueue);
     this.#wait(line, allowance);
   }
 
   /** Call when a task stops being parked or ready. */
-  remove(task: PendingTask, readyQueue: ReadyQueue): void {
+  remove(task: PendingTask): void {
     const { line } = task;
-    if (line?.remove(task, readyQueue)) this.#opened.add(line);
+    if (line?.remove(task)) this.#opened.add(line);
   }
 
   findLine(gate: Gate, key: string): KeyLine | undefined {

@@ -104,8 +104,8 @@ export class Gates {
   }
 
   /** Uses up room for a task that has been given a worker. */
-  take(task: PendingTask, readyQueue: ReadyQueue): readonly Charge[] {
-    this.blocked.remove(task, readyQueue);
+  take(task: PendingTask): readonly Charge[] {
+    this.blocked.remove(task);
     if (task.setbacks > 0) {
       this.reservations.remove(task);
       task.clearSetbacks();

@@ -1,3 +1,4 @@
+import type { TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { Contenders } from '../fairness/contenders.ts';
@@ -35,7 +36,7 @@ export class KeyLine {
   dueAt = Infinity;
   /** The reason why it was last found blocked. */
   code: Allowance['code'];
-  readonly #sections = new Map<ReadyQueue, Section>();
+  readonly #sections = new Map<TaskRequirements, Section>();
 
   constructor(gate: Gate, { name, code }: Allowance) {
     this.gate = gate;
@@ -61,13 +62,18 @@ export class KeyLine {
     return stage === 'parked' && line === this;
   }
 
+  /** Whether a parked task stays here until another one leaves its ready queue. */
+  isBehindReleased(task: PendingTask): boolean {
+    return this.#findSection(task)?.released !== undefined;
+  }
+
   sections(): Iterable<Pick<Section, 'readyQueue' | 'size'>> {
     return this.#sections.values();
   }
 
   add(task: PendingTask, readyQueue: ReadyQueue): void {
-    const section = this.#sections.get(readyQueue) ?? new Section(this, readyQueue);
-    this.#sections.set(readyQueue, section);
+    const section = this.#findSection(task) ?? new Section(this, readyQueue);
+    this.#sections.set(readyQueue.requirements, section);
     task.stage = 'parked';
     task.line = this;
     section.add(task);
@@ -75,8 +81,8 @@ export class KeyLine {
   }
 
   /** Removes a parked or released task. Returns whether the line must be checked again. */
-  remove(task: PendingTask, readyQueue: ReadyQueue): boolean {
-    const section = this.#sections.get(readyQueue);
+  remove(task: PendingTask): boolean {
+    const section = this.#findSection(task);
     const isParked = this.has(task);
     task.line = undefined;
     if (section === undefined) return false;
@@ -121,9 +127,12 @@ export class KeyLine {
     if (task === undefined || !this.has(task)) return undefined;
     const allowance = this.gate.ofKey?.(task, this.key);
     if (allowance !== undefined && isBlocking(allowance)) return allowance;
-    for (const [{ requirements }, section] of this.#sections)
-      if (requirements === task.requirements) this.#release(task, section);
+    this.#release(task, this.#findSection(task) as Section);
     return undefined;
+  }
+
+  #findSection({ requirements }: PendingTask): Section | undefined {
+    return requirements && this.#sections.get(requirements);
   }
 
   #release(task: PendingTask, section: Section): void {
@@ -136,6 +145,6 @@ export class KeyLine {
     task.stage = 'away';
     section.remove(task);
     section.readyQueue.count('parked', -1);
-    if (section.peek() === undefined) this.#sections.delete(section.readyQueue);
+    if (section.peek() === undefined) this.#sections.delete(section.readyQueue.requirements);
   }
 }

@@ -127,11 +127,13 @@ export class Reservations {
 
   #listAhead(task: PendingTask, target: RateTarget): readonly Reservation[] {
     const own = this.#byTask.get(task) ?? { task, sequence: Number.POSITIVE_INFINITY };
-    // Holding back the first task of a ready queue would also hold back those behind it.
+    // Holding back the first task of a ready queue would also hold back those behind it, so it inherits their rank.
     const isBehind = (other: PendingTask) =>
-      target.kind !== 'key' && other.stage === 'ready' && other.requirements === task.requirements;
-    return (this.#byLimit.get(toBucketId(target)) ?? NONE).filter(
-      (one) => isAhead(one, own) && !isBehind(one.task) && this.#options.canStart(one.task),
+      target.kind !== 'key' && other.requirements === task.requirements && (other.stage === 'ready' || other.line?.isBehindReleased(other) === true);
+    const all = this.#byLimit.get(toBucketId(target)) ?? NONE;
+    const rank = all.find((one) => isBehind(one.task) && isAhead(one, own)) ?? own;
+    return all.filter(
+      (one) => isAhead(one, rank) && this.#options.canStart(one.task),
     );
   }
 

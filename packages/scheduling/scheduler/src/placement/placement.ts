@@ -162,6 +162,6 @@ class Placement {
     task.reservedFor = load;
     load.reserve();
     shares.serve(task);
-    this.#decisions.push(toDecision(task, load, gates.take(task, readyQueue)));
+    this.#decisions.push(toDecision(task, load, gates.take(task)));
   }
 }

@@ -52,8 +52,10 @@ export class BlockedTasks {
 
   /** Parks a task that was taken from its ready queue. */
   add(task: PendingTask, readyQueue: ReadyQueue, { gate, allowance }: KeyBlock): void {
-    this.remove(task);
     const line = this.findLine(gate, allowance.name) ?? this.#addLine(new KeyLine(gate, allowance));
+    // A task that returns to its line shows that the key is full again, so the line needs no check.
+    if (task.line === line) line.remove(task);
+    else this.remove(task);
     line.add(task, readyQueue);
     this.#wait(line, allowance);
   }

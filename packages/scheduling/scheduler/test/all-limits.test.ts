@@ -16,7 +16,8 @@ const UNIVERSAL = { slots: 4, queues: QUEUES, handlers: HANDLERS, labels: { zone
 /** Several plans per pass, without prefetching. */
 const PLAN_LIMITS = { decisionsMax: 3, prefetch: { horizonMs: 0, tasksMax: 0 } };
 
-const specs = fc
+/** A scene has few kinds of tasks, so that they queue behind one another. */
+const kinds = fc
   .tuple(
     fc.record({
       queue: fc.constantFrom(...QUEUES),
@@ -53,7 +54,7 @@ const step = (weight: number, name: keyof Stage, ...args: fc.Arbitrary<unknown>[
 });
 
 const steps = fc.oneof(
-  step(8, 'submit', specs, fc.integer({ min: 1, max: 3 }), delays),
+  step(8, 'submitKind', pick, fc.integer({ min: 1, max: 3 }), delays),
   step(8, 'finish', pick),
   step(2, 'retry', pick, delays, fc.constantFrom('keep', 'release')),
   step(2, 'cancel', pick),
@@ -74,6 +75,11 @@ class Stage {
   readonly #tree = new FakeTree();
   readonly #model = new LimitsModel();
   #refusals = 0;
+  kinds: readonly TaskSpec[] = [];
+
+  submitKind(at: number, count: number, delayMs: number): void {
+    this.submit(choose(this.kinds, at) as TaskSpec, count, delayMs);
+  }
 
   submit(template: TaskSpec, count: number, delayMs: number): void {
     for (let i = 0; i < count; i += 1) {
@@ -304,13 +310,16 @@ function ofKind<T>(all: ReadonlyMap<string, T>, kind: string): ReadonlyMap<strin
 test('with all limits together, none is exceeded, no startable task waits, and every task finishes', () => {
   const scenes = fc.record({
     limited: fc.subarray(NAMES),
-    rated: fc.subarray(NAMES),
+    rated: fc.subarray(NAMES, { maxLength: 3 }),
+    specs: fc.array(kinds, { minLength: 2, maxLength: 6 }),
+    slots: fc.constantFrom(2, 4, 20),
     script: fc.array(steps, { maxLength: 60, size: 'max' }),
   });
   fc.assert(
-    fc.property(scenes, ({ limited, rated, script }) => {
+    fc.property(scenes, ({ limited, rated, specs, slots, script }) => {
       const stage = new Stage();
-      stage.join('w', {});
+      stage.kinds = specs;
+      stage.join('w', { slots });
       for (const name of limited) stage.limit(name, name.startsWith('queue') ? 2 : 1);
       for (const name of rated) stage.toggleRate(name);
       for (const { name, args, isPlanned } of script) {
@@ -319,7 +328,7 @@ test('with all limits together, none is exceeded, no startable task waits, and e
       }
       stage.drain();
     }),
-    { numRuns: 150 },
+    { numRuns: 300 },
   );
 });
 
@@ -395,4 +404,22 @@ test('a parked task with a reservation does not block the task that was released
   stage.plan();
   stage.submit({ ...rated, queue: 'b' }, 1, 0);
   stage.drain();
+});
+
+test.each<[string, (stage: Stage) => void]>([
+  ['cancelled', (stage) => stage.cancel(0)],
+  ['blocked by another key', (stage) => stage.hold('api:1', 2_000)],
+])('a key passes on when the task that was released for it is %s', (_, disturb) => {
+  const stage = new Stage();
+  const spec = specOf({ work: { kind: 'handler', handler: 'x', payload: null }, queue: 'a' });
+  stage.join('w', {});
+  stage.limit('key:db:1', 1);
+  for (const keys of [['db:1'], ['db:1', 'api:1'], ['db:1']]) stage.submit({ ...spec, keys }, 1, 0);
+  stage.plan();
+  stage.join('w', { phase: 'draining' });
+  stage.finish(0);
+  stage.plan();
+  disturb(stage);
+  stage.join('w', {});
+  stage.plan();
 });

@@ -129,12 +129,12 @@ export class Reservations {
     const own = this.#byTask.get(task) ?? { task, sequence: Number.POSITIVE_INFINITY };
     // Holding back the first task of a ready queue would also hold back those behind it, so it inherits their rank.
     const isBehind = (other: PendingTask) =>
-      target.kind !== 'key' && other.requirements === task.requirements && (other.stage === 'ready' || other.line?.isBehindReleased(other) === true);
+      target.kind !== 'key' &&
+      other.requirements === task.requirements &&
+      (other.stage === 'ready' || other.line?.isBehindReleased(other) === true);
     const all = this.#byLimit.get(toBucketId(target)) ?? NONE;
     const rank = all.find((one) => isBehind(one.task) && isAhead(one, own)) ?? own;
-    return all.filter(
-      (one) => isAhead(one, rank) && this.#options.canStart(one.task),
-    );
+    return all.filter((one) => isAhead(one, rank) && this.#options.canStart(one.task));
   }
 
   /** Reserves all of a task's limits or none. */

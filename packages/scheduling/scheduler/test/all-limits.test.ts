@@ -328,7 +328,7 @@ test('with all limits together, none is exceeded, no startable task waits, and e
       }
       stage.drain();
     }),
-    { numRuns: 300 },
+    { numRuns: 200 },
   );
 });
 

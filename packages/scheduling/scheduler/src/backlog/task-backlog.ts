@@ -3,6 +3,7 @@ import { FairShares } from '../fairness/fair-shares.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
 import type { PendingTask, Stage, StoredSpec } from './pending-task.ts';
+import type { ReadyQueue } from './ready-queue.ts';
 import type { ReadyQueues } from './ready-queues.ts';
 import { TimerHeap } from './timer-heap.ts';
 import { type ReadPace, UnreadTasks } from './unread-tasks.ts';

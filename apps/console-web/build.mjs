@@ -9,7 +9,7 @@ const sources = 'apps/console-web/src';
 const [, , folder = 'dist/pages', metafilePath] = process.argv;
 
 // When npm installs from a git repository, workspace packages are neither compiled nor linked.
-const packages = ['apps/console', 'packages/scheduling/sdk', 'packages/scheduling/tasks'];
+const packages = ['apps/console', 'packages/foundation/base', 'packages/scheduling/sdk', 'packages/scheduling/tasks'];
 const alias = Object.fromEntries(
   packages.flatMap((directory) => {
     const { name, exports } = JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8'));

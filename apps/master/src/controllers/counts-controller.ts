@@ -9,6 +9,8 @@ import type { Controller, EventType } from './controller.ts';
 const DELAY_MS = 200;
 /** With thousands of queues, the delay grows so that the record takes at most this bandwidth. */
 const BYTES_PER_MS = 250;
+/** A round visits every queue, even if they are too many for the record. */
+const QUEUES_PER_MS = 5;
 /** While the scheduler has more unread tasks, a round would only repeat its reads. */
 const UNREAD_MAX = 2_000;
 const TASKS_PER_READ = 240;
@@ -78,7 +80,7 @@ export class CountsController implements Controller {
     }
     const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies });
     await this.#publish(data);
-    this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS);
+    this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS, round.tallies.size / QUEUES_PER_MS);
     this.#isBusy = false;
   }
 

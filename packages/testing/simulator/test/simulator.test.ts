@@ -2,23 +2,23 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { formatPlan, generatePlan, parsePlan, run } from '@reeve/simulator';
-import { scenariosIn } from '@reeve/testkit';
+import { scenariosIn, TEST_SEED } from '@reeve/testkit';
 
 describe('run()', () => {
   test('is deterministic', () => {
-    for (const seed of [3]) expect(run(generatePlan(seed))).toEqual(run(generatePlan(seed)));
+    expect(run(generatePlan(TEST_SEED))).toEqual(run(generatePlan(TEST_SEED)));
   });
 
   test('differs between seeds', () => {
-    expect(run(generatePlan(1)).fingerprint).not.toBe(run(generatePlan(2)).fingerprint);
+    expect(run(generatePlan(TEST_SEED)).fingerprint).not.toBe(run(generatePlan(TEST_SEED + 1)).fingerprint);
   });
 
   test('is the same after formatting and parsing its plan', () => {
-    const plan = generatePlan(5);
+    const plan = generatePlan(TEST_SEED);
     expect(run(parsePlan(formatPlan(plan))).fingerprint).toBe(run(plan).fingerprint);
   });
 
-  test.each([1, 2, 3, 4])('finds no violation with seed %i', (seed) => {
+  test.each([0, 1, 2, 3].map((at) => TEST_SEED + at))('finds no violation with seed %i', (seed) => {
     const { violations, acknowledged } = run(generatePlan(seed));
     expect(violations).toEqual([]);
     expect(acknowledged).toBeGreaterThan(0);

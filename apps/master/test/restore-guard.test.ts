@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { initialise } from '@reeve/task-store';
-import { encodeAssignment, FIRST_ATTEMPT, newTaskId, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { encodeAssignment, encodeStatus, FIRST_ATTEMPT, newTaskId, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
@@ -62,6 +62,23 @@ describe('after a restore, the primary', () => {
     await stage.changes.redrive(taskId);
     await stage.master('second');
     await (await stage.worker('new')).has(taskId);
+  });
+
+  test('withholds the at-most-once child of a parent that had failed in the backup, until its second retry', async () => {
+    const stage = await open();
+    const parent = await stage.submit({ queue: 'unserved' });
+    const failed = encodeStatus({ outcome: 'failed', attempts: 1, finishedAt: Date.now() });
+    const fail = () => stage.client.create(stage.layout.status(parent), failed);
+    const retry = () => stage.changes.redrive(parent, { retried: { at: Date.now() } });
+    await fail();
+    await restore(stage);
+    await stage.master('first');
+    const worker = await stage.worker('new');
+    await retry();
+    expect(await stage.stands(await stage.submit({ ...ONCE, parent }), 'lost')).toMatchObject(RESTORED);
+    await fail();
+    await retry();
+    await worker.has(await stage.submit({ ...ONCE, parent }));
   });
 
   test('does not start at-most-once descendants and ticks that are submitted again', async () => {

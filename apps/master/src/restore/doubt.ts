@@ -37,7 +37,7 @@ export function toStoredTask(taskId: TaskId, znode: Znode): StoredTask | undefin
  * the backup, for the ticks that were due before the restore, and for the descendants of both, which are submitted again.
  */
 export function findDoubt(task: StoredTask, restore: Restore): Doubt {
-  if (wasRetriedSince(task, restore)) return false;
+  if (wasRetriedSince(task, restore) && !hidesOnceWork(task, restore)) return false;
   if (task.znode.stat.czxid < restore.zxid) return true;
   const { parent, schedule } = task.spec;
   if (parent !== undefined) return { parent };
@@ -49,4 +49,12 @@ function wasRetriedSince({ znode: { data, stat }, spec }: StoredTask, restore: R
   if (runNumber(stat.version, spec) === 0 || stat.mzxid < restore.zxid) return false;
   if (stat.czxid > restore.zxid || spec.moved === undefined) return true;
   return (decodeRetried(data)?.at ?? Number.POSITIVE_INFINITY) > restore.at;
+}
+
+/**
+ * A repeatable task that had finished in the backup may have been retried in the lost history too. Its old outcome shows
+ * none of the at-most-once children that it started then, so retrying it is no decision about them.
+ */
+function hidesOnceWork({ znode, spec }: StoredTask, restore: Restore): boolean {
+  return spec.repeat !== 'once' && (decodeRetried(znode.data)?.finishedZxid ?? restore.zxid) < restore.zxid;
 }

@@ -111,13 +111,20 @@ export class TaskChangesStore {
       const { data, stat } = run.znode;
       if (fresh !== true) await requireResumable({ client: this.#client, layout: this.#layout }, taskId, options);
       const freshRun = fresh === true ? runNumber(stat.version, run.spec) + 1 : decodeRetried(data)?.freshRun;
-      const record = retried && { ...retried, ...(freshRun !== undefined && { freshRun }) };
+      const finished = await this.#readFinishedZxid(taskId, options);
+      const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
       const { parts } = await this.#planRedrive(run, record, options);
       const journals = await this.#planJournalDeletes(fresh === true ? [run] : [], options);
       return [{ run, parts: [...(journals.get(taskId) ?? []), ...parts] }];
     };
     const changed = await this.#change([taskId], { plan, isDone: isRunOver }, options);
     if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });
+  }
+
+  async #readFinishedZxid(taskId: TaskId, options: RequestOptions): Promise<Pick<Retried, 'finishedZxid'>> {
+    const [isRestored] = await existAll(this.#client, [this.#layout.restored], options);
+    const status = isRestored ? await this.#client.exists(this.#layout.status(taskId), options) : undefined;
+    return status ? { finishedZxid: status.czxid } : {};
   }
 
   async #planRedrive(run: TaskRun, retried: Retried | undefined, options: RequestOptions): Promise<RunWrite> {

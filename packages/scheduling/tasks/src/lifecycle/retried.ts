@@ -7,6 +7,8 @@ export interface Retried {
   readonly by?: string;
   /** The run that the last `fresh` retry began. Nothing that an earlier run did is reused. */
   readonly freshRun?: number;
+  /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
+  readonly finishedZxid?: number;
   /** The run of the workflow that has resumed this task as one of its steps. */
   readonly resumedBy?: { readonly taskId: string; readonly redriven: number };
 }
@@ -17,6 +19,7 @@ const record = z.object({
     at: z.number(),
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
+    finishedZxid: z.int().exactOptional(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }).exactOptional(),
   }),
 });

@@ -12,7 +12,7 @@ import { ReeveSystem } from '../workloads/reeve-system.ts';
 export const IN_FLIGHT = 100;
 
 /** Runs one durable function with this many steps, and returns how many it ran. */
-export type Flow = (steps: number) => Promise<unknown>;
+type Flow = (steps: number) => Promise<unknown>;
 
 type Step = (name: string, run: () => Promise<number>) => Promise<number>;
 

@@ -44,7 +44,7 @@ const delays = fc.constantFrom(0, 0, 0, 1_500);
 const workerIds = fc.constantFrom('u', 'v', 'w');
 
 /** Each step is the name of a method of `Stage` with its arguments. */
-const step = (weight: number, name: keyof Stage, ...args: fc.Arbitrary<unknown>[]) => ({
+const step = (weight: number, name: Exclude<keyof Stage, 'kinds'>, ...args: fc.Arbitrary<unknown>[]) => ({
   weight,
   arbitrary: fc.record({
     name: fc.constant(name),

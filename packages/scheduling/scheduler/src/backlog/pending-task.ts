@@ -11,7 +11,6 @@ import {
   toTaskProgress,
 } from '@reeve/tasks';
 import type { Tenant } from '../fairness/pool.ts';
-import type { KeyLine } from '../gates/key-line.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** A waiting task's stage on its way to a worker. */
@@ -32,6 +31,13 @@ export type Stage =
   | 'reserved'
   /** Not waiting: assigned, finished, cancelled or unreadable. */
   | 'away';
+
+/** The line in which a task waits for a key, or from which it was released. */
+interface Line {
+  readonly gate: object;
+  readonly key: string;
+  isBehindReleased(task: PendingTask): boolean;
+}
 
 const NO_KEYS: readonly string[] = [];
 
@@ -79,7 +85,7 @@ class Details {
   keys = NO_KEYS;
   cost: TaskSpec['cost'] = undefined;
   unstarted: string | undefined = undefined;
-  line: KeyLine | undefined = undefined;
+  line: Line | undefined = undefined;
   follows: TaskId | undefined = undefined;
   headStartMs = 0;
   setbacks = 0;
@@ -251,11 +257,11 @@ export class PendingTask {
   }
 
   /** The line in which it is parked, or from which it was released into its ready queue. */
-  get line(): KeyLine | undefined {
+  get line(): Line | undefined {
     return this.#details.line;
   }
 
-  set line(line: KeyLine | undefined) {
+  set line(line: Line | undefined) {
     PendingTask.#edit(this).line = line;
   }
 

@@ -63,7 +63,7 @@ export class BlockedTasks {
   /** Call when a task stops being parked or ready. */
   remove(task: PendingTask): void {
     const { line } = task;
-    if (line?.remove(task)) this.#opened.add(line);
+    if (line instanceof KeyLine && line.remove(task)) this.#opened.add(line);
   }
 
   findLine(gate: Gate, key: string): KeyLine | undefined {

@@ -1,6 +1,5 @@
 import { meets, offers, type TaskRequirements, type WorkerRecord } from '@reeve/tasks';
-import type { ReadyQueue } from '../backlog/ready-queue.ts';
-import { WorkerGroup } from './worker-group.ts';
+import { type GroupOwner, type ServedQueue, WorkerGroup } from './worker-group.ts';
 import type { WorkerLoad } from './worker-load.ts';
 
 /** Identifies a class by every field that `offers` reads, except for labels and the host, which may differ in each worker. */
@@ -10,12 +9,12 @@ export function toClassKey(record: WorkerRecord): string {
 }
 
 /** Workers with equal offers. Eligibility is computed once per class, so a worker joins or leaves in O(log n). */
-export class WorkerClass {
+export class WorkerClass implements GroupOwner {
   readonly key: string;
   /** Number of slots of the workers that are not draining. */
   slots = 0;
   /** The ready queues that found no room here, with the group that each can use. */
-  readonly waiting = new Map<ReadyQueue, WorkerGroup>();
+  readonly waiting = new Map<ServedQueue, WorkerGroup>();
   readonly #offer: WorkerRecord;
   readonly #everyone: WorkerGroup = new WorkerGroup(this, undefined);
   /** A group for each set of labels that tasks require. */
@@ -41,12 +40,13 @@ export class WorkerClass {
   }
 
   remove(load: WorkerLoad): void {
-    for (const { group } of load.ranks) group.remove(load);
+    this.#everyone.remove(load);
+    for (const group of this.#labelled.values()) group.remove(load);
     if (load.record.phase === 'accepting') this.slots -= load.record.slots;
   }
 
   /** Connects a ready queue to these workers, if they are eligible for it. */
-  link(readyQueue: ReadyQueue): void {
+  link(readyQueue: ServedQueue): void {
     const { on, ...others } = readyQueue.requirements;
     if (!offers(this.#offer, others)) return;
     const group = this.#ensureGroup(on);

@@ -1,8 +1,21 @@
 import type { TaskRequirements } from '@reeve/tasks';
-import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { type Indexed, IndexedHeap } from '../fairness/indexed-heap.ts';
-import type { WorkerClass } from './worker-class.ts';
 import type { WorkerLoad } from './worker-load.ts';
+
+/** The part of a ready queue that its workers use. */
+export interface ServedQueue {
+  readonly requirements: TaskRequirements;
+  readonly ready: number;
+  readonly groups: WorkerGroup[];
+  workersChanged(): void;
+  wake(): void;
+}
+
+/** The part of a worker class that is reached through its groups. */
+export interface GroupOwner {
+  readonly waiting: Map<ServedQueue, WorkerGroup>;
+  wakeWaiting(): void;
+}
 
 /** A copy of the figures by which workers are ordered, because a heap's keys must change one at a time. */
 export class Rank implements Indexed {
@@ -25,6 +38,10 @@ export class Rank implements Indexed {
     return a.#tasksPerSlot === b.#tasksPerSlot ? a.#lastGiven < b.#lastGiven : a.#tasksPerSlot < b.#tasksPerSlot;
   }
 
+  reorder(): void {
+    this.group.reorder(this);
+  }
+
   refresh(): void {
     const { load } = this;
     this.#fullness = load.room('allowed') > 0 ? 0 : load.room('no_slot') > 0 ? 1 : 2;
@@ -35,17 +52,18 @@ export class Rank implements Indexed {
 
 /** The workers of one class that have certain labels, least loaded first. */
 export class WorkerGroup {
-  readonly workerClass: WorkerClass;
+  readonly workerClass: GroupOwner;
   /** The required labels; undefined for the group of the whole class. */
   readonly on: TaskRequirements['on'];
   /** The ready queues whose tasks these workers can run. */
-  readonly readyQueues = new Set<ReadyQueue>();
+  readonly readyQueues = new Set<ServedQueue>();
   readonly members = new Set<WorkerLoad>();
   /** Number of members that are not draining. */
   accepting = 0;
   readonly #ranks = new IndexedHeap<Rank>(Rank.isLighter);
+  readonly #ranksByLoad = new Map<WorkerLoad, Rank>();
 
-  constructor(workerClass: WorkerClass, on: TaskRequirements['on']) {
+  constructor(workerClass: GroupOwner, on: TaskRequirements['on']) {
     this.workerClass = workerClass;
     this.on = on;
   }
@@ -54,14 +72,18 @@ export class WorkerGroup {
     const rank = new Rank(load, this);
     load.ranks.push(rank);
     this.#ranks.push(rank);
+    this.#ranksByLoad.set(load, rank);
     this.members.add(load);
     if (load.record.phase === 'accepting') this.accepting += 1;
     if (this.members.size === 1) for (const readyQueue of this.readyQueues) readyQueue.workersChanged();
   }
 
   remove(load: WorkerLoad): void {
-    this.#ranks.remove(load.ranks.find(({ group }) => group === this) as Rank);
-    load.ranks = load.ranks.filter(({ group }) => group !== this);
+    const rank = this.#ranksByLoad.get(load);
+    if (rank === undefined) return;
+    this.#ranks.remove(rank);
+    this.#ranksByLoad.delete(load);
+    load.ranks = load.ranks.filter((other) => other !== rank);
     this.members.delete(load);
     if (load.record.phase === 'accepting') this.accepting -= 1;
     if (this.members.size === 0) for (const readyQueue of this.readyQueues) readyQueue.workersChanged();

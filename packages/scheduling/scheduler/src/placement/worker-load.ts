@@ -1,8 +1,6 @@
 import type { TaskRequirements, WorkerRecord } from '@reeve/tasks';
 import type { WorkerView } from '../cluster/worker-view.ts';
 import { PrefetchEstimate, type PrefetchLimits } from './prefetch.ts';
-import type { WorkerClass } from './worker-class.ts';
-import type { Rank } from './worker-group.ts';
 
 // From this prefetch size on, refill in chunks. Refilling per finished task would cost one write each.
 const CHUNKED_REFILL_MIN = 32;
@@ -45,7 +43,7 @@ export class WorkerLoad {
   prefetch = 0;
   readonly #estimate = new PrefetchEstimate();
   /** Its place in each of its groups. Maintained by `WorkerGroup`. */
-  ranks: Rank[] = [];
+  ranks: { reorder(): void }[] = [];
   readonly #tracker: LoadTracker;
   #refreshedFor: LoadTracker['plan'] | undefined = undefined;
   #isChanged = false;
@@ -55,11 +53,6 @@ export class WorkerLoad {
     this.worker = worker;
     this.record = record;
     this.#tracker = tracker;
-  }
-
-  /** Undefined after it has left. */
-  get workerClass(): WorkerClass | undefined {
-    return this.ranks[0]?.group.workerClass;
   }
 
   /** Whether it has been refreshed for the current plan. */
@@ -121,7 +114,7 @@ export class WorkerLoad {
   }
 
   #reorder(): void {
-    for (const rank of this.ranks) rank.group.reorder(rank);
+    for (const rank of this.ranks) rank.reorder();
     const hasRoom = this.ranks.length > 0 && this.room('allowed') > 0;
     if (hasRoom !== this.#hasRoom) this.#tracker.withRoom += hasRoom ? 1 : -1;
     this.#hasRoom = hasRoom;

@@ -5,6 +5,7 @@ import type { ReadyQueues } from '../backlog/ready-queues.ts';
 import type { WorkerView } from '../cluster/worker-view.ts';
 import type { PrefetchLimits } from './prefetch.ts';
 import { toClassKey, WorkerClass } from './worker-class.ts';
+import type { GroupOwner } from './worker-group.ts';
 import { LoadTracker, WorkerLoad } from './worker-load.ts';
 
 /** Whether a worker must be treated as draining, regardless of its record. */
@@ -14,11 +15,12 @@ export type HeldBack = (worker: WorkerView, record: WorkerRecord) => boolean;
 export class WorkerLoads {
   readonly #loads = new Map<string, WorkerLoad>();
   readonly #classes = new Map<string, WorkerClass>();
+  readonly #classesByLoad = new Map<WorkerLoad, WorkerClass>();
   readonly #classesByQueue = new MultiMap<string, WorkerClass>();
   readonly #readyQueues: ReadyQueues;
   readonly #tracker = new LoadTracker();
   /** The classes whose waiting ready queues have joined the current plan. */
-  readonly #involved = new Set<WorkerClass>();
+  readonly #involved = new Set<GroupOwner>();
   /** Increases whenever a class appears or disappears. */
   version = 0;
   /** Evaluated whenever a worker's record is applied. */
@@ -55,19 +57,22 @@ export class WorkerLoads {
     const record = this.isHeldBack(worker, reported) ? { ...reported, phase: 'draining' as const } : reported;
     const load = this.#loads.get(worker.workerId) ?? new WorkerLoad(worker, record, this.#tracker);
     this.#loads.set(worker.workerId, load);
-    const before = load.workerClass;
+    const before = this.#classesByLoad.get(load);
     before?.remove(load);
     load.record = record;
-    this.#ensureClass(record).add(load);
+    const workerClass = this.#ensureClass(record);
+    this.#classesByLoad.set(load, workerClass);
+    workerClass.add(load);
     load.markChanged();
     if (before?.isEmpty) this.#removeClass(before);
   }
 
   remove(workerId: string): void {
     const load = this.#loads.get(workerId);
-    const workerClass = load?.workerClass;
+    const workerClass = load && this.#classesByLoad.get(load);
     if (load === undefined || workerClass === undefined) return;
     this.#loads.delete(workerId);
+    this.#classesByLoad.delete(load);
     workerClass.remove(load);
     load.markChanged();
     if (workerClass.isEmpty) this.#removeClass(workerClass);
@@ -90,7 +95,10 @@ export class WorkerLoads {
     if (this.#involved.size > 0) this.#involved.clear();
     const changed = this.#tracker.beginPlan(now, limits);
     for (const load of changed) load.refresh();
-    for (const { workerClass } of changed) if (workerClass !== undefined) this.#involve(workerClass);
+    for (const load of changed) {
+      const workerClass = this.#classesByLoad.get(load);
+      if (workerClass !== undefined) this.#involve(workerClass);
+    }
   }
 
   /** Wakes the ready queues that wait for the same workers, whose earlier tasks may stop prefetching or reserve resources. */
@@ -111,7 +119,7 @@ export class WorkerLoads {
     }
   }
 
-  #involve(workerClass: WorkerClass): void {
+  #involve(workerClass: GroupOwner): void {
     if (this.#involved.has(workerClass)) return;
     this.#involved.add(workerClass);
     workerClass.wakeWaiting();

@@ -33,10 +33,10 @@ const REVERTS = 'test/simulation/reverts.test.ts';
 /** Installs with pnpm and from git, which builds the project again each time. */
 const INSTALLERS = 'test/package/other-ways.test.ts';
 
-/** Slow tests of other projects' clients and servers. */
+/** Slow tests of other projects' clients and servers, and of the Python and Go workers. */
 const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
-  ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm'],
+  ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages'],
 ].map((name) => `test/interop/${name}.test.ts`);
 
 function defineProject(displayName, patterns, excluded = [SOAK]) {

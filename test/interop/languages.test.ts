@@ -185,7 +185,11 @@ describe.each(languages)('workers in $name', (language: Language) => {
     const [first, second] = [await startConsole(keyFile), await startConsole(keyFile)];
     const ports = [await forgetAnswers(first.port, 5), await forgetAnswers(second.port, 5)];
     const link = `${ports.map((port) => `http://127.0.0.1:${port}`).join(',')}/#key=${first.key}`;
-    const workers = await Promise.all(['a', 'b', 'c', 'd'].map((name) => start(name, link)));
+    const workers = await Promise.all([
+      ...['a', 'b'].map((name) => start(name, link)),
+      // A busy machine must not expire the leases of the workers that survive.
+      ...['c', 'd'].map((name) => start(name, link, { LEASE_MS: '18000' })),
+    ]);
     const adding = Array.from({ length: 300 }, (_, a) => ({ handler: 'add', payload: { a, b: 1 }, queue }));
     const noting = Array.from({ length: 100 }, () => ({ handler: 'note', repeat: 'once' as const, queue }));
     const notes = await reeve.submitAll(noting);

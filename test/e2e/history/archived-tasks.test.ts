@@ -176,6 +176,15 @@ describe('archived tasks', () => {
     expect(await sdk.task(newTaskId).describe()).toMatchObject({ spec: { retryOf: ids.failed } });
   });
 
+  test('are retried once by concurrent requests with one Idempotency-Key', async () => {
+    const headers = { authorization: `Bearer ${web.key}`, 'content-type': 'application/json', 'idempotency-key': 'k' };
+    const retry = () => web.send(`/api/v1/tasks/${ids.failed}/retry`, { method: 'POST', headers, body: '{}' });
+    const countReruns = async () => (await listAll({ retryOf: ids.failed })).length;
+    const before = await countReruns();
+    expect(await Promise.all([retry(), retry(), retry()])).toMatchObject(Array(3).fill({ status: 200 }));
+    expect(await countReruns()).toBe(before + 1);
+  });
+
   test('do not include the earlier run of a task that is waiting again', async () => {
     await sdk.task(ids.live).retry();
     expect(await listAll({ state: 'succeeded', tags: { customer: '42' } })).toEqual([ids.loud]);

@@ -270,9 +270,10 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     response: responses.changed,
     run: async (context) => {
       const task = await openRequestedTask(context);
-      return runOnce(context, async () => {
+      return runOnce(context, async (newTaskId) => {
         const { by, fresh = false } = context.body;
-        const { taskId } = await task.rerun({ signal: context.signal, fresh, by: formatAuthor(context.caller, by) });
+        const options = { signal: context.signal, fresh, by: formatAuthor(context.caller, by) };
+        const { taskId } = await task.rerun({ ...options, ...(newTaskId && { newTaskId }) });
         return { taskId: task.taskId, done: 'retried', ...(taskId !== task.taskId && { newTaskId: taskId }) };
       });
     },

@@ -130,7 +130,7 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     await this.rerun(options);
   }
 
-  async rerun({ by, ...options }: RetryOptions = {}): Promise<DurableTaskHandle<Result>> {
+  async rerun({ by, newTaskId, ...options }: RetryOptions = {}): Promise<DurableTaskHandle<Result>> {
     requireBoolean(options.fresh, 'fresh');
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
@@ -140,11 +140,13 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
       const run = await this.#findArchived(error, options);
       if (options.fresh !== true) refuseRecordedWork(run);
       const spec = toRetrySpec(run, { now: retried.at, ...shortText(by, 'by') });
-      const placed = await this.#context.archive?.submitter.submitSpec(spec, options).catch((refusal: unknown) => {
-        if (!(refusal instanceof ReeveError) || refusal.code !== 'task_duplicate') throw refusal;
-        const message = `Task ${this.taskId} cannot be retried, because task ${refusal.facts.taskId} holds its deduplication key.`;
-        throw new ReeveError({ code: 'key_taken', taskId: this.taskId }, message, { cause: refusal });
-      });
+      const placed = await this.#context.archive?.submitter
+        .submitSpec(spec, newTaskId, options)
+        .catch((refusal: unknown) => {
+          if (!(refusal instanceof ReeveError) || refusal.code !== 'task_duplicate') throw refusal;
+          const message = `Task ${this.taskId} cannot be retried, because task ${refusal.facts.taskId} holds its deduplication key.`;
+          throw new ReeveError({ code: 'key_taken', taskId: this.taskId }, message, { cause: refusal });
+        });
       if (placed === undefined) throw error;
       return new SubmittedTask(placed.taskId, this.#context, placed.how);
     }

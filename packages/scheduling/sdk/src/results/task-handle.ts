@@ -25,6 +25,8 @@ export interface RetryOptions extends CallOptions {
   readonly by?: string;
   /** Discards the recorded steps and pending signals of a durable task, so that it starts from the beginning. */
   readonly fresh?: boolean;
+  /** The id of the new task, if this one is archived. Repeating the call with the same id creates one task. */
+  readonly newTaskId?: string;
 }
 
 /** A lightweight reference to a task. It caches nothing. */

@@ -88,8 +88,15 @@ export class Submitter {
   }
 
   /** Submits a stored spec as a new task. @throws ReeveError `task_duplicate` if its deduplication key is taken */
-  async submitSpec(spec: TaskSpec, options: CallOptions): Promise<Placed> {
-    const task: OwnTask = { taskId: newTaskId(), spec, id: 'made', ifTaken: 'refuse', spans: undefined };
+  async submitSpec(spec: TaskSpec, id: string | undefined, options: CallOptions): Promise<Placed> {
+    const taskId = id === undefined ? newTaskId() : taskIdOf(id);
+    const task: OwnTask = {
+      taskId,
+      spec,
+      id: id === undefined ? 'made' : 'given',
+      ifTaken: 'refuse',
+      spans: undefined,
+    };
     const [placed] = await this.#submitNow([task], options, undefined);
     return placed as Placed;
   }

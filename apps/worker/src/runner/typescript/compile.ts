@@ -29,7 +29,7 @@ const NAMESPACE = /\bnamespace\s+[\w$.]+\s*\{/;
 const INLINE_TYPE_IMPORT = /\bimport\s*\{\s*(type\s|\})/;
 
 export function toEmitOptions(tsconfig: Tsconfig): EmitOptions {
-  // Releases up to 1.2 compiled every file like this, so deployments without their tsconfig.json depend on it.
+  // Releases up to 1.1 compiled every file like this, so deployments without their tsconfig.json depend on it.
   if (tsconfig.kind !== 'found')
     return { experimentalDecorators: true, emitDecoratorMetadata: true, useDefineForClassFields: true };
   const options = tsconfig.compilerOptions;

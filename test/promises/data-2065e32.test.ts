@@ -123,6 +123,7 @@ describe('a log written by 2065e32 (if this fails, see CONTRIBUTING.md)', () => 
 
   describe('with the current master, workers, agent and console', () => {
     const webhooks: Received[] = [];
+    let repeated: unknown;
     let consolePort = '';
 
     const listTasks = async () => (await query(connect, 'tasks list --limit 5000')) as unknown as TaskSummary[];
@@ -142,6 +143,19 @@ describe('a log written by 2065e32 (if this fails, see CONTRIBUTING.md)', () => 
         deadlineMs: WORK_DEADLINE_MS,
         intervalMs: 1_000,
       });
+    }
+
+    async function repeatStoredSubmit(): Promise<unknown> {
+      const response = await fetch(`http://127.0.0.1:${consolePort}/api/v1/tasks`, {
+        method: 'POST',
+        headers: {
+          authorization: `Bearer ${facts.key}`,
+          'idempotency-key': 'stored',
+          'content-type': 'application/json',
+        },
+        body: '{"handler":"echo","payload":"http","queue":"later"}',
+      });
+      return response.json();
     }
 
     /** The receiver's address is part of the data. If the port is taken, this throws before the console can send to it. */
@@ -168,6 +182,8 @@ describe('a log written by 2065e32 (if this fails, see CONTRIBUTING.md)', () => 
       await runChecked(['tar', '-xzf', join(directory, 'agent.tar.gz'), '--strip-components=1', '-C', agentData]);
       const web = await start('operator', 'console', '--port', '0', '--notify-to', '127.0.0.1');
       consolePort = `${parseLines(web.stdout)[0]?.port}`;
+      // The stored key is over a day old, so it holds only until its task has run.
+      repeated = await repeatStoredSubmit();
       await start('master', 'master', ...RETAIN_ALL);
       await start('worker', 'worker', ...handlers, '--concurrency', '20', ...placement);
       await start('operator', '--namespace', 'images', 'worker', ...handlers, '--slots', '1');
@@ -182,12 +198,7 @@ describe('a log written by 2065e32 (if this fails, see CONTRIBUTING.md)', () => 
       const bearer = (key: string) => ({ authorization: `Bearer ${key}` });
       expect((await fetch(url, { headers: bearer(facts.key) })).status).toBe(200);
       expect((await fetch(url, { headers: bearer(facts.revoked) })).status).toBe(401);
-      const repeated = await fetch(url, {
-        method: 'POST',
-        headers: { ...bearer(facts.key), 'idempotency-key': 'stored', 'content-type': 'application/json' },
-        body: '{"handler":"echo","payload":"http","queue":"later"}',
-      });
-      expect(await repeated.json()).toMatchObject({ taskId: ids.overHttp });
+      expect(repeated).toMatchObject({ taskId: ids.overHttp });
     });
 
     test('unfinished tasks complete, and finished ones stay unchanged', async () => {

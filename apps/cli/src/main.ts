@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
-import { setTimeout } from '@reeve/base/timers';
+import { setInterval } from '@reeve/base/timers';
 import { redactSecrets } from './processes/redact-secrets.ts';
 import { stopSignal } from './processes/stop-signal.ts';
 
@@ -20,7 +20,11 @@ else process.exitCode = await main();
 // The IPC channel to the parent must not keep the process alive.
 process.channel?.unref();
 // Exit even if a handle is still open, such as a connection that cannot be closed.
-setTimeout(() => process.exit(), LINGER_MS).unref();
+setInterval(() => {
+  // A slow reader must still receive all of the output, unless the user has stopped the command.
+  const isWriting = process.stdout.writable && process.stdout.writableLength > 0;
+  if (!isWriting || stop.aborted) process.exit();
+}, LINGER_MS).unref();
 
 /** Imports the program lazily, so that `--version` stays fast. */
 async function main(): Promise<number> {

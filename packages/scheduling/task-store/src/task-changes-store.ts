@@ -111,7 +111,7 @@ export class TaskChangesStore {
       const { data, stat } = run.znode;
       if (fresh !== true) await requireResumable({ client: this.#client, layout: this.#layout }, taskId, options);
       const freshRun = fresh === true ? runNumber(stat.version, run.spec) + 1 : decodeRetried(data)?.freshRun;
-      const finished = await this.#readFinishedZxid(taskId, options);
+      const finished = retried && (await this.#readFinishedZxid(taskId, options));
       const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
       const { parts } = await this.#planRedrive(run, record, options);
       const journals = await this.#planJournalDeletes(fresh === true ? [run] : [], options);

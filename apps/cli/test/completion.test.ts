@@ -13,7 +13,7 @@ describe('completionReply()', () => {
     [
       'reeve tasks ',
       'words',
-      ['list', 'get', 'logs', 'watch', 'cancel', 'start', 'signal', 'retry', 'move', 'delete', 'help'],
+      ['list', 'count', 'find', 'get', 'logs', 'watch', 'cancel', 'start', 'signal', 'retry', 'move', 'delete', 'help'],
     ],
     ['reeve queues ', 'words', ['list', 'pause', 'resume', 'set', 'help']],
     ['reeve handlers ', 'words', ['list', 'pause', 'resume', 'set', 'help']],

@@ -64,6 +64,8 @@ export function encodeOption(field: OptionField, typed: string): string {
   const acceptsObject = kind === 'pairs' || schema.anyOf?.some(({ type }) => type === 'object');
   if (kind === 'json' || (acceptsObject && text.startsWith('{')) || (kind === 'list' && text.startsWith('[')))
     return checkJson(label, text);
+  // A key may be a number too, but "007" and "7" are different tenants.
+  if (field.name === 'fairnessKey') return JSON.stringify(text);
   if (kind === 'flag') return 'true';
   if (kind === 'list') return JSON.stringify(splitList(text));
   if (kind === 'pairs') return encodePairs(field, text);

@@ -66,6 +66,16 @@ describe('RetryScope', () => {
     expect(await leftOut()).toEqual({ [original]: 'rerun', [child]: 'rerun' });
   });
 
+  test('leaves out a task whose rerun has been deleted, even if a later rerun was cancelled', async () => {
+    const original = await finished('import');
+    const rerun = await reeve.submit('import', 'corrected', { retryOf: original });
+    await stage.finish([rerun.taskId], { outcome: 'succeeded' });
+    expect(await reeve.tasks.delete({ state: 'succeeded' })).toMatchObject({ done: 1 });
+    const mistake = await reeve.submit('import', 'mistake', { retryOf: original });
+    await stage.finish([mistake.taskId], { outcome: 'cancelled' });
+    expect(await leftOut()).toEqual({ [original]: 'rerun' });
+  });
+
   test('leaves out the child of an earlier run', async () => {
     const parent = await finished('parent');
     const child = await finished('child', { parent });

@@ -84,7 +84,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       if (counted !== undefined) {
         const { counts } = counted.leaveOut(leftOut.values());
         const by = counts.by.map((group) => withSelectedLatest(group, { index, chosen, leftOut }));
-        const unselected = scope && { ...scope.partial, ...(await countArchivedMatches(session, chosen, signal)) };
+        const unselected = scope && (await countArchivedMatches(session, chosen, signal));
         return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected, ...describeSearchRange(state, filter) };
       }
       const tasks = {

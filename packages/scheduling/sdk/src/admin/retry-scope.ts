@@ -1,14 +1,11 @@
 import { chunk } from '@reeve/base';
 import type { Znode } from '@reeve/client';
 import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
-import { readAll } from '@reeve/task-store';
+import { RerunStore, readAll } from '@reeve/task-store';
 import { decodeRetried, decodeSpec, isWorkflow, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { type Incomplete, toIncomplete } from '../history/history-client.ts';
 
 const READ_MAX = 1_000;
-/** History accepts this many values of a filter. */
-const HISTORY_IDS_MAX = 100;
 /** A rerun replaces its original, unless it was cancelled. */
 const REPLACING_OUTCOMES = ['succeeded', 'failed', 'lost', 'expired'] as const;
 
@@ -42,16 +39,10 @@ export class RetryScope {
   readonly #members = new Map<TaskId, Member | undefined>();
   /** Tasks that have a rerun. */
   readonly #originals = new Set<TaskId>();
-  #partial: { readonly incomplete?: Incomplete } = {};
 
   constructor(session: ReeveSession, selection: Selection) {
     this.#session = session;
     this.#selection = selection;
-  }
-
-  /** Says whether `findLeftOut` had to do without the reruns in history. */
-  get partial(): { readonly incomplete?: Incomplete } {
-    return this.#partial;
   }
 
   /** Takes an index with tasks of every state: an at-most-once child counts even while it runs. */
@@ -68,7 +59,7 @@ export class RetryScope {
   async findLeftOut(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const leftOut = new Map<TaskId, LeftOutTask>();
     await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
-    this.#partial = await this.#addArchivedOriginals(selected, signal).then(() => ({}), toIncomplete);
+    await this.#addMarkedOriginals(selected, signal);
     const replaced: TaskId[] = [];
     if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
     await this.#readWithAncestors(replaced, signal);
@@ -97,16 +88,14 @@ export class RetryScope {
   }
 
   /** Retention deletes a successful rerun sooner than its failed original. */
-  async #addArchivedOriginals(selected: Iterable<TaskId>, signal: AbortSignal): Promise<void> {
-    for (const retryOf of this.#batchWithAncestors(selected)) {
-      const filter = { retryOf, state: REPLACING_OUTCOMES };
-      let before: TaskId | undefined;
-      do {
-        const page = await this.#session.history.call('list', { filter, limit: READ_MAX, before }, { signal });
-        if (page === undefined) return;
-        for (const { spec } of page.runs) if (spec.retryOf !== undefined) this.#originals.add(spec.retryOf);
-        before = page.next;
-      } while (before !== undefined);
+  async #addMarkedOriginals(selected: Iterable<TaskId>, signal: AbortSignal): Promise<void> {
+    const { connection, layout } = this.#session;
+    for (const taskIds of this.#batchWithAncestors(selected)) {
+      const replaced = await connection.run(
+        (client, request) => new RerunStore(client, layout).findReplaced(taskIds, request),
+        { signal },
+      );
+      for (const taskId of replaced) this.#originals.add(taskId);
     }
   }
 
@@ -114,7 +103,7 @@ export class RetryScope {
     const batch = new Set<TaskId>();
     for (const taskId of taskIds) {
       for (const [one] of [[taskId] as const, ...this.#ancestors(taskId)]) {
-        if (batch.add(one).size < HISTORY_IDS_MAX) continue;
+        if (batch.add(one).size < READ_MAX) continue;
         yield [...batch];
         batch.clear();
       }

@@ -49,7 +49,7 @@ export async function selectTasks(
   const current = new MatchingTasks(session, chosen);
   return {
     ...partial,
-    ...(scope && { ...scope.partial, ...(await countArchivedMatches(session, chosen, signal)) }),
+    ...(scope && (await countArchivedMatches(session, chosen, signal))),
     counts: counted.counts,
     taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
     stillFitting: async (some: readonly TaskId[], abort: AbortSignal) => {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Backoff, codeOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { TaskStore, type UniqueTask } from '@reeve/task-store';
+import { RerunStore, TaskStore, type UniqueTask } from '@reeve/task-store';
 import {
   hasSerialKey,
   type Layout,
@@ -186,13 +186,26 @@ export class Submitter {
     try {
       const admitting = this.#admission.check(tasks, options);
       if (admitting !== undefined) await admitting;
-      if (tasks.length === 1 || !tasks.some(({ spec }) => hasSerialKey(spec))) return await this.#place(tasks, options);
+      const isOrdered = tasks.length > 1 && tasks.some(({ spec }) => hasSerialKey(spec));
       const placed: Placed[] = [];
-      for (const group of groupInOrder(tasks)) placed.push(...(await this.#place(group, options)));
+      for (const group of isOrdered ? groupInOrder(tasks) : [tasks])
+        placed.push(...(await this.#place(group, options)));
+      if (tasks.some(({ spec }) => spec.retryOf !== undefined)) await this.#markOriginals(tasks, placed, options);
       return placed;
     } catch (error) {
       throw inDoubt(error, tasks);
     }
+  }
+
+  #markOriginals(tasks: readonly OwnTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
+    const reruns = placed.flatMap(({ taskId }, at) => {
+      const original = tasks[at]?.spec.retryOf;
+      return original === undefined || original === taskId ? [] : [{ taskId, original }];
+    });
+    return this.#connection.run(
+      (client, request) => new RerunStore(client, this.#layout).mark(reruns, request),
+      options,
+    );
   }
 
   async #toChildren(tasks: readonly OwnTask[], parent: TaskId, options: CallOptions): Promise<readonly OwnTask[]> {

@@ -1,0 +1,74 @@
+import { ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { bucketOf, decodeStatus, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
+import { addPlainFolders } from './initialise.ts';
+import { listFolders } from './journal-folders.ts';
+import { existAll, readAll, toRecordResult } from './read-records.ts';
+
+const MARKER_PREFIX = '~rerun-';
+/** A task with this many reruns counts as replaced, whatever their outcomes. */
+const MARKERS_MAX = 16;
+
+export interface Rerun {
+  readonly taskId: TaskId;
+  readonly original: TaskId;
+}
+
+/**
+ * Records with a task that it was rerun as a new task, because the rerun is usually deleted first. The markers are among
+ * the task's signals, so submitters may create them and every release deletes them with the task.
+ */
+export class RerunStore {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+
+  constructor(client: Coordination, layout: Layout) {
+    this.#client = client;
+    this.#layout = layout;
+  }
+
+  /** Idempotent. A refusal is no error, because the reruns are already submitted, and their specs name the originals. */
+  async mark(reruns: readonly Rerun[], options?: RequestOptions): Promise<void> {
+    const layout = this.#layout;
+    const originals = [...new Set(reruns.map(({ original }) => original))];
+    const specs = originals.map((taskId) => layout.task(taskId));
+    const exists = await existAll(this.#client, specs, options);
+    const retained = originals.filter((_, at) => exists[at]);
+    const marked = await this.#listReruns(retained, options);
+    const paths = reruns.flatMap(({ taskId, original }) => {
+      const known = marked.get(original);
+      if (known === undefined || known.push(taskId) > MARKERS_MAX) return [];
+      const folder = layout.signalsOf(original);
+      return [layout.signals, `${layout.signals}/${bucketOf(original)}`, folder, `${folder}/${MARKER_PREFIX}${taskId}`];
+    });
+    await addPlainFolders(this.#client, [...new Set(paths)]).catch(ignoreCodes('no_auth', 'quota_exceeded', 'no_node'));
+  }
+
+  /** Returns the tasks that have a rerun which is not known to be cancelled. */
+  async findReplaced(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly TaskId[]> {
+    const marked = await this.#listReruns(taskIds, options);
+    const reruns = [...marked.values()].flat();
+    const paths = reruns.map((taskId) => this.#layout.status(taskId));
+    const statuses = await readAll(this.#client, paths, options);
+    const cancelled = new Set(
+      reruns.filter((_, at) => {
+        const status = toRecordResult('status', statuses[at], decodeStatus);
+        return status.kind === 'found' && status.value.outcome === 'cancelled';
+      }),
+    );
+    return [...marked]
+      .filter(([, own]) => own.length >= MARKERS_MAX || own.some((taskId) => !cancelled.has(taskId)))
+      .map(([original]) => original);
+  }
+
+  async #listReruns(taskIds: readonly TaskId[], options?: RequestOptions): Promise<ReadonlyMap<TaskId, TaskId[]>> {
+    const folders = taskIds.map((taskId) => this.#layout.signalsOf(taskId));
+    const listings = await listFolders(this.#client, folders, options);
+    return new Map(taskIds.map((taskId, at) => [taskId, (listings[at] ?? []).flatMap(parseMarker)]));
+  }
+}
+
+function parseMarker(name: string): TaskId[] {
+  const taskId = name.slice(MARKER_PREFIX.length);
+  return name.startsWith(MARKER_PREFIX) && isTaskId(taskId) ? [taskId] : [];
+}

@@ -57,6 +57,7 @@ test.each<[unknown, unknown]>([
   [{ tags: {} }, {}],
   [{ text: '' }, {}],
   [{ queue: 'default', fairnessKey: undefined }, {}],
+  [{ queue: 'default', tags: {} }, {}],
   [{ queue: 'default', fairnessKey: null }, {}],
   [{ queue: 'default', tenant: 'acme' }, {}],
   [{ state: 'failed' }, {}],

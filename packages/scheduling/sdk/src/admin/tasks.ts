@@ -148,9 +148,9 @@ function parseFilter(filter: TaskFilter): IndexFilter {
 function parseChangeFilter(action: Change, given: TaskFilter): IndexFilter {
   const filter = parseFilter(given);
   // With `{ queue, fairnessKey: user.tenant }`, a missing tenant must not select the tasks of all tenants.
-  const unset = FILTER_FIELDS.find((name) => name in given && given[name] === undefined);
+  const unset = FILTER_FIELDS.find((name) => name in given && !((name === 'tags' ? 'tag' : name) in filter));
   if (unset !== undefined)
-    throw invalidArgument(`The filter \`${unset}\` of tasks.${action}() is undefined.`, {
+    throw invalidArgument(`The filter \`${unset}\` of tasks.${action}() has no value.`, {
       advice: 'Give it a value, or leave it out.',
     });
   if (Object.keys(filter).length === 0)

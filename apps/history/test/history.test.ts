@@ -151,6 +151,7 @@ test('tasks that are deleted while history is disabled are erased from its files
   await next.holds(1);
   for (const name of ['history.db', 'history.db-wal'])
     expect(readFileSync(`${database.directory}/${name}`).includes('personal')).toBe(false);
+  await eventuallyPasses(async () => expect((await store.read())?.gaps).toMatchObject([{ cause: 'interrupted' }]));
   await next.history.stop();
   await store.disable();
   await store.forget();

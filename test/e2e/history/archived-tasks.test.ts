@@ -215,6 +215,13 @@ describe('archived tasks', () => {
       }),
     );
   });
+
+  test('can be deleted by id while history is down or disabled, and a deletion by filter is partial', async () => {
+    expect(await run('tasks', 'delete', ids.failed)).toMatchObject({ code: 0 });
+    expect(await run('history', 'disable')).toMatchObject({ code: 0 });
+    expect(await run('tasks', 'delete', ids.failed)).toMatchObject({ code: 0 });
+    expect(await sdk.tasks.delete({ queue: 'unused' })).toMatchObject({ incomplete: { code: 'history_unavailable' } });
+  });
 });
 
 test('reeve up starts history, and --no-history turns it off again', async () => {

@@ -39,11 +39,15 @@ export class ArchiveCursor {
   /** Returns the zxid to start from. The first move from there must reach `target`. */
   async open(): Promise<{ readonly zxid: number; readonly target: number }> {
     const { writer, namespace, logger } = this.#context;
-    const { inTree, writtenAt } = await this.#readTree();
+    const { inTree, writtenAt, isNew } = await this.#readTree();
     const { origin, runs = 0 } = inTree;
     const found = await writer.readCursor(namespace);
     const stored = found?.origin === origin ? found : { zxid: 0, runs: 0, at: 0 };
     const restoredZxid = await this.#reportRestore(found);
+    if (isNew && found !== undefined && found.origin !== origin) {
+      const period = this.#toPeriod(found.at, writtenAt);
+      await this.#context.reportGap({ reason: 'retention', cause: 'interrupted', ...period, count: 0 });
+    }
     this.#ahead.clear();
     this.#lost = inTree.lost;
     if (stored.zxid < inTree.zxid) {
@@ -130,11 +134,11 @@ export class ArchiveCursor {
     return sum;
   }
 
-  async #readTree(): Promise<{ readonly inTree: HistoryCursor; readonly writtenAt: number }> {
+  async #readTree(): Promise<{ readonly inTree: HistoryCursor; readonly writtenAt: number; readonly isNew: boolean }> {
     const znode = await this.#context.client.getData(this.#context.paths.cursor);
     const [record, origin] = [decodeHistoryRecord('cursor', znode.data), znode.stat.czxid];
     const inTree = { ...(record?.origin === origin && record), zxid: toArchivedZxid(znode), origin };
-    return { inTree, writtenAt: znode.stat.mtime };
+    return { inTree, writtenAt: znode.stat.mtime, isNew: (record?.zxid ?? 0) === 0 };
   }
 
   async #publish({ zxid, origin, runs } = this.#position): Promise<void> {

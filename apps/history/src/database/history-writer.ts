@@ -155,11 +155,12 @@ export class HistoryWriter {
   /** Deletes some expired runs, and the oldest of all namespaces if a limit is exceeded. Call it again until it returns `done`. */
   async prune({ retainMs, retainBytes }: HistoryRetention, now: number): Promise<'more' | 'done'> {
     const namespaces = await this.#driver.query<{ namespace: string }>('SELECT namespace FROM reeve_namespaces');
-    const hasMoreExpired = await this.#whileClaimed(async (sql) => {
+    const expired = await this.#whileClaimed(async (sql) => {
       const counts: number[] = [];
       for (const { namespace } of namespaces) counts.push(await deleteExpired(sql, namespace, now));
-      return counts.includes(DELETED_PER_STEP);
+      return Math.max(0, ...counts);
     });
+    if (expired > 0) await this.#driver.scrub();
     let surplus = (await measureDatabase(this.#driver)) - retainBytes;
     const expiry = toTime(now - retainMs);
     const hasMore = await this.#whileClaimed(async (sql) => {
@@ -180,7 +181,7 @@ export class HistoryWriter {
         await deleteKeys(sql, namespace, keys);
         await deleteSummaries(sql, namespace, before);
       }
-      return hasMoreExpired || overdue.length > 0;
+      return expired === DELETED_PER_STEP || overdue.length > 0;
     });
     await this.#driver.compact();
     return hasMore ? 'more' : 'done';

@@ -10,7 +10,7 @@ import {
   type HistoryServerRecord,
   type TaskId,
 } from '@reeve/tasks';
-import { readAll } from './read-records.ts';
+import { existAll, readAll } from './read-records.ts';
 
 const ERASED_PER_REQUEST = 1_000;
 /** Bounds the tree while the archiver is down. */
@@ -60,6 +60,16 @@ export class HistoryStore {
       problem: decodeHistoryRecord('cursor', cursorData)?.problem,
       gaps: decodeHistoryRecord('gaps', gapsData)?.gaps ?? [],
     };
+  }
+
+  /** Whether history is disabled, and its database is expected to return. */
+  async isDisabled(options?: RequestOptions): Promise<boolean> {
+    const [hasErasures, hasServers] = await existAll(
+      this.#client,
+      [this.#layout.erasures, this.#layout.servers],
+      options,
+    );
+    return hasErasures === true && hasServers !== true;
   }
 
   /**

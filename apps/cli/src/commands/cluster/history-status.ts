@@ -22,6 +22,7 @@ const GAP_REASONS: Readonly<Record<NonNullable<HistoryGap['reason' | 'cause']>, 
   rejected: 'that the database rejected',
   database_restored: 'that the database lost in a failover or restore',
   coordinators_restored: 'that a restore of the coordinators discarded',
+  interrupted: 'that were deleted while history was disabled',
 };
 
 type ServerReport = HistoryServerRecord & { readonly status?: HistoryStatus; readonly error?: string };

@@ -1,3 +1,4 @@
+import { codeOf, ignoreCodes } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
 import type { DurableTaskHandle, Reeve, TaskHandle, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
@@ -71,10 +72,19 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
   return changeTasks(context, ids, async (task, reeve) => {
     const deleted = await withChangesStore(context, reeve, (store, request) => store.remove([task.taskId], request));
     const { signal } = context;
-    if (deleted.length === 0 && (await task.describe({ signal })).archived !== true)
+    const { history } = (await import('@reeve/sdk/following')).getSession(reeve);
+    const isArchived = () =>
+      task.describe({ signal }).then(
+        ({ archived }) => archived === true,
+        async (error: unknown) => {
+          if (codeOf(error) === 'task_unknown') await history.requireNotDisabled({ signal });
+          throw error;
+        },
+      );
+    // An archive that cannot be asked may hold the task.
+    if (deleted.length === 0 && (await isArchived().catch(ignoreCodes('history_unavailable'))) === false)
       throw await wrongStateError(task, 'only finished tasks can be deleted');
-    const { getSession } = await import('@reeve/sdk/following');
-    const erasure = await getSession(reeve).history.erase([task.taskId], { signal });
+    const erasure = await history.erase([task.taskId], { signal });
     if (erasure === 'pending')
       context.output.note(`Task ${task.taskId} will be erased from history once it is available.`);
     return 'deleted';

@@ -98,10 +98,14 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
           ...(archived.length === 0 ? [] : taskIds.filter((taskId) => index.get(taskId) === undefined)),
         ],
       };
-      return changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
+      return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), partial);
     },
   }),
 ];
+
+async function* withFields<Line, Fields>(lines: AsyncIterable<Line>, fields: Fields): AsyncGenerator<Line & Fields> {
+  for await (const line of lines) yield { ...line, ...fields };
+}
 
 interface Selected {
   readonly index: TaskIndex;

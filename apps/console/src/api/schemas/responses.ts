@@ -575,7 +575,7 @@ export const changePreview = z
 export type ChangePreview = z.infer<typeof changePreview>;
 
 export const changeProgress = z
-  .object({ done: count, skipped: count, failed: count, tasks: count })
+  .object({ done: count, skipped: count, failed: count, tasks: count, incomplete })
   .meta({ id: 'ChangeProgress', description: 'Running totals of a bulk change.' });
 export type ChangeProgress = z.infer<typeof changeProgress>;
 

@@ -57,6 +57,7 @@ export async function addArchivedMatches(
   const filter = toHistoryFilter(chosen);
   if (filter === undefined) return {};
   try {
+    await history.requireNotDisabled({ signal });
     let before: TaskId | undefined;
     do {
       const page = await history.call('list', { filter, limit: PAGE_SIZE, before }, { signal });

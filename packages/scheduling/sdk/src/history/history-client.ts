@@ -75,6 +75,17 @@ export class HistoryClient {
     return runs;
   }
 
+  /** Queries ignore a disabled archive, but a deletion must not. @throws ReeveError `history_unavailable` */
+  async requireNotDisabled(options?: CallOptions): Promise<void> {
+    const isDisabled = await this.#connection.run(
+      (client, request) => new HistoryStore(client, this.#layout.root).isDisabled(request),
+      options,
+    );
+    if (!isDisabled) return;
+    const advice = 'Start it again. If its database is gone for good, run "reeve history disable --forget".';
+    throw new ReeveError({ code: 'history_unavailable', advice }, 'Task history is disabled.');
+  }
+
   /** Returns the runs whose tasks are not in the tree, where a task may be running again. */
   async dropLive(runs: readonly ArchivedRun[], options?: CallOptions): Promise<readonly ArchivedRun[]> {
     if (runs.length === 0) return runs;

@@ -69,9 +69,10 @@ export interface HistoryGap {
   /**
    * Refines `reason`, whose values are fixed because earlier releases discard a list with an unknown one.
    * `database_restored`: the database lost them. `coordinators_restored`: a restore discarded them, so `count` is
-   * unknown and 0. `rejected`: the database refuses their values.
+   * unknown and 0. `interrupted`: the tree had no cursor to hold back retention, so `count` is 0 too.
+   * `rejected`: the database refuses their values.
    */
-  readonly cause?: 'database_restored' | 'coordinators_restored' | 'rejected' | undefined;
+  readonly cause?: 'database_restored' | 'coordinators_restored' | 'interrupted' | 'rejected' | undefined;
   /** The runs finished between `from` and `to`, inclusive. */
   readonly from: number;
   readonly to: number;
@@ -119,7 +120,10 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
   const database = z.enum(['sqlite', 'postgres']);
   const gap = z.object({
     reason: z.enum(['retention', 'retried', 'unreadable']),
-    cause: z.enum(['database_restored', 'coordinators_restored', 'rejected']).optional().catch(undefined),
+    cause: z
+      .enum(['database_restored', 'coordinators_restored', 'interrupted', 'rejected'])
+      .optional()
+      .catch(undefined),
     from: number,
     to: number,
     count: number,

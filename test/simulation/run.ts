@@ -162,6 +162,7 @@ class Run {
       subjects: listSubjects(ledger, history, observations),
       calm: new Calm([...faults, ...reconnects], this.world.timeline.nowMs),
       workers: nodeNames(this.#setup, 'workers'),
+      masters: ledger.sessions.masters,
       departures: this.#cluster.departures,
       processPauses: steps
         .filter(({ action }) => action === 'pause')

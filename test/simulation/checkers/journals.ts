@@ -19,6 +19,10 @@ export class Journals {
     return this.#writes.get(taskId) ?? [];
   }
 
+  listJoiners(taskId: string): readonly string[] {
+    return [...this.#znodes.keys()].flatMap((path) => path.split(`/${taskId}/~joined-by-`).slice(1));
+  }
+
   hasSucceeded(taskId: string, name: string): boolean {
     return this.listWrites(taskId).some(({ entry }) => entry.name === name && entry.state === 'succeeded');
   }

@@ -6,15 +6,16 @@ const CLOCK_ERROR_MS = 400;
 /** A run ends only after the cluster has been idle for longer than this. */
 const OBSERVED_MS = 2_000;
 
-/** A primary deletes a task when its `retain` has passed and its parent no longer needs it, and not before. */
-export function checkRetain({ tasks, sessions, unfinished }: Ledger, retainMax: number): Violation[] {
+/** A primary deletes a task when its `retain` has passed and no parent or joiner needs it, and not before. */
+export function checkRetain({ tasks, sessions, unfinished, journals }: Ledger, retainMax: number): Violation[] {
   const runCount = [...tasks.values()].reduce((count, { runs }) => count + runs.length, 0);
   return [...tasks.values()].flatMap(({ id: taskId, spec, runs, isDeleted }) => {
     const { end, status, removed } = runs.at(-1) ?? {};
     if (end === undefined || status === undefined) return [];
     const retainMs = Math.max(spec.retainMs?.[status.outcome] ?? Infinity, RETAIN_GRACE_MS);
     if (!isDeleted) {
-      const mayBeNeeded = unfinished.size > 0 || tasks.get(spec.parent ?? '')?.isDeleted === false;
+      const readers = [spec.parent ?? '', ...journals.listJoiners(taskId)];
+      const mayBeNeeded = unfinished.size > 0 || readers.some((id) => tasks.get(id)?.isDeleted === false);
       return retainMs > OBSERVED_MS || mayBeNeeded ? [] : [{ rule: 'retain', taskId, message: 'was never deleted' }];
     }
     if (removed === undefined || !sessions.masters.has(removed.session) || runCount > retainMax) return [];

@@ -97,7 +97,12 @@ export class ChildAnswers {
 
   async #do(request: ChildRequest): Promise<unknown> {
     if (request.do === 'submit') return { taskId: this.#submit(request).taskId, how: 'submitted' };
-    if (request.do === 'submit_step' || request.do === 'resume_step' || request.do === 'list_hosts')
+    if (
+      request.do === 'submit_step' ||
+      request.do === 'resume_step' ||
+      request.do === 'find_joined' ||
+      request.do === 'list_hosts'
+    )
       throw new ReeveError({ code: 'invalid_argument' }, 'Only workflows can submit steps');
     const child = this.#children.get(request.taskId);
     if (child === undefined) throw new ReeveError({ code: 'task_unknown' }, `Task ${request.taskId} does not exist.`);

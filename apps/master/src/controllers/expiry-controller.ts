@@ -48,7 +48,10 @@ export class ExpiryController implements Controller {
       // Without the lock, a task could be retried and finish again before the write.
       const expired = views.map(({ taskId }) => taskId);
       state.lock(expired);
-      if (views.length > 0) await store.sweep(views);
+      const joiners = await store.readJoiners(views);
+      if (this.#isStopped) return;
+      const unneeded = views.filter((view) => !state.expiringTasks.keepFor(view, joiners.get(view.taskId) ?? []));
+      if (unneeded.length > 0) await store.sweep(unneeded);
       if (!this.#isStopped) state.unlock(expired);
       this.#isBusy = false;
     };

@@ -89,8 +89,15 @@ export class Janitor {
     // Without the lock, a task could be retried, finish again, and be deleted for the age of its earlier status.
     const taskIds = tasks.map(({ view }) => view.taskId);
     state.lock(taskIds);
-    const [statuses, archivedZxid] = await Promise.all([store.readStatuses(taskIds), store.readArchivedZxid()]);
-    const context = { parents: await this.#readParents(statuses), now: clock.now() };
+    const [statuses, archivedZxid, joiners] = await Promise.all([
+      store.readStatuses(taskIds),
+      store.readArchivedZxid(),
+      store.readJoiners(tasks.map(({ view }) => view)),
+    ]);
+    const ancestors = statuses.flatMap((status, i) =>
+      state.finishedTasks.listFinishedAncestors(status, joiners.get(taskIds[i] as TaskId)),
+    );
+    const context = { parents: await this.#readParents([...new Set(ancestors)]), joiners, now: clock.now() };
     const overdue: TaskView[] = [];
     const undone: TaskId[] = [];
     const lost = new Map<TaskId, number>();
@@ -116,10 +123,9 @@ export class Janitor {
     return tasks.length - held;
   }
 
-  /** Reads the finished ancestors that may still need the candidates with these statuses. */
-  async #readParents(statuses: readonly RecordResult<TaskStatus>[]): Promise<ReadonlyMap<TaskId, FinishedParent>> {
-    const { state, store } = this.#options;
-    const views = [...new Set(statuses.flatMap((status) => state.finishedTasks.listFinishedAncestors(status)))];
+  /** Reads the finished ancestors that may still need a candidate. */
+  async #readParents(views: readonly TaskView[]): Promise<ReadonlyMap<TaskId, FinishedParent>> {
+    const { store } = this.#options;
     if (views.length === 0) return new Map();
     const taskIds = views.map(({ taskId }) => taskId);
     const [ends, specs] = await Promise.all([store.readStatuses(taskIds), store.readSpecs(taskIds)]);

@@ -24,6 +24,8 @@ class StoredWorkflow {
   now = 0;
   redriven = 0;
   timeoutMs = 0;
+  recordsJoins = true;
+  readonly #joins = new Map<TaskId, TaskId>();
   readonly signals: ReceivedSignal[] = [];
   readonly entries = new Map<string, JournalEntry>();
   readonly tasks = new Map<TaskId, { readonly key: string; readonly handler: string; readonly payload: unknown }>();
@@ -113,10 +115,15 @@ class StoredWorkflow {
   async #serveChild(request: ChildRequest): Promise<ChildAnswer> {
     if (request.do === 'submit_step') {
       const { handler, payload, unique } = request.task as { handler: string; payload: unknown; unique?: string };
-      const taskId = childId({ taskId: TASK_ID, redriven: this.redriven }, request.mark);
+      const ownId = childId({ taskId: TASK_ID, redriven: this.redriven }, request.mark);
+      // A key has another holder on every submit.
+      const taskId = unique === undefined ? ownId : childId({ taskId: ownId, redriven: 0 }, { nth: this.tasks.size });
       this.tasks.set(taskId, { key: (request.mark as { key: string }).key, handler, payload });
-      return { kind: 'done', value: { taskId, how: unique === undefined ? 'submitted' : 'joined' } };
+      if (unique === undefined) return { kind: 'done', value: { taskId, how: 'submitted' } };
+      if (this.recordsJoins) this.#joins.set(ownId, taskId);
+      return { kind: 'done', value: { taskId, how: 'joined', isUnrecorded: !this.recordsJoins } };
     }
+    if (request.do === 'find_joined') return { kind: 'done', value: this.#joins.get(request.childId) };
     const task = this.tasks.get((request as { taskId: TaskId }).taskId);
     if (task === undefined) return { kind: 'failed', facts: { code: 'task_unknown' }, message: 'unknown' };
     if (request.do === 'cancel') this.#cancelled.resolve();
@@ -210,10 +217,28 @@ describe('a workflow that waits for tasks', () => {
     expect(stored.entries.size).toBe(0);
   });
 
-  test('does not suspend after it has joined a unique task, which a replay would submit again', async () => {
-    const stored = new StoredWorkflow({
-      steps: { join: { task: { ...task, unique: 'key' } }, wait: { after: 'join', sleep: '1d' } },
+  const joining = (handler: string) =>
+    new StoredWorkflow({
+      onFailure: 'continue',
+      steps: { join: { task: { handler, unique: 'key' } }, wait: { sleep: '1d' } },
     });
+
+  test.each([
+    ['succeeded', ['join']],
+    ['failed', ['join', 'join']],
+  ])('replays a joined task that %s, and has submitted %j after a retry', async (outcome, submitted) => {
+    const stored = joining(outcome);
+    await stored.suspend();
+    await stored.suspend();
+    expect(stored.submitted).toEqual(['join']);
+    stored.redriven = 1;
+    await stored.suspend();
+    expect(stored.submitted).toEqual(submitted);
+  });
+
+  test('does not suspend after a join that was not recorded, which a replay would submit again', async () => {
+    const stored = joining('succeeded');
+    stored.recordsJoins = false;
     let result: AttemptResult | undefined;
     void stored.attempt().then((ended) => {
       result = ended;

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from '@jest/globals';
 import type { TaskView } from '@reeve/scheduler';
-import type { TaskSpec, TaskStatus } from '@reeve/tasks';
+import type { TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
 
@@ -14,14 +14,14 @@ beforeEach(() => {
   tree.takeOver();
 });
 
-/** Finishes `TASK` at the time 100, with a grace until 130. */
-function finish(spec: Partial<TaskSpec>, status: Partial<TaskStatus> = {}): void {
-  tree.submit(TASK, spec);
+/** Finishes a task at the time 100, with a grace until 130. */
+function finish(spec: Partial<TaskSpec>, status: Partial<TaskStatus> = {}, taskId = TASK): void {
+  tree.submit(taskId, spec);
   tree.read();
-  tree.created(tree.layout.status(TASK));
+  tree.created(tree.layout.status(taskId));
   const value = { outcome: 'succeeded', attempts: 1, finishedAt: 0, ...status } as const;
   const found = { kind: 'found', value, czxid: 7, ctime: 100, version: 0 } as const;
-  tree.state.expiringTasks.learn(tree.cluster.task(TASK) as TaskView, { status: found }, 130);
+  tree.state.expiringTasks.learn(tree.cluster.task(taskId) as TaskView, { status: found }, 130);
 }
 
 const take = (now: number, archivedZxid?: number) =>
@@ -58,12 +58,19 @@ test.each([
   expect(take(3 * LATER)).toEqual([TASK]);
 });
 
-test('ExpiringTasks keeps a task for a suspended task that has joined it', () => {
+const keepFor = (taskId: TaskId, joiner: TaskId) =>
+  tree.state.expiringTasks.keepFor(tree.cluster.task(taskId) as TaskView, [idOf(9), joiner]);
+
+test('ExpiringTasks keeps a task until a task that has joined it finishes', () => {
   tree.submit(OTHER);
   finish(AT_ONCE);
-  const retry = { attempts: 1, workersLost: 0, notBefore: 0, suspended: { allOf: [TASK] } };
-  tree.state.expiringTasks.learn(tree.cluster.task(OTHER) as TaskView, { retry }, 0);
-  expect(take(LATER)).toEqual([]);
+  expect([take(LATER), keepFor(TASK, OTHER), take(2 * LATER)]).toEqual([[TASK], true, []]);
   tree.created(tree.layout.status(OTHER));
-  expect(take(LATER)).toEqual([TASK]);
+  expect([take(2 * LATER), keepFor(TASK, OTHER)]).toEqual([[TASK], false]);
+});
+
+test('ExpiringTasks deletes workflows that have joined each other', () => {
+  for (const taskId of [TASK, OTHER])
+    finish({ ...AT_ONCE, work: { kind: 'handler', handler: 'workflow:w', payload: null } }, {}, taskId);
+  expect([keepFor(TASK, OTHER), keepFor(OTHER, TASK)]).toEqual([true, false]);
 });

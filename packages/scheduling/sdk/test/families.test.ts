@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { addPlainFolders, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
+import { addPlainFolders, JoinStore, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
 import { bucketOf, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
-import { ChildTasks } from '../src/children/child-tasks.ts';
+import { ChildTasks, childId } from '../src/children/child-tasks.ts';
 import { newTaskId, type Reeve, type SubmitOptions } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -95,6 +95,39 @@ describe('the retry of a durable task', () => {
     await remove(child);
     await reeve.task(parent).retry();
     expect(await stateOf(parent)).toBe('waiting');
+  });
+});
+
+describe('a submit that joins a unique task', () => {
+  async function join(steps: number) {
+    const unique = newKey();
+    const [holder, { taskId }] = [await submit({ unique }), await submit()];
+    const parent = { taskId, redriven: 0 };
+    const answers = await Promise.all(
+      Array.from({ length: steps }, (_, nth) =>
+        service.answer(parent, { do: 'submit_step', task: { handler: 'job', unique }, mark: { nth } }, signal),
+      ),
+    );
+    return { holder, parent, answers };
+  }
+
+  test('is recorded with both tasks, also after a fresh retry of the joined one', async () => {
+    const { holder, parent, answers } = await join(1);
+    expect(answers).toEqual([{ kind: 'done', value: { taskId: holder.taskId, how: 'joined' } }]);
+    await stage.finish([holder.taskId], FAILED);
+    await holder.retry({ fresh: true });
+    const find = (nth: number) =>
+      service.answer(parent, { do: 'find_joined', taskId: parent.taskId, childId: childId(parent, { nth }) }, signal);
+    expect([await find(0), await find(1)]).toEqual([{ kind: 'done', value: holder.taskId }, { kind: 'done' }]);
+    const joiners = await new JoinStore(stage.client, stage.layout).listJoiners([holder.taskId]);
+    expect([...joiners.values()]).toEqual([[parent.taskId]]);
+  });
+
+  test('succeeds without a record beyond 1,000 joins', async () => {
+    const { holder, answers } = await join(1_001);
+    expect(answers.filter((answer) => JSON.stringify(answer).includes('isUnrecorded'))).toEqual([
+      { kind: 'done', value: { taskId: holder.taskId, how: 'joined', isUnrecorded: true } },
+    ]);
   });
 });
 

@@ -7,6 +7,7 @@ export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone
 export { requireResumable } from './families.ts';
 export * from './history-store.ts';
 export * from './initialise.ts';
+export { type Join, JoinStore } from './join-store.ts';
 export { planJournalDeletes } from './journal-folders.ts';
 export { JournalStore, readJournal } from './journal-store.ts';
 export { planUndoneMarkers, readKeys } from './key-holders.ts';

@@ -29,6 +29,7 @@ import {
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
 import { appendGap, toArchivedZxid } from './history-store.ts';
+import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
@@ -236,6 +237,12 @@ export class PrimaryStore {
   async readSpecs(taskIds: readonly TaskId[]): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     return (await readAll(this.#client, paths)).map(toSpecResult);
+  }
+
+  /** Returns the tasks that have joined each of these by its deduplication key. */
+  readJoiners(views: readonly TaskView[]): Promise<ReadonlyMap<TaskId, readonly TaskId[]>> {
+    const taskIds = views.filter(({ hasSignals }) => hasSignals).map(({ taskId }) => taskId);
+    return new JoinStore(this.#client, this.#layout).listJoiners(taskIds);
   }
 
   /** Deletes finished tasks with all their records. A task that is no longer finished is kept. */

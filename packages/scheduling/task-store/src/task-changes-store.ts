@@ -17,6 +17,7 @@ import {
 } from '@reeve/tasks';
 import { planCancelRequest } from './cancel-requests.ts';
 import { markIncompleteParents, requireResumable } from './families.ts';
+import { keepJoiners } from './join-store.ts';
 import { planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
@@ -115,7 +116,7 @@ export class TaskChangesStore {
       const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
       const { parts } = await this.#planRedrive(run, record, options);
       const journals = await this.#planJournalDeletes(fresh === true ? [run] : [], options);
-      return [{ run, parts: [...(journals.get(taskId) ?? []), ...parts] }];
+      return [{ run, parts: [...keepJoiners(journals.get(taskId) ?? [], this.#layout.signalsOf(taskId)), ...parts] }];
     };
     const changed = await this.#change([taskId], { plan, isDone: isRunOver }, options);
     if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });

@@ -144,9 +144,7 @@ function* checkChildResult(
       task.id === taskId && to <= timeOf(end) && run.status ? [run.status] : [],
     ),
   );
-  // Retention may delete a task that the handler has only joined.
-  const hasJoined = evidence.submissions.some(({ how, taskId }) => how === 'joined' && taskIds.includes(taskId ?? ''));
-  if (error?.code === 'task_unknown' && hasJoined) return;
+  if (error?.code === 'task_unknown' && taskIds.some((taskId) => mayLoseJoined(taskId, subject, evidence))) return;
   const values = instruction.op === 'gather' ? (value as unknown[] | undefined) : [value];
   const isRight =
     error === undefined
@@ -162,6 +160,19 @@ function* checkChildResult(
       'child-result',
       `wait ${name} gave ${JSON.stringify(error ?? value)}, which is not the outcome of ${taskIds}`,
     ];
+}
+
+/** Retention keeps a task for its joiners, unless it was already being deleted. An operator may delete it at any time. */
+function mayLoseJoined(taskId: string, joiner: Subject, { submissions, subjects, masters }: Evidence): boolean {
+  const joins = submissions.filter(
+    (one) => one.how === 'joined' && one.taskId === taskId && one.pass?.taskId === joiner.task.id,
+  );
+  return subjects.some(({ task, run: { removed }, to }) => {
+    if (task.id !== taskId || removed === undefined) return false;
+    return joins.some(
+      ({ end }) => !masters.has(removed.session) || (to <= timeOf(end) && removed.atMs <= timeOf(end) + SLACK_MS),
+    );
+  });
 }
 
 function* checkStepPolicies(subject: Subject, { calm }: Evidence): Generator<Finding> {

@@ -70,7 +70,7 @@ function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> 
   }
 }
 
-/** A handler that submits its own deduplication key must be refused, and retention may delete a task that it joined. */
+/** The checkers of submits and waits decide whether `task_deadlock` and `task_unknown` have a cause. */
 function isExpected({ error, abort }: Pass): boolean {
   // `context.save()` rejects when the worker gives up the attempt.
   if (error?.code === 'attempt_over') return abort !== undefined;

@@ -39,6 +39,8 @@ export interface Subject extends Period {
 export interface Evidence extends Observations {
   readonly subjects: readonly Subject[];
   readonly calm: Calm;
+  /** The sessions of masters. */
+  readonly masters: Ledger['sessions']['masters'];
   readonly workers: readonly string[];
   /** When each worker left for good. */
   readonly departures: ReadonlyMap<string, number>;

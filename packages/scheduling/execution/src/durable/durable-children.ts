@@ -291,7 +291,7 @@ function readStatuses(
   wanted: StatusRequest,
 ): Promise<readonly (TaskStatus | undefined)[]> {
   const read = (child: DurableChild) => child.readStatus(wanted);
-  // A joined task is not retained for this parent, so its status has to be recorded as soon as it exists.
+  // The owner of a joined task may retry or delete it, so its status is recorded as soon as it exists.
   if (children.some(({ joined }) => joined)) return Promise.all(children.map(read));
   return mapFromBothEnds(children, AWAITED_TASKS_MAX, read);
 }

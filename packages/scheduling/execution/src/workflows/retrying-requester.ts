@@ -1,6 +1,6 @@
 import type { Backoff } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
+import { type ChildAnswer, type ChildPlacement, type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 import type { Suspender } from '../durable/suspender.ts';
 
 /** Performs one request about a child task. Never rejects. */
@@ -46,10 +46,13 @@ export class RetryingRequester {
     const { suspender } = this.#options;
     const send = () => this.#sendWithRetries<T>(request, isWanted);
     if (suspender === undefined) return send();
-    if (request.do !== 'finished') return suspender.work(send);
-    // A replay would not join the task again once it has finished, but submit a new one.
-    if (request.how === 'joined') suspender.stay();
-    return suspender.wait({ taskId: request.taskId }, send());
+    if (request.do === 'finished') return suspender.wait({ taskId: request.taskId }, send());
+    return suspender.work(async () => {
+      const value = await send();
+      // A replay would not join the task again once it has finished, but submit a new one.
+      if (request.do === 'submit_step' && (value as ChildPlacement).isUnrecorded) suspender.stay();
+      return value;
+    });
   }
 
   #sendWithRetries<T>(request: ChildRequest, isWanted: () => boolean): Promise<T> {

@@ -27,6 +27,8 @@ export interface TaskLookup {
   readonly key: string;
   /** The earliest run whose task may be reused. Tasks of older runs saw other upstream results. */
   readonly sinceRun: number;
+  /** Whether it has a deduplication key, so that its submit may have joined another task. */
+  readonly mayJoin?: boolean;
 }
 
 export interface StepTaskRequest extends TaskLookup {
@@ -54,6 +56,7 @@ interface PendingTask {
 
 interface ExistingTask extends Omit<FinishedTask, 'status'> {
   readonly report: TaskReport;
+  readonly how: 'found' | 'joined';
 }
 
 /** Maximum number of runs of a nested workflow that its successor searches for reusable tasks. */
@@ -80,12 +83,16 @@ export class StepTasks {
     this.#pending.add(pending);
     try {
       const { redriven } = this.#owner;
-      const earlier = await this.#findLatest(request, redriven - 1);
+      // Repeating the submit finds this run's own task, but not one that it has joined.
+      const earlier = await this.#findLatest(request, request.mayJoin ? redriven : redriven - 1);
       if (earlier !== undefined) {
         const task = await this.#awaitEarlier(earlier, pending);
         const { status } = task;
-        if (status.outcome === 'succeeded' ? request.isUsable(status.result) : isSettledChild(status)) return task;
+        const isOwn = earlier.how !== 'joined';
+        if (status.outcome === 'succeeded' ? request.isUsable(status.result) : isOwn && isSettledChild(status))
+          return task;
         if (earlier.run === redriven || (earlier.report.status === undefined && pending.mode === 'cancel')) return task;
+        if (!isOwn) return await this.#submit(request, pending);
         if (status.outcome !== 'succeeded' && (await this.#resume(request, earlier))) {
           const { taskId } = earlier;
           return { taskId, status: await this.#awaitStatus(pending, { taskId, how: 'found' }), run: redriven };
@@ -183,22 +190,34 @@ export class StepTasks {
 
   /** A task can outlive its run, for example when the workflow was lost. */
   async #awaitEarlier(found: ExistingTask, pending: PendingTask): Promise<FinishedTask> {
-    const { taskId, run, report } = found;
-    return { taskId, run, status: report.status ?? (await this.#awaitStatus(pending, { taskId, how: 'found' })) };
+    const { taskId, run, report, how } = found;
+    return { taskId, run, status: report.status ?? (await this.#awaitStatus(pending, { taskId, how })) };
   }
 
-  async #findLatest({ key, sinceRun }: TaskLookup, untilRun: number): Promise<ExistingTask | undefined> {
+  async #findLatest({ key, sinceRun, mayJoin }: TaskLookup, untilRun: number): Promise<ExistingTask | undefined> {
     const runs = await this.#listRuns();
     for (const [run, id] of runs) {
       if (run > untilRun || run < sinceRun) continue;
       const taskId = childId(id, { key });
       const report = await this.#describe(taskId);
+      const joined = report === undefined && mayJoin ? await this.#findJoined(id, taskId) : undefined;
+      if (joined !== undefined) return { ...joined, run };
       if (report === undefined) continue;
       const { taskId: resumer, redriven } = report.retried?.resumedBy ?? {};
       const resumedIn = runs.find(([, other]) => other.taskId === resumer && other.redriven === redriven);
-      return { taskId, report, run: resumedIn?.[0] ?? run };
+      return { taskId, report, how: 'found', run: resumedIn?.[0] ?? run };
     }
     return undefined;
+  }
+
+  async #findJoined(run: RunId, ownId: TaskId): Promise<Omit<ExistingTask, 'run'> | undefined> {
+    const taskId = await this.#requester.request<TaskId | undefined>({
+      do: 'find_joined',
+      taskId: run.taskId,
+      childId: ownId,
+    });
+    const report = taskId && (await this.#describe(taskId));
+    return taskId && report && { taskId, report, how: 'joined' };
   }
 
   /** Lists the runs whose tasks may be reused, with their numbers, newest first. */

@@ -183,7 +183,7 @@ export class WorkflowAttempt {
     const { name, step } = ready;
     if (isWaitStep(step)) return this.#runStep(ready);
     const first = step.each === undefined ? undefined : orUndefined(() => selectItems(step, this.#state.scope)[0]);
-    if (await this.#tasks.exists(this.#lookup(name, first))) return this.#runStep(ready);
+    if (await this.#tasks.exists(this.#lookup(name, step, first))) return this.#runStep(ready);
     this.#options.log(`${name} skipped: ${SKIP_MESSAGES.stopped}`);
     this.#state.finish(name, { kind: 'skipped', why: 'stopped' });
     return this.#advance();
@@ -252,7 +252,7 @@ export class WorkflowAttempt {
       parallel: step.parallel ?? PARALLEL_DEFAULT,
       mayStart: (item) => {
         const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
-        return !isStopped || this.#tasks.exists(this.#lookup(name, item));
+        return !isStopped || this.#tasks.exists(this.#lookup(name, step, item));
       },
       run: async (item) => {
         const outcome = await this.#runTask(name, step, item);
@@ -278,7 +278,7 @@ export class WorkflowAttempt {
 
   /** Rejects only if the attempt is aborted. */
   async #runTask(name: StepName, step: Step, item?: Item): Promise<TaskOutcome> {
-    const lookup = this.#lookup(name, item);
+    const lookup = this.#lookup(name, step, item);
     const { scope } = this.#state;
     let task: FinishedTask;
     try {
@@ -326,8 +326,8 @@ export class WorkflowAttempt {
     throw new StepError({ code: 'output_invalid' }, message);
   }
 
-  #lookup(name: StepName, item: Item | undefined): TaskLookup {
-    return { key: taskKey(name, item?.index), sinceRun: this.#sinceRun(name) };
+  #lookup(name: StepName, { task }: Step, item: Item | undefined): TaskLookup {
+    return { key: taskKey(name, item?.index), sinceRun: this.#sinceRun(name), mayJoin: task.unique !== undefined };
   }
 
   /** The latest run in which a dependency of the step executed; -Infinity if it has none. */

@@ -18,6 +18,10 @@ interface Expiry {
   readonly view: TaskView;
   readonly czxid: number;
   readonly parent: TaskId | undefined;
+  /** The task that may still read its result, while it is overdue. */
+  holder: TaskView | undefined;
+  /** When to examine it next. Undefined while it has a holder. */
+  dueAt: number | undefined;
 }
 
 interface TakeOptions {
@@ -31,11 +35,11 @@ export class ExpiringTasks {
   readonly #find: (taskId: TaskId) => TaskView | undefined;
   readonly #policies = new Map<TaskView, Policy>();
   readonly #expiries = new Map<TaskView, Expiry>();
-  readonly #timers = new TimerHeap<Expiry>((expiry) => this.#expiries.get(expiry.view) === expiry);
+  readonly #timers = new TimerHeap<Expiry>(
+    (expiry, at) => this.#expiries.get(expiry.view) === expiry && expiry.dueAt === at,
+  );
   /** Overdue tasks, by the task that may still read their result. */
   readonly #held = new Map<TaskView, Expiry[]>();
-  /** The durable tasks that were suspended for a task. One that has joined it by its key is not its parent. */
-  readonly #waiters = new WeakMap<TaskView, Set<TaskView>>();
 
   constructor(find: (taskId: TaskId) => TaskView | undefined) {
     this.#find = find;
@@ -55,18 +59,15 @@ export class ExpiringTasks {
   }
 
   /** Takes a task's current records. @param keepUntil the earliest time to delete it */
-  learn(view: TaskView, { spec, retry, status }: CensusRecords, keepUntil: number): void {
+  learn(view: TaskView, { spec, status }: CensusRecords, keepUntil: number): void {
     if (spec?.kind === 'found') this.learnSpec(view, spec.value);
-    const wake = retry?.suspended;
-    if (wake !== undefined)
-      for (const taskId of [wake.anyOf ?? [], wake.allOf ?? []].flat()) this.#addWaiter(taskId, view);
     if (status?.kind !== 'found') return;
     const policy = this.#policies.get(view);
     const retainMs = findRetainMs(policy ?? {}, status.value);
     if (retainMs === undefined) return;
-    const expiry = { view, czxid: status.czxid, parent: status.value.parent };
+    const expiry = { view, czxid: status.czxid, parent: status.value.parent, holder: undefined, dueAt: undefined };
     this.#expiries.set(view, expiry);
-    this.#timers.push(expiry, Math.max(status.ctime + retainMs, keepUntil, policy?.joinedUntil ?? 0));
+    this.#schedule(expiry, Math.max(status.ctime + retainMs, keepUntil, policy?.joinedUntil ?? 0));
   }
 
   taskChanged(view: TaskView, before: Phase): void {
@@ -75,28 +76,48 @@ export class ExpiringTasks {
     if (before === 'finished') this.#expiries.delete(view);
     if (phase === 'absent') this.#policies.delete(view);
     if (this.#held.size === 0 || isUnfinished(view)) return;
-    for (const expiry of this.#held.get(view) ?? []) this.#timers.push(expiry, 0);
+    for (const expiry of this.#held.get(view) ?? []) this.#schedule(expiry, 0);
     this.#held.delete(view);
   }
 
-  /** Examines up to `countMax` due tasks, and returns those to delete. One that is not deleted comes up again. */
+  /** Examines up to `countMax` due tasks, and returns those that no parent needs. One that is not deleted comes up again. */
   take(now: number, { countMax, archivedZxid = Infinity }: TakeOptions): readonly TaskView[] {
     const overdue: TaskView[] = [];
     for (let examined = 0; examined < countMax; examined += 1) {
       const expiry = this.#timers.takeDue(now);
       if (expiry === undefined) break;
-      const parent = expiry.parent && this.#find(expiry.parent);
-      const holder =
-        parent && this.#needsChildren(parent) ? parent : [...(this.#waiters.get(expiry.view) ?? [])].find(isUnfinished);
-      if (holder !== undefined) {
-        if (this.#held.get(holder)?.push(expiry) === undefined) this.#held.set(holder, [expiry]);
-        continue;
-      }
-      this.#timers.push(expiry, now + RECHECK_MS);
-      const isParentUnread = parent?.finished === true && parent.counter === undefined;
-      if (expiry.czxid <= archivedZxid && !isParentUnread) overdue.push(expiry.view);
+      this.#schedule(expiry, now + RECHECK_MS);
+      const isKept = expiry.parent !== undefined && this.keepFor(expiry.view, [expiry.parent]);
+      if (!isKept && expiry.czxid <= archivedZxid) overdue.push(expiry.view);
     }
     return overdue;
+  }
+
+  /** Keeps a due task if one of `readers`, its parent or the tasks that have joined it, may need it. Returns whether it stays. */
+  keepFor(view: TaskView, readers: readonly TaskId[]): boolean {
+    const expiry = this.#expiries.get(view);
+    if (expiry === undefined) return true;
+    const views = readers.flatMap((taskId) => this.#find(taskId) ?? []);
+    const holder = views.find((reader) => this.#needsChildren(reader) && !this.#isKeptFor(reader, view));
+    // The census has yet to read whether it is a workflow.
+    if (holder === undefined) return views.some(({ finished, counter }) => finished && counter === undefined);
+    expiry.holder = holder;
+    expiry.dueAt = undefined;
+    if (this.#held.get(holder)?.push(expiry) === undefined) this.#held.set(holder, [expiry]);
+    return true;
+  }
+
+  #schedule(expiry: Expiry, dueAt: number): void {
+    expiry.holder = undefined;
+    expiry.dueAt = dueAt;
+    this.#timers.push(expiry, dueAt);
+  }
+
+  /** Tasks that have joined each other, or an ancestor, must not keep each other for ever. */
+  #isKeptFor(view: TaskView, holder: TaskView): boolean {
+    for (let next: TaskView | undefined = view; next !== undefined; next = this.#expiries.get(next)?.holder)
+      if (next === holder) return true;
+    return false;
   }
 
   /** The retry of a durable task or workflow reuses its children. */
@@ -104,12 +125,6 @@ export class ExpiringTasks {
     return parent.finished
       ? parent.hasJournal || this.#policies.get(parent)?.isWorkflow === true
       : isUnfinished(parent);
-  }
-
-  #addWaiter(taskId: TaskId, waiter: TaskView): void {
-    const awaited = this.#find(taskId);
-    if (awaited === undefined) return;
-    this.#waiters.set(awaited, (this.#waiters.get(awaited) ?? new Set<TaskView>()).add(waiter));
   }
 }
 

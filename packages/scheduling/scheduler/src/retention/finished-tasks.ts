@@ -37,6 +37,7 @@ const BYTES_PER_TAKE = 16 * 1024 * 1024;
  *
  * A parent reads the results of its children when it runs again. So those of an unfinished task are always retained, and
  * those of a task that a retry would resume are retained until it is deleted, and count towards the limits of its list.
+ * A task that has joined another by its deduplication key counts as one more parent of it.
  */
 export class FinishedTasks {
   readonly #latest = new RetainedTasks();
@@ -148,10 +149,10 @@ export class FinishedTasks {
   }
 
   /** Returns the finished ancestors that `settle` has to know for a candidate with this status. */
-  listFinishedAncestors(status: RecordResult<TaskStatus>): readonly TaskView[] {
-    const parent = this.#findParent(status);
-    const holder = parent && this.#findHolder(parent);
-    return [parent, holder].filter((view): view is TaskView => view?.finished === true);
+  listFinishedAncestors(status: RecordResult<TaskStatus>, joiners?: readonly TaskId[]): readonly TaskView[] {
+    return this.#listParents(status, joiners)
+      .flatMap((parent) => [parent, this.#findHolder(parent)])
+      .filter((view): view is TaskView => view?.finished === true);
   }
 
   /** Decides whether to delete a candidate. Otherwise it is put back into the right list. */
@@ -160,8 +161,8 @@ export class FinishedTasks {
     // An unreadable status is of no use.
     if (status.kind === 'unreadable') return 'delete';
     const known = { ...task, at: status.ctime };
-    const parent = this.#findParent(status);
-    if (parent !== undefined && this.#keepForParent(known, parent, context)) return 'keep';
+    const parents = this.#listParents(status, context.joiners?.get(task.view.taskId));
+    if (parents.some((parent) => this.#keepForParent(known, parent, context))) return 'keep';
     if (known.at > task.at + LATE_MS_MAX) this.#latest.push({ ...known, outcome: 'unread' });
     else if (task.outcome === 'unread' && isFailureStatus(status.value))
       this.#failures.push({ ...known, outcome: 'failed' });
@@ -195,8 +196,12 @@ export class FinishedTasks {
     return true;
   }
 
-  #findParent(status: RecordResult<TaskStatus>): TaskView | undefined {
-    return status.kind === 'found' && status.value.parent !== undefined ? this.#find(status.value.parent) : undefined;
+  /** One unfinished parent is enough to keep a task, and needs no read. */
+  #listParents(status: RecordResult<TaskStatus>, joiners: readonly TaskId[] = []): readonly TaskView[] {
+    const parent = status.kind === 'found' ? status.value.parent : undefined;
+    const views = (parent === undefined ? joiners : [parent, ...joiners]).flatMap((taskId) => this.#find(taskId) ?? []);
+    const unfinished = views.find(({ hasSpec, finished }) => hasSpec && !finished);
+    return unfinished === undefined ? views : [unfinished];
   }
 
   #findHolder(view: TaskView): TaskView | undefined {
@@ -209,6 +214,8 @@ interface SettleContext {
   readonly now: number;
   /** The tasks from `listFinishedAncestors`. */
   readonly parents: ReadonlyMap<TaskId, FinishedParent>;
+  /** The tasks that have joined each candidate. */
+  readonly joiners?: ReadonlyMap<TaskId, readonly TaskId[]>;
 }
 
 function latestLimits({ retainFinishedMs, retainFinishedMax, retainFinishedBytes }: Retention): RetentionLimits {

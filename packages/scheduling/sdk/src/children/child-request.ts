@@ -25,6 +25,8 @@ export type ChildRequest =
       readonly attached?: boolean;
       readonly shard?: Shard;
     }
+  /** Answers the id of the task that the workflow `taskId` has joined instead of submitting `childId`, if any. */
+  | { readonly do: 'find_joined'; readonly taskId: TaskId; readonly childId: TaskId }
   /** Lists the hosts whose workers can run the task, as `BroadcastHosts`. */
   | { readonly do: 'list_hosts'; readonly task: TaskRequest }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
@@ -51,7 +53,10 @@ export interface BroadcastHosts {
 }
 
 /** The outcome of submitting a child. */
-export type ChildPlacement = Placed;
+export interface ChildPlacement extends Placed {
+  /** Set if a workflow step has joined a task, and a replay might not find that task again. */
+  readonly isUnrecorded?: true;
+}
 
 /** The reply to a request: a value, or the error that the SDK would reject with. */
 export type ChildAnswer =

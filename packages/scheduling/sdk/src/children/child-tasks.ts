@@ -1,6 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { Coordination } from '@reeve/client';
+import { JoinStore } from '@reeve/task-store';
 import { Layout, type ScheduleTick, type Shard, type TaskId, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
@@ -14,6 +15,7 @@ import { selectHosts } from './broadcast-hosts.ts';
 import { childId, type Parent } from './child-id.ts';
 import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
+import { JoinRecorder } from './join-recorder.ts';
 import type { InheritedOptions } from './parent-options.ts';
 import { resumeStep } from './resume-step.ts';
 import { SubmitWindow } from './submit-window.ts';
@@ -39,6 +41,7 @@ type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;
 const ABORTED: ChildAnswer = { kind: 'failed', facts: { code: 'aborted' }, message: 'The operation was aborted.' };
 
 interface Submission {
+  readonly do: 'submit' | 'submit_step';
   readonly task: TaskRequest;
   readonly mark?: ChildMark | undefined;
   readonly trace?: TraceContext | undefined;
@@ -53,6 +56,7 @@ export class ChildTasks {
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
   readonly #sizes: FamilySizes;
+  readonly #joins: JoinRecorder;
   /** By the abort signal of each attempt. */
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
 
@@ -62,6 +66,7 @@ export class ChildTasks {
     this.#connection = new ReconnectingClient({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
     this.#sizes = new FamilySizes(this.#connection);
+    this.#joins = new JoinRecorder(this.#connection, layout);
     this.#handles = {
       connection: this.#connection,
       layout,
@@ -99,6 +104,12 @@ export class ChildTasks {
           { ...this.#handles, caller: () => parent.taskId },
           request.how,
         ).finished({ signal });
+      case 'find_joined':
+        return this.#connection.run(
+          (client, options) =>
+            new JoinStore(client, this.#handles.layout).findJoined(request.taskId, request.childId, options),
+          {},
+        );
       case 'describe':
         return this.#handle(request.taskId).describe();
       case 'start':
@@ -151,7 +162,7 @@ export class ChildTasks {
 
   #submit(
     parent: RequestingParent,
-    { task, mark, trace, schedule, attached, shard }: Submission,
+    { do: verb, task, mark, trace, schedule, attached, shard }: Submission,
     signal: AbortSignal,
   ): Promise<ChildAnswer> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
@@ -168,7 +179,16 @@ export class ChildTasks {
       shard,
     };
     const placed = this.#submitter.submitChild(task, plan);
+    const toPlaced = ([placement]: readonly ChildPlacement[]) =>
+      placement?.how === 'joined'
+        ? this.#recordJoin(placement, parent, verb === 'submit_step' ? child?.taskId : undefined)
+        : toDone(placement);
     return placed.then(toPlaced, mark === undefined ? toFailed : toFailedChild);
+  }
+
+  async #recordJoin(placement: ChildPlacement, parent: Parent, stepId: TaskId | undefined): Promise<ChildAnswer> {
+    const isRecorded = await this.#joins.record({ taskId: placement.taskId, joiner: parent.taskId, childId: stepId });
+    return toDone(isRecorded || stepId === undefined ? placement : { ...placement, isUnrecorded: true });
   }
 
   /** Like `SubmittedTask.finished`, with less memory per wait: a parent may wait for many thousands of children. */
@@ -201,10 +221,6 @@ export class ChildTasks {
 
 function toDone(value: unknown): ChildAnswer {
   return { kind: 'done', value };
-}
-
-function toPlaced([placement]: readonly ChildPlacement[]): ChildAnswer {
-  return toDone(placement);
 }
 
 function toFailed(error: unknown): ChildAnswer {

@@ -26,6 +26,14 @@ export interface Patch {
   readonly replace: string;
 }
 
+/** Spreads tasks over 4 buckets instead of 256. A short run otherwise spends much of its time on empty folders. */
+export const FEW_BUCKETS: readonly Patch[] = [
+  { find: 'export const BUCKETS = 256;', replace: 'export const BUCKETS = 4;' },
+  { find: 'return taskId.slice(-2);', replace: 'return buckets[Number.parseInt(taskId.slice(-2), 16) % BUCKETS];' },
+  { find: '{hash.slice(-2)}/', replace: '{bucketOf(hash)}/' },
+  { find: '(hash32(name, 0) & 0xff)', replace: '(hash32(name, 0) & 3)' },
+];
+
 /** Bundles a simulator from source into `outfile`, which must end in `.mjs`. */
 export async function bundle(
   outfile: string,
@@ -72,7 +80,7 @@ function patchPlugin(patches: readonly Patch[]): Plugin {
         errors: states
           .filter(({ matches }) => matches !== 1)
           .map(({ find, matches }) => ({
-            text: `The patch "${find}" matches ${matches} places. Update test/simulation/reverts.ts.`,
+            text: `The patch "${find}" matches ${matches} places. Update it in test/simulation.`,
           })),
       }));
     },

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { bundle, NODE_FLAGS, type Simulator } from './bundle.ts';
+import { bundle, FEW_BUCKETS, NODE_FLAGS, type Simulator } from './bundle.ts';
 import { REVERTS } from './reverts.ts';
 
 const USAGE = `Usage: npm run sim -- [tasks | coordinator] [options]
@@ -25,7 +25,7 @@ async function simulate(simulator: Simulator, args: string[]): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), 'reeve-sim-'));
   const file = join(directory, 'simulator.mjs');
   try {
-    await bundle(file, { simulator, patches });
+    await bundle(file, { simulator, patches: args.includes('--few-buckets') ? [...patches, ...FEW_BUCKETS] : patches });
     const flags = simulator === 'tasks' ? NODE_FLAGS : [];
     return spawnSync(process.execPath, [...flags, file, ...args], { stdio: 'inherit' }).status ?? 1;
   } finally {

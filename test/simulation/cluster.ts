@@ -172,7 +172,7 @@ export class Cluster {
       node.shutdown = { drain: () => master.stop(), stop: () => master.stop() };
     } else if (name.startsWith('w')) {
       const queues = ['default', 'other', SHARED.queue, LIMITS.queue, RATES.queue.name, TUNED, NOTICE_QUEUE];
-      const handlers = { ...this.handlers.bind(process), ...this.#generated.bind(process) };
+      const handlers = { ...this.handlers.bind(process), ...this.#generated.bind(process, this.#setup) };
       node.shutdown = await runWorker({
         ...member,
         ...OFFER,

@@ -23,6 +23,7 @@ Run the real masters, workers and SDK in virtual time, inject faults, and check 
   --revert NAME   Undo a bug fix first; see test/simulation/reverts.ts
   --rule NAME     Report only violations of this rule; repeatable
   --all-pairs     Fail if two features never acted on the same task
+  --few-buckets   Store tasks in 4 buckets instead of 256, which is faster
   --bail          Stop at the first failing seed
   --shrink FILE   Shrink the first failing run and write its plan to FILE
   --trace         Print every step, call, attempt, log line and commit
@@ -38,6 +39,7 @@ const OPTIONS = {
   revert: { type: 'string' },
   rule: { type: 'string', multiple: true },
   'all-pairs': { type: 'boolean' },
+  'few-buckets': { type: 'boolean' },
   bail: { type: 'boolean' },
   shrink: { type: 'string' },
   trace: { type: 'boolean' },
@@ -81,7 +83,7 @@ function* listJobs({ plan: files = [], profile, ...options }: Options): Generato
   }
 }
 
-function printResult({ args }: Job, result: RunResult, { json, revert }: Options): void {
+function printResult({ args }: Job, result: RunResult, { json, revert, 'few-buckets': hasFewBuckets }: Options): void {
   if (json) return print(JSON.stringify({ args, ...result }));
   const firstOfEachRule = result.violations.filter(
     ({ rule }, i, all) => all.findIndex((other) => other.rule === rule) === i,
@@ -90,7 +92,8 @@ function printResult({ args }: Job, result: RunResult, { json, revert }: Options
   for (const { rule, taskId, message } of firstOfEachRule)
     print(`  ${rule}: ${taskId === undefined ? '' : `task ${taskId}: `}${message}`);
   if (result.violations.length === 0) return;
-  print(`  Repeat: npm run sim -- tasks ${args} --runs 1${revert === undefined ? '' : ` --revert ${revert}`} --trace`);
+  const build = `${revert === undefined ? '' : ` --revert ${revert}`}${hasFewBuckets ? ' --few-buckets' : ''}`;
+  print(`  Repeat: npm run sim -- tasks ${args} --runs 1${build} --trace`);
 }
 
 async function shrinkToFile(

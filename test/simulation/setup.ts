@@ -12,6 +12,8 @@ export const DEFAULT_SETUP = {
   retainMax: 100_000,
   /** The largest error of a process's wall clock. */
   clockSkewMs: 0,
+  /** `w1` runs the generated durable tasks (1) or plain tasks (2) with its fallback handler. */
+  fallback: 0,
   /** How many identities have a role. Each adds an entry to the ACL of every znode, and so to the size of transactions. */
   viewers: 0,
 };

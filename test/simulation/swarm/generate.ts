@@ -67,6 +67,7 @@ class Generator {
       clients: random.pick([1, 1, 2]),
       slots: random.pick([1, 3, 10, 10]),
       clockSkewMs: random.pick([0, 0, 5_000]),
+      fallback: random.pick([0, 0, 0, 1, 2]),
       ...(this.#enabled.has('retention') && { retainMax: random.pick([1, 2]) }),
     };
   }

@@ -1,9 +1,10 @@
 import type { AttemptContext } from '@reeve/sdk';
 // Through '@reeve/sdk', esbuild would initialize this module only when a worker loads it lazily.
 import { durableHandler } from '@reeve/sdk/handlers';
-import { NOTICE_HANDLER } from '@reeve/tasks';
+import { FALLBACK_HANDLER, NOTICE_HANDLER } from '@reeve/tasks';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
+import type { Setup } from '../setup.ts';
 import { Interpreter, type InterpreterOptions } from './interpreter.ts';
 import type { Job, Pass } from './observations.ts';
 import { type NodeFinder, SignalSender } from './signal-sender.ts';
@@ -24,15 +25,20 @@ export class GeneratedHandlers {
   }
 
   /** The handlers to pass to the worker in `process`. */
-  bind(process: SimProcess) {
+  bind(process: SimProcess, { fallback }: Setup) {
     const run = (job: Job, context: object) => this.#run(process, job, context as Context);
+    const durable = durableHandler({ run });
+    const plainNames = { 'free-plain': run, 'metered-plain': run };
+    const durableNames = { 'free-durable': durable, 'metered-durable': durable };
+    const variants = [
+      { ...plainNames, ...durableNames },
+      { ...plainNames, [FALLBACK_HANDLER]: durable },
+      { ...durableNames, [FALLBACK_HANDLER]: run },
+    ];
     return {
       // Stands in for the console, which delivers webhooks.
       [NOTICE_HANDLER]: () => {},
-      'free-plain': run,
-      'metered-plain': run,
-      'free-durable': durableHandler({ run }),
-      'metered-durable': durableHandler({ run }),
+      ...variants[process.name === 'w1' ? fallback : 0],
     };
   }
 

@@ -37,6 +37,7 @@ export const THEMES = {
   shards: ['durable', 'shards', 'parallel', 'failures', 'retry-task', 'cancel-task'],
   broadcasts: ['eachHost', 'hangs', 'failures', 'retries', 'leave', 'retry-task'],
   unique: ['unique', 'stream', 'delayMs', 'successor', 'cancel-task', 'retry-task'],
+  joins: ['durable', 'child', 'gather', 'unique', 'sleep', 'retain', 'retention', 'retry-task', 'pause-tasks'],
   debounce: ['debounceMs', 'maxWaitMs', 'stream', 'defers', 'deferMs', 'failures', 'retries', 'backoffMs'],
   keys: ['serial', 'pair', 'queue', 'priority', 'stream', 'durable', 'sleep', 'failures', 'retries', 'backoffMs'],
   rates: ['tokens', 'cost', 'metered', 'priority', 'stream'],

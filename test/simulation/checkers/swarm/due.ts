@@ -135,11 +135,12 @@ function findWakeMs({ subject, evidence, pass, atMs }: Ended): number {
   }
   const open = pass?.calls.filter(({ end }) => timeOf(end) > atMs) ?? [];
   if (pass === undefined || open.length === 0) return atMs;
-  const wakeMs = (call: ContextCall) => {
-    const isInterrupted = !call.isCleanUp && !call.instruction.args.shielded;
-    return Math.min(findSettleMs(call, { subject, evidence, pass }), isInterrupted ? cancelledMs : NEVER);
-  };
-  return Math.max(atMs, Math.min(...open.map(wakeMs)));
+  const isProtected = ({ isCleanUp, instruction }: ContextCall) => isCleanUp || instruction.args.shielded;
+  // The cancellation reaches the other calls when the steps with `cancellable: false` have ended.
+  const awaited = cancelledMs <= atMs && open.some(isProtected) ? open.filter(isProtected) : open;
+  const wakeMs = (call: ContextCall) =>
+    Math.min(findSettleMs(call, { subject, evidence, pass }), isProtected(call) ? NEVER : cancelledMs);
+  return Math.max(atMs, Math.min(...awaited.map(wakeMs)));
 }
 
 export interface Caller {

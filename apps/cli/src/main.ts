@@ -1,11 +1,8 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
-import { setInterval } from '@reeve/base/timers';
+import { exitWhenFlushed } from './processes/exit-when-flushed.ts';
 import { redactSecrets } from './processes/redact-secrets.ts';
 import { stopSignal } from './processes/stop-signal.ts';
-
-/** Time allowed for flushing output after the command has finished. */
-const LINGER_MS = 500;
 
 redactSecrets();
 const stop = stopSignal();
@@ -19,12 +16,7 @@ if (argv[0] === '--version' || argv[0] === '-V') process.stdout.write(`${version
 else process.exitCode = await main();
 // The IPC channel to the parent must not keep the process alive.
 process.channel?.unref();
-// Exit even if a handle is still open, such as a connection that cannot be closed.
-setInterval(() => {
-  // A slow reader must still receive all of the output, unless the user has stopped the command.
-  const isWriting = process.stdout.writable && process.stdout.writableLength > 0;
-  if (!isWriting || stop.aborted) process.exit();
-}, LINGER_MS).unref();
+exitWhenFlushed(process, stop);
 
 /** Imports the program lazily, so that `--version` stays fast. */
 async function main(): Promise<number> {

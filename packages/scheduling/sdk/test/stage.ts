@@ -21,7 +21,9 @@ export class Stage {
 
   static async open(settings: Partial<CoordinatorConfig> = {}): Promise<Stage> {
     const place = { dataDirectory: temporaryDirectory(), port: 0 };
-    const config = coordinatorConfig({ ...place, tickMs: 100, sync: 'never', fourLetterWords: 'all', ...settings });
+    // The short tick alone would limit every session to two seconds, which a loaded machine can miss.
+    const timing = { tickMs: 100, sessionTimeoutMsMax: 40_000 };
+    const config = coordinatorConfig({ ...place, ...timing, sync: 'never', fourLetterWords: 'all', ...settings });
     const coordinator = await createServer(config);
     const client = await openClient({ servers: `127.0.0.1:${coordinator.port}` });
     const layout = new Layout();

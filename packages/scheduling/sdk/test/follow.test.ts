@@ -116,12 +116,15 @@ describe('a lost connection', () => {
     expect((await changes.next()).value).toMatchObject({ kind: 'armed' });
     const sessions = await stage.sessions();
     await proxy.refuse();
+    const paused = far.queues.pause('unused');
     await eventually(async () => (await stage.sessions()) < sessions, { what: 'the session expires' });
     await stage.finish(tasks.map(({ taskId }) => taskId));
     await proxy.accept();
     expect((await finished).every(({ outcome }) => outcome === 'succeeded')).toBe(true);
     expect((await changes.next()).value).toMatchObject({ kind: 'armed' });
     await changes.return(undefined);
+    await paused;
+    expect(await far.queues.get('unused')).toMatchObject({ paused: true });
   });
 });
 

@@ -28,6 +28,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'deadline_exceeded',
   'connection_loss',
   'session_expired',
+  'session_over',
   'session_moved',
   'unknown_session',
   'client_closed',

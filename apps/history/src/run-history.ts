@@ -6,6 +6,7 @@ import type { ClientOptions } from '@reeve/client';
 import type { HistoryStatus } from '@reeve/task-index';
 import { type HttpServer, type ListenOptions, listen, type Reply } from './api/http-server.ts';
 import { QueryApi } from './api/query-api.ts';
+import { readUnerasedTasks } from './api/unerased-tasks.ts';
 import { HistoryReader, measureDatabase } from './database/history-reader.ts';
 import type { HistoryRetention } from './database/history-writer.ts';
 import { type Database, type DatabaseOptions, openDatabase } from './database/open-database.ts';
@@ -98,6 +99,11 @@ class History {
     this.#api = new QueryApi({
       driver: database.driver,
       findToken: async (namespace) => this.#session?.readToken(namespace),
+      readDeleted: (namespace) => {
+        // A session has checked the query's token.
+        const { client } = this.#session as HistorySession;
+        return readUnerasedTasks({ client, driver: database.driver, root: this.#root }, namespace);
+      },
       readStatus: (namespace) => this.#readStatus(namespace),
     });
   }

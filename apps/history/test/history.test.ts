@@ -158,6 +158,23 @@ test('tasks that are deleted while history is disabled are erased from its files
   expect(await store.requestErasure({ taskIds: [idOf(3)] })).toEqual({ kind: 'no_history' });
 });
 
+test('queries hide deleted tasks before a process is elected to erase them', async () => {
+  const { history, database, root, layout, store, holds } = await start();
+  await finish(client, layout, [makeRun(1), makeRun(2), makeRun(3)]);
+  await holds(3);
+  await history.stop();
+  await store.requestErasure({ taskIds: [idOf(1)] });
+  // The receipt of an erasure that a restore of the database has undone.
+  await client.create(`${root}/history-erased`, null);
+  await client.create(`${root}/history-erased/1-1`, Buffer.from(JSON.stringify({ v: 1, taskIds: [idOf(2)] })));
+  await client.create(`${root}/history/archivers/candidate-`, null, { mode: 'ephemeral_sequential' });
+  const { call } = await start({ root, database });
+  expect(await call('list', { limit: 5 })).toMatchObject({ runs: [{ taskId: idOf(3) }] });
+  expect(await call('get', { taskIds: [idOf(1), idOf(2)] })).toMatchObject({ runs: [] });
+  expect(await call('runs', { taskId: idOf(1) })).toMatchObject({ runs: [] });
+  expect(await call('status', {})).toMatchObject({ runs: 3 });
+});
+
 test('a restore of the coordinators is a gap up to the time of the restore', async () => {
   const { history, database, root, layout, store, holds } = await start();
   await finish(client, layout, [makeRun(1)]);

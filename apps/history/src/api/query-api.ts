@@ -2,6 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { tryParseJson } from '@reeve/base';
 import type { HistoryCalls, HistoryFailure, HistoryStatus } from '@reeve/task-index';
+import type { TaskId } from '@reeve/tasks';
 import type { Driver } from '../database/driver.ts';
 import { HistoryReader } from '../database/history-reader.ts';
 import { describeFailure } from '../database/open-database.ts';
@@ -29,6 +30,8 @@ type Handlers = {
 export interface QueryApiOptions {
   readonly driver: Driver;
   readonly findToken: (namespace: string) => Promise<string | undefined>;
+  /** Returns the deleted tasks that no reply may show. */
+  readonly readDeleted: (namespace: string) => Promise<ReadonlySet<TaskId>>;
   readonly readStatus: (namespace: string) => Promise<HistoryStatus>;
 }
 
@@ -71,11 +74,19 @@ export class QueryApi {
       return fail('invalid_request', `Invalid ${issue?.path.join('.') || 'body'}: ${issue?.message}`.slice(0, 300));
     }
     const reader = new HistoryReader(this.#options.driver, namespace);
+    const readDeleted = () => this.#options.readDeleted(namespace);
+    const dropDeleted = async <Page extends { readonly runs: readonly { readonly taskId: TaskId }[] }>(
+      read: () => Promise<Page>,
+    ) => {
+      const deleted = await readDeleted();
+      const page = await read();
+      return { ...page, runs: page.runs.filter(({ taskId }) => !deleted.has(taskId)) };
+    };
     const handlers: Handlers = {
-      get: (request) => reader.get(request),
-      runs: (request) => reader.runs(request),
-      list: (request) => reader.list(request),
-      log: (request) => reader.log(request),
+      get: (request) => dropDeleted(() => reader.get(request)),
+      runs: (request) => dropDeleted(() => reader.runs(request)),
+      list: (request) => dropDeleted(() => reader.list(request)),
+      log: async (request) => ((await readDeleted()).has(request.taskId) ? {} : reader.log(request)),
       statistics: (request) => reader.statistics(request),
       status: () => this.#options.readStatus(namespace),
     };

@@ -2,16 +2,11 @@ import { ignoreCodes } from '@reeve/base';
 import type { TransactionPart, Watch } from '@reeve/client';
 import { decodeHistoryRecord, encodeHistoryRecord, type HistoryErasure, NAMESPACE_DEFAULT } from '@reeve/tasks';
 import type { NamespaceContext } from './namespace-context.ts';
+import { listReceipts, type Receipt, toReceiptPath } from './receipts.ts';
 
 /** The limits of the completed erasures in the tree. */
 const RECEIPTS_MAX = 2_000;
 const RECEIPT_TASKS_MAX = 100_000;
-
-/** A completed erasure. Its znode is named `<serial>-<tasks>`. */
-interface Receipt {
-  readonly serial: number;
-  readonly tasks: number;
-}
 
 /** Carries out the erasures of one namespace, and repeats those that the database has lost. */
 export class Eraser {
@@ -63,11 +58,10 @@ export class Eraser {
   /** A database that lacks an erasure also lacks everything after it, so this never hits a task that reused an id. */
   async #replay(): Promise<'more' | 'done'> {
     const { client, paths, writer, namespace } = this.#context;
-    const names = (await client.getChildren(paths.erased).catch(ignoreCodes('no_node'))) ?? [];
-    this.#receipts = names.flatMap(parseReceipt).sort((a, b) => a.serial - b.serial);
+    this.#receipts = await listReceipts(client, paths);
     this.#serial = await writer.readLastErasure(namespace);
     for (const receipt of this.#receipts.filter(({ serial }) => serial > this.#serial)) {
-      const erasure = this.#decode((await client.getData(this.#toPath(receipt))).data);
+      const erasure = this.#decode((await client.getData(toReceiptPath(paths, receipt))).data);
       if (erasure !== undefined && (await this.#erase(erasure, receipt.serial)) === 'more') return 'more';
     }
     return 'done';
@@ -109,13 +103,13 @@ export class Eraser {
     const receipt = { serial: this.#serial, tasks: 'taskIds' in erasure ? erasure.taskIds.length : 1 };
     const kept = [...this.#receipts, receipt];
     const parts: TransactionPart[] = [
-      { op: 'create', path: this.#toPath(receipt), data: encodeHistoryRecord(erasure) },
+      { op: 'create', path: toReceiptPath(paths, receipt), data: encodeHistoryRecord(erasure) },
     ];
     let tasks = kept.reduce((sum, one) => sum + one.tasks, 0);
     while (kept.length > RECEIPTS_MAX || tasks > RECEIPT_TASKS_MAX) {
       const oldest = kept.shift() as Receipt;
       tasks -= oldest.tasks;
-      parts.push({ op: 'delete', path: this.#toPath(oldest) });
+      parts.push({ op: 'delete', path: toReceiptPath(paths, oldest) });
     }
     try {
       if (this.#receipts.length === 0)
@@ -131,13 +125,4 @@ export class Eraser {
       );
     }
   }
-
-  #toPath({ serial, tasks }: Receipt): string {
-    return `${this.#context.paths.erased}/${serial}-${tasks}`;
-  }
-}
-
-function parseReceipt(name: string): Receipt[] {
-  const [, serial, tasks] = /^(\d+)-(\d+)$/.exec(name) ?? [];
-  return serial === undefined ? [] : [{ serial: Number(serial), tasks: Number(tasks) }];
 }

@@ -63,7 +63,7 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
     if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
     if (archived !== undefined) output.note(describeArchived(archived));
     if (raw.dryRun === true)
-      await output.show({ ...counts, ...(archived && { archived }), upTo: choice.upTo }, () =>
+      await output.show({ ...counts, ...(archived && { archived }), incomplete, upTo: choice.upTo }, () =>
         countsText(counts, output),
       );
     else if (output.format === 'text') await output.line(countsText(counts, output));
@@ -120,7 +120,7 @@ interface BulkChange extends Selection {
 async function changeAll(
   context: Context,
   reeve: Reeve,
-  { raw, what, taskIds, stillFitting }: BulkChange,
+  { raw, what, taskIds, stillFitting, incomplete }: BulkChange,
 ): Promise<ExitCode> {
   const { output, signal: stop } = context;
   const { getSession, changeTasks } = await import('@reeve/sdk/changing');
@@ -136,7 +136,7 @@ async function changeAll(
     for await (const update of changeTasks(getSession(reeve), order, { signal, stop })) {
       progress.advance(processed(update) - processed(last));
       last = update;
-      if (output.format === 'json') await output.json(update);
+      if (output.format === 'json') await output.json({ ...update, incomplete });
     }
   } catch (error) {
     progress.stop();

@@ -76,11 +76,15 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
       const session = getSession(state.reeve);
       const scope = body.do === 'retry' ? new RetryScope(session, { chosen, includeOnce }).add(index) : undefined;
-      const leftOut = (await scope?.findLeftOut(index.ids(chosen), signal)) ?? new Map<TaskId, LeftOutTask>();
+      // Only a retry and a deletion need the ids for a preview.
+      const live = dryRun === true && (body.do === 'cancel' || body.do === 'move') ? [] : index.ids(chosen);
+      const leftOut = (await scope?.findLeftOut(live, signal)) ?? new Map<TaskId, LeftOutTask>();
       const archived: TaskId[] = [];
       const collected = counted === undefined ? { add: (taskId: TaskId) => void archived.push(taskId) } : undefined;
       const partial =
-        body.do === 'delete' ? await addArchivedMatches(session, { chosen, counted, taskIds: collected }, signal) : {};
+        body.do === 'delete'
+          ? await addArchivedMatches(session, { chosen, live, counted, taskIds: collected }, signal)
+          : {};
       if (counted !== undefined) {
         const { counts } = counted.leaveOut(leftOut.values());
         const by = counts.by.map((group) => withSelectedLatest(group, { index, chosen, leftOut }));
@@ -88,14 +92,13 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected, ...describeSearchRange(state, filter) };
       }
       const tasks = {
-        taskIds: index
-          .ids(chosen, (limit ?? Number.POSITIVE_INFINITY) + leftOut.size)
+        taskIds: live
           .filter((taskId) => !leftOut.has(taskId))
           .concat(archived)
           .slice(0, limit),
         stillFitting: async (taskIds: readonly TaskId[]) => [
           ...stillFitting(index.rows, chosen, taskIds),
-          ...(archived.length === 0 ? [] : taskIds.filter((taskId) => index.get(taskId) === undefined)),
+          ...(body.do === 'delete' ? taskIds.filter((taskId) => index.get(taskId) === undefined) : []),
         ],
       };
       return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), partial);

@@ -37,7 +37,10 @@ export async function selectTasks(
     for (const taskId of index.ids(chosen)) taskIds.add(taskId);
     onScanned?.(index.size);
   }
-  const partial = choice.do === 'delete' ? await addArchivedMatches(session, { chosen, counted, taskIds }, signal) : {};
+  const partial =
+    choice.do === 'delete'
+      ? await addArchivedMatches(session, { chosen, live: taskIds, counted, taskIds }, signal)
+      : {};
   const leftOut = await scope?.findLeftOut(taskIds, signal);
   if (leftOut !== undefined && leftOut.size > 0) {
     const remaining = new TaskIdList();

@@ -43,6 +43,8 @@ export interface ArchivedMatches {
 
 interface Matches {
   readonly chosen: IndexFilter;
+  /** The matches in the tree, found before this call. Retention may delete them meanwhile. */
+  readonly live: Iterable<TaskId>;
   readonly counted: ChangeCount | undefined;
   readonly taskIds: Pick<TaskIdList, 'add'> | undefined;
 }
@@ -50,18 +52,20 @@ interface Matches {
 /** Counts and collects the tasks of a bulk deletion that exist only in history. */
 export async function addArchivedMatches(
   session: ReeveSession,
-  { chosen, counted, taskIds }: Matches,
+  { chosen, live, counted, taskIds }: Matches,
   signal: AbortSignal,
 ): Promise<{ readonly incomplete?: Incomplete }> {
   const { history } = session;
   const filter = toHistoryFilter(chosen);
   if (filter === undefined) return {};
+  const selected = new Set(live);
   try {
     await history.requireNotDisabled({ signal });
     let before: TaskId | undefined;
     do {
       const page = await history.call('list', { filter, limit: PAGE_SIZE, before }, { signal });
-      const index = indexArchived(await history.dropLive(page?.runs ?? [], { signal }));
+      const others = page?.runs.filter(({ taskId }) => !selected.has(taskId)) ?? [];
+      const index = indexArchived(await history.dropLive(others, { signal }));
       counted?.add(index.rows);
       for (const taskId of index.ids(chosen)) taskIds?.add(taskId);
       before = page?.next;

@@ -47,6 +47,10 @@ import { tryRecordStop } from './record-stop.ts';
 import { withHandlerDefaults } from './task-defaults.ts';
 import { workerRecord } from './worker-record.ts';
 
+/** A reading of the coordinators' clock that takes longer is repeated. */
+const CLOCK_LAG_MS_MAX = 100;
+const CLOCK_TRIES_MAX = 3;
+
 /** An assignment that has not started within this time is handed back, because another worker may be free. */
 const HAND_BACK_MS = 1_000;
 
@@ -185,12 +189,12 @@ export class WorkerSession {
     await this.#watcher.open();
     await this.#live.start();
     this.#isRegistrationStale = false;
-    const sentMs = monotonicClock.now();
-    await (remote === undefined ? this.#register() : store.update(this.#record()));
-    const ownMs = monotonicClock.now();
-    this.#lagMs = Math.ceil(ownMs - sentMs);
-    const [theirMs] = await Promise.all([store.announcedAt(), this.#setWill(this.#record())]);
-    if (theirMs !== undefined) this.#clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
+    await this.#announce(() => (remote === undefined ? this.#register() : store.update(this.#record())));
+    // The delay of one slow or lost reply would otherwise shorten every backoff and sleep of this session.
+    for (let tries = 1; this.#lagMs > CLOCK_LAG_MS_MAX && tries < CLOCK_TRIES_MAX; tries += 1) {
+      store.forgetLastUpdate();
+      await this.#announce(() => store.update(this.#record())).catch(ignoreCodes('connection_loss'));
+    }
     // A session that is lost during `begin` reports that by this rejection only, not by `onLost`.
     if (this.#phase !== 'accepting')
       throw new WorkerSessionError({ code: 'session_lost' }, 'The session was lost during registration');
@@ -203,6 +207,17 @@ export class WorkerSession {
       { event: 'worker_registered', workerId: this.workerId, slots, queues, fleet: settings.fleet },
       'worker registered',
     );
+  }
+
+  /** Writes the worker's record and its will, and sets the clock by the time of that write. */
+  async #announce(write: () => Promise<void>): Promise<void> {
+    const sentMs = monotonicClock.now();
+    await write();
+    const ownMs = monotonicClock.now();
+    const [theirMs] = await Promise.all([this.#options.store.announcedAt(), this.#setWill(this.#record())]);
+    if (theirMs === undefined) return;
+    this.#lagMs = Math.ceil(ownMs - sentMs);
+    this.#clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
   }
 
   /** After a lost reply the registration may exist. The worker id is random, so an existing registration is this one. */

@@ -111,6 +111,7 @@ export class SchedulerState implements ClusterStateListener {
       now,
       findView: (taskId) => cluster.task(taskId),
       isServed: (task) => this.#readyQueues.ofTask(task)?.isServed === true,
+      listAncestors: (taskId) => this.cancellations.listAncestors(taskId),
       mayWaitForParents: (task) => this.#readyQueues.ofTask(task)?.mayWaitForParents === true,
     });
     this.#backlog = new TaskBacklog(this.#readyQueues, this.#workerLoads, this.#gates);

@@ -108,6 +108,23 @@ describe('a task with two limits', () => {
     stage.run(70_000);
     expect(stage.starts.has(child)).toBe(true);
   });
+
+  test.each<Limit>(['a concurrency key', 'the limit of a queue'])(
+    'keeps its reservation against all but the descendants of the task that holds %s',
+    (limit) => {
+      const stage = new Stage();
+      const [a, b] = [LIMITS[limit], LIMITS['another concurrency key']];
+      const holders = [stage.add(a), stage.add(b)];
+      stage.runMs = (taskId) => [1_000, 2_000][holders.indexOf(taskId)] ?? (stage.specs.size < 6 ? Infinity : 500);
+      stage.run(500);
+      stage.add(a, b, { priority: 1 });
+      const child = stage.add({ parent: stage.add(a) });
+      stage.run(5_000);
+      const later = [stage.add(b, { parent: child }), stage.add(b)];
+      stage.run(5_000);
+      expect(later.map((taskId) => stage.starts.has(taskId))).toEqual([true, false]);
+    },
+  );
 });
 
 test('with random combinations of limits, every task starts', () => {

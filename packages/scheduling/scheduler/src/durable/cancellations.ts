@@ -8,6 +8,8 @@ export interface Child {
   readonly isAttached: boolean;
 }
 
+const ANCESTORS_MAX = 100;
+
 /**
  * Finds the tasks whose cancellation the primary has to read: parents of unfinished tasks, to which it may cascade, and
  * tasks with clean-up steps, which `force` skips.
@@ -31,6 +33,14 @@ export class Cancellations {
     const siblings = this.#children.get(parent) ?? new Map<TaskId, boolean>();
     this.#children.set(parent, siblings.set(taskId, attached === true));
     this.check(parent);
+  }
+
+  /** Lists the parent of an unfinished task, its parent and so on, up to a finished or detached one. */
+  listAncestors(taskId: TaskId): readonly TaskId[] {
+    const ancestors: TaskId[] = [];
+    for (let id = this.#parents.get(taskId); id && ancestors.length < ANCESTORS_MAX; id = this.#parents.get(id))
+      ancestors.push(id);
+    return ancestors;
   }
 
   /** Call after every change of a task. */

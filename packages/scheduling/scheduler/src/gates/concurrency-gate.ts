@@ -91,6 +91,16 @@ export class ConcurrencyGate implements Gate {
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#room(key, limit - this.#unknowns);
   }
 
+  /** Whether `holder` counts towards a full queue or key that the task needs. */
+  holdsBack(holder: TaskId, { requirements, keys }: PendingTask): boolean {
+    const view = this.#options.findView(holder);
+    const isFull = (name: string) =>
+      name === requirements?.queue
+        ? this.#room(name, this.#queueLimits.get(name) ?? Infinity) === 0
+        : keys.includes(name) && this.roomOfKey(name) === 0;
+    return view !== undefined && this.#counted.get(view)?.some(isFull) === true;
+  }
+
   ofQueue(head: PendingTask): readonly Allowance[] {
     const { queue, isWorkflow } = head.requirements as TaskRequirements;
     const limit = this.#queueLimits.size === 0 ? undefined : this.#queueLimits.get(queue);

@@ -21,6 +21,7 @@ export interface GatesOptions {
   readonly isServed: (task: PendingTask) => boolean;
   /** Whether waiting parents may hold its resources. Its reservation could then keep their children from starting. */
   readonly mayWaitForParents: (task: PendingTask) => boolean;
+  readonly listAncestors: (taskId: TaskId) => readonly TaskId[];
 }
 
 /** The admission path: a task starts only if no gate blocks it, and then takes its room from all of them at once. */
@@ -34,10 +35,11 @@ export class Gates {
   /** A task that several gates block waits for the first of them. */
   readonly #all: readonly Gate[];
 
-  constructor({ now, findView, isServed, mayWaitForParents }: GatesOptions) {
+  constructor({ now, findView, isServed, mayWaitForParents, listAncestors }: GatesOptions) {
     const { blocked, pauses } = this;
     const reservations = new Reservations({
       blocked,
+      dependsOn: (task, other) => listAncestors(other.taskId).some((id) => this.concurrency.holdsBack(id, task)),
       canStart: (task) =>
         DUE_STAGES.has(task.stage) && isServed(task) && !mayWaitForParents(task) && pauses.ofQueue(task).length === 0,
     });

@@ -7,8 +7,8 @@ import { type Allowance, type Gate, NONE } from './gate.ts';
 /** Two setbacks only show that a task has several limits. The third shows that it has lost a turn that it had. */
 const SETBACKS_MIN = 3;
 /**
- * How long a task's first reservation lasts. It must lapse, because the task that holds a missing limit may wait for a
- * child that needs a reserved one. It doubles with each lapse, so that it outlasts tasks of any length.
+ * How long a task's first reservation lasts. It must lapse, because the task that holds a missing limit may wait for any
+ * task that needs a reserved one. It doubles with each lapse, so that it outlasts tasks of any length.
  */
 const SPAN_MS = 60_000;
 /** Bounds the work per decision. Later tasks get their reservations once these have started. */
@@ -36,6 +36,8 @@ interface Reservation {
 export interface ReservationsOptions {
   /** Whether a worker will eventually take the task. */
   readonly canStart: (task: PendingTask) => boolean;
+  /** Whether the task waits for a limit that an ancestor of `other` holds. It gains nothing by holding `other` back. */
+  readonly dependsOn: (task: PendingTask, other: PendingTask) => boolean;
   readonly blocked: BlockedTasks;
 }
 
@@ -134,7 +136,8 @@ export class Reservations {
       (other.stage === 'ready' || other.line?.isBehindReleased(other) === true);
     const all = this.#byLimit.get(toBucketId(target)) ?? NONE;
     const rank = all.find((one) => isBehind(one.task) && isAhead(one, own)) ?? own;
-    return all.filter((one) => isAhead(one, rank) && this.#options.canStart(one.task));
+    const { canStart, dependsOn } = this.#options;
+    return all.filter((one) => isAhead(one, rank) && canStart(one.task) && !dependsOn(one.task, task));
   }
 
   /** Reserves all of a task's limits or none. */

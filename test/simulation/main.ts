@@ -70,20 +70,21 @@ function* listJobs({ plan: files = [], profile, ...options }: Options): Generato
     );
   }
   const runs = parseCount('runs', options.runs, files.length > 0 ? 1 : 100);
+  const layout = options['few-buckets'] ? ' --few-buckets' : '';
   for (const file of files) {
     const { setup, steps } = parsePlan(readFileSync(file, 'utf8'));
     const first = parseCount('seed', options.seed, setup.seed);
     for (let seed = first; seed < first + runs; seed += 1)
-      yield { plan: { setup: { ...setup, seed }, steps }, args: `--seed ${seed} --plan ${file}` };
+      yield { plan: { setup: { ...setup, seed }, steps }, args: `--seed ${seed} --plan ${file}${layout}` };
   }
   const first = parseCount('seed', options.seed, 1);
   for (let seed = first; files.length === 0 && seed < first + runs; seed += 1) {
     const name = profile === 'stories' ? storyProfileOfSeed(seed) : (profile ?? profileOfSeed(seed));
-    yield { plan: generatePlan(seed, name), args: `--seed ${seed} --profile ${name}` };
+    yield { plan: generatePlan(seed, name), args: `--seed ${seed} --profile ${name}${layout}` };
   }
 }
 
-function printResult({ args }: Job, result: RunResult, { json, revert, 'few-buckets': hasFewBuckets }: Options): void {
+function printResult({ args }: Job, result: RunResult, { json, revert }: Options): void {
   if (json) return print(JSON.stringify({ args, ...result }));
   const firstOfEachRule = result.violations.filter(
     ({ rule }, i, all) => all.findIndex((other) => other.rule === rule) === i,
@@ -92,8 +93,7 @@ function printResult({ args }: Job, result: RunResult, { json, revert, 'few-buck
   for (const { rule, taskId, message } of firstOfEachRule)
     print(`  ${rule}: ${taskId === undefined ? '' : `task ${taskId}: `}${message}`);
   if (result.violations.length === 0) return;
-  const build = `${revert === undefined ? '' : ` --revert ${revert}`}${hasFewBuckets ? ' --few-buckets' : ''}`;
-  print(`  Repeat: npm run sim -- tasks ${args} --runs 1${build} --trace`);
+  print(`  Repeat: npm run sim -- tasks ${args} --runs 1${revert === undefined ? '' : ` --revert ${revert}`} --trace`);
 }
 
 async function shrinkToFile(

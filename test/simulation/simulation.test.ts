@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { TEST_SEED } from '@reeve/testkit';
-import { bundle } from './bundle.ts';
+import { bundle, FEW_BUCKETS } from './bundle.ts';
 import { REVERTS } from './reverts.ts';
 import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simulate.ts';
 
@@ -23,8 +23,9 @@ const PLANS = fileURLToPath(new URL('plans', import.meta.url));
 jest.setTimeout(TIMEOUT_MS);
 const directory = mkdtempSync(join(tmpdir(), 'reeve-sim-'));
 const simulator = join(directory, 'simulator.mjs');
+const fastSimulator = join(directory, 'few-buckets.mjs');
 
-beforeAll(() => bundle(simulator));
+beforeAll(() => Promise.all([bundle(simulator), bundle(fastSimulator, { patches: FEW_BUCKETS })]));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 describe(`the task path with ${SEEDS} seeds`, () => {
@@ -47,7 +48,15 @@ describe(`the task path with ${SEEDS} seeds`, () => {
 });
 
 test(`the generated plans of ${SWARM_SEEDS} seeds keep every guarantee`, () => {
-  const runs = simulate(simulator, ['--profile', 'swarm', '--seed', TEST_SEED, '--runs', SWARM_SEEDS]);
+  const runs = simulate(fastSimulator, [
+    '--few-buckets',
+    '--profile',
+    'swarm',
+    '--seed',
+    TEST_SEED,
+    '--runs',
+    SWARM_SEEDS,
+  ]);
   expect(describeFailures(runs)).toEqual([]);
   expect(runs).toHaveLength(SWARM_SEEDS);
 });
@@ -69,7 +78,7 @@ test.each([
     writeFileSync(plan, `workers 1\n0 ${fault} writes=${writes}\n1 c1 ${DURABLE_TASK}\n`);
     return ['--plan', plan];
   });
-  const runs = simulate(simulator, plans);
+  const runs = simulate(fastSimulator, ['--few-buckets', ...plans]);
   expect(describeFailures(runs)).toEqual([]);
   const [first, last, unharmed] = [0, -2, -1].map((at) => runs.at(at)?.fingerprint);
   expect(first).not.toBe(unharmed);

@@ -36,7 +36,7 @@ const INSTALLERS = 'test/package/other-ways.test.ts';
 /** Slow tests of other projects' clients and servers, and of the Python and Go workers. */
 const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
-  ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages'],
+  ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 's3'],
 ].map((name) => `test/interop/${name}.test.ts`);
 
 function defineProject(displayName, patterns, excluded = [SOAK]) {

@@ -51,6 +51,9 @@ importers:
       ajv:
         specifier: 8.20.0
         version: 8.20.0
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
       cli-progress:
         specifier: 3.12.0
         version: 3.12.0
@@ -431,6 +434,9 @@ importers:
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
       node-sqlite3-wasm:
         specifier: 0.8.62
         version: 0.8.62
@@ -471,6 +477,9 @@ importers:
       '@reeve/execution':
         specifier: workspace:*
         version: link:../../packages/scheduling/execution
+      '@reeve/history':
+        specifier: workspace:*
+        version: link:../history
       '@reeve/master':
         specifier: workspace:*
         version: link:../master
@@ -480,6 +489,9 @@ importers:
       '@reeve/server':
         specifier: workspace:*
         version: link:../../packages/coordination/server
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
       '@reeve/worker':
         specifier: workspace:*
         version: link:../worker
@@ -881,6 +893,9 @@ importers:
       '@reeve/client':
         specifier: workspace:*
         version: link:../../coordination/client
+      '@reeve/configuration':
+        specifier: workspace:*
+        version: link:../../coordination/configuration
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../fleets
@@ -2549,6 +2564,9 @@ packages:
 
   avvio@9.3.1:
     resolution: {integrity: sha512-QyTKW61/qlba+cUQBm/sT9X8lri4UdomqSDwCnrnj1IvLVDRRiXRkz4CgBRWB+/cmfC7SK5WQc8T1vSdGvaUcQ==}
+
+  aws4fetch@1.0.20:
+    resolution: {integrity: sha512-/djoAN709iY65ETD6LKCtyyEI04XIBP5xVvfmNxsEP0uJB5tyaGBztSryRr4HqMStr9R06PisQE7m9zDTXKu6g==}
 
   axe-core@4.14.1:
     resolution: {integrity: sha512-FHfa+lmNjQZfJz1q8wKqIDwC6DExcHt/pkjNQb09a3NPjCKg2rhu5qb2S4r76ASyFNNtuFooJpZe37OgudVGtQ==}
@@ -5142,6 +5160,8 @@ snapshots:
     dependencies:
       '@fastify/error': 4.3.0
       fastq: 1.20.5
+
+  aws4fetch@1.0.20: {}
 
   axe-core@4.14.1: {}
 

@@ -34,10 +34,10 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Tuple, Union
 
 log = logging.getLogger("reeve")
-RESULT_BYTES_MAX = 256 * 1024
-STATE_BYTES_MAX = 64 * 1024
+RESULT_BYTES_MAX = STATE_BYTES_MAX = 32 * 1024 * 1024
+RESEND_SECONDS = 2  # The pause after the blob store has not taken a value.
 FINISHED_MAX = 50  # Finished tasks reported per poll.
-POLL_BYTES_MAX = 512 * 1024  # Bytes of results and checkpoints per poll. The rest goes into later polls.
+POLL_BYTES_MAX = 512 * 1024  # A poll takes no further results and checkpoints once it has this many bytes of them.
 NOTE_MAX = 120
 DEFERRAL_SECONDS_MAX = 24 * 3600
 WAIT_MS = 10_000
@@ -213,6 +213,7 @@ class Task:
         self.stopped = threading.Event()  # Set on cancellation, timeout or lease loss. Check it in long handlers.
         self.report: Dict[str, Any] = {"taskId": received["taskId"], "fence": received["fence"]}
         self.state: Dict[str, Any] = {}  # The latest checkpoint.
+        self.resend_at = 0.0
         self.acknowledged = self.state  # The latest checkpoint that a console has acknowledged.
         self.end: Optional[Dict[str, Any]] = None
         self._wake = wake
@@ -350,7 +351,8 @@ class Worker:
                 lease, until = answer["lease"], sent + answer["leaseMs"] / 1000
                 for task_id, state in states.items():
                     task = self._tasks.pop(task_id)
-                    task.acknowledged = state
+                    if task_id not in answer.get("unstored", []):
+                        task.acknowledged = state
                     self._tasks[task_id] = task  # Move it to the back, so that other tasks' checkpoints go first.
                 self._apply_response(turn, answer)
 
@@ -360,11 +362,10 @@ class Worker:
         for task in self._tasks.values():
             end, state = task.end, task.state  # The task's thread may change these concurrently.
             update = {**({} if state is task.acknowledged else state), **(end or {})}
-            size = len(json.dumps(update, ensure_ascii=False).encode(errors="replace")) if update else 0
-            if size > room or (end and len(finished) == FINISHED_MAX):
+            if room <= 0 or time.monotonic() < task.resend_at or (end and len(finished) == FINISHED_MAX):
                 running.append(task.report)
                 continue
-            room -= size
+            room -= len(json.dumps(update, ensure_ascii=False).encode(errors="replace")) if update else 0
             if "save" in update:
                 states[task.id] = state
             if end:
@@ -379,8 +380,12 @@ class Worker:
 
     def _apply_response(self, turn: Dict[str, Any], answer: Dict[str, Any]) -> None:
         """Applies a poll response: forgets acknowledged tasks, stops aborted ones and starts new ones."""
+        unstored = answer.get("unstored", [])
+        for task_id in unstored:
+            self._tasks[task_id].resend_at = time.monotonic() + RESEND_SECONDS
         for end in turn["finished"]:
-            del self._tasks[end["taskId"]]
+            if end["taskId"] not in unstored:
+                del self._tasks[end["taskId"]]
         for stop in answer["stop"]:
             if stop["taskId"] in self._tasks:
                 self._tasks[stop["taskId"]].stopped.set()

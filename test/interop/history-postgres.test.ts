@@ -7,6 +7,7 @@ import { atTestEnd, CertificateAuthority, eventually, startFaultProxy } from '@r
 import pg from 'pg';
 import { HistoryReader } from '../../apps/history/src/database/history-reader.ts';
 import { backUp } from '../../apps/history/test/backup.ts';
+import { checkBlobTables } from '../../apps/history/test/blob-contract.ts';
 import { finish, startCoordinator } from '../../apps/history/test/cluster.ts';
 import { testDatabaseContract } from '../../apps/history/test/database-contract.ts';
 import { idOf, makeRun, range } from '../../apps/history/test/runs.ts';
@@ -37,6 +38,11 @@ describeWith('postgresql', POSTGRES)('history on PostgreSQL', () => {
 
   describe('the database contract', () => {
     testDatabaseContract(async () => ({ kind: 'postgres', url: toUrl(port, 'postgres') }));
+  });
+
+  test('blobs are stored in chunks, and follow their runs', async () => {
+    await (await openSession('postgres')).query('CREATE DATABASE blobs');
+    await checkBlobTables({ kind: 'postgres', url: toUrl(port, 'blobs') });
   });
 
   test.each(['LATIN1', 'WIN1251', 'EUC_JP'])(

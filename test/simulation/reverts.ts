@@ -35,8 +35,8 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     // Waits stay recorded, or no task with a long one would ever finish.
     patches: [
       {
-        find: 'entries: journal.entries, run,',
-        replace: "entries: journal.entries.filter(({ kind, state }) => kind !== 'step' || state !== 'succeeded'), run,",
+        find: 'value: { entries, run,',
+        replace: "value: { entries: entries.filter(({ kind, state }) => kind !== 'step' || state !== 'succeeded'), run,",
       },
     ],
     profile: 'durable',

@@ -73,6 +73,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   history_gap: 'Run `reeve history status`. Start or repair the history process, or run `reeve history disable`.',
   history_namespace_skipped: 'See `reason`. The history process needs the master role in every namespace.',
   history_session_failed: 'See `reason`, and check the coordinators.',
+  blob_store_unavailable: 'Check `reeve history status`, and that this host can reach the history process.',
+  blobs_not_collected: 'Fix the database or store problem in `reason`. Erased blobs remain until then.',
   history_stalled: 'Fix the database or disk problem in `reason` before twice the retention of the masters is used.',
   host_plan_unusable: 'Upgrade the agent if the masters are newer.',
   http_accept_failed: RAISE_FILE_LIMIT,

@@ -45,6 +45,8 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   refused: EXIT_CODES.refused,
   unreachable: EXIT_CODES.unreachable,
   history_unavailable: EXIT_CODES.unreachable,
+  blob_store_unavailable: EXIT_CODES.unreachable,
+  blob_missing: EXIT_CODES.failed,
   deadline_exceeded: EXIT_CODES.timedOut,
   aborted: EXIT_CODES.interrupted,
   closed: EXIT_CODES.interrupted,

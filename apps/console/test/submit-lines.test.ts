@@ -82,7 +82,7 @@ describe('submitLines()', () => {
   test('reports an oversized line without closing the connection', async () => {
     const { input, responses } = submit(new Tasks());
     input.write(`\uFEFF${line()}`);
-    input.write('x'.repeat(2 ** 21 + 1));
+    input.write('x'.repeat(48 * 2 ** 20 + 1));
     expect(await all(responses)).toEqual([
       { line: 1, taskId: 'made' },
       { line: 2, code: 'too_large' },

@@ -10,6 +10,7 @@ import type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from 
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles', 'uniques'],
   ...[
+    'blobs',
     'counts',
     'full',
     'full-queues',

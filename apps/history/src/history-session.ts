@@ -14,6 +14,8 @@ import {
   namespacesFolder,
 } from '@reeve/tasks';
 import { Archiver } from './archiver/archiver.ts';
+import { BlobCollector } from './blobs/blob-collector.ts';
+import { BlobService, type BlobStore } from './blobs/blob-service.ts';
 import type { Driver } from './database/driver.ts';
 import { HistoryWriter } from './database/history-writer.ts';
 import { RetentionGuard, type RetentionSettings } from './database/retention-guard.ts';
@@ -29,6 +31,7 @@ export interface SessionOptions {
   readonly root: string;
   readonly record: HistoryServerRecord;
   readonly driver: Driver;
+  readonly blobs: BlobStore;
   readonly retention: RetentionSettings;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -38,6 +41,7 @@ export interface SessionOptions {
 /** One coordinator session of a history process: its registrations, its candidacy and, once elected, the archiver. */
 export class HistorySession {
   readonly client: Client;
+  readonly blobs: BlobService;
   /** Resolves when the session or its candidacy is lost, or `stop` is called. */
   readonly ended: Promise<void>;
   readonly #options: SessionOptions;
@@ -46,6 +50,7 @@ export class HistorySession {
   readonly #reconciling = new SingleFlight(() => this.#reconcile());
   #end: () => void = () => {};
   #archiver: Archiver | undefined;
+  #collector: BlobCollector | undefined;
   #timer: NodeJS.Timeout | undefined;
   #reconciled: Promise<void> | undefined;
   #isStopped = false;
@@ -53,6 +58,7 @@ export class HistorySession {
   constructor(options: SessionOptions) {
     this.#options = options;
     this.client = createClient({ ...options.connection, aclOf: this.#access.aclOf });
+    this.blobs = new BlobService({ ...options, ...options.blobs, client: this.client });
     this.#registrar = new Registrar({
       ...options,
       client: withRoleCheck(this.client, options.root),
@@ -104,6 +110,7 @@ export class HistorySession {
   async stop(): Promise<void> {
     this.#isStopped = true;
     clearInterval(this.#timer);
+    this.#collector?.stop();
     const stopped = this.#archiver?.stop();
     this.#archiver = undefined;
     await this.client.close();
@@ -135,6 +142,11 @@ export class HistorySession {
     const context = { ...this.#options, client: this.client, candidatePath, writer: new HistoryWriter(driver) };
     const retention = new RetentionGuard(driver, this.#options.retention, logger);
     this.#archiver = new Archiver({ ...context, retention }, () => this.registrations);
+    this.#collector = new BlobCollector({
+      ...context,
+      ...context.blobs,
+      listNamespaces: () => this.registrations.keys(),
+    });
     logger.info({ event: 'history_elected' }, 'this history process is the archiver');
   }
 

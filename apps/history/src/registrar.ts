@@ -7,6 +7,7 @@ import {
   encodeHistoryRecord,
   HistoryLayout,
   type HistoryServerRecord,
+  Layout,
   NAMESPACE_DEFAULT,
   namespaceRoot,
 } from '@reeve/tasks';
@@ -87,7 +88,8 @@ export class Registrar {
       paths.erasures,
       ...(name === NAMESPACE_DEFAULT ? [paths.archivers] : []),
     ];
-    const read = () => readAll(client, [paths.token, ...folders, own]);
+    const { blobs } = new Layout(root);
+    const read = () => readAll(client, [paths.token, ...folders, blobs, own]);
     let results = await read();
     if (results.some(({ ok }) => !ok)) {
       await access.follow(client, root);
@@ -95,6 +97,7 @@ export class Registrar {
         client.create(path, data).catch(ignoreCodes('node_exists'));
       await create(paths.folder);
       await create(paths.token, Buffer.from(randomBytes(32).toString('hex')));
+      await create(blobs, encodeHistoryRecord({ tree: randomBytes(6).toString('hex'), bytes: 0 }));
       // Readers take `servers` as the sign that the others exist.
       for (const path of [...folders, paths.servers]) await create(path);
       await client.create(own, encodeHistoryRecord(record), { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));

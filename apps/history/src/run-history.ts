@@ -4,9 +4,14 @@ import { type Backoff, bracketIpv6, type Logger, messageOf, silent } from '@reev
 import { retry, TIMED_OUT, withTimeout } from '@reeve/base/async';
 import type { ClientOptions } from '@reeve/client';
 import type { HistoryStatus } from '@reeve/task-index';
+import { BlobApi } from './api/blob-api.ts';
 import { type HttpServer, type ListenOptions, listen, type Reply } from './api/http-server.ts';
 import { QueryApi } from './api/query-api.ts';
 import { readUnerasedTasks } from './api/unerased-tasks.ts';
+import { SqlBlobCatalog } from './blobs/blob-catalog.ts';
+import { BLOB_TIMES } from './blobs/blob-fate.ts';
+import { openBackend } from './blobs/open-backend.ts';
+import type { S3Location } from './blobs/s3-location.ts';
 import { HistoryReader, measureDatabase } from './database/history-reader.ts';
 import type { HistoryRetention } from './database/history-writer.ts';
 import { type Database, type DatabaseOptions, openDatabase } from './database/open-database.ts';
@@ -28,6 +33,8 @@ export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pic
   /** The cluster root. Default: `/reeve`. */
   readonly root?: string | undefined;
   readonly database: DatabaseOptions;
+  /** Where new blobs go. Default: files beside SQLite, or a table in PostgreSQL. */
+  readonly s3?: S3Location | undefined;
   /** Default: `127.0.0.1`. */
   readonly host?: string | undefined;
   /** Default: a free port. */
@@ -84,6 +91,8 @@ class History {
   readonly #retention: HistoryRetention;
   readonly #metrics = new HistoryMetrics();
   readonly #api: QueryApi;
+  readonly #blobApi = new BlobApi(() => this.#session?.blobs);
+  readonly #catalog: SqlBlobCatalog;
   readonly #stopping = new AbortController();
   #server: HttpServer | undefined;
   #session: HistorySession | undefined;
@@ -93,6 +102,7 @@ class History {
   constructor(options: HistoryOptions, database: Database) {
     this.#options = options;
     this.#database = database;
+    this.#catalog = new SqlBlobCatalog(database.driver);
     this.#root = options.root ?? '/reeve';
     this.#logger = options.logger ?? silent;
     this.#retention = { retainMs: options.retainMs ?? RETAIN_MS, retainBytes: options.retainBytes ?? RETAIN_BYTES };
@@ -112,11 +122,24 @@ class History {
     const { connect, auth, tls, certificate, host = '127.0.0.1', port = 0, advertise = host } = this.#options;
     const { sessionTimeoutMs = SESSION_TIMEOUT_MS } = this.#options;
     const [{ id: databaseId, driver }, logger] = [this.#database, this.#logger];
-    this.#server = await listen({ host, port, certificate, logger }, (request, path) => this.#answer(request, path));
+    const backend = await openBackend(driver, this.#options.database, this.#options.s3);
+    const intercept = this.#blobApi.accept.bind(this.#blobApi);
+    this.#server = await listen({ host, port, certificate, logger, intercept }, (request, path) =>
+      this.#answer(request, path),
+    );
     const address = `${certificate ? 'https' : 'http'}://${bracketIpv6(advertise)}:${this.#server.port}`;
     const options: SessionOptions = {
       connection: { servers: connect, sessionTimeoutMs, logger, ...(auth && { auth }), ...(tls && { tls }) },
-      record: { address, host: hostname(), pid: process.pid, startedAt: Date.now(), database: driver.kind, databaseId },
+      record: {
+        address,
+        host: hostname(),
+        pid: process.pid,
+        startedAt: Date.now(),
+        database: driver.kind,
+        databaseId,
+        blobs: backend.kind,
+      },
+      blobs: { backend, catalog: this.#catalog, times: BLOB_TIMES },
       root: this.#root,
       retention: { ...this.#retention, confirmed: this.#options.confirmed },
       clock: Date,
@@ -191,6 +214,8 @@ class History {
     const archiver = this.#session?.archiver;
     const lag = archiver?.getLag(namespace);
     const { held } = await readRetention(driver);
+    const { count = 0, bytes = 0 } =
+      (await this.#catalog.readTotals()).find((one) => one.namespace === namespace) ?? {};
     const stored = {
       ...(await new HistoryReader(driver, namespace).summarize()),
       bytes: await measureDatabase(driver),
@@ -198,6 +223,7 @@ class History {
     return {
       role: archiver === undefined ? 'standby' : 'archiver',
       ...stored,
+      blobs: { count, bytes },
       ...this.#retention,
       ...(held && { retentionHeldUntil: held.until }),
       ...(lag && { lag }),

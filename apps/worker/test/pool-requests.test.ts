@@ -70,7 +70,7 @@ describe.each(['own', 'shared'] as const)('the context of a handler in %s proces
   });
 
   test('save() rejects a state that is too large', async () => {
-    const message = 'The state is 65538 bytes as JSON; the limit is 65536';
+    const message = 'The state is 33554434 bytes as JSON; the limit is 33554432';
     expect(await harness.error(harness.handle('large'))).toMatchObject({ message });
   });
 

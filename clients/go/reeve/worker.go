@@ -28,10 +28,11 @@ import (
 )
 
 const (
-	resultBytesMax = 256 * 1024
-	stateBytesMax  = 64 * 1024
+	resultBytesMax = 32 * 1024 * 1024
+	stateBytesMax  = resultBytesMax
+	resendPause    = 2 * time.Second
 	finishedMax    = 50         // Finished tasks reported per poll.
-	pollBytesMax   = 512 * 1024 // Bytes of results and checkpoints per poll. The rest goes into later polls.
+	pollBytesMax   = 512 * 1024 // A poll takes no further results and checkpoints once it has this many bytes of them.
 	textBytesMax   = 8_000      // Maximum size of an error message.
 	noteBytesMax   = 120
 	waitMs         = 10_000
@@ -249,6 +250,7 @@ type Task struct {
 	note                string
 	end                 map[string]any
 	endBytes            int
+	resendAt            time.Time        // Set when the blob store has not taken a value.
 	state, acknowledged *json.RawMessage // The latest checkpoint, and the latest that a console has acknowledged.
 	stop                context.CancelFunc
 }
@@ -342,6 +344,7 @@ type answer struct {
 	WorkerID, Lease string
 	LeaseMs         int64
 	Tasks, Stop     []*Task
+	Unstored        []string
 	err             error
 }
 
@@ -465,7 +468,7 @@ func (w *Worker) buildPoll(lease string, isDraining bool) (*pollRequest, int) {
 		if isNew {
 			size = len(*task.state)
 		}
-		fits := size+task.endBytes <= room && (task.end == nil || len(poll.Finished) < finishedMax)
+		fits := room > 0 && time.Now().After(task.resendAt) && (task.end == nil || len(poll.Finished) < finishedMax)
 		if fits {
 			room -= size + task.endBytes
 		}
@@ -499,11 +502,18 @@ func (w *Worker) buildPoll(lease string, isDraining bool) (*pollRequest, int) {
 func (w *Worker) applyResponse(ctx context.Context, poll *pollRequest, received answer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	unstored := map[any]bool{}
+	for _, taskID := range received.Unstored {
+		unstored[taskID], w.tasks[taskID].resendAt = true, time.Now().Add(resendPause)
+		delete(poll.states, taskID)
+	}
 	for taskID, state := range poll.states {
 		w.tasks[taskID].acknowledged = state
 	}
 	for _, end := range poll.Finished {
-		delete(w.tasks, end["taskId"].(string))
+		if !unstored[end["taskId"]] {
+			delete(w.tasks, end["taskId"].(string))
+		}
 	}
 	for _, stop := range received.Stop {
 		if task := w.tasks[stop.TaskID]; task != nil {

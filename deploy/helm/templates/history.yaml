@@ -22,6 +22,13 @@
 {{- $args = concat $args (list "--data-dir" "/data/history") }}
 {{- $mounts = append $mounts (dict "name" "data" "mountPath" "/data") }}
 {{- end }}
+{{- with ($values.blobs).url }}
+{{- $args = concat $args (list "--blobs" .) }}
+{{- $secret := required "history.blobs.url requires history.blobs.secretName" $values.blobs.secretName }}
+{{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+{{- $env = append $env (dict "name" . "valueFrom" (dict "secretKeyRef" (dict "name" $secret "key" .))) }}
+{{- end }}
+{{- end }}
 {{- $_ := set $pod "args" (concat $args $values.args) }}
 {{- $_ = set $pod "env" $env }}
 {{- $_ = set $pod "volumeMounts" $mounts }}

@@ -67,8 +67,8 @@ describe('a console rejects', () => {
       'unsupported_media_type',
     ],
     [
-      'a body of more than 1 MiB',
-      () => json('POST', { argv: ['x'.repeat(2 ** 20)] }, bearer(it.key)),
+      'a body of more than 48 MiB',
+      () => json('POST', {}, { ...bearer(it.key), 'content-length': `${48 * 2 ** 20 + 1}` }),
       413,
       'too_large',
     ],

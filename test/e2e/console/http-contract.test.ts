@@ -381,6 +381,8 @@ test('every operation has a successful response that matches the OpenAPI documen
   await send(`GET ${path}/logs`);
   await call(`POST ${path}/signals/go`, { payload: 1 });
   await call(`GET ${path}/steps`);
+  const withPayload = await call('POST /tasks', { handler: 'unloaded', payload: [1] });
+  expect(await call(`GET /tasks/${withPayload.taskId}/value?of=payload`)).toEqual({ value: [1] });
   await call(`POST ${path}/start`, {});
   await call(`POST /tasks/${delayed}/cancel`, {});
   await call(`POST /workflows/${workflow.taskId}/retry`, {});

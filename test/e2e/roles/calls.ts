@@ -1,3 +1,4 @@
+import { ignoreCodes } from '@reeve/base';
 import type { DurableTaskHandle, Reeve } from '@reeve/sdk';
 import { WORKFLOW } from './commands.ts';
 
@@ -69,6 +70,14 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'queues.set': ['o', ({ session }) => session.queues.set('idle', { limit: 3 })],
   'tasks.list': ['vswmo', ({ session }) => session.tasks.list(NOBODY)],
   'tasks.count': ['vswmo', ({ session }) => session.tasks.count(NOBODY)],
+  // No history process runs here, so every role gets as far as looking for one.
+  'tasks.readValue': [
+    'vswmo',
+    ({ session }) =>
+      session.tasks
+        .readValue({ id: '', bytes: 1, sha256: '', preview: '' }, { timeoutMs: 100 })
+        .catch(ignoreCodes('blob_store_unavailable')),
+  ],
   'tasks.move': ['o', ({ session }) => session.tasks.move(NOBODY, { to: 'elsewhere', limit: 1 })],
   'tasks.cancel': ['smo', ({ session }) => session.tasks.cancel(NOBODY, { limit: 2 })],
   'tasks.retry': ['o', ({ session }) => session.tasks.retry(CANCELLED, { limit: 1 })],

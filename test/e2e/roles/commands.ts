@@ -72,6 +72,7 @@ export const PREPARATIONS: readonly string[] = [
 /** These run last, so that no other command finds a history without a process. */
 const HISTORY: readonly CommandRow[] = [
   ['history status', ALL, '--log-level warn', { exitCode: 3 }],
+  ['history verify', ALL, '--log-level warn'],
   ['history', 'mo', '--data-dir {files}/history-{role} --port 0', { until: /History started/ }],
   ['history disable', 'o', '--forget'],
 ];

@@ -1,4 +1,4 @@
-import type { Progress, TaskReport, TaskSpec, TaskStatus, TaskSummary } from '@reeve/sdk';
+import type { BlobReference, Progress, TaskReport, TaskSpec, TaskStatus, TaskSummary } from '@reeve/sdk';
 import { splitAttempts } from '@reeve/tasks/resumptions';
 import { isWorkflow } from '@reeve/tasks/task';
 import { formatDuration } from '../input/duration.ts';
@@ -22,9 +22,15 @@ export function paintState(state: State, colors: Colors): (text: string) => stri
 /** Formats the handler and payload, or the command, on one line. */
 export function describeWork({ work }: Pick<TaskSpec, 'work'>): string {
   if (work.kind === 'command') return work.shell ?? work.argv.map(shellQuote).join(' ');
+  if (work.payloadBlob !== undefined) return `${work.handler} ${describeBlob(work.payloadBlob)}`;
   // Show only the input of a workflow. "reeve workflows get" shows its steps.
   const payload = isWorkflow({ work }) ? (work.payload as { readonly input?: unknown }).input : work.payload;
   return payload === null || payload === undefined ? work.handler : `${work.handler} ${JSON.stringify(payload)}`;
+}
+
+/** Formats the size and the beginning of a large value. */
+export function describeBlob({ bytes, preview }: BlobReference): string {
+  return `(${formatBytes(bytes)}) ${preview}…`;
 }
 
 /** Formats the labels and memory that a task requires, or returns undefined if there are none. */

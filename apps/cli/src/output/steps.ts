@@ -1,6 +1,6 @@
 import type { JournalEntry, TaskSteps } from '@reeve/sdk';
 import { formatDuration } from '../input/duration.ts';
-import { formatTime } from './format.ts';
+import { describeBlob, formatTime } from './format.ts';
 import type { Output } from './output.ts';
 import { type Column, renderTable } from './table.ts';
 
@@ -72,17 +72,23 @@ function formatDetails(entry: JournalEntry, { now, isFinished }: StepsView): str
     isWaiting && wakeAt !== undefined && `next at ${formatTime(wakeAt, now)}`,
     error?.code !== 'aborted' && error?.message,
     value !== undefined && abbreviate(value),
+    entry.valueBlob !== undefined && describeBlob(entry.valueBlob),
   ];
   return parts.filter(Boolean).join(', ');
 }
 
-function describeSignal({ name, by, payload }: NonNullable<JournalEntry['signal']>): string {
-  return [name, payload !== undefined && abbreviate(payload), by !== undefined && `from ${by}`]
+function describeSignal({ name, by, payload, payloadBlob }: NonNullable<JournalEntry['signal']>): string {
+  return [
+    name,
+    payload !== undefined && abbreviate(payload),
+    payloadBlob !== undefined && describeBlob(payloadBlob),
+    by !== undefined && `from ${by}`,
+  ]
     .filter(Boolean)
     .join(' ');
 }
 
-/** `--json` prints the whole value. */
+/** `--step` prints the whole value. */
 function abbreviate(value: unknown): string {
   const characters = [...JSON.stringify(value).slice(0, 2 * VALUE_CHARACTERS_MAX + 1)];
   return characters.length > VALUE_CHARACTERS_MAX

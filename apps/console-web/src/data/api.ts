@@ -93,3 +93,8 @@ async function send(path: string, init: RequestInit): Promise<Response> {
   if (response.status === 401 && problem.code === undefined && hasSucceeded) location.reload();
   throw new RequestError(problem);
 }
+
+/** Downloads the whole payload of a task. */
+export async function fetchPayload(taskId: string): Promise<unknown> {
+  return (await request<{ readonly value: unknown }>(`/tasks/${taskId}/value?of=payload`)).value;
+}

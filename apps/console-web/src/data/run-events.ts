@@ -1,7 +1,8 @@
-import type { TaskReport } from '@reeve/sdk';
+import type { BlobReference, TaskReport } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks/journal';
 import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { HISTORY_MAX } from '@reeve/tasks/task';
+import { sizeText } from '../components/text/format.ts';
 import { type Status, type StatusFields, statusOf } from './task-status.ts';
 
 /** A period of time. Without `to`, it is still going on. */
@@ -14,6 +15,7 @@ export interface Period {
 interface PendingSignal {
   readonly name: string;
   readonly payload?: unknown;
+  readonly payloadBlob?: BlobReference | undefined;
   readonly by?: string | undefined;
   readonly sentAt: number;
 }
@@ -161,9 +163,16 @@ export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefi
   if (state === 'failed')
     return { ...event, status: error?.code === 'aborted' ? 'cancelled' : 'failed', note: error?.message };
   if (state === 'pending') return { ...event, ...describePending(entry, taskFinishedAt) };
-  if (kind !== 'signal') return { ...event, status: 'succeeded', value: entry.value, note: tries };
+  if (kind !== 'signal')
+    return { ...event, status: 'succeeded', value: describeBlob(entry.valueBlob) ?? entry.value, note: tries };
   if (signal === undefined) return { ...event, status: 'expired', word: 'timed out' };
-  return { ...event, status: 'succeeded', word: 'received', value: signal.payload, note: describeSignal(signal) };
+  return {
+    ...event,
+    status: 'succeeded',
+    word: 'received',
+    value: describeBlob(signal.payloadBlob) ?? signal.payload,
+    note: describeSignal(signal),
+  };
 }
 
 function describePending(
@@ -183,10 +192,21 @@ function describePending(
 
 function toSignalEvent(signal: PendingSignal, position: number): RunEvent {
   const { name, sentAt, payload } = signal;
-  const event = { key: `signal ${position}`, kind: 'signal', name, from: sentAt, to: sentAt, value: payload } as const;
+  const event = {
+    key: `signal ${position}`,
+    kind: 'signal',
+    name,
+    from: sentAt,
+    to: sentAt,
+    value: describeBlob(signal.payloadBlob) ?? payload,
+  } as const;
   return { ...event, status: 'ready', word: 'buffered', note: `${describeSignal(signal)}, not consumed yet` };
 }
 
 function describeSignal({ name, by }: Pick<PendingSignal, 'name' | 'by'>): string {
   return by === undefined ? name : `${name} from ${by}`;
+}
+
+function describeBlob(blob: BlobReference | undefined): string | undefined {
+  return blob && `(${sizeText(blob.bytes)}) ${blob.preview}…`;
 }

@@ -10,7 +10,7 @@ import { Tabs } from '../components/layout/tabs.tsx';
 import { useWorkers } from '../components/tables/worker-table.tsx';
 import { Copyable, Empty } from '../components/text/text.tsx';
 import { address, navigate, toQuery } from '../data/address.ts';
-import { RequestError, request } from '../data/api.ts';
+import { fetchPayload, RequestError, request } from '../data/api.ts';
 import { authState, missingRight } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
 import {
@@ -288,7 +288,7 @@ function CopyLatest({ handler, label, onLoad }: CopyProps) {
   if (latest === undefined) return null;
   const load = async () => {
     const { work } = (await request<TaskReport>(`/tasks/${latest.taskId}`)).spec;
-    if (work.kind === 'handler') onLoad(work.payload);
+    if (work.kind === 'handler') onLoad(work.payloadBlob ? await fetchPayload(latest.taskId) : work.payload);
     setErrorText('');
   };
   return (

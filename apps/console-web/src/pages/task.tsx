@@ -9,6 +9,7 @@ import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
 import { workflowName } from '../components/text/format.ts';
 import { JsonView } from '../components/text/json-view.tsx';
+import { LargeValue } from '../components/text/large-value.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { shortId } from '../components/text/task-name.ts';
 import { Empty } from '../components/text/text.tsx';
@@ -137,6 +138,9 @@ function InputAndResult({ task }: { readonly task: TaskReport }) {
     <div class="columns-2">
       <Section title={kind === 'handler' ? 'Payload' : 'Command'}>
         {hidden ||
+          (spec.work.kind === 'handler' && spec.work.payloadBlob && (
+            <LargeValue taskId={task.taskId} of="payload" blob={spec.work.payloadBlob} />
+          )) ||
           (spec.work.kind === 'handler' ? (
             <JsonView name="payload" value={spec.work.payload ?? null} />
           ) : (
@@ -145,6 +149,7 @@ function InputAndResult({ task }: { readonly task: TaskReport }) {
       </Section>
       <Section title="Result">
         {hidden ||
+          (status?.resultBlob && <LargeValue taskId={task.taskId} of="result" blob={status.resultBlob} />) ||
           (status?.result === undefined ? (
             <p class="card detail">{status ? 'No result' : 'No result yet'}</p>
           ) : (

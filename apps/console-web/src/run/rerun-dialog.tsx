@@ -3,15 +3,18 @@ import { toRerunOptions } from '@reeve/sdk/options';
 import { useState } from 'preact/hooks';
 import { Dialog } from '../components/dialogs/dialog.tsx';
 import { navigate } from '../data/address.ts';
-import { post } from '../data/api.ts';
+import { fetchPayload, post } from '../data/api.ts';
 
 /** Submits an edited copy of a task. */
 export function RerunDialog({ task, onClose }: { readonly task: TaskReport; readonly onClose: () => void }) {
   const [text, setText] = useState(() => JSON.stringify(toRerunRequest(task), null, 2));
   const [errorText, setErrorText] = useState('');
+  const isLarge = 'payloadBlob' in task.spec.work;
   const submit = async () => {
     try {
-      const { taskId } = await post<{ readonly taskId: string }>('/tasks', JSON.parse(text) as object);
+      const edited = JSON.parse(text) as object;
+      const kept = isLarge && !('payload' in edited) && { payload: await fetchPayload(task.taskId) };
+      const { taskId } = await post<{ readonly taskId: string }>('/tasks', { ...edited, ...kept });
       onClose();
       navigate(`/tasks/${taskId}`);
     } catch (error) {
@@ -29,6 +32,7 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
       </label>
+      {isLarge && <p class="detail">The payload is too large to edit here. It is kept unless you add "payload".</p>}
       {errorText && (
         <p class="error-text" role="alert">
           {errorText}
@@ -48,5 +52,5 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
 
 function toRerunRequest(task: TaskReport): object {
   const { kind: _, ...work } = task.spec.work;
-  return { ...work, ...toRerunOptions(task) };
+  return { ...('payloadBlob' in work ? { handler: work.handler } : work), ...toRerunOptions(task) };
 }

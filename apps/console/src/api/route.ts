@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import * as z from 'zod';
 import type { Caller } from '../auth/caller.ts';
 import type { Right } from '../auth/rights.ts';
@@ -94,3 +95,6 @@ export function route<Query extends z.ZodObject = z.ZodObject, Body extends z.Zo
 ): ApiRoute {
   return { ...definition, query: definition.query ?? z.strictObject({}), body: definition.body } as ApiRoute;
 }
+
+/** The limit of a request with a large value, with room for escapes and white space. */
+export const VALUE_BODY_BYTES_MAX = 1.5 * VALUE_BYTES_MAX;

@@ -23,8 +23,12 @@ export function redactTask({ may }: Caller, report: TaskReport): object {
 
 export function redactSteps({ may }: Caller, { entries, signals }: TaskSteps): object {
   if (may.includes('payloads')) return { steps: entries, signals };
-  const withoutPayload = <Signal extends { readonly payload?: unknown }>({ payload: _, ...rest }: Signal) => rest;
-  const steps = entries.map(({ value: _, error, signal, ...rest }) => ({
+  const withoutPayload = <Signal extends { readonly payload?: unknown; readonly payloadBlob?: unknown }>({
+    payload: _,
+    payloadBlob: __,
+    ...rest
+  }: Signal) => rest;
+  const steps = entries.map(({ value: _, valueBlob: __, error, signal, ...rest }) => ({
     ...rest,
     ...(error && { error: redactError(error) }),
     ...(signal && { signal: withoutPayload(signal) }),
@@ -62,12 +66,12 @@ export function redactChange(change: TaskChange): TaskChange {
 }
 
 function withoutOutput<
-  T extends Partial<Pick<Status, 'result' | 'log' | 'error'>> & {
+  T extends Partial<Pick<Status, 'result' | 'resultBlob' | 'log' | 'error'>> & {
     readonly lastError?: TaskError;
     readonly logged?: unknown;
   },
 >(record: T): T {
-  const { result: _result, log: _log, logged: _logged, error, lastError, ...rest } = record;
+  const { result: _result, resultBlob: _blob, log: _log, logged: _logged, error, lastError, ...rest } = record;
   return {
     ...rest,
     ...(error && { error: redactError(error) }),

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Deferred, deferred, type Logger } from '@reeve/base';
+import { type Deferred, deferred, ignoreCodes, type Logger } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
@@ -13,9 +13,8 @@ import {
 } from '@reeve/execution';
 import { type DeliveredTask, RemotePool, RemoteWorkerStore } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
-import { type CompletionResult, TaskStore } from '@reeve/task-store';
-import { CHECKPOINT_BYTES_MAX, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
-import { ApiError } from '../api/api-error.ts';
+import { type CompletionResult, isFinalBlobError, TaskStore } from '@reeve/task-store';
+import type { AttemptResult, Layout, TaskId, WorkerRecord } from '@reeve/tasks';
 import type { Lease } from './lease.ts';
 import { parseReportedResult } from './reported-result.ts';
 import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
@@ -25,6 +24,7 @@ export interface RemoteWorkerOptions {
   readonly client: Client;
   readonly layout: Layout;
   readonly logger: Logger;
+  readonly tls?: WorkerSettings['tls'] | undefined;
   /** The worker's registration. */
   readonly record: WorkerRecord;
   /** The lease of the worker's first request to this console. */
@@ -96,6 +96,7 @@ export class RemoteWorker {
       queues,
       fleet,
       labels,
+      ...(options.tls && { tls: options.tls }),
       ...memory,
       ...(record.resources && { resources: record.resources }),
       onAttempt,
@@ -124,22 +125,40 @@ export class RemoteWorker {
   }
 
   /** Processes the worker's report, and responds as soon as there is a new task or stop request. */
-  async turn(request: TurnRequest, lease: Lease, waitOptions: WaitOptions): Promise<PollResult> {
+  async turn(reported: TurnRequest, lease: Lease, waitOptions: WaitOptions): Promise<PollResult> {
     const arrivedAt = monotonicClock.now();
     const turn = Symbol('turn');
     this.#turn = turn;
     // A newer poll ends the one that is waiting.
     this.#notify();
-    if (request.phase === 'draining') void this.#session.drain();
-    const [finished] = await Promise.all([
-      Promise.all(request.finished.map((one) => this.#onFinished(one))),
-      Promise.all(request.running.map((one) => this.#onRunning(one))),
+    if (reported.phase === 'draining') void this.#session.drain();
+    const unstored: string[] = [];
+    const keepUnstored =
+      ({ taskId }: { readonly taskId: string }) =>
+      (error: unknown) => {
+        ignoreCodes('blob_store_unavailable')(error);
+        return void unstored.push(taskId);
+      };
+    const [answers] = await Promise.all([
+      Promise.all(reported.finished.map((one) => this.#onFinished(one).catch(keepUnstored(one)))),
+      Promise.all(reported.running.map((one) => this.#onRunning(one).catch(keepUnstored(one)))),
     ]);
-    const waitMs = finished.length > 0 ? 0 : Math.min(request.waitMs, lease.leaseMs * WAIT_SHARE);
+    const finished = answers.filter((answer) => answer !== undefined);
+    // The worker keeps a result that the blob store has not taken, so its task still counts as running.
+    const request = {
+      ...reported,
+      running: [...reported.running, ...reported.finished.filter(({ taskId }) => unstored.includes(taskId))],
+    };
+    const waitMs = reported.finished.length > 0 ? 0 : Math.min(request.waitMs, lease.leaseMs * WAIT_SHARE);
     const isOpen = () => this.#turn === turn && !waitOptions.signal.aborted;
     const updates = await this.#waitForUpdates({ request, lease, until: arrivedAt + waitMs, isOpen }, waitOptions);
     const leaseMs = this.#options.client.sessionDeadline - arrivedAt - lease.leaseMs * MARGIN_SHARE;
-    return { ...updates, finished, leaseMs: Math.max(0, Math.floor(leaseMs)) };
+    return {
+      ...updates,
+      finished,
+      ...(unstored.length > 0 && { unstored }),
+      leaseMs: Math.max(0, Math.floor(leaseMs)),
+    };
   }
 
   /**
@@ -185,6 +204,9 @@ export class RemoteWorker {
     for (;;) {
       const changed = this.#changed.promise;
       const tasks = isOpen() ? await this.#pool.take({ running, taken, free: request.free }) : [];
+      // A task that another console has delivered was added without its values.
+      for (const { spec } of tasks.filter(({ spec }) => this.#session.values.needsLoad(spec)))
+        await this.#session.values.load(spec).catch((error: unknown) => Promise.reject(interrupted(error)));
       if (this.#isClosed) throw interrupted();
       const stop = request.running.flatMap(({ taskId, fence }) => {
         const why = this.#pool.reasonToStop(taskId, fence);
@@ -208,22 +230,25 @@ export class RemoteWorker {
     const { taskId, fence } = reported;
     const running = this.#pool.given(taskId, fence);
     if (running !== undefined) await this.#save(reported, running.spec);
+    const { values } = this.#session;
+    let result = parseReportedResult(reported, running?.at ?? Date.now());
+    if (running !== undefined && values.needsStore(result)) result = await values.storeResult(running.spec, result);
     // A concurrent poll may have reported the same result meanwhile.
     const given = this.#pool.given(taskId, fence);
     const completion = this.#completions.get(taskId) ?? deferred<CompletionResult>();
     if (given !== undefined) {
       this.#completions.set(taskId, completion);
-      this.#finishDelivered(reported, given);
+      this.#finishDelivered(reported, given, result);
     } else if (!this.#completions.has(taskId)) return { taskId, is: await this.#lookUpResult(taskId as TaskId) };
     return { taskId, is: await completion.promise };
   }
 
-  #finishDelivered(reported: ReportedFinished, given: DeliveredTask): void {
-    const { spec, at } = given;
+  #finishDelivered(reported: ReportedFinished, given: DeliveredTask, result: AttemptResult): void {
+    const { spec } = given;
     if (reported.log !== undefined)
       this.#session.onOutput(spec, [{ at: Date.now(), stream: 'log', text: reported.log }]);
     if (reported.returned === true && spec.repeat === 'once') this.#pool.takeBack(given);
-    else this.#pool.end(given, parseReportedResult(reported, at));
+    else this.#pool.end(given, result);
   }
 
   /** For a result that is repeated because the response was lost: looks up whether it was written. */
@@ -256,12 +281,15 @@ export class RemoteWorker {
   async #save(reported: ReportedRunning | ReportedFinished, spec: AttemptSpec): Promise<void> {
     // Workers repeat the state in each poll, so an unchanged one is skipped.
     if (!('save' in reported) || isDeepStrictEqual(reported.save, spec.checkpoint?.state)) return;
-    const bytes = Buffer.byteLength(JSON.stringify(reported.save));
-    if (bytes > CHECKPOINT_BYTES_MAX) {
-      const message = `The state of task ${reported.taskId} is ${bytes} bytes as JSON; the limit is ${CHECKPOINT_BYTES_MAX}`;
-      throw new ApiError({ code: 'invalid_argument' }, message);
+    try {
+      await this.#session.save(spec, reported.save, await this.#session.values.toCheckpoint(spec, reported.save));
+    } catch (cause) {
+      if (!isFinalBlobError(cause)) throw cause;
+      // The worker cannot know the cluster's limit, and rejecting the poll would stop its other tasks.
+      const given = this.#pool.given(reported.taskId, reported.fence);
+      const error = { code: 'handler_failed', errorCode: 'state_invalid', message: cause.message };
+      if (given !== undefined) this.#pool.end(given, { kind: 'failed', error, retry: 'never', startedAt: given.at });
     }
-    await this.#session.save(spec, reported.save);
   }
 }
 

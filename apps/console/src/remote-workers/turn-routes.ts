@@ -1,10 +1,10 @@
 import { scopedKey } from '../api/idempotency/idempotency-key.ts';
-import { type ApiRoute, route } from '../api/route.ts';
+import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../api/route.ts';
 import { requireQueue } from '../auth/caller.ts';
 import * as schemas from './turn-schemas.ts';
 
 /** Fits 50 results of the maximum size. */
-const TURN_BYTES_MAX = 16 * 1024 * 1024;
+const TURN_BYTES_MAX = 2 * VALUE_BODY_BYTES_MAX;
 
 const workerIdParam = (params: Readonly<Record<string, string>>) => params.id ?? '';
 

@@ -155,6 +155,12 @@ export const turnAnswer = z
     finished: z.array(z.object({ taskId, is: z.enum(['written', 'taken']) })).meta({
       description: 'Outcome for each reported result. "taken" means that the task had already been reassigned.',
     }),
+    unstored: z
+      .array(z.string())
+      .optional()
+      .describe(
+        'The tasks whose large result or state the blob store has not taken. Keep reporting them as running, and send the value again in a few seconds.',
+      ),
     stop: z
       .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))
       .meta({ description: 'Running tasks to stop.' }),

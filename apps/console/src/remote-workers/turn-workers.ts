@@ -162,7 +162,16 @@ export class TurnWorkers {
         client.detach();
         onClosed();
       };
-      const worker = new RemoteWorker({ client, layout, logger, record, lease, onAttempt, onClosed: over });
+      const worker = new RemoteWorker({
+        client,
+        layout,
+        logger,
+        record,
+        lease,
+        onAttempt,
+        tls: this.#options.tls,
+        onClosed: over,
+      });
       await worker.begin();
       return worker;
     } catch (error) {

@@ -26,6 +26,8 @@ export interface ListenOptions {
   /** The server's certificate chain and private key. Read for each connection, so a getter can supply new ones. */
   readonly certificate?: Certificate | undefined;
   readonly logger: Logger;
+  /** Sees each request first, and returns true if it responds itself. */
+  readonly intercept?: (...call: Parameters<RequestListener>) => boolean;
 }
 
 export interface HttpServer {
@@ -36,10 +38,11 @@ export interface HttpServer {
 
 /** @throws HistoryError `listen_failed` */
 export async function listen(
-  { host, port, certificate, logger }: ListenOptions,
+  { host, port, certificate, logger, intercept }: ListenOptions,
   answer: (request: IncomingMessage, path: string) => Promise<Reply>,
 ): Promise<HttpServer> {
   const listener: RequestListener = (request, response) => {
+    if (intercept?.(request, response) === true) return;
     answer(request, request.url?.split('?')[0] ?? '').then(
       ({ status, contentType, body }) => response.writeHead(status, { 'content-type': contentType }).end(body),
       (error: unknown) => {

@@ -65,10 +65,13 @@ export class HistoryReader {
   }
 }
 
-/** Returns the size that retention limits: the pages in use on SQLite, and an estimate from the rows on PostgreSQL. */
+/**
+ * Returns the size that retention limits: the pages in use on SQLite, or an estimate from the rows on PostgreSQL, and
+ * the blobs of the runs.
+ */
 export async function measureDatabase(driver: Driver): Promise<number> {
-  const measured = await driver.measure();
-  if (measured !== undefined) return measured;
-  const [sum] = await driver.query<{ bytes: number | null }>('SELECT sum(bytes) AS bytes FROM reeve_namespaces');
-  return sum?.bytes ?? 0;
+  const [sum] = await driver.query<{ bytes: number | null; blobs: number | null }>(
+    'SELECT sum(bytes) AS bytes, sum(blob_bytes) AS blobs FROM reeve_namespaces',
+  );
+  return ((await driver.measure()) ?? sum?.bytes ?? 0) + (sum?.blobs ?? 0);
 }

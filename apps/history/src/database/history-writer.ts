@@ -8,6 +8,11 @@ import { addToIdRanges } from './id-ranges.ts';
 import { type NewRun, toExpiryRows, toLogRows, toRunRow, toTagRows, toTime } from './rows.ts';
 
 const DELETED_PER_STEP = 1_000;
+/** Has the collector check blobs at once. The value always changes, which voids a check in progress. */
+const RECHECK_BLOBS = 'UPDATE reeve_blobs SET check_at = CASE WHEN check_at > 0 THEN 0 ELSE check_at - 1 END';
+const ERASE_BLOBS = `${RECHECK_BLOBS}, erased = 1 WHERE namespace = ?`;
+/** A blob that is this much younger than a run belongs to a later task or run with the same id. */
+const CLOCK_SKEW_MS = 2_000;
 
 const LOST_CLAIMS = {
   deposed: 'The database was restored, or another history process writes to it. Each cluster needs its own database.',
@@ -25,6 +30,10 @@ interface RunKey {
   readonly run: number;
   readonly finished_at: number;
   readonly bytes: number;
+}
+
+interface RunSize extends Pick<RunKey, 'task_id' | 'bytes'> {
+  readonly blob_bytes: number | null;
 }
 
 /** The database's copy of a `HistoryCursor`. */
@@ -137,7 +146,11 @@ export class HistoryWriter {
 
   /** Deletes all runs of the tasks. They stay counted in the aggregates. */
   async eraseTasks(namespace: string, taskIds: readonly TaskId[]): Promise<void> {
-    await this.#write((sql) => deleteRuns(sql, namespace, { where: `task_id IN ${toList(taskIds)}`, values: taskIds }));
+    await this.#write(async (sql) => {
+      const where = `task_id IN ${toList(taskIds)}`;
+      await deleteRuns(sql, namespace, { where, values: taskIds });
+      await sql.query(`${ERASE_BLOBS} AND ${where}`, [namespace, ...taskIds]);
+    });
   }
 
   /** Deletes a part of a namespace. Call it again until it returns `done`. */
@@ -146,6 +159,16 @@ export class HistoryWriter {
       const keys = await readOldest(sql, namespace);
       await deleteKeys(sql, namespace, keys);
       if (keys.length === DELETED_PER_STEP) return 'more';
+      const owners = await sql.query<{ task_id: TaskId }>(
+        `SELECT task_id FROM reeve_blobs WHERE namespace = ? AND erased = 0 LIMIT ${DELETED_PER_STEP}`,
+        [namespace],
+      );
+      if (owners.length > 0)
+        await sql.query(`${ERASE_BLOBS} AND task_id IN ${toList(owners)}`, [
+          namespace,
+          ...owners.map(({ task_id }) => task_id),
+        ]);
+      if (owners.length === DELETED_PER_STEP) return 'more';
       for (const table of ['reeve_aggregates', 'reeve_id_ranges', 'reeve_namespaces'])
         await sql.query(`DELETE FROM ${table} WHERE namespace = ?`, [namespace]);
       return 'done';
@@ -261,7 +284,7 @@ async function insertRuns(sql: Sql, namespace: string, runs: readonly NewRun[]):
   await sql.insert('reeve_logs', logs ?? []);
   await addToAggregates(sql, namespace, added);
   await addToIdRanges(sql, namespace, added);
-  await addToTotals(sql, namespace, { runs: rows.length, bytes: sumBytes(rows) });
+  await addToTotals(sql, namespace, { rows, sign: 1 });
   return rows.length;
 }
 
@@ -277,8 +300,8 @@ async function readKeys(sql: Sql, namespace: string, runs: readonly NewRun[]): P
 
 function readOldest(sql: Sql, namespace: string, before = Number.MAX_SAFE_INTEGER + 1): Promise<RunKey[]> {
   return sql.query<RunKey>(
-    `SELECT task_id, run, finished_at, bytes FROM reeve_runs WHERE namespace = ? AND finished_at < ?
-      ORDER BY finished_at LIMIT ${DELETED_PER_STEP}`,
+    `SELECT task_id, run, finished_at, bytes + coalesce(blob_bytes, 0) AS bytes FROM reeve_runs
+      WHERE namespace = ? AND finished_at < ? ORDER BY finished_at LIMIT ${DELETED_PER_STEP}`,
     [namespace, before],
   );
 }
@@ -292,6 +315,11 @@ async function deleteExpired(sql: Sql, namespace: string, now: number): Promise<
   );
   for (const run of new Set(keys.map((key) => key.run))) {
     const taskIds = keys.filter((key) => key.run === run).map((key) => key.task_id);
+    await sql.query(
+      `${ERASE_BLOBS} AND task_id IN ${toList(taskIds)} AND uploaded_at <= ${CLOCK_SKEW_MS} + (SELECT finished_at
+        FROM reeve_runs WHERE task_id = reeve_blobs.task_id AND namespace = reeve_blobs.namespace AND run = ?)`,
+      [namespace, ...taskIds, run],
+    );
     await deleteRuns(sql, namespace, {
       where: `task_id IN ${toList(taskIds)} AND run <= ?`,
       values: [...taskIds, run],
@@ -317,8 +345,11 @@ async function deleteRuns(
   await remove('reeve_tags');
   await remove('reeve_logs');
   await remove('reeve_expiries');
-  const deleted = await remove<{ bytes: number }>('reeve_runs', 'RETURNING bytes');
-  await addToTotals(sql, namespace, { runs: -deleted.length, bytes: -sumBytes(deleted) });
+  const rows = await remove<RunSize>('reeve_runs', 'RETURNING task_id, bytes, blob_bytes');
+  await addToTotals(sql, namespace, { rows, sign: -1 });
+  const owners = rows.filter(({ blob_bytes }) => blob_bytes).map(({ task_id }) => task_id);
+  if (owners.length > 0)
+    await sql.query(`${RECHECK_BLOBS} WHERE namespace = ? AND task_id IN ${toList(owners)}`, [namespace, ...owners]);
 }
 
 /** Deletes the aggregates and id ranges that end before a time. */
@@ -338,15 +369,13 @@ async function deleteSummaries(sql: Sql, namespace: string, before: number): Pro
 async function addToTotals(
   sql: Sql,
   namespace: string,
-  { runs, bytes }: { runs: number; bytes: number },
+  { rows, sign }: { rows: readonly RunSize[]; sign: 1 | -1 },
 ): Promise<void> {
+  const sum = (column: 'bytes' | 'blob_bytes') => rows.reduce((total, row) => total + sign * (row[column] ?? 0), 0);
   await sql.query(
-    `INSERT INTO reeve_namespaces (namespace, runs, bytes) VALUES (?, ?, ?) ON CONFLICT (namespace)
-      DO UPDATE SET runs = reeve_namespaces.runs + excluded.runs, bytes = reeve_namespaces.bytes + excluded.bytes`,
-    [namespace, runs, bytes],
+    `INSERT INTO reeve_namespaces (namespace, runs, bytes, blob_bytes) VALUES (?, ?, ?, ?) ON CONFLICT (namespace)
+      DO UPDATE SET runs = reeve_namespaces.runs + excluded.runs, bytes = reeve_namespaces.bytes + excluded.bytes,
+        blob_bytes = reeve_namespaces.blob_bytes + excluded.blob_bytes`,
+    [namespace, sign * rows.length, sum('bytes'), sum('blob_bytes')],
   );
-}
-
-function sumBytes(rows: readonly { readonly bytes: number }[]): number {
-  return rows.reduce((sum, { bytes }) => sum + bytes, 0);
 }

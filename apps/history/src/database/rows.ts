@@ -1,5 +1,5 @@
 import { type ArchivedLog, type ArchivedRun, payloadSearchText, toCause } from '@reeve/task-index';
-import { findRetainMs, programName, RETAIN_GRACE_MS, type TaskId } from '@reeve/tasks';
+import { findPayloadBlob, findRetainMs, programName, RETAIN_GRACE_MS, type TaskId } from '@reeve/tasks';
 import { toStorable } from './driver.ts';
 
 /** A finished run as the archiver read it. */
@@ -70,6 +70,7 @@ export function toRunRow(namespace: string, { taskId, run, spec, status, steps, 
     started_at: status.startedAt === undefined ? null : toTime(status.startedAt),
     finished_at: toTime(status.finishedAt),
     bytes: stored.reduce((sum: number, text) => sum + Buffer.byteLength(text ?? ''), overhead),
+    blob_bytes: (findPayloadBlob(work)?.bytes ?? 0) + (status.resultBlob?.bytes ?? 0),
     ...texts,
   };
 }

@@ -70,6 +70,29 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
         PRIMARY KEY (task_id, namespace, run, expires_at)) ${clustered}`,
       'CREATE INDEX reeve_expiries_expires_at ON reeve_expiries (namespace, expires_at) WHERE expires_at IS NOT NULL',
     ],
+    listBlobStatements(kind, { key, clustered }),
+  ];
+}
+
+function listBlobStatements(kind: Driver['kind'], { key, clustered }: Record<'key' | 'clustered', string>): string[] {
+  const chunks = [
+    `CREATE TABLE reeve_blob_chunks (key ${key} NOT NULL, chunk INTEGER NOT NULL, data BYTEA NOT NULL,
+      PRIMARY KEY (key, chunk))`,
+    // Compression would take longer than the write.
+    'ALTER TABLE reeve_blob_chunks ALTER COLUMN data SET STORAGE EXTERNAL',
+  ];
+  return [
+    `CREATE TABLE reeve_blobs (namespace ${key} NOT NULL, task_id ${key} NOT NULL, id ${key} NOT NULL,
+      bytes BIGINT NOT NULL, uploaded_at BIGINT NOT NULL, check_at BIGINT NOT NULL, released_at BIGINT,
+      erased INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (task_id, namespace, id)) ${clustered}`,
+    'CREATE INDEX reeve_blobs_check_at ON reeve_blobs (check_at) WHERE check_at IS NOT NULL',
+    'CREATE INDEX reeve_blobs_namespace ON reeve_blobs (namespace) WHERE erased = 0',
+    `CREATE TABLE reeve_blob_totals (namespace ${key} PRIMARY KEY, blobs BIGINT NOT NULL, bytes BIGINT NOT NULL,
+      live_bytes BIGINT NOT NULL)`,
+    'ALTER TABLE reeve_database ADD COLUMN blobs TEXT',
+    'ALTER TABLE reeve_runs ADD COLUMN blob_bytes BIGINT',
+    'ALTER TABLE reeve_namespaces ADD COLUMN blob_bytes BIGINT NOT NULL DEFAULT 0',
+    ...(kind === 'postgres' ? chunks : []),
   ];
 }
 

@@ -19,12 +19,12 @@ import {
   type WorkerDefinition,
 } from '@reeve/sdk';
 import { toAttemptOptions } from '@reeve/sdk/in-handler';
+import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { ChildAnswers } from './child-answers.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
 import type { VirtualTask } from './virtual-task.ts';
 
 const GRACE_MS = 2_000;
-const RESULT_BYTES_MAX = 256 * 1024;
 
 /** The state of a durable task, which outlives a run when a crash test replays it. */
 interface DurableParts {
@@ -71,7 +71,7 @@ export class TestRun {
       middleware: [this.#observe, ...(definition.middleware ?? [])],
     });
     const handlers = new Map([...attached].map(([name, one]) => [name, { ...one, replayHooks: durable?.task }]));
-    const limits = { graceMs: options.graceMs ?? GRACE_MS, resultBytesMax: RESULT_BYTES_MAX };
+    const limits = { graceMs: options.graceMs ?? GRACE_MS, resultBytesMax: VALUE_BYTES_MAX };
     this.#executor = new InProcessExecutor(
       { ...limits, handlers, logger: silent, detectsStalls: false },
       {

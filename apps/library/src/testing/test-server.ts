@@ -1,6 +1,9 @@
 // A whole cluster in one process, started by `startReeve()`. It cleans up and exits when the test's process does.
+
 import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { messageOf, silent } from '@reeve/base';
+import { runHistory } from '@reeve/history';
 import { runMaster } from '@reeve/master';
 import { coordinatorConfig, createServer } from '@reeve/server';
 import { runWorker } from '@reeve/worker';
@@ -35,7 +38,12 @@ async function start(): Promise<string> {
   const coordinator = await createServer(config, { logger: silent });
   running.unshift(coordinator);
   const connect = `${HOST}:${coordinator.port}`;
-  const members = [runMaster({ connect }), runWorker({ connect, handlers, commands: 'allowed', name: 'test' })];
+  const database = { kind: 'sqlite', directory: join(dataDirectory, 'history'), freeBytesMin: 0 } as const;
+  const members = [
+    runHistory({ connect, database }),
+    runMaster({ connect }),
+    runWorker({ connect, handlers, commands: 'allowed', name: 'test' }),
+  ];
   for (const member of members) {
     member.then(
       (one) => running.unshift(one),

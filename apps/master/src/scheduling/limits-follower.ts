@@ -75,7 +75,7 @@ export class LimitsFollower {
     this.#options = options;
     this.#follower = new ConfigFollower(client, {
       path: configPath(root),
-      follow: ['queues', 'pauses', HANDLER_PAUSES, WEIGHTS, 'limits', RATES, 'late', BACKLOGS],
+      follow: ['queues', ...LENIENT_SETTINGS],
       id: name,
     });
   }

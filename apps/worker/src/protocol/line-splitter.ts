@@ -10,13 +10,15 @@ export class LineSplitter {
   }
 
   push(text: string): void {
-    const all = this.#rest === '' ? text : this.#rest + text;
     let from = 0;
-    for (let to = all.indexOf('\n'); to !== -1; to = all.indexOf('\n', from)) {
-      this.#onLine(all.slice(from, to));
+    // Searches only the new text, because a line with a large value arrives in hundreds of pieces.
+    for (let to = text.indexOf('\n'); to !== -1; to = text.indexOf('\n', from)) {
+      const line = this.#rest + text.slice(from, to);
+      this.#rest = '';
+      this.#onLine(line);
       from = to + 1;
     }
-    this.#rest = all.slice(from);
+    this.#rest += text.slice(from);
     while (this.#rest.length > this.#charactersMax) this.#breakLine();
   }
 

@@ -5,6 +5,7 @@ import { signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import { type AttemptResult, type RunMessage, timeoutError, toFailure } from '@reeve/execution/runtime';
 import type { TaskError, Work } from '@reeve/tasks';
+import { RECORD_BYTES_MAX } from '@reeve/tasks/task';
 import { toDeviceVariables } from '../protocol/device-variables.ts';
 import type { RunnerSettings } from '../protocol/messages.ts';
 import { type Start, startFailure } from '../start-failure.ts';
@@ -39,7 +40,8 @@ export class Command {
 
   constructor(message: RunMessage, work: CommandWork, options: CommandOptions) {
     this.#graceMs = options.graceMs;
-    this.#output = new CommandOutput(work.env, options.resultBytesMax);
+    // The output is cut to fit into a status, so that a command never needs the blob store.
+    this.#output = new CommandOutput(work.env, Math.min(options.resultBytesMax, RECORD_BYTES_MAX));
     const launch = buildLaunch(message, work);
     const { file, args, cwd, env } = launch;
     const child = spawn(file, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });

@@ -109,6 +109,8 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'history/archivers': { master: 'cd' },
     'history/erasures': { master: 'd' },
     'history-erased': { master: 'cd' },
+    // A child is the permit to upload blobs.
+    blobs: { master: 'w', worker: 'c', submitter: 'c' },
     'notify/**': {},
     ...Object.fromEntries(
       ['queues', 'locks', 'semaphores', 'barriers', 'elections'].map((folder) => [

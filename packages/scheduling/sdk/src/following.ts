@@ -42,6 +42,8 @@ export {
 export { Throttles } from './rates/throttles.ts';
 export { SubmittedTask } from './results/submitted-task.ts';
 export { isNotifyUrl } from './submit/notify-url.ts';
+export { readTaskValue } from './values/read-task-value.ts';
+export { verifyBlobs } from './values/verify-blobs.ts';
 export { ChangeFeed } from './watch/change-feed.ts';
 export { decodeWorkerAnnouncement, type WorkerAnnouncement, type WorkerChange } from './watch/worker-change.ts';
 export { buildWorkflowReport } from './workflows/workflows.ts';

@@ -3,6 +3,7 @@ export { type Schedule, type TickCounts, type TickOutcome, type TicksRequest, ti
 export type { BoundsChange, TaskDescription } from '@reeve/task-store';
 export type {
   Assignment,
+  BlobReference,
   Cancellation,
   DeviceIds,
   Devices,

@@ -54,6 +54,10 @@ export type ReeveErrorCode =
   | 'unreachable'
   /** The task may be archived, and no history process responded. */
   | 'history_unavailable'
+  /** A large value could not be stored or read before the deadline. Its task or signal was not submitted. */
+  | 'blob_store_unavailable'
+  /** The data of a large value is lost or corrupt. */
+  | 'blob_missing'
   /** The operation timed out. */
   | 'deadline_exceeded'
   /** The caller aborted the operation. */

@@ -85,7 +85,9 @@ export interface HistoryStatus {
   readonly role: 'archiver' | 'standby';
   /** Archived runs of the namespace. */
   readonly runs: number;
-  /** The size of the whole database. */
+  /** The blobs of the namespace, including those that wait for their deletion. */
+  readonly blobs?: { readonly count: number; readonly bytes: number };
+  /** The size of the whole database, and of the blobs of its runs. */
   readonly bytes: number;
   readonly oldestFinishedAt?: number;
   readonly retainMs: number;

@@ -1,6 +1,7 @@
 import { CodedError } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import {
+  BLOB_STORE_ADVICE,
   bucketOf,
   type Completion,
   encodeRetry,
@@ -149,7 +150,7 @@ function checkedStatus(status: TaskStatus): Buffer {
     return checkedStatus(others);
   }
   const { result: _result, ...rest } = status;
-  const message = `the result takes ${data.length} bytes, at most ${RECORD_BYTES_MAX}: return the address of a large result`;
+  const message = `the result takes ${data.length} bytes, at most ${RECORD_BYTES_MAX}. ${BLOB_STORE_ADVICE}`;
   return encodeStatus({ ...rest, outcome: 'failed', error: { code: 'result_invalid', message } });
 }
 

@@ -1,14 +1,19 @@
 /** Reads and fenced writes of task records on the coordinator. */
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
+export * from './blobs/blob-client.ts';
+export * from './blobs/blob-protocol.ts';
+export { readBlobReferences } from './blobs/blob-references.ts';
+export { ByteBudget } from './blobs/byte-budget.ts';
 export { readCancellation } from './cancel-requests.ts';
 export { type CancelledTask, CascadeStore, isRetriedSince } from './cascade-store.ts';
 export * from './change-zxid.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export { requireResumable } from './families.ts';
 export * from './history-store.ts';
+export { toHistoryTlsOptions } from './history-tls.ts';
 export * from './initialise.ts';
 export { type Join, JoinStore } from './join-store.ts';
-export { planJournalDeletes } from './journal-folders.ts';
+export { listFolders, planJournalDeletes } from './journal-folders.ts';
 export { JournalStore, readJournal } from './journal-store.ts';
 export { planUndoneMarkers, readKeys } from './key-holders.ts';
 export { countFitting, type MultiWrite, writeMulti } from './multi-write.ts';

@@ -1,6 +1,6 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { decodeNamespace, type Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
+import { decodeHistoryRecord, decodeNamespace, Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
@@ -58,11 +58,15 @@ export async function countBytes(client: Coordination, root: string): Promise<vo
   }
 }
 
-/** Returns the bytes below a root, or undefined if the coordinators do not count them. */
+/** Returns the bytes below a root and in its blobs, or undefined if the coordinators do not count them. */
 export async function countedBytes(client: Coordination, root: string): Promise<number | undefined> {
-  const [stats] = await client.multiRead([{ op: 'getData', path: `${QUOTAS}${root}/zookeeper_stats` }]);
+  const [stats, blobs] = await client.multiRead([
+    { op: 'getData', path: `${QUOTAS}${root}/zookeeper_stats` },
+    { op: 'getData', path: new Layout(root).blobs },
+  ]);
+  const stored = blobs !== undefined && 'data' in blobs ? decodeHistoryRecord('blobs', blobs.data) : undefined;
   const [, bytes] = /bytes=(\d+)/.exec(stats !== undefined && 'data' in stats ? String(stats.data) : '') ?? [];
-  return bytes === undefined ? undefined : Number(bytes);
+  return bytes === undefined ? undefined : Number(bytes) + (stored?.bytes ?? 0);
 }
 
 /** Removes the counting quota. Idempotent. */

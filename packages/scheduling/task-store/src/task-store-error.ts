@@ -1,5 +1,5 @@
 import { CodedError, unreachable } from '@reeve/base';
-import type { NamespaceBounds, TaskId } from '@reeve/tasks';
+import { BLOB_STORE_ADVICE, type NamespaceBounds, type TaskId } from '@reeve/tasks';
 
 /** Maximum number of names listed in a message. */
 const NAMES_SHOWN = 20;
@@ -67,7 +67,7 @@ function formatMessage(facts: TaskStoreFacts): string {
     case 'task_id_invalid':
       return `Invalid task id ${facts.taskId}: expected a lowercase UUIDv7.`;
     case 'spec_too_large':
-      return `Task ${facts.taskId} is ${facts.bytes} bytes; the limit is ${facts.bytesMax}. Store a large payload elsewhere and submit its address.`;
+      return `Task ${facts.taskId} is ${facts.bytes} bytes; the limit is ${facts.bytesMax}. Store a large payload elsewhere and submit its address. ${BLOB_STORE_ADVICE} Commands and workflow definitions cannot be larger.`;
     case 'spec_invalid':
       return `Task ${facts.taskId} cannot be stored: ${facts.reason}`;
     case 'uniques_missing':

@@ -33,6 +33,7 @@ export * from './placement/device-pool.ts';
 export * from './placement/resources.ts';
 export { offers, type TaskRequirements, toRequirements } from './placement/task-requirements.ts';
 export * from './placement/worker-demands.ts';
+export * from './records/blobs.ts';
 export * from './records/canceller.ts';
 export * from './records/codec.ts';
 export * from './records/counts.ts';

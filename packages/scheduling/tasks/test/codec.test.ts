@@ -107,7 +107,7 @@ describe('invalid records', () => {
     ['100,000 levels', Buffer.from('['.repeat(100_000)), 'record_invalid', 'it has more than 3000 levels'],
     ['a list', bytes([1]), 'record_invalid', 'it is not a JSON object'],
     ['no version', bytes({ work: {} }), 'record_invalid', 'its version is undefined'],
-    ['a later version', bytes({ v: 3 }), 'record_newer', 'it has version 3, and this release supports 2'],
+    ['a later version', bytes({ v: 4 }), 'record_newer', 'it has version 4, and this release supports 3'],
     ['a missing field', bytes({ v: 1, submittedAt: 1 }), 'record_invalid', /^work: /],
     ['a field of another type', bytes({ ...raw(), priority: 'high' }), 'record_invalid', /^priority: /],
     ['a priority out of range', bytes({ ...raw(), priority: 1001 }), 'record_invalid', /^priority: /],

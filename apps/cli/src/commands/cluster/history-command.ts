@@ -24,6 +24,7 @@ interface RawHistory extends RawStart {
   readonly dataDir?: string;
   readonly database?: string;
   readonly databaseFile?: string;
+  readonly blobs?: string;
   readonly host: string;
   readonly port: number;
   readonly advertise?: string;
@@ -61,10 +62,16 @@ export function addHistory(program: Command, act: Act): void {
   const command = program
     .command('history')
     .summary('Archive finished tasks to SQLite or PostgreSQL')
-    .description('Archive the finished tasks and logs of all namespaces to a database, and answer queries about them.')
+    .description(
+      'Archive the finished tasks and logs of all namespaces to a database, answer queries about them, and store large values.',
+    )
     .option('--data-dir <directory>', `Directory of the SQLite database (default: ${DATA_DIR})`)
     .option('--database <url>', `PostgreSQL URL, instead of SQLite (env: ${VARIABLE})`)
     .option('--database-file <file>', 'File that holds the PostgreSQL URL')
+    .option(
+      '--blobs <url>',
+      'Keep large values in s3://BUCKET/PREFIX instead of files or PostgreSQL (env: REEVE_HISTORY_BLOBS)',
+    )
     .option('--host <address>', 'Address to listen on; "*" for all interfaces', '127.0.0.1')
     .option('--port <port>', 'Port for queries, /healthz and /metrics; 0 picks a free one', port, PORT)
     .option(
@@ -75,7 +82,11 @@ export function addHistory(program: Command, act: Act): void {
     .option('--key-file <file>', 'Private key of --cert-file')
     .option('--plain', 'Allow remote access without TLS; tokens and tasks are sent unencrypted')
     .option('--retain <duration>', 'Retention period of archived tasks, such as 2w, 6mo or 1y (default: 30d)', duration)
-    .option('--retain-size <amount>', 'Maximum size of the database (default: 10G)', archiveSize)
+    .option(
+      '--retain-size <amount>',
+      'Maximum size of the database and the blobs of its tasks (default: 10G)',
+      archiveSize,
+    )
     .option('--confirm-retain <duration>', 'Apply this --retain at once, even if it deletes most tasks', duration)
     .option(
       '--confirm-retain-size <amount>',
@@ -84,7 +95,7 @@ export function addHistory(program: Command, act: Act): void {
     )
     .option(
       '--min-free <amount>',
-      'Free disk space below which SQLite stops archiving (default: 1G)',
+      'Free disk space below which SQLite stops archiving and storing blobs (default: 1G)',
       memoryWithin({ min: 0, max: SIZE_MAX }),
     )
     .option(
@@ -112,6 +123,16 @@ function addSubcommands(command: Command, act: Act): void {
   );
   withSettings(
     command
+      .command('verify')
+      .summary('Check that every large value has its data')
+      .description(
+        'Download the large values of all live and archived tasks of the namespace, and check their hashes. Exits with 1 if one is missing or corrupt.',
+      ),
+  ).action((_: unknown, self: Command) =>
+    act(self, async (context) => (await import('./history-verify.ts')).verifyHistory(context)),
+  );
+  withSettings(
+    command
       .command('disable')
       .summary('Stop using task history')
       .description(
@@ -128,7 +149,8 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
   const [database, certificate] = [chooseDatabase(raw), readCertificate(raw)];
   if (raw.retain === 0) throw usageError('--retain must be longer than 0', 'Example: --retain 90d.');
   setFlagsFromString(HEAP_GROWTH);
-  const { runHistory } = await import('@reeve/history');
+  const { parseS3Location, runHistory } = await import('@reeve/history');
+  const blobs = raw.blobs ?? (process.env.REEVE_HISTORY_BLOBS || undefined);
   const logger = await createLogger({ name: 'history', level: logLevel });
   const options = {
     connect,
@@ -136,6 +158,7 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     auth,
     ...clientTls(tls),
     database,
+    s3: blobs === undefined ? undefined : parseS3Location(blobs, process.env),
     certificate,
     host: raw.host,
     port: raw.port,

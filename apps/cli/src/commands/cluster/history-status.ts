@@ -93,6 +93,10 @@ function describeFigures(figures: Omit<HistoryStatus, 'role'>, now: number): rea
     ['Runs', withThousands(runs)],
     ['Oldest', oldestFinishedAt === undefined ? undefined : formatTime(oldestFinishedAt, now)],
     ['Size', `${formatBytes(bytes)}, ${Math.round((100 * bytes) / retainBytes)} % of --retain-size`],
+    [
+      'Blobs',
+      figures.blobs?.count ? `${withThousands(figures.blobs.count)}, ${formatBytes(figures.blobs.bytes)}` : undefined,
+    ],
     ['Warning', heldUntil === undefined ? undefined : describeHold(heldUntil, now)],
     ['Lag', lag && (lag.runs === 0 ? 'none' : `${count(lag.runs, 'run')}, ${(lag.ms / 1_000).toFixed(1)} s`)],
   ];

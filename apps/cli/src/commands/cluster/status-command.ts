@@ -50,8 +50,12 @@ export function addStatus(program: Command, act: Act): void {
 
 async function showStatus(context: Context): Promise<ExitCode | undefined> {
   const { output, signal } = context;
-  const overview = await withReeve(context, (reeve) => reeve.status({ signal }));
+  const { findBlobWarning } = await import('./blob-warning.ts');
+  const [overview, warning] = await withReeve(context, (reeve) =>
+    Promise.all([reeve.status({ signal }), findBlobWarning(reeve, signal)]),
+  );
   await output.show(overview, () => formatOverview(overview, output, Date.now()));
+  if (warning !== undefined) output.note(warning);
   return undefined;
 }
 

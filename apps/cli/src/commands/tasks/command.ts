@@ -79,11 +79,18 @@ function addGet(tasks: Command, act: Act): void {
     tasks
       .command('get')
       .description('Show the details of a task, including why it is waiting and its recorded steps.')
+      .addOption(new Option('--payload', 'Print only the whole payload, as JSON').conflicts(['result', 'step']))
+      .addOption(new Option('--result', 'Print only the whole result, as JSON').conflicts('step'))
+      .option('--step <name>', 'Print only the whole result of this step, as JSON')
       .addArgument(nameArgument('task', '<id>', 'Task id')),
   )
     .addHelpText('after', examples('reeve tasks get 01a1f9d8-ea13-7650-9fc1-40191144f53a'))
-    .action((id: string, _raw, self: Command) =>
-      act(self, async (context) => (await import('./get-task.ts')).getTask(context, id)),
+    .action((id: string, { payload, result, step }: { payload?: true; result?: true; step?: string }, self: Command) =>
+      act(self, async (context) => {
+        const part = step === undefined ? ((payload && 'payload') ?? (result && 'result')) : { step };
+        if (part === undefined) return (await import('./get-task.ts')).getTask(context, id);
+        return (await import('./get-value.ts')).getValue(context, id, part);
+      }),
     );
 }
 

@@ -8,7 +8,7 @@ import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
-import { describeState, describeWork, formatTime, paintState, tagsText } from '../../output/format.ts';
+import { describeBlob, describeState, describeWork, formatTime, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { formatPendingSignals, renderSteps } from '../../output/steps.ts';
 import { listDemands } from '../../output/task-settings.ts';
@@ -81,6 +81,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
     ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
     ['worker', status?.workerId === undefined ? undefined : formatWorker(status)],
     ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
+    ['result', status?.resultBlob && `${describeBlob(status.resultBlob)}\nAdd --result to print all of it.`],
     [
       'hosts',
       error?.hosts &&

@@ -4,7 +4,7 @@ import { formatAuthor } from '../../auth/caller.ts';
 import { redactSteps } from '../../auth/redaction.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
-import { type ApiRoute, route } from '../route.ts';
+import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
 import { openRequestedTask, readRequestedSteps } from '../tasks/requested-task.ts';
@@ -30,10 +30,11 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     may: 'submit',
     enforcesQueues: true,
     operationId: 'signalTask',
+    bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Send a signal to a durable task or workflow',
     description: 'The signal is kept until the task waits for it.',
     body: z.strictObject({
-      payload: z.unknown().optional().describe('Any JSON value of up to 64 KiB.'),
+      payload: z.unknown().optional().describe('Any JSON value of up to 32 MiB.'),
       id: z.string().optional().describe('Deduplication key: a task accepts one signal per name and id.'),
       by: authorField,
     }),

@@ -8,7 +8,7 @@ import { redactTask } from '../../auth/redaction.ts';
 import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, keyLines, requireSame, runOnce } from '../idempotency/idempotency-key.ts';
-import { type ApiRoute, ExistingResponse, type RequestContext, route } from '../route.ts';
+import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { cancelFields, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
@@ -24,6 +24,7 @@ import { submitLines } from '../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
 import { OMITTED } from '../tasks/task-summary.ts';
 import { FIND_TASK_ROUTE } from './find-task.ts';
+import { TASK_VALUE_ROUTE, withResult } from './task-value.ts';
 
 const PAGE_DEFAULT = 50;
 const PAGE_MAX = 1_000;
@@ -146,7 +147,7 @@ const READ_ROUTES: readonly ApiRoute[] = [
         .min(0)
         .max(WAIT_MS_MAX)
         .default(0)
-        .describe('Long polling: wait up to this long for the task to finish.'),
+        .describe('Long polling: wait up to this long for the task to finish. A large result is then included too.'),
     }),
     headers: SHARED_HEADER,
     response: responses.taskReport,
@@ -154,9 +155,10 @@ const READ_ROUTES: readonly ApiRoute[] = [
       const { caller, query, whileWaiting } = context;
       // Read first, so that an unknown task fails without waiting.
       const report = await readRequestedTask(context);
-      if (query.waitMs === 0 || report.status !== undefined) return redactTask(caller, report);
+      if (query.waitMs === 0) return redactTask(caller, report);
+      if (report.status !== undefined) return withResult(context, report);
       await whileWaiting((stopping) => waitFor(context, query.waitMs, stopping));
-      return redactTask(caller, await readRequestedTask({ ...context, freshness: 'now' }));
+      return withResult(context, await readRequestedTask({ ...context, freshness: 'now' }));
     },
   }),
 ];
@@ -168,6 +170,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     may: 'submit',
     enforcesQueues: true,
     operationId: 'submitTask',
+    bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Submit a task or a batch',
     description:
       'To submit a batch, send one task per line as `application/x-ndjson`. The response then has status 200 and one line per task.',
@@ -195,6 +198,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     may: 'submit',
     enforcesQueues: true,
     operationId: 'putTask',
+    bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Submit a task with a client-generated id',
     description: 'Idempotent: repeating the request returns status 200 and creates no second task.',
     body: taskRequest,
@@ -280,7 +284,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-export const TASK_ROUTES = [...READ_ROUTES, FIND_TASK_ROUTE, ...WRITE_ROUTES];
+export const TASK_ROUTES = [...READ_ROUTES, FIND_TASK_ROUTE, TASK_VALUE_ROUTE, ...WRITE_ROUTES];
 
 /** Resolves when the task finishes or the timeout expires. */
 async function waitFor(
@@ -290,7 +294,7 @@ async function waitFor(
 ): Promise<void> {
   const signal = AbortSignal.any([context.signal, stopping]);
   try {
-    await context.state.reeve.task(parseTaskId(context.params.id)).finished({ timeoutMs, signal });
+    await SubmittedTask.awaitStatus(context.state.reeve.task(parseTaskId(context.params.id)), { timeoutMs, signal });
   } catch (error) {
     // During a shutdown, the caller receives the current state and polls again.
     if (stopping.aborted) return;

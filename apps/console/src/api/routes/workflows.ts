@@ -11,7 +11,7 @@ import { listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts'
 import { describeLoading } from '../../console-state.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
-import { type ApiRoute, route } from '../route.ts';
+import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskOptions } from '../schemas/task-request.ts';
@@ -63,6 +63,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     may: 'submit',
     enforcesQueues: true,
     operationId: 'submitWorkflow',
+    bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Submit a workflow',
     description: 'Also requires the rights needed to submit each step.',
     body: request,

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { RIGHTS } from '../../auth/rights.ts';
+import { blobField } from './blob-field.ts';
 import { fleetFailing, fleetProgress } from './fleet-responses.ts';
 
 // Response schemas. A schema with an `id` becomes a named component of the OpenAPI document.
@@ -441,7 +442,12 @@ const taskError = z
 const taskSpec = z
   .looseObject({
     work: z.union([
-      z.looseObject({ kind: z.literal('handler'), handler: z.string(), payload: z.unknown().optional() }),
+      z.looseObject({
+        kind: z.literal('handler'),
+        handler: z.string(),
+        payload: z.unknown().optional(),
+        payloadBlob: blobField,
+      }),
       z.looseObject({ kind: z.literal('command'), argv: z.array(z.string()), shell: z.string().optional() }),
     ]),
     queue: z.string(),
@@ -470,6 +476,7 @@ const taskStatus = z
   .looseObject({
     outcome: taskState.exclude(['waiting', 'running']),
     result: z.unknown().optional(),
+    resultBlob: blobField,
     error: taskError.optional(),
     attempts: count,
     resumptions: count.optional().describe('How many of the attempts only resumed the task after a suspension.'),

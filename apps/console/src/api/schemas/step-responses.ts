@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { blobField } from './blob-field.ts';
 
 // Response schemas of the routes for durable tasks.
 
@@ -6,6 +7,7 @@ const time = z.number().describe('Milliseconds since the epoch.');
 
 const signal = z.object({
   name: z.string(),
+  payloadBlob: blobField,
   payload: z.unknown().optional().describe('Requires the "payloads" right.'),
   by: z.string().optional().describe('The sender.'),
 });
@@ -17,6 +19,7 @@ const step = z
     state: z
       .enum(['pending', 'succeeded', 'failed'])
       .describe('"pending": a wait that is not over, or a step that waits for a retry.'),
+    valueBlob: blobField,
     value: z.unknown().optional().describe('The result of a step. Requires the "payloads" right.'),
     error: z
       .looseObject({ code: z.string(), message: z.string() })

@@ -5,6 +5,7 @@ const PREVIEW_MAX = 160;
 /** Summarizes a task's input in one line: its payload, a workflow's input, or a command line. */
 export function previewWork(work: Work): string {
   if (work.kind === 'command') return truncate(work.shell ?? work.argv.join(' '));
+  if (work.payloadBlob !== undefined) return `${work.payloadBlob.preview}…`;
   const { payload } = work;
   const input = isWorkflow({ work }) && isObject(payload) ? payload.input : payload;
   if (input === undefined || input === null) return '';

@@ -4,12 +4,11 @@ import { checkTask, newTaskId, type Reeve, type TaskHandle, type TaskId, type Ta
 import { type Caller, formatAuthor } from '../../auth/caller.ts';
 import { ApiError, toProblemDetails } from '../api-error.ts';
 import { decodeUtf8, parseJson } from '../request-text.ts';
+import { VALUE_BODY_BYTES_MAX } from '../route.ts';
 import type { ProblemDetails } from '../schemas/responses.ts';
 import { pickTaskSchema } from '../schemas/task-request.ts';
 import { validate } from '../schemas/validate.ts';
 
-/** Maximum line size. A task has at most 256 KiB, and every character may be escaped. */
-const LINE_BYTES_MAX = 2 * 1024 * 1024;
 const IN_FLIGHT = 16;
 /** Errors that concern a single task rather than its whole batch. */
 const CONFLICT_CODES: ReadonlySet<string | undefined> = new Set(['task_exists', 'task_duplicate']);
@@ -131,17 +130,22 @@ function parseTask(text: string): TaskRequest {
 
 /** Yields the complete lines of each chunk, undecoded, so that an encoding error affects only its own line. */
 async function* readLines(input: Readable): AsyncGenerator<readonly Buffer[]> {
-  let rest = Buffer.alloc(0);
+  const open: Buffer[] = [];
+  let openBytes = 0;
   // Destroying the request would close the connection and lose the response in flight.
   for await (const chunk of input.iterator({ destroyOnReturn: false })) {
-    rest = Buffer.concat([rest, chunk as Buffer]);
+    let rest = chunk as Buffer;
     const lines: Buffer[] = [];
     for (let end = rest.indexOf(NEWLINE); end >= 0; end = rest.indexOf(NEWLINE)) {
-      lines.push(rest.subarray(0, end));
+      lines.push(Buffer.concat([...open.splice(0), rest.subarray(0, end)]));
+      openBytes = 0;
       rest = rest.subarray(end + 1);
     }
     if (lines.length > 0) yield lines;
-    if (rest.length > LINE_BYTES_MAX) throw new ApiError({ code: 'too_large' }, 'A line is longer than 2 MiB.');
+    open.push(rest);
+    openBytes += rest.length;
+    if (openBytes > VALUE_BODY_BYTES_MAX)
+      throw new ApiError({ code: 'too_large' }, `A line is longer than ${VALUE_BODY_BYTES_MAX} bytes.`);
   }
-  yield [rest];
+  yield [Buffer.concat(open)];
 }

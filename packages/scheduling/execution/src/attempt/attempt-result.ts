@@ -17,7 +17,7 @@ interface EncodeLimits {
 }
 
 /**
- * Serializes a value. Fails if it is not JSON-serializable, too large for a znode, or too deeply nested to read back.
+ * Serializes a value. Fails if it is not JSON-serializable, too large, or too deeply nested to read back.
  */
 export function encodeValue(value: unknown, { bytesMax, what }: EncodeLimits): Encoded {
   try {

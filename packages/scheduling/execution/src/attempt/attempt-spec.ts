@@ -1,5 +1,5 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { Devices, TaskId, TaskSpec, Work } from '@reeve/tasks';
+import type { BlobReference, Devices, TaskId, TaskSpec, Work } from '@reeve/tasks';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import type { OutputPiece, RunMessage, SaveAnswer } from './messages.ts';
 
@@ -16,7 +16,8 @@ export interface AttemptSpec {
   /** The batch that delivered the task, even if it has since become an assignment of its own. */
   readonly batch?: string | undefined;
   readonly timeoutMs: number;
-  readonly work: Work;
+  /** The session replaces a reference with its payload before the attempt starts, and likewise in `checkpoint`. */
+  work: Work;
   readonly repeat: TaskSpec['repeat'];
   /** `announced`: the start must be recorded before the attempt runs. */
   readonly start?: 'announced' | undefined;
@@ -35,9 +36,9 @@ export interface AttemptSpec {
   /** Number of manual retries after the task had finished. */
   readonly redriven: number;
   /** The latest state saved by this or an earlier attempt. */
-  readonly checkpoint?: { state: unknown };
-  /** When the worker received it, by `performance.now()`. */
-  readonly queuedMs: number;
+  readonly checkpoint?: { state: unknown; stateBlob?: BlobReference | undefined };
+  /** When the worker received it and its values, by `performance.now()`. */
+  queuedMs: number;
 }
 
 /** The worker's services for running attempts. */

@@ -42,8 +42,8 @@ export interface OutputPiece {
   readonly replay?: ReplayPosition | 'same text';
 }
 
-/** `taken`: the state was not written, because the attempt no longer owns the task. */
-export type SaveAnswer = 'saved' | 'taken';
+/** `taken`: the state was not written, because the attempt no longer owns the task. `refused`: why it is too large. */
+export type SaveAnswer = 'saved' | 'taken' | { readonly refused: string };
 
 /** A message from a running handler to its worker. `save`, `ask` and `journal` get a reply. */
 export type HandlerMessage =

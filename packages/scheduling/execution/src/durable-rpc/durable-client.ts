@@ -1,7 +1,9 @@
 import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
+import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WakeConditions } from '@reeve/tasks';
 import type { CleanUpStep, Journal, LoadedJournal } from '../durable/journal.ts';
+import { misuse } from '../durable/misuse-error.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from './durable-messages.ts';
 
 export interface DurableClientOptions {
@@ -76,6 +78,12 @@ export class DurableClient implements Journal {
   async #call(request: DurableRequest): Promise<unknown> {
     const answer = await this.#options.ask(request);
     if (answer.kind === 'unreadable') throw new JournalError({ code: 'journal_unreadable' }, answer.message);
+    if (answer.kind === 'refused')
+      throw misuse(
+        answer.code,
+        'entry' in request ? `Step ${quoteValue(request.entry.name)}: ${answer.message}` : answer.message,
+      );
+    if (answer.kind === 'suspend') this.suspend({ until: answer.until });
     // A rejection would run the handler's catch blocks, although the task continues elsewhere.
     return answer.kind === 'done' ? answer.value : new Promise<never>(() => {});
   }

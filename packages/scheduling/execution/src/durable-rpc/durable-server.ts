@@ -1,8 +1,18 @@
-import { type Backoff, type Clock, codeOf, deferred, type Logger, messageOf, unreachable } from '@reeve/base';
+import {
+  type Backoff,
+  type Clock,
+  codeOf,
+  deferred,
+  ignoreCodes,
+  type Logger,
+  messageOf,
+  unreachable,
+} from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import type { JournalStore } from '@reeve/task-store';
+import { isFinalBlobError, type JournalStore } from '@reeve/task-store';
 import {
   type Cancellation,
+  type JournalEntry,
   type ReceivedSignal,
   RecordError,
   type RetryPolicy,
@@ -10,17 +20,23 @@ import {
   type WakeConditions,
 } from '@reeve/tasks';
 import type { CleanUpStep } from '../durable/journal.ts';
+import type { JournalValues } from '../values/journal-values.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
 import type { WakeWaiter } from './wake-waiter.ts';
 
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 const TAKEN: DurableAnswer = { kind: 'taken' };
+/** How long a task is suspended if it cannot download its journal. */
+const OUTAGE_DELAY_MS = 3_000;
 
 export interface DurableServerOptions {
   readonly taskId: TaskId;
   readonly retry: RetryPolicy;
   readonly store: JournalStore;
+  readonly values: JournalValues;
+  /** Such an attempt does not wait for the blob store before it has begun. */
+  readonly holdsSlot: boolean;
   readonly waiter: WakeWaiter;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -40,6 +56,8 @@ export class DurableServer {
   readonly #waits = new Map<number, AbortController>();
   readonly #writes = new Set<Promise<DurableAnswer>>();
   readonly #incompleteSteps = new Map<string, CleanUpStep>();
+  /** The last write that waits for an upload, its own or an earlier one. Entries must be written in order. */
+  #delayed: Promise<DurableAnswer> | undefined;
 
   constructor(options: DurableServerOptions) {
     this.#options = options;
@@ -47,7 +65,7 @@ export class DurableServer {
 
   /** Never rejects. */
   async answer(request: DurableRequest): Promise<DurableAnswer> {
-    const { store, clock } = this.#options;
+    const { clock } = this.#options;
     switch (request.do) {
       case 'load':
         // An attempt whose process has crashed starts again, and must see what that process has sent.
@@ -56,14 +74,9 @@ export class DurableServer {
       case 'now':
         return { kind: 'done', value: clock.now() };
       case 'record':
-        return this.#write(async () => ((await store.record(request.entry)) === 'taken' ? TAKEN : { kind: 'done' }));
+        return this.#record(request.entry);
       case 'receive':
-        return this.#write(async () => {
-          const value = await store.receive(request.entry, clock.now());
-          if (value === 'taken') return TAKEN;
-          if (value?.signal !== undefined) this.#logSignal(value.name, value.signal);
-          return { kind: 'done', value };
-        });
+        return this.#receive(request.entry);
       case 'wait':
         return this.#wait(request.id, request.conditions);
       case 'stop_wait':
@@ -96,6 +109,32 @@ export class DurableServer {
     for (const wait of this.#waits.values()) wait.abort();
   }
 
+  #record(entry: JournalEntry): Promise<DurableAnswer> {
+    const { store, values } = this.#options;
+    let stored = this.#delayed === undefined && values.isInline(entry) ? entry : undefined;
+    const write = async (): Promise<DurableAnswer> => {
+      stored ??= await values.store(entry, this.#closed.signal);
+      return (await store.record(values.admit(stored))) === 'taken' ? TAKEN : { kind: 'done' };
+    };
+    return this.#write(write, { mayUpload: stored === undefined });
+  }
+
+  #receive(entry: JournalEntry): Promise<DurableAnswer> {
+    const { store, values, clock } = this.#options;
+    // Survives a failed download, because deciding again would consume another signal.
+    let decided: JournalEntry | 'taken' | undefined;
+    const write = async (): Promise<DurableAnswer> => {
+      decided ??= await store.receive(values.admit(entry), clock.now());
+      if (decided === 'taken') return TAKEN;
+      if (decided?.signal === undefined) return { kind: 'done', value: decided };
+      const { name, signal } = decided;
+      const [value] = await values.load([decided], this.#closed.signal);
+      this.#logSignal(name, signal);
+      return { kind: 'done', value };
+    };
+    return this.#write(write, { mayUpload: false });
+  }
+
   #onCleanUp(step: CleanUpStep | undefined): void {
     this.isCleaningUp = true;
     if (step?.state === 'succeeded') this.#incompleteSteps.delete(step.name);
@@ -109,15 +148,18 @@ export class DurableServer {
   }
 
   async #load(): Promise<DurableAnswer> {
-    const { store, clock, retry: policy, readCancellation } = this.#options;
+    const { store, values, holdsSlot, clock, retry: policy, readCancellation } = this.#options;
     const [journal, cancellation] = await Promise.all([store.open(), readCancellation()]);
     if (journal === 'taken') return TAKEN;
+    const loading = values.load(journal.entries, this.#closed.signal);
+    const entries = await (holdsSlot ? loading.catch(ignoreCodes('blob_store_unavailable')) : loading);
+    if (entries === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };
     const run = journal.record.firstRun;
     const isCancelled = cancellation !== undefined;
     this.firstRun = run;
     this.isCleaningUp = isCancelled;
     this.#incompleteSteps.clear();
-    return { kind: 'done', value: { entries: journal.entries, run, retry: policy, now: clock.now(), isCancelled } };
+    return { kind: 'done', value: { entries, run, retry: policy, now: clock.now(), isCancelled } };
   }
 
   async #wait(id: number, conditions: WakeConditions): Promise<DurableAnswer> {
@@ -130,11 +172,16 @@ export class DurableServer {
     return this.#closed.signal.aborted ? TAKEN : { kind: 'done' };
   }
 
-  async #write(write: () => Promise<DurableAnswer>): Promise<DurableAnswer> {
-    const writing = this.#withRetries(write);
+  async #write(
+    write: () => Promise<DurableAnswer>,
+    { mayUpload }: { readonly mayUpload: boolean },
+  ): Promise<DurableAnswer> {
+    const writing = this.#delayed?.then(() => this.#withRetries(write)) ?? this.#withRetries(write);
+    if (mayUpload || this.#delayed !== undefined) this.#delayed = writing;
     this.#writes.add(writing);
     const answer = await writing;
     this.#writes.delete(writing);
+    if (this.#delayed === writing) this.#delayed = undefined;
     return answer;
   }
 
@@ -145,12 +192,18 @@ export class DurableServer {
         backoff: retryBackoff,
         signal: this.#closed.signal,
         onError: (error, { waitMs }) => {
-          if (error instanceof RecordError) throw error;
+          if (error instanceof RecordError || isFinalBlobError(error)) throw error;
           const facts = { taskId, code: codeOf(error), reason: messageOf(error), waitMs };
           logger.warn({ event: 'journal_unavailable', ...facts }, "cannot access a task's journal; retrying");
         },
       });
     } catch (error) {
+      if (isFinalBlobError(error))
+        return {
+          kind: 'refused',
+          code: error.code === 'blob_missing' ? error.code : 'step_limit',
+          message: error.message,
+        };
       return error instanceof RecordError ? { kind: 'unreadable', message: error.message } : TAKEN;
     }
   }

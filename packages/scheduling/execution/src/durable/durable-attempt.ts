@@ -51,7 +51,9 @@ export class DurableAttempt {
       throw new AttemptError(failed('spec_invalid', message, 'never'));
     }
     const journal = hooks?.openJournal(attempt) ?? attempt.journal;
-    const loaded = await withCallLimits(() => journal.load(), { signal: attempt.signal });
+    const loaded = await withCallLimits(() => journal.load(), { signal: attempt.signal }).catch((error: unknown) => {
+      throw error instanceof MisuseError ? new AttemptError(failed(error.code, error.message, 'never')) : error;
+    });
     return new DurableAttempt(attempt, { journal, loaded, hooks });
   }
 

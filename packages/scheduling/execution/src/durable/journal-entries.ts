@@ -1,12 +1,13 @@
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
-import { isStepEntry, JOURNAL_BYTES_MAX, JOURNAL_ENTRIES_MAX, JOURNAL_ENTRY_BYTES_MAX } from '@reeve/tasks/journal';
+import { isStepEntry, JOURNAL_ENTRIES_MAX, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import type { Journal } from './journal.ts';
 import { misuse } from './misuse-error.ts';
 
 const SIZE_ADVICE = 'Store large data elsewhere, and return a reference to it.';
 
-/** The entries of a task's journal by name. It enforces the limits of a journal. */
+/** The entries of a task's journal by name. It enforces the limits that do not depend on where values are stored. */
 export class JournalEntries {
   readonly #journal: Journal;
   readonly #entries = new Map<string, JournalEntry>();
@@ -54,10 +55,10 @@ export class JournalEntries {
   /** @throws MisuseError */
   async record(entry: JournalEntry): Promise<JournalEntry> {
     const bytes = measure(entry);
-    if (bytes > JOURNAL_ENTRY_BYTES_MAX) {
+    if (bytes > VALUE_BYTES_MAX) {
       throw misuse(
         'step_limit',
-        `The record of step ${quoteValue(entry.name)} is ${bytes} bytes as JSON; the limit is ${JOURNAL_ENTRY_BYTES_MAX}. ${SIZE_ADVICE}`,
+        `The record of step ${quoteValue(entry.name)} is ${bytes} bytes as JSON; the limit is ${VALUE_BYTES_MAX}. ${SIZE_ADVICE}`,
       );
     }
     this.#checkTotal(entry.name, bytes);
@@ -78,10 +79,10 @@ export class JournalEntries {
 
   #checkTotal(name: string, bytes: number): void {
     const total = this.#bytes - (this.#sizes.get(name) ?? 0) + bytes;
-    if (total <= JOURNAL_BYTES_MAX) return;
+    if (total <= REPLAY_BYTES_MAX) return;
     throw misuse(
       'step_limit',
-      `With step ${quoteValue(name)}, the task's steps take ${total} bytes as JSON; the limit is ${JOURNAL_BYTES_MAX}. ${SIZE_ADVICE}`,
+      `With step ${quoteValue(name)}, the task's steps take ${total} bytes as JSON; the limit is ${REPLAY_BYTES_MAX}. ${SIZE_ADVICE}`,
     );
   }
 

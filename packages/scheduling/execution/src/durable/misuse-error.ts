@@ -1,6 +1,7 @@
 import { CodedError } from '@reeve/base';
 
 export type MisuseCode =
+  | 'blob_missing'
   | 'step_invalid'
   | 'step_duplicate'
   | 'step_nested'
@@ -8,7 +9,7 @@ export type MisuseCode =
   | 'step_result_invalid'
   | 'step_limit';
 
-/** A bug in a durable handler. It fails the task at once: no retry can help, and no `catch` block should compensate. */
+/** A bug in a durable handler, or lost data. It fails the task at once: no retry can help, and no `catch` block should compensate. */
 export class MisuseError extends CodedError<{ readonly code: MisuseCode }> {}
 
 export function misuse(code: MisuseCode, message: string): MisuseError {

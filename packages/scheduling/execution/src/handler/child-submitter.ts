@@ -13,7 +13,7 @@ import {
   type TaskHandle,
 } from '@reeve/sdk/in-handler';
 import { submitTraced, tracing } from '@reeve/sdk/tracing';
-import { RECORD_BYTES_MAX } from '@reeve/tasks/task';
+import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { encodeValue } from '../attempt/attempt-result.ts';
 import { type CallLimits, withCallLimits } from './call-limits.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
@@ -144,7 +144,7 @@ function copyAsJson(value: unknown): unknown {
   if (typeof value === 'function' || typeof value === 'symbol') {
     throw invalid(`The payload must be JSON-serializable; got a ${typeof value}`);
   }
-  const encoded = encodeValue(value, { bytesMax: RECORD_BYTES_MAX, what: 'payload' });
+  const encoded = encodeValue(value, { bytesMax: VALUE_BYTES_MAX, what: 'payload' });
   if (encoded.kind === 'failed') throw invalid(encoded.error.message);
   return JSON.parse(encoded.json ?? 'null') as unknown;
 }

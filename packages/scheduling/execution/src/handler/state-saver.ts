@@ -1,5 +1,5 @@
 import { CodedError } from '@reeve/base';
-import { CHECKPOINT_BYTES_MAX } from '@reeve/tasks/task';
+import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { encodeValue } from '../attempt/attempt-result.ts';
 import type { HandlerMessage, SaveAnswer } from '../attempt/messages.ts';
 
@@ -36,7 +36,7 @@ export class StateSaver {
 
   /** Resolves when this state or a later one is written. */
   save(value: unknown): Promise<void> {
-    const encoded = encodeValue(value ?? null, { bytesMax: CHECKPOINT_BYTES_MAX, what: 'state' });
+    const encoded = encodeValue(value ?? null, { bytesMax: VALUE_BYTES_MAX, what: 'state' });
     if (encoded.kind === 'failed') {
       return Promise.reject(new SaveError({ code: 'state_invalid' }, encoded.error.message));
     }
@@ -55,7 +55,10 @@ export class StateSaver {
 
   onReply(answer: SaveAnswer): void {
     if (answer === 'taken') return this.close();
-    for (const { resolve } of this.#current?.callers ?? []) resolve();
+    for (const { resolve, reject } of this.#current?.callers ?? []) {
+      if (answer === 'saved') resolve();
+      else reject(new SaveError({ code: 'state_invalid' }, answer.refused));
+    }
     this.#current = undefined;
     const next = this.#next;
     this.#next = undefined;

@@ -45,7 +45,7 @@ export interface ProgramWorkerOptions
   readonly graceMs?: number | undefined;
   /** Time that `drain()` waits for running tasks. Default: 30 s. */
   readonly drainMs?: number | undefined;
-  /** Maximum size of a result as JSON. Default: 256 KiB. */
+  /** Maximum size of a result as JSON. Default: 32 MiB. Without the blob store, at most 256 KiB fit. */
   readonly resultBytesMax?: number | undefined;
   /**
    * Signals that start a graceful shutdown. The process exits afterwards, unless the application listens for the signal

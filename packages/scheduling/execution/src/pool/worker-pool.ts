@@ -29,6 +29,8 @@ export interface WorkerPool {
   resize(slots: number): void;
   /** Queues an attempt. Attempts start in this order. */
   add(spec: AttemptSpec): void;
+  /** Whether an HTTP worker may be running the attempt already. It must then be added at once. */
+  wasDelivered?(spec: AttemptSpec): boolean;
   /** A queued attempt fails at once. A running one fails when its handler returns, or after the grace period. */
   abort(spec: AttemptSpec, reason: AbortReason): void;
   /** Removes and returns the attempts that were queued at or before `queuedMs`. */

@@ -71,14 +71,21 @@ export class RemotePool implements WorkerPool {
   }
 
   add(spec: AttemptSpec): void {
-    const { taskId, fence, batch, repeat, start } = spec;
+    const known = this.#findEarlierDelivery(spec);
+    if (known === undefined) this.#waiting.set(spec.taskId, spec);
+    else this.#deliver(spec, known);
+    this.#options.onChange();
+  }
+
+  wasDelivered(spec: AttemptSpec): boolean {
+    return this.#findEarlierDelivery(spec) !== undefined;
+  }
+
+  #findEarlierDelivery({ taskId, fence, batch, repeat, start }: AttemptSpec): TakenTask | undefined {
     const isSame = (task: TakenTask) => task.fence === fence || (batch !== undefined && task.batch === batch);
     const known = this.#options.taken.find((task) => task.taskId === taskId && isSame(task));
     // Another console may have delivered an announced at-most-once task, so it counts as started.
-    if (known !== undefined) this.#deliver(spec, known);
-    else if (repeat === 'once' && start !== 'announced') this.#deliver(spec, { taskId, fence, at: Date.now() });
-    else this.#waiting.set(taskId, spec);
-    this.#options.onChange();
+    return known ?? (repeat === 'once' && start !== 'announced' ? { taskId, fence, at: Date.now() } : undefined);
   }
 
   abort(spec: AttemptSpec, reason: AbortReason): void {

@@ -137,7 +137,7 @@ function toAttemptSpec(
     retriesLeft: retriesLeft(assignment, retry),
     deferrals: progress?.deferrals || undefined,
     redriven: runNumber(spec.version, spec.value),
-    checkpoint: { state: checkpoint?.state },
+    checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob },
     queuedMs,
   };
 }

@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { JournalStore, readCancellation } from '@reeve/task-store';
+import { type BlobClient, JournalStore, readCancellation } from '@reeve/task-store';
 import {
   type Attempt,
   type AttemptResult,
@@ -16,6 +16,7 @@ import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messa
 import { DurableServer } from '../durable-rpc/durable-server.ts';
 import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
+import { JournalValues } from '../values/journal-values.ts';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
 import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
 
@@ -24,6 +25,7 @@ const RECHECK_MS_MIN = 2_000;
 export interface DurableAssignmentsOptions extends Pick<WakeWaiterOptions, 'awaitChild'> {
   readonly client: Coordination;
   readonly layout: Layout;
+  readonly blobs: BlobClient;
   readonly workerId: string;
   readonly pool: WorkerPool;
   readonly clock: Clock;
@@ -206,6 +208,8 @@ export class DurableAssignments {
       taskId,
       retry: policy,
       store,
+      values: new JournalValues(this.#options.blobs, taskId),
+      holdsSlot: !isWorkflow(active),
       waiter: this.#waiter,
       clock,
       logger,

@@ -3,16 +3,26 @@ import { type Backoff, type Clock, CodedError, codeOf, ignoreCodes, type Logger,
 import { retry } from '@reeve/base/async';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
-import type { AssignedTask, AttemptIdentity, CompletionResult, WorkerStore } from '@reeve/task-store';
-import type { Completion } from '@reeve/tasks';
+import {
+  type AssignedTask,
+  type AttemptIdentity,
+  BlobClient,
+  type CompletionResult,
+  isFinalBlobError,
+  type WorkerStore,
+} from '@reeve/task-store';
 import {
   type Assignment,
   type AttemptResult,
+  type CheckpointRecord,
+  type Completion,
   completeAttempt,
   coordinatorClock,
+  hasSerialKey,
   Layout,
   NOT_STARTED,
   type RecordResult,
+  type RetryRecord,
   type TaskError,
   type TaskId,
   toWorkerOrigin,
@@ -26,9 +36,11 @@ import { monotonicMs } from '../attempt/monotonic-clock.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import type { StartAnswer } from '../pool/start-gate.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
+import { AttemptValues } from '../values/attempt-values.ts';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 import {
   type ActiveAssignment,
+  isWorkflow,
   toActiveAssignment,
   toAttempt,
   toAttemptReport,
@@ -45,6 +57,7 @@ import { OutputRecorder } from './output-recorder.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import { tryRecordStop } from './record-stop.ts';
 import { withHandlerDefaults } from './task-defaults.ts';
+import { ValueTransfers } from './value-transfers.ts';
 import { workerRecord } from './worker-record.ts';
 
 /** A reading of the coordinators' clock that takes longer is repeated. */
@@ -94,6 +107,7 @@ class WorkerSessionError extends CodedError<{ readonly code: 'session_lost' }> {
 /** One coordinator session of a worker: its registration, its assignments and their results. */
 export class WorkerSession {
   readonly workerId: string;
+  readonly values: AttemptValues;
   readonly #origin: WorkerOrigin;
   readonly #options: WorkerSessionOptions;
   readonly #watcher: AssignmentWatcher;
@@ -101,6 +115,7 @@ export class WorkerSession {
   readonly #live: LiveSettings;
   readonly #progress: ProgressWriter;
   readonly #durable: DurableAssignments;
+  readonly #transfers: ValueTransfers;
   readonly #assignments = new Map<TaskId, ActiveAssignment>();
   readonly #lateArrivals = new Lateness();
   readonly #lateAnnouncements = new Lateness();
@@ -141,9 +156,14 @@ export class WorkerSession {
       identify: (completion) => this.#identify(completion),
     });
     this.#progress = new ProgressWriter({ store, logger });
+    const layout = new Layout(settings.root);
+    const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls });
+    this.values = new AttemptValues(blobs);
+    this.#transfers = new ValueTransfers({ values: this.values, logger, onSlots: () => this.slotsChanged() });
     this.#durable = new DurableAssignments({
       client,
-      layout: new Layout(settings.root),
+      layout,
+      blobs,
       workerId: this.workerId,
       pool: options.pool,
       clock: { now: () => this.#clock.now() },
@@ -164,7 +184,7 @@ export class WorkerSession {
 
   /** The current maximum number of concurrent attempts. */
   get slots(): number {
-    return this.#live.slots + this.#options.pool.extraSlots;
+    return this.#live.slots + this.#options.pool.extraSlots + this.#transfers.extraSlots;
   }
 
   /** Publishes the slot count and the handlers after a short delay, which coalesces changes. */
@@ -249,15 +269,28 @@ export class WorkerSession {
     });
   }
 
-  /** Saves a checkpoint, with retries. Returns `taken` if the attempt no longer owns the task. */
-  async save({ taskId, attempt, checkpoint }: AttemptSpec, state: unknown): Promise<SaveAnswer> {
+  /**
+   * Saves a checkpoint, with retries. Returns `taken` if the attempt no longer owns the task.
+   *
+   * @param stored the result of `values.toCheckpoint`, if the caller has it
+   */
+  async save(spec: AttemptSpec, state: unknown, stored?: CheckpointRecord): Promise<SaveAnswer> {
+    const { taskId, checkpoint } = spec;
     const active = this.#assignments.get(taskId);
     const isActive = () => active?.phase === 'open' && this.#assignments.get(taskId) === active;
     const { store, logger } = this.#options;
-    const write = async () =>
-      active !== undefined && isActive()
-        ? store.save({ taskId, batch: active.batch, isActive }, { state, attempt })
-        : 'taken';
+    let record = stored;
+    const write = async (): Promise<SaveAnswer> => {
+      if (active === undefined || !isActive()) return 'taken';
+      try {
+        const encoded = record ?? this.values.toCheckpoint(spec, state);
+        record = encoded instanceof Promise ? await encoded : encoded;
+      } catch (error) {
+        if (isFinalBlobError(error)) return { refused: error.message };
+        throw error;
+      }
+      return store.save({ taskId, batch: active.batch, isActive }, record);
+    };
     const answer = await retry<SaveAnswer>(write, {
       backoff: retryBackoff,
       onError: (error, { waitMs }) => {
@@ -265,7 +298,7 @@ export class WorkerSession {
         logger.warn({ event: 'state_not_saved', ...facts }, 'cannot save the state of a task; retrying');
       },
     });
-    if (answer === 'saved' && checkpoint !== undefined) checkpoint.state = state;
+    if (answer === 'saved' && checkpoint !== undefined) Object.assign(checkpoint, { state, stateBlob: undefined });
     return answer;
   }
 
@@ -283,7 +316,9 @@ export class WorkerSession {
 
   #findOpen(spec: AttemptSpec): ActiveAssignment | undefined {
     const active = this.#assignments.get(spec.taskId);
-    return active?.attemptSpec === spec && active.phase === 'open' ? active : undefined;
+    return active?.attemptSpec === spec && active.phase === 'open' && this.#transfers.find(active) === undefined
+      ? active
+      : undefined;
   }
 
   reportProgress(
@@ -310,6 +345,7 @@ export class WorkerSession {
     if (active === undefined || end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
     else if (end.kind === 'failed' && end.error.code === 'worker_stopped') this.#onStopped(active, end);
+    else if (this.values.needsStore(end)) this.#transfers.upload(active, end, (stored) => this.#finish(active, stored));
     else this.#finish(active, end);
   }
 
@@ -322,9 +358,10 @@ export class WorkerSession {
     this.#publish();
     this.#durable.drain();
     this.#handBack(pool.takeUnstarted());
+    this.#handBack(this.#transfers.downloading);
     pool.requeueWaiting?.();
     await pool.idle();
-    await this.#writer.flushed();
+    await this.flushed();
   }
 
   /** The number of unfinished at-most-once tasks. */
@@ -339,16 +376,18 @@ export class WorkerSession {
   /** Aborts repeatable tasks, and waits until the results of the at-most-once tasks are recorded. */
   async drainOnce(): Promise<void> {
     const { pool } = this.#options;
-    for (const { attemptSpec, assignment } of this.#assignments.values()) {
-      if (attemptSpec !== undefined && assignment.repeat === 'repeatable') pool.abort(attemptSpec, 'draining');
+    for (const active of this.#assignments.values()) {
+      if (active.attemptSpec === undefined || active.assignment.repeat !== 'repeatable') continue;
+      if (this.#transfers.find(active) === undefined) pool.abort(active.attemptSpec, 'draining');
+      else this.#onStopped(active, toFailure(abortError('draining')));
     }
     await pool.idle();
-    await this.#writer.flushed();
+    await this.flushed();
   }
 
   /** Resolves when all results are written. */
   flushed(): Promise<void> {
-    return this.#writer.flushed();
+    return this.#transfers.settled()?.then(() => this.#writer.flushed()) ?? this.#writer.flushed();
   }
 
   /** Like `end`, for a graceful stop: the primary does not report the remaining assignments as lost. Never rejects. */
@@ -372,6 +411,7 @@ export class WorkerSession {
     this.#live.stop().catch(() => undefined);
     this.#progress.stop();
     this.#durable.close();
+    this.#transfers.close();
     this.#assignments.clear();
   }
 
@@ -420,10 +460,40 @@ export class WorkerSession {
     const error = validateAssignment(task, this.workerId, this.#options.settings.commands);
     if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
     else if (error !== undefined) this.#failUnstarted(active, error);
-    else if (active.attemptSpec !== undefined) {
-      this.#options.pool.add(active.attemptSpec);
-      this.#onChanged(taskId, { ...assignment, value: active.assignment });
-    }
+    else if (active.attemptSpec !== undefined) this.#prepare(active, active.attemptSpec, task);
+  }
+
+  /** Downloads large values before the attempt takes a slot, and so before an at-most-once start is recorded. */
+  #prepare(active: ActiveAssignment, spec: AttemptSpec, { spec: stored }: AssignedTask): void {
+    const { pool } = this.#options;
+    if (!this.values.needsLoad(spec) || pool.wasDelivered?.(spec) === true) return this.#start(active, spec);
+    const isOrdered = stored.kind === 'found' && (hasSerialKey(stored.value) || stored.value.unique !== undefined);
+    this.#transfers.download(active, {
+      isCached: isWorkflow(active) || pool.handlers?.isDurable(spec) === true,
+      mayDefer: !active.hasBegun && !isOrdered,
+      onEnd: (end) => {
+        if (end.kind === 'fail') this.#failUnstarted(active, end.error);
+        else if (end.kind === 'start') this.#start(active, spec);
+        else if (end.kind !== 'defer') this.#handBackOne(active);
+        else
+          this.#handBackOne(active, {
+            ...NOT_STARTED,
+            notBefore: Math.ceil(this.#clock.now() + end.delayMs),
+            lastError: end.error,
+          });
+      },
+    });
+  }
+
+  #start(active: ActiveAssignment, spec: AttemptSpec): void {
+    this.#options.pool.add(spec);
+    if (active.phase === 'open' && active.assignment.cancel === 'requested') this.#cancel(active);
+  }
+
+  /** Stops everything that serves the assignment. */
+  #release(active: ActiveAssignment): void {
+    this.#durable.release(active);
+    this.#transfers.release(active);
   }
 
   /**
@@ -444,11 +514,18 @@ export class WorkerSession {
     if (active?.phase !== 'open' || assignment.kind !== 'found' || assignment.czxid !== active.czxid) return;
     if (assignment.value.cancel !== 'requested' || active.attemptSpec === undefined) return;
     active.assignment = assignment.value;
+    const transfer = this.#transfers.find(active);
+    if (transfer === undefined) this.#cancel(active);
+    else if (transfer === 'download' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
+  }
+
+  #cancel(active: ActiveAssignment): void {
+    const { taskId, assignment } = active;
     this.#options.logger.info(
       { event: 'cancel_requested', workerId: this.workerId, taskId },
       'cancelling a running task',
     );
-    this.#durable.cancel(active, assignment.value.cancellation ?? {});
+    this.#durable.cancel(active, assignment.cancellation ?? {});
   }
 
   /** The assignment was removed by another process: the worker knows of its own writes before their events arrive. */
@@ -456,7 +533,7 @@ export class WorkerSession {
     const active = this.#assignments.get(taskId);
     if (active?.phase !== 'open') return;
     this.#assignments.delete(taskId);
-    this.#durable.release(active);
+    this.#release(active);
     this.#options.remote?.onReleased(taskId, 'taken');
     this.#options.logger.warn(
       { event: 'assignment_removed', workerId: this.workerId, taskId },
@@ -493,7 +570,7 @@ export class WorkerSession {
       policy: active.retry,
     });
     active.phase = 'ending';
-    this.#durable.release(active);
+    this.#release(active);
     active.report = toAttemptReport(active, { attempt, result, completion }, now);
     this.#writer.finish(completion);
     logCompletion(this.#options.logger, { attempt, result, completion });
@@ -509,7 +586,7 @@ export class WorkerSession {
       return this.#finish(active, { ...end, retry: 'reassign' });
     }
     this.#assignments.delete(active.taskId);
-    this.#durable.release(active);
+    this.#release(active);
     if (this.#phase === 'accepting') this.#lose('an attempt was killed because its lease expired');
   }
 
@@ -521,14 +598,15 @@ export class WorkerSession {
     else this.#finish(active, { ...end, retry: 'never' });
   }
 
-  #handBackOne(active: ActiveAssignment): void {
+  /** @param deferral the record that delays a task that has not begun */
+  #handBackOne(active: ActiveAssignment, deferral?: RetryRecord): void {
     // The wake conditions in its retry record may no longer hold, so that record has to be replaced.
     if (this.#durable.hasRun(active)) return this.#finish(active, toSuspension({ until: 0 }));
     const { taskId, batch } = active;
     active.phase = 'returning';
-    this.#durable.release(active);
-    if (batch === undefined) this.#writer.handBack([taskId]);
-    else this.#writer.finish({ kind: 'retry', taskId, record: NOT_STARTED, batch });
+    this.#release(active);
+    if (batch === undefined && deferral === undefined) this.#writer.handBack([taskId]);
+    else this.#writer.finish({ kind: 'retry', taskId, record: deferral ?? NOT_STARTED, batch });
   }
 
   #handBack(specs: readonly AttemptSpec[]): void {

@@ -11,6 +11,7 @@ import {
   QUEUE_NAME_RULE,
   type ResourceAmounts,
   type ResourceOffer,
+  VALUE_BYTES_MAX,
   type WorkerLiveSettings,
 } from '@reeve/tasks';
 import type { AttemptResult } from '../attempt/attempt-result.ts';
@@ -122,7 +123,7 @@ export interface WorkerOptions {
   readonly drainMs?: number;
   /** `finished`: `drain()` waits for at-most-once tasks beyond `drainMs`. Default: `stopped`. */
   readonly once?: 'stopped' | 'finished';
-  /** Maximum size of a result as JSON. Default: 256 KiB. */
+  /** Maximum size of a result as JSON. Default: 32 MiB. Without the blob store, at most 256 KiB fit. */
   readonly resultBytesMax?: number;
   readonly logger?: Logger;
   /** Called after the registration of each session. */
@@ -204,7 +205,7 @@ export function completeSettings({
     drainMs: 30_000,
     once: 'stopped' as const,
     recycleTasks: 1_000_000,
-    resultBytesMax: 256 * 1024,
+    resultBytesMax: VALUE_BYTES_MAX,
     logger: silent,
     onRegistered: () => {},
     onRunners: () => {},

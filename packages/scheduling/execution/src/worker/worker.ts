@@ -151,9 +151,9 @@ class Worker implements RunningWorker {
   }
 
   async #begin(client: Client, store: WorkerStore): Promise<void> {
-    const { root, connect } = this.#settings;
+    const { root, connect, tls } = this.#settings;
     this.#settings.taskLogs?.useSession?.(client);
-    const children = new ChildService({ client, root, connect });
+    const children = new ChildService({ client, root, connect, tls });
     const session: WorkerSession = new WorkerSession({
       client,
       store,

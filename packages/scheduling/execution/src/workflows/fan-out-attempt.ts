@@ -1,5 +1,12 @@
 import type { BroadcastHosts, ChildRequest } from '@reeve/sdk/in-handler';
-import { FAN_OUT_ITEMS_MAX, HOST_LABEL, RECORD_BYTES_MAX, type Shard, type TaskError } from '@reeve/tasks';
+import {
+  FAN_OUT_ITEMS_MAX,
+  HOST_LABEL,
+  RECORD_BYTES_MAX,
+  type Shard,
+  type TaskError,
+  VALUE_BYTES_MAX,
+} from '@reeve/tasks';
 import { type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
 import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
 import type { SaveAnswer } from '../attempt/messages.ts';
@@ -100,7 +107,10 @@ export class FanOutAttempt {
   }
 
   async #runParts(parts: readonly Part[]): Promise<FanOutResults> {
-    const { run, progress, log, resultBytesMax } = this.#options;
+    const { run, progress, log } = this.#options;
+    // Broadcasts and commands leave large results with their parts, so they succeed without a blob store.
+    const needsResults = run.shards !== undefined && 'handler' in run.task;
+    const resultBytesMax = Math.min(this.#options.resultBytesMax, needsResults ? VALUE_BYTES_MAX : RECORD_BYTES_MAX);
     const names = parts.map(({ name }) => name);
     const results = new FanOutResults({ names, isCommand: !('handler' in run.task), resultBytesMax, log });
     let finished = 0;

@@ -10,7 +10,8 @@ export class SpecTrimmer {
 
   trim({ value: spec, czxid }: StoredSpec): StoredSpec {
     const { tags: _tags, trace: _trace, notify: _notify, schedule: _schedule, by: _by, ...kept } = spec;
-    const work = spec.work.kind === 'handler' ? { ...spec.work, payload: null } : ANY_COMMAND;
+    const work: Work =
+      spec.work.kind === 'handler' ? { kind: 'handler', handler: spec.work.handler, payload: null } : ANY_COMMAND;
     const { requirements, ...common } = this.#share({ requirements: toRequirements(spec), work, retry: spec.retry });
     if (needsOwnSpec(spec)) return { value: { ...kept, ...common }, czxid, requirements };
     return this.#share({ value: { ...kept, ...common, submittedAt: 0, position: 0 }, czxid: 0, requirements });

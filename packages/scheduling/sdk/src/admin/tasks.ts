@@ -1,5 +1,5 @@
 import { type Change, chosenBy, type IndexFilter } from '@reeve/task-index';
-import { CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
+import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { listWithArchived } from '../history/list-archived.ts';
@@ -14,6 +14,7 @@ import {
   requireQueueName,
   requireText,
 } from '../submit/argument-checks.ts';
+import { LargeValues } from '../values/large-values.ts';
 import { changeTasks } from './change-tasks.ts';
 import { selectTasks } from './select-tasks.ts';
 
@@ -85,6 +86,13 @@ export class Tasks {
 
   constructor(session: ReeveSession) {
     this.#session = session;
+  }
+
+  /** Downloads a large value that a report holds as a reference, such as `payloadBlob` or `resultBlob`. */
+  async readValue(blob: BlobReference, options?: CallOptions): Promise<unknown> {
+    if (typeof blob?.id !== 'string' || !Number.isInteger(blob.bytes))
+      throw invalidArgument('readValue() requires a reference, such as `status.resultBlob`. An inline value has none.');
+    return LargeValues.of(this.#session).load(blob, options);
   }
 
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */

@@ -1,16 +1,18 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import type { Coordination } from '@reeve/client';
+import type { ClientTls, Coordination } from '@reeve/client';
 import { JoinStore } from '@reeve/task-store';
-import { Layout, type ScheduleTick, type Shard, type TaskId, type TraceContext } from '@reeve/tasks';
+import { Layout, type ScheduleTick, type Shard, type TaskId, type TaskStatus, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
 import type { Wait } from '../results/pending-waits.ts';
 import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
+import type { TaskReport } from '../results/task-handle.ts';
 import { Submitter } from '../submit/submitter.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
+import { LargeValues } from '../values/large-values.ts';
 import { selectHosts } from './broadcast-hosts.ts';
 import { childId, type Parent } from './child-id.ts';
 import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
@@ -31,6 +33,8 @@ export interface ChildTasksOptions {
   readonly root: string;
   /** The connect string, for error messages. */
   readonly connect: string;
+  /** Verifies history processes. */
+  readonly tls?: ClientTls | undefined;
 }
 
 /** The attempt that makes a request. */
@@ -60,10 +64,10 @@ export class ChildTasks {
   /** By the abort signal of each attempt. */
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
 
-  constructor({ client, root, connect }: ChildTasksOptions) {
+  constructor({ client, root, connect, tls }: ChildTasksOptions) {
     const layout = new Layout(root);
     const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'The worker lost its session.'));
-    this.#connection = new ReconnectingClient({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
+    this.#connection = new ReconnectingClient({ client, open, connect, root, tls, timeoutMs: TIMEOUT_MS });
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
     this.#sizes = new FamilySizes(this.#connection);
     this.#joins = new JoinRecorder(this.#connection, layout);
@@ -111,7 +115,7 @@ export class ChildTasks {
           {},
         );
       case 'describe':
-        return this.#handle(request.taskId).describe();
+        return this.#describe(request.taskId, signal);
       case 'start':
         return this.#handle(request.taskId).start();
       case 'retry': {
@@ -127,6 +131,23 @@ export class ChildTasks {
       default:
         return unreachable(request);
     }
+  }
+
+  /** Includes a large result, because a handler cannot download one. */
+  async #describe(taskId: TaskId, signal: AbortSignal): Promise<TaskReport> {
+    const report = await this.#handle(taskId).describe();
+    return report.status?.resultBlob === undefined
+      ? report
+      : { ...report, status: await this.#loadResult(report.status, signal) };
+  }
+
+  /** Outlasts an outage of the store, which the parent would mistake for a failure of its child. */
+  #loadResult(status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {
+    return LargeValues.of(this.#handles).loadResult(status, {
+      signal,
+      timeoutMs: Number.POSITIVE_INFINITY,
+      isCached: true,
+    });
   }
 
   async #listHosts(task: TaskRequest): Promise<BroadcastHosts> {
@@ -206,7 +227,8 @@ export class ChildTasks {
         waiter: parent.taskId,
         resolve: (status) => {
           this.#sizes.add(signal, status.result);
-          settle(toDone(status));
+          if (status.resultBlob === undefined) settle(toDone(status));
+          else void this.#loadResult(status, signal).then(toDone, toFailed).then(settle);
         },
         reject: (error) => settle(toFailed(error)),
       };

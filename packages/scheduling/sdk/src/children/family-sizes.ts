@@ -1,4 +1,5 @@
 import { readCapacityBytes } from '@reeve/task-store';
+import { RECORD_BYTES_MAX } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -21,10 +22,10 @@ export class FamilySizes {
     this.#connection = connection;
   }
 
-  /** Counts a payload or a result. */
+  /** Counts a payload or a result, unless it is so large that it goes to the blob store. */
   add(attempt: AbortSignal, value: unknown, overheadBytes = 0): void {
     const bytes = Buffer.byteLength(typeof value === 'string' ? value : (JSON.stringify(value) ?? ''));
-    this.#bytes.set(attempt, (this.#bytes.get(attempt) ?? 0) + bytes + overheadBytes);
+    this.#bytes.set(attempt, (this.#bytes.get(attempt) ?? 0) + (bytes > RECORD_BYTES_MAX ? 0 : bytes) + overheadBytes);
   }
 
   /** @throws ReeveError `coordinator_full`, without `retryAfterMs`, if the attempt's children are too large */

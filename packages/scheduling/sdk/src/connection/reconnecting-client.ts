@@ -56,6 +56,10 @@ export class ReconnectingClient {
     onAbort(this.#closing.signal, () => {});
   }
 
+  get timeoutMs(): number {
+    return this.#options.timeoutMs;
+  }
+
   get tls(): ClientTls | undefined {
     return this.#options.tls;
   }

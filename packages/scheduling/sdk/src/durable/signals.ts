@@ -6,9 +6,9 @@ import {
   isSignalName,
   type Layout,
   type ReceivedSignal,
-  SIGNAL_BYTES_MAX,
   SIGNAL_NAME_RULE,
   type TaskId,
+  VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { isStepEntry } from '@reeve/tasks/journal';
 import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
@@ -55,9 +55,9 @@ function toJson(name: string, payload: unknown): string {
   if (isNestedDeeper(json, NESTING_MAX))
     throw invalidArgument(`${subject} is nested more than ${NESTING_MAX} levels deep.`);
   const bytes = Buffer.byteLength(json);
-  if (bytes <= SIGNAL_BYTES_MAX) return json;
+  if (bytes <= VALUE_BYTES_MAX) return json;
   const advice = 'Store the data elsewhere and send its address.';
-  throw invalidArgument(`${subject} is ${bytes} bytes as JSON; the limit is ${SIGNAL_BYTES_MAX}.`, { advice });
+  throw invalidArgument(`${subject} is ${bytes} bytes as JSON; the limit is ${VALUE_BYTES_MAX}.`, { advice });
 }
 
 /** Reads a task's journal and pending signals. */

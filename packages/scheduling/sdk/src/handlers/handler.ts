@@ -74,7 +74,7 @@ export interface AttemptContext extends TaskContext {
   readonly tags?: Readonly<Record<string, string>>;
   readonly logger?: TaskLogger;
   /**
-   * Saves a checkpoint for the next attempt: at most 64 KiB of JSON, replacing the previous one. It is durable once the
+   * Saves a checkpoint for the next attempt: at most 32 MiB of JSON, replacing the previous one. It is durable once the
    * promise resolves. Rejects with `state_invalid`, or with `attempt_over` if this attempt no longer owns the task.
    *
    * @example

@@ -2,6 +2,7 @@ import { codeOf, messageOf, tryParseJson } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client';
 import type { HistoryFailure } from '@reeve/task-index';
+import { toHistoryTlsOptions } from '@reeve/task-store';
 
 /** A history process that responds more slowly counts as unreachable. */
 const TIMEOUT_MS = 5_000;
@@ -36,7 +37,7 @@ async function post({ url, token, body, tls }: HistoryCall, signal: AbortSignal)
   const { request } = url.startsWith('https:') ? await import('node:https') : await import('node:http');
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
   // A pooled connection could belong to a history process that has restarted.
-  const options = { method: 'POST', headers, signal, agent: false, ...(tls && (await toTlsOptions(tls))) };
+  const options = { method: 'POST', headers, signal, agent: false, ...(tls && (await toHistoryTlsOptions(tls))) };
   const response = await new Promise<import('node:http').IncomingMessage>((resolve, reject) => {
     request(url, options, resolve).on('error', reject).end(JSON.stringify(body));
   });
@@ -48,13 +49,4 @@ async function post({ url, token, body, tls }: HistoryCall, signal: AbortSignal)
     chunks.push(data);
   }
   return { status: response.statusCode, data: Buffer.concat(chunks) };
-}
-
-/** The certificate must name the advertised host, or the server name that the client expects of coordinators. */
-async function toTlsOptions({ ca, servername }: ClientTls): Promise<import('node:tls').ConnectionOptions> {
-  const { checkServerIdentity: check } = await import('node:tls');
-  return {
-    ...(ca && { ca: Buffer.from(ca) }),
-    checkServerIdentity: (host, certificate) => check(host, certificate) && check(servername ?? host, certificate),
-  };
 }

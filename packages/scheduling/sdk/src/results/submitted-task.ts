@@ -6,6 +6,7 @@ import {
   type Canceller,
   type Layout,
   SIGNAL_AUDIT_BACKLOG_MAX,
+  SIGNAL_BYTES_MAX,
   SIGNALS_PENDING_MAX,
   type TaskId,
   type TaskStatus,
@@ -23,6 +24,7 @@ import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { requireBoolean, requireText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
+import { LargeValues } from '../values/large-values.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import type { Wait } from './pending-waits.ts';
 import type {
@@ -72,7 +74,16 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     return found.state === 'waiting' ? { ...found, reason: await this.#explain(found, options) } : found;
   }
 
-  async finished({ signal, timeoutMs }: CallOptions = {}): Promise<TaskStatus> {
+  /** Like `finished`, without downloading a large result. For Reeve's own processes. */
+  static awaitStatus(task: TaskHandle, options: CallOptions): Promise<TaskStatus> {
+    return task instanceof SubmittedTask ? task.#wait(options, 'reference') : task.finished(options);
+  }
+
+  finished(options: CallOptions = {}): Promise<TaskStatus> {
+    return this.#wait(options, 'value');
+  }
+
+  async #wait({ signal, timeoutMs }: CallOptions, result: 'value' | 'reference'): Promise<TaskStatus> {
     const waiter = this.#context.caller?.();
     if (this.joined) await this.#describe({ signal, timeoutMs });
     const call = this.#context.connection.call({ signal, timeoutMs });
@@ -80,7 +91,17 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     const endWait = waitForTask();
     try {
       call.check();
-      return await this.#context.finalStatuses.wait({ taskId: this.taskId, call, origin: this.#origin, waiter });
+      const status = await this.#context.finalStatuses.wait({
+        taskId: this.taskId,
+        call,
+        origin: this.#origin,
+        waiter,
+      });
+      if (status.resultBlob === undefined || result === 'reference') return status;
+      return await LargeValues.of(this.#context).loadResult(status, {
+        timeoutMs: Number.POSITIVE_INFINITY,
+        ...call.request,
+      });
     } finally {
       endWait();
       call.dispose();
@@ -158,7 +179,12 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     const { connection, layout } = this.#context;
     const author = shortText(by, 'by');
     const sender = findSender(given) ?? { source: 'sdk', ...author };
-    const signal = { ...parseSignal(name, payload, id), ...author, sender };
+    const inline = { ...parseSignal(name, payload, id), ...author, sender };
+    const values = LargeValues.of(this.#context);
+    const payloadBlob = values.blobs.isInline(inline.payload, SIGNAL_BYTES_MAX)
+      ? undefined
+      : await values.store(inline.payload, { taskId, what: 'signal payload', inlineMax: SIGNAL_BYTES_MAX }, options);
+    const signal = payloadBlob === undefined ? inline : { ...inline, payload: undefined, payloadBlob };
     const result = await connection
       .run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), options)
       .catch((error: unknown) => this.#findArchived(error, options).then(() => 'finished' as const));

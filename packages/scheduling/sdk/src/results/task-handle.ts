@@ -100,7 +100,7 @@ export interface TaskSteps {
 /** A handle from a connection, which can also signal a durable task and read its steps. */
 export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> {
   /**
-   * Sends a signal with a JSON payload of up to 64 KiB. It is kept until the task waits for it. Rejects with
+   * Sends a signal with a JSON payload of up to 32 MiB. It is kept until the task waits for it. Rejects with
    * `task_finished`, `task_unknown`, or `signals_full` if 100 signals are pending.
    */
   sendSignal(name: string, payload?: unknown, options?: SignalOptions): Promise<SignalReceipt>;

@@ -1,5 +1,6 @@
 import { messageOf, parseDurationMs } from '@reeve/base';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
+import { encodeSpec } from '@reeve/tasks';
 import type { NamedHandler } from '../handlers/handler.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
 import { parseDurationOption } from '../options/resolve-options.ts';
@@ -227,8 +228,18 @@ function parseRule({
   };
 }
 
+/** A schedule and each of its tasks must fit into one request to the coordinator. */
+const TASK_BYTES_MAX = 1_000_000;
+
 function buildScheduledTask(request: ScheduledTaskRequest): ScheduledTask {
-  const { submittedAt: _, notBefore: __, schedule: ___, ...task } = buildSpec(request, 0);
+  const spec = buildSpec(request, 0);
+  const bytes = encodeSpec(spec).length;
+  if (bytes > TASK_BYTES_MAX)
+    throw invalid(
+      `The task of the schedule is ${bytes} bytes; the limit is ${TASK_BYTES_MAX}.`,
+      'Schedules do not use the blob store. Let the handler fetch the data.',
+    );
+  const { submittedAt: _, notBefore: __, schedule: ___, ...task } = spec;
   for (const name of listOptions('submit')) {
     if ((request as SubmitOptions)[name] !== undefined)
       warnOnce(`Task option "${name}" is ignored in a schedule, because it describes a single submit. Remove it.`);

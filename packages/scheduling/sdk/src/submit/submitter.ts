@@ -3,6 +3,8 @@ import { type Backoff, codeOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { RerunStore, TaskStore, type UniqueTask } from '@reeve/task-store';
 import {
+  estimateJsonSize,
+  findPayloadBlob,
   hasSerialKey,
   type Layout,
   type NewTask,
@@ -15,6 +17,7 @@ import { type InheritedOptions, ParentOptions } from '../children/parent-options
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { checkLargePayload, PayloadUploader, toHashedWork } from '../values/payload-uploader.ts';
 import { Admission } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
@@ -60,6 +63,8 @@ export interface ChildPlan {
 const BATCHES_IN_FLIGHT = 4;
 const BATCH_DEFAULT = 500;
 const BATCH_MAX = 10_000;
+/** A batch ends early at this size of payloads, which bounds the memory of a stream. */
+const BATCH_BYTES_MAX = 8 * 1024 * 1024;
 const ROOM_BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
 /** Builds and writes tasks. Ids are generated on the client, so an unacknowledged write can be repeated safely. */
@@ -69,6 +74,7 @@ export class Submitter {
   readonly #admission: Admission;
   readonly #parentOptions: ParentOptions;
   readonly #writer: TaskWriter;
+  readonly #uploader: PayloadUploader;
   readonly #debounceOrder = new DebounceOrder();
   readonly #parent: () => TaskId | undefined;
 
@@ -79,6 +85,7 @@ export class Submitter {
     this.#admission = new Admission(connection, layout);
     this.#parentOptions = new ParentOptions(connection, layout);
     this.#writer = new TaskWriter(connection, layout);
+    this.#uploader = new PayloadUploader(connection, layout);
     this.#parent = parent;
   }
 
@@ -186,15 +193,21 @@ export class Submitter {
     try {
       const admitting = this.#admission.check(tasks, options);
       if (admitting !== undefined) await admitting;
-      const isOrdered = tasks.length > 1 && tasks.some(({ spec }) => hasSerialKey(spec));
-      const placed: Placed[] = [];
-      for (const group of isOrdered ? groupInOrder(tasks) : [tasks])
-        placed.push(...(await this.#place(group, options)));
+      const placed = await this.#uploader.run(tasks, options, (ready) =>
+        ready.length > 1 ? this.#placeMany(ready, options) : this.#place(ready, options),
+      );
       if (tasks.some(({ spec }) => spec.retryOf !== undefined)) await this.#markOriginals(tasks, placed, options);
       return placed;
     } catch (error) {
       throw inDoubt(error, tasks);
     }
+  }
+
+  async #placeMany(tasks: readonly OwnTask[], options: OrderedCallOptions): Promise<readonly Placed[]> {
+    const isOrdered = tasks.some(({ spec }) => hasSerialKey(spec));
+    const placed: Placed[] = [];
+    for (const group of isOrdered ? groupInOrder(tasks) : [tasks]) placed.push(...(await this.#place(group, options)));
+    return placed;
   }
 
   #markOriginals(tasks: readonly OwnTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
@@ -264,7 +277,8 @@ export class Submitter {
  * @throws ReeveError `invalid_task`
  */
 export function checkTask(request: TaskRequest): void {
-  encodeTask(newTask(request));
+  const { taskId, spec } = newTask(request);
+  encodeTask({ taskId, spec: checkLargePayload(spec) });
 }
 
 /** A task to submit. A `made` id is generated, so no other task can have it. */
@@ -318,7 +332,7 @@ function asChild(task: OwnTask, parent: TaskId, { tags, fairnessKey }: Inherited
 
 /** A full coordinator throttles children, so their writes time out. A worker that is cut off loses its session. */
 function mayLackRoom(error: unknown): boolean {
-  return codeOf(error) === 'deadline_exceeded' || lacksRoom(error);
+  return codeOf(error) === 'deadline_exceeded' || codeOf(error) === 'blob_store_unavailable' || lacksRoom(error);
 }
 
 /** Whether the coordinator has refused a write that may fit later. */
@@ -357,13 +371,16 @@ async function* toBatches(
   batchMax: number,
 ): AsyncGenerator<readonly OwnTask[] | { readonly failure: unknown }> {
   let batch: OwnTask[] = [];
+  let bytes = 0;
   let failed: { readonly failure: unknown } | undefined;
   try {
     for await (const request of requests) {
       batch.push(newTask(request));
-      if (batch.length < batchMax) continue;
+      if ('payload' in request) bytes += estimateJsonSize(request.payload, BATCH_BYTES_MAX);
+      if (batch.length < batchMax && bytes < BATCH_BYTES_MAX) continue;
       yield batch;
       batch = [];
+      bytes = 0;
     }
   } catch (failure) {
     failed = { failure };
@@ -400,10 +417,12 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   // Earlier releases do not store a backoff without retries either.
   const unretried = a.retry.attemptsMax === 1 && b.retry.attemptsMax === 1 ? { retry: undefined } : {};
   const ignored = { ...given, ...inherited, ...moved, ...unretried };
+  const hasBlob = (findPayloadBlob(a.work) ?? findPayloadBlob(b.work)) !== undefined;
   const asked = (spec: TaskSpec) => {
     // These depend on the task that held the key before.
     const unique = spec.unique && { ...spec.unique, since: undefined, due: undefined, follows: undefined };
-    return JSON.parse(JSON.stringify({ ...spec, ...ignored, unique })) as unknown;
+    const work = hasBlob ? toHashedWork(spec.work) : spec.work;
+    return JSON.parse(JSON.stringify({ ...spec, ...ignored, work, unique })) as unknown;
   };
   return isDeepStrictEqual(asked(a), asked(b));
 }

@@ -11,16 +11,19 @@ export function isStepEntry({ name }: { readonly name: string }): boolean {
   return !name.startsWith(ORDER_PREFIX);
 }
 
-/** Maximum size of one journal entry as JSON. */
+/** Maximum size of one stored journal entry as JSON. */
 export const JOURNAL_ENTRY_BYTES_MAX = 256 * 1024;
 
-/** Maximum size of all entries of a task as JSON. */
+/** Maximum size of a journal including its blobs, because a replay has all of it in memory. */
+export const REPLAY_BYTES_MAX = 256 * 1024 * 1024;
+
+/** Once the stored entries of a task have this size as JSON, further results go to the blob store. */
 export const JOURNAL_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Maximum number of signals that a task has been sent and has not consumed. */
 export const SIGNALS_PENDING_MAX = 100;
 
-/** Maximum size of a signal's payload as JSON. */
+/** Maximum size of a signal's inline payload as JSON. */
 export const SIGNAL_BYTES_MAX = 64 * 1024;
 
 /** Maximum duration of a sleep or a signal timeout: one year. */

@@ -4,7 +4,7 @@ import { describeShare, type HeldShare } from '../limits/fairness.ts';
 import { isSerialKey } from '../limits/limit-key.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from '../placement/task-requirements.ts';
 import { hasLabels, readLabel } from '../placement/worker-demands.ts';
-import { toSpecVersion } from '../records/features.ts';
+import { toSpecVersion, toSpecVersionMax } from '../records/features.ts';
 import type {
   PrimaryRecord,
   Resources,
@@ -123,7 +123,7 @@ function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], no
 
 function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   const { work, queue } = task.spec;
-  if (task.primary !== undefined && task.primary.features === undefined && toSpecVersion(task.spec) > 1)
+  if (task.primary !== undefined && toSpecVersion(task.spec) > toSpecVersionMax(task.primary))
     return {
       code: 'primary_outdated',
       message: 'the primary master runs version 1.0, which skips this task; upgrade the masters',

@@ -4,6 +4,7 @@ import { findKeptKeys, type KeyKeeper } from '../limits/kept-keys.ts';
 import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
 import type {
   Assignment,
+  BlobReference,
   Cancellation,
   LoggedOutput,
   LogSegment,
@@ -96,7 +97,7 @@ export type RetryDecision = 'policy' | 'never' | 'reassign' | 'later' | 'resume'
 
 /** The result of one attempt, from the handler's return to the stored record. A cancellation is the error `cancelled`. */
 export type AttemptResult = (
-  | { readonly kind: 'succeeded'; readonly result: unknown }
+  | { readonly kind: 'succeeded'; readonly result: unknown; readonly resultBlob?: BlobReference }
   | {
       readonly kind: 'failed';
       readonly error: TaskError;
@@ -133,7 +134,11 @@ export function completeAttempt(ended: Attempt, result: AttemptResult, context: 
   const attempt = includeSuspensions(ended);
   switch (result.kind) {
     case 'succeeded':
-      return buildFinal(attempt, 'succeeded', { result: result.result, now: context.now });
+      return buildFinal(attempt, 'succeeded', {
+        result: result.result,
+        resultBlob: result.resultBlob,
+        now: context.now,
+      });
     case 'failed':
       if (isCancellation(result.error)) return buildCancelled(attempt, result.error, { now: context.now });
       if (result.wake !== undefined && attempt.assignment.repeat === 'repeatable') {
@@ -326,6 +331,7 @@ function countFields({ deferrals = 0, resumed }: Attempt): Pick<RetryRecord, 'de
 type Final = {
   readonly now: number;
   readonly result?: unknown;
+  readonly resultBlob?: BlobReference | undefined;
   readonly error?: TaskError | undefined;
   readonly cancellation?: Cancellation | undefined;
 };
@@ -333,10 +339,15 @@ type Final = {
 type MutableStatus = { -readonly [K in keyof TaskStatus]: TaskStatus[K] };
 
 // Assigns field by field, because spreading is several times slower and this runs for every task.
-function buildFinal(attempt: Attempt, outcome: Outcome, { now, result, error, cancellation }: Final): Completion {
+function buildFinal(
+  attempt: Attempt,
+  outcome: Outcome,
+  { now, result, resultBlob, error, cancellation }: Final,
+): Completion {
   const { taskId, workerId, assignment, host, release, startedAt, log, history, parent, batch } = attempt;
   const status: MutableStatus = { outcome, attempts: assignment.attempt, workerId, finishedAt: now };
   if (result !== undefined) status.result = result;
+  if (resultBlob !== undefined) status.resultBlob = resultBlob;
   if (error !== undefined) status.error = error;
   if (host !== undefined) status.host = host;
   if (release !== undefined) status.release = release;

@@ -1,6 +1,7 @@
 import { classifyWork, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
+import { findPayloadBlob } from '../records/blobs.ts';
 import { hasFeature } from '../records/features.ts';
-import { FALLBACK_HANDLER, type TaskSpec, type WorkerRecord } from '../records/task.ts';
+import { FALLBACK_HANDLER, RECORD_BYTES_MAX, type TaskSpec, type WorkerRecord } from '../records/task.ts';
 import { meets, type WorkerDemands } from './worker-demands.ts';
 
 /** What a worker must offer to run a task: the queue, the handler or permission to run commands, labels and memory. */
@@ -11,15 +12,15 @@ export interface TaskRequirements extends WorkerDemands {
   readonly isWorkflow?: true;
   readonly repeat: TaskSpec['repeat'];
   /**
-   * Whether it may be queued at a worker before a slot is free. At-most-once tasks, and tasks with concurrency keys, resources or a
+   * Whether it may be queued at a worker before a slot is free. At-most-once tasks, and tasks with concurrency keys, resources, a large payload or a
    * start deadline, may not. `no_slot` overrides that for workflows, which need no slot because they only wait for their steps.
    */
   readonly prefetch: 'allowed' | 'never' | 'no_slot';
   /**
    * Set for work that workers of earlier releases cannot run. `shards`: a shard, or the workflow of shards or a broadcast.
-   * `durable`: a workflow with sleep or signal steps.
+   * `durable`: a workflow with sleep or signal steps. `blobs`: a payload in the blob store; it implies the other two.
    */
-  readonly feature?: 'durable' | 'shards';
+  readonly feature?: 'blobs' | 'durable' | 'shards';
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
@@ -28,10 +29,13 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
   const isHeldBack = repeat === 'once' || keys !== undefined || spec.startWithinMs !== undefined || needs !== undefined;
   const workClass = classifyWork(work);
   const isWorkflow = workClass.kind === 'workflow';
-  const prefetch = isWorkflow ? 'no_slot' : isHeldBack ? 'never' : 'allowed';
+  const blob = findPayloadBlob(work);
+  const isLarge = blob !== undefined && blob.bytes > RECORD_BYTES_MAX;
+  const prefetch = isWorkflow ? 'no_slot' : isHeldBack || isLarge ? 'never' : 'allowed';
   const plain = { queue, handler, repeat, prefetch, ...(isWorkflow && { isWorkflow }) } as const;
   const isFanOut = spec.shard !== undefined || (isWorkflow && workClass.fanOut !== undefined);
-  const feature = isFanOut ? 'shards' : work.kind === 'handler' && hasWaitSteps(work) ? 'durable' : undefined;
+  const ofWork = isFanOut ? 'shards' : work.kind === 'handler' && hasWaitSteps(work) ? 'durable' : undefined;
+  const feature = blob === undefined ? ofWork : 'blobs';
   if (on === undefined && memoryMb === undefined && needs === undefined && feature === undefined) return plain;
   const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
   return { ...plain, ...demands, ...(feature && { feature }) };

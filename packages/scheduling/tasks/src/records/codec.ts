@@ -8,6 +8,7 @@ import { optionalSpecFields, schemas } from './schemas.ts';
 import {
   type Assignment,
   type BatchRecord,
+  type BlobReference,
   type CancellationRequest,
   type CheckpointRecord,
   type Fullness,
@@ -31,10 +32,16 @@ import {
 
 export { RECORD_BYTES_MAX } from './task.ts';
 
-/** The version of every record, except specs that use a newer field. */
+/** The version of every record, except those with a field that earlier releases must not ignore. */
 export const PAYLOAD_VERSION = 1;
 
-const SPEC_VERSION_MAX = 2;
+const VERSIONS_MAX: { readonly [Name in RecordName]?: number } = {
+  spec: 3,
+  status: 2,
+  checkpoint: 2,
+  step: 2,
+  signal: 2,
+};
 
 /**
  * The maximum nesting depth when reading. New records are limited to less, but earlier releases stored deeper ones.
@@ -167,7 +174,7 @@ export function decodeBatch(data: Uint8Array | null): BatchRecord {
 }
 
 export function encodeStatus(status: TaskStatus): Buffer {
-  return encode(status);
+  return encode(status, status.resultBlob);
 }
 
 export function decodeStatus(data: Uint8Array | null): TaskStatus {
@@ -229,7 +236,7 @@ export function decodeFullness(data: Uint8Array | null): Fullness {
 }
 
 export function encodeCheckpoint(record: CheckpointRecord): Buffer {
-  return encode(record);
+  return encode(record, record.stateBlob);
 }
 
 export function decodeCheckpoint(data: Uint8Array | null): CheckpointRecord {
@@ -245,7 +252,7 @@ export function decodeJournal(data: Uint8Array | null): JournalRecord {
 }
 
 export function encodeStep(record: JournalEntry): Buffer {
-  return encode(record);
+  return encode(record, record.valueBlob ?? record.signal?.payloadBlob);
 }
 
 export function decodeStep(data: Uint8Array | null): JournalEntry {
@@ -253,7 +260,7 @@ export function decodeStep(data: Uint8Array | null): JournalEntry {
 }
 
 export function encodeSignal(record: SignalRecord): Buffer {
-  return encode(record);
+  return encode(record, record.payloadBlob);
 }
 
 export function decodeSignal(data: Uint8Array | null): SignalRecord {
@@ -276,8 +283,9 @@ export function decodeProgress(data: Uint8Array | null): ProgressRecord {
   return validate('progress', open('progress', data));
 }
 
-function encode(record: object): Buffer {
-  return toBytes({ v: PAYLOAD_VERSION, ...record });
+/** A record with a blob is version 2, so that an earlier release does not take its value for absent. */
+function encode(record: object, blob?: BlobReference): Buffer {
+  return toBytes({ v: blob === undefined ? PAYLOAD_VERSION : 2, ...record });
 }
 
 function toBytes<T extends { readonly v: number }>(record: T): Buffer {
@@ -291,7 +299,7 @@ function open(record: RecordName, data: Uint8Array | null): Raw {
   if (data === null) throw new RecordError({ code: 'record_invalid', record, issue: 'it has no data' });
   const raw = parse(record, data);
   const version = raw.v;
-  const versionMax = record === 'spec' ? SPEC_VERSION_MAX : PAYLOAD_VERSION;
+  const versionMax = VERSIONS_MAX[record] ?? PAYLOAD_VERSION;
   if (typeof version === 'number' && version > versionMax) {
     throw new RecordError({
       code: 'record_newer',
@@ -299,7 +307,7 @@ function open(record: RecordName, data: Uint8Array | null): Raw {
       issue: `it has version ${version}, and this release supports ${versionMax}`,
     });
   }
-  if (version !== PAYLOAD_VERSION && version !== versionMax) {
+  if (!isCount(version) || version === 0) {
     throw new RecordError({ code: 'record_invalid', record, issue: `its version is ${JSON.stringify(version)}` });
   }
   return raw;
@@ -381,9 +389,9 @@ type HandlerWork = Extract<Work, { kind: 'handler' }>;
 
 function plainHandlerWork(work: unknown): HandlerWork | undefined {
   if (typeof work !== 'object' || work === null) return;
-  const { kind, handler, payload } = work as Unchecked<HandlerWork>;
-  if (kind !== 'handler' || typeof handler !== 'string' || handler === '') return;
-  return { kind, handler, payload } satisfies Required<HandlerWork>;
+  const { kind, handler, payload, payloadBlob } = work as Unchecked<HandlerWork>;
+  if (kind !== 'handler' || typeof handler !== 'string' || handler === '' || payloadBlob !== undefined) return;
+  return { kind, handler, payload } satisfies Required<Omit<HandlerWork, 'payloadBlob'>>;
 }
 
 function plainPolicy(policy: unknown): RetryPolicy | undefined {

@@ -1,8 +1,10 @@
 import { findFanOutKind, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
+import { findPayloadBlob } from './blobs.ts';
 import type { TaskSpec } from './task.ts';
 
 /** A capability that masters or workers of earlier releases lack. Each process lists its own in its record. */
 export type Feature =
+  | 'blobs'
   | 'counts'
   | 'deadlines'
   | 'durable'
@@ -15,6 +17,7 @@ export type Feature =
 
 /** The features that a master of this release supports. */
 export const MASTER_FEATURES: readonly Feature[] = [
+  'blobs',
   'counts',
   'deadlines',
   'durable',
@@ -27,7 +30,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
 ];
 
 /** The features that a worker of this release supports. */
-export const WORKER_FEATURES: readonly Feature[] = ['durable', 'shards'];
+export const WORKER_FEATURES: readonly Feature[] = ['blobs', 'durable', 'shards'];
 
 /** Spec fields that a reader must not ignore. A spec that has one is version 2, which earlier releases skip. */
 const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = ['needs', 'shard'];
@@ -38,8 +41,15 @@ export function hasFeature(record: { readonly features?: readonly string[] }, fe
 }
 
 /** Returns the lowest record version that can hold the spec. */
-export function toSpecVersion(spec: TaskSpec): 1 | 2 {
+export function toSpecVersion(spec: TaskSpec): 1 | 2 | 3 {
+  if (findPayloadBlob(spec.work) !== undefined) return 3;
   if (findFanOutKind(spec.work) !== undefined) return 2;
   if (spec.work.kind === 'handler' && hasWaitSteps(spec.work)) return 2;
   return VERSION_2_FIELDS.some((field) => spec[field] !== undefined) ? 2 : 1;
+}
+
+/** Returns the highest version of specs that the master with this record reads. */
+export function toSpecVersionMax(record: { readonly features?: readonly string[] }): 1 | 2 | 3 {
+  if (record.features === undefined) return 1;
+  return hasFeature(record, 'blobs') ? 3 : 2;
 }

@@ -43,6 +43,16 @@ export interface HistoryServerRecord {
   readonly database: 'sqlite' | 'postgres';
   /** Equal for processes that share a database. */
   readonly databaseId?: string | undefined;
+  /** Where it keeps blobs: `files`, `postgres` or `s3`. Processes of earlier releases serve none. */
+  readonly blobs?: string | undefined;
+}
+
+/** A namespace's part of the blob store. */
+export interface BlobStoreRecord {
+  /** Random, and the start of each blob id. A backup or migration keeps it, and another cluster has another. */
+  readonly tree: string;
+  /** The size of the blobs of the tasks in the tree, which counts towards the namespace's quota. */
+  readonly bytes: number;
 }
 
 /** The archiver's progress in one namespace. */
@@ -109,6 +119,7 @@ function joinGaps(a: HistoryGap, b: HistoryGap): HistoryGap {
 export interface HistoryRecords {
   readonly server: HistoryServerRecord;
   readonly cursor: HistoryCursor;
+  readonly blobs: BlobStoreRecord;
   readonly gaps: { readonly gaps: readonly HistoryGap[] };
   readonly erasure: HistoryErasure;
   /** The `restored` znode, which history only reads. */
@@ -138,6 +149,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       startedAt: number,
       database,
       databaseId: text.optional(),
+      blobs: text.optional(),
     }),
     cursor: z.object({
       zxid: number,
@@ -146,6 +158,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       runs: number.optional(),
       lost: z.object({ zxid: number, runs: number, at: number }).optional(),
     }),
+    blobs: z.object({ tree: text.regex(/^[0-9a-f]{12}$/), bytes: number }),
     restore: z.object({ zxid: number, at: number }),
     gaps: z.object({ gaps: z.array(gap) }),
     erasure: z.union([z.object({ taskIds }), z.object({ namespace: text.refine(isNamespaceName) })]),

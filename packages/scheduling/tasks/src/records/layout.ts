@@ -74,6 +74,8 @@ export class Layout {
   readonly counts: string;
   /** Exists in a namespace that was restored from a backup, and records when. */
   readonly restored: string;
+  /** Holds a `BlobStoreRecord`. Its ephemeral children are the permits to upload. */
+  readonly blobs: string;
 
   constructor(root = '/reeve') {
     this.root = root;
@@ -99,6 +101,7 @@ export class Layout {
     this.fullQueues = `${root}/full-queues`;
     this.counts = `${root}/counts`;
     this.restored = `${root}/restored`;
+    this.blobs = `${root}/blobs`;
   }
 
   task(taskId: TaskId): string {

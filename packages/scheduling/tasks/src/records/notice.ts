@@ -147,7 +147,7 @@ function buildCompletionEvent({ taskId, spec }: NewTask, status: TaskStatus): No
     ...(schedule && { schedule: schedule.name }),
     ...(error && { error: { code: error.code, message: error.message } }),
     ...(result !== undefined && isSmall && { result }),
-    ...(!isSmall && { omitted: ['result'] }),
+    ...((!isSmall || status.resultBlob !== undefined) && { omitted: ['result'] }),
   };
   const why = error === undefined ? '' : `: ${error.message}`;
   const text = `${name} ${OUTCOME_TEXT[outcome]}${why}`.slice(0, TEXT_CHARACTERS_MAX);

@@ -32,8 +32,10 @@ export const queueName = z.string().regex(QUEUE_NAME, QUEUE_NAME_RULE);
 const strings = z.record(z.string(), z.string());
 const resources = z.record(z.string(), z.number().min(0));
 
+const blob = z.object({ id: z.string(), bytes: count, sha256: z.string(), preview: z.string() }).exactOptional();
+
 const work = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('handler'), handler: z.string().min(1), payload: z.unknown() }),
+  z.object({ kind: z.literal('handler'), handler: z.string().min(1), payload: z.unknown(), payloadBlob: blob }),
   z.object({
     kind: z.literal('command'),
     argv: z.array(z.string()),
@@ -192,6 +194,7 @@ const logged = z.object({
 const status = z.object({
   outcome: z.enum(['succeeded', 'failed', 'cancelled', 'lost', 'expired']),
   result: z.unknown().exactOptional(),
+  resultBlob: blob,
   error: error.exactOptional(),
   attempts: count,
   deferrals: count.exactOptional(),
@@ -309,17 +312,23 @@ const unique = z.object({
   since: z.number().exactOptional(),
 });
 
-const checkpoint = z.object({ state: z.unknown(), attempt: count });
+const checkpoint = z.object({ state: z.unknown(), stateBlob: blob, attempt: count });
 
 const journal = z.object({ submittedAt: z.number(), firstRun: z.int(), run: z.int() });
 
-const signal = z.object({ name: z.string(), payload: z.unknown().exactOptional(), by: z.string().exactOptional() });
+const signal = z.object({
+  name: z.string(),
+  payload: z.unknown().exactOptional(),
+  payloadBlob: blob,
+  by: z.string().exactOptional(),
+});
 
 const step = z.object({
   name: z.string(),
   kind: z.enum(['step', 'sleep', 'signal']),
   state: z.enum(['pending', 'succeeded', 'failed']),
   value: z.unknown().exactOptional(),
+  valueBlob: blob,
   error: error.exactOptional(),
   errorProperties: z.record(z.string(), z.union([z.string(), z.number()])).exactOptional(),
   order: count.exactOptional(),

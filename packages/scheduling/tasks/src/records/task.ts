@@ -11,11 +11,27 @@ export {
 } from '../lifecycle/workflow-handler.ts';
 export type { TaskId };
 
+/** Stands for a value that is kept in the blob store. `reeve.tasks.readValue()` downloads it. */
+export interface BlobReference {
+  readonly id: string;
+  /** The size of the value as JSON. */
+  readonly bytes: number;
+  readonly sha256: string;
+  /** The beginning of the JSON. */
+  readonly preview: string;
+}
+
 /**
  * What a task runs: a handler that a worker has loaded, or a command. A command uses no shell unless `shell` is set.
  */
 export type Work =
-  | { readonly kind: 'handler'; readonly handler: string; readonly payload: unknown }
+  | {
+      readonly kind: 'handler';
+      readonly handler: string;
+      readonly payload: unknown;
+      /** Replaces a large payload, which is then null. Of a workflow, it replaces only the input. */
+      readonly payloadBlob?: BlobReference;
+    }
   | {
       readonly kind: 'command';
       readonly argv: readonly string[];
@@ -208,6 +224,8 @@ export interface TaskStatus {
   readonly outcome: Outcome;
   /** The handler's return value, or `{ exitCode, stdout, stderr }` for a command. Present only on success. */
   readonly result?: unknown;
+  /** Replaces a large result. `finished()` and `result()` download it. */
+  readonly resultBlob?: BlobReference;
   readonly error?: TaskError;
   /** Number of attempts started. */
   readonly attempts: number;
@@ -428,6 +446,8 @@ export function toWorkerOrigin({ host, labels }: Pick<WorkerRecord, 'host' | 'la
 /** The state saved for a task's next attempt, stored in the znode `checkpoints/<bucket>/<taskId>` until it finishes. */
 export interface CheckpointRecord {
   readonly state: unknown;
+  /** Replaces a large state, which is then null. */
+  readonly stateBlob?: BlobReference;
   /** The attempt that saved it. */
   readonly attempt: number;
 }
@@ -436,6 +456,8 @@ export interface CheckpointRecord {
 export interface ReceivedSignal {
   readonly name: string;
   readonly payload?: unknown;
+  /** Replaces a large payload in a stored signal. */
+  readonly payloadBlob?: BlobReference;
   /** Who sent it, if given. */
   readonly by?: string;
 }
@@ -455,6 +477,8 @@ export interface JournalEntry {
   readonly state: 'pending' | 'succeeded' | 'failed';
   /** The result of a step. */
   readonly value?: unknown;
+  /** Replaces a large result in a stored entry. */
+  readonly valueBlob?: BlobReference;
   /** The final error if it has failed, or the error of a pending step's last try. */
   readonly error?: TaskError;
   /** Properties of the error that a step threw, with their types. `error` has only text. */
@@ -572,7 +596,10 @@ export interface Fullness {
   readonly max: number;
 }
 
-/** Maximum size of a spec or status. Store larger data elsewhere and pass its address. */
+/** Maximum size of a payload, result, checkpoint, step result or signal as JSON. Pass larger data by address. */
+export const VALUE_BYTES_MAX = 32 * 1024 * 1024;
+
+/** Maximum size of a spec or status. A value that does not fit goes to the blob store. */
 export const RECORD_BYTES_MAX = 256 * 1024;
 
 /** The highest priority. Its negative is the lowest. */
@@ -596,7 +623,7 @@ export const HISTORY_MAX = 10;
 /** Maximum length of a cancellation reason. */
 export const CANCEL_REASON_MAX = 500;
 
-/** Maximum size of a checkpoint as JSON. */
+/** Maximum size of an inline checkpoint as JSON. */
 export const CHECKPOINT_BYTES_MAX = 64 * 1024;
 
 /** Maximum size of a progress note. */

@@ -2,6 +2,7 @@ import { BACKLOGS, isBacklogMax } from '../limits/backlogs.ts';
 import { isWeight, WEIGHT_RULE, WEIGHTS } from '../limits/fairness.ts';
 import { HANDLER_PAUSES } from '../limits/handler-pauses.ts';
 import { RATES, toRate } from '../limits/rate-limits.ts';
+import { INLINE_MAX_KEY, parseInlineMax } from '../records/blobs.ts';
 
 /** A config key in one of Reeve's own subtrees that has no effect. */
 export interface IgnoredSetting {
@@ -51,6 +52,11 @@ const checkBacklog: Check = (path, value) =>
 const checkWeight: Check = (path, value) =>
   !path.includes('/') && isWeight(value) ? undefined : `Set weights/KEY to ${WEIGHT_RULE}.`;
 
+const checkStorage: Check = (path, value) =>
+  /^inline/i.test(path) && (path !== 'inlineMax' || parseInlineMax(value) === undefined)
+    ? `Set ${INLINE_MAX_KEY} to a size from 1K to 256K.`
+    : undefined;
+
 /** `queues` and `workers` are absent because their schemas refuse unknown keys. */
 const CHECKS: ReadonlyMap<string, Check> = new Map([
   ['limits', checkLimit],
@@ -60,6 +66,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map([
   ['late', checkLate],
   [BACKLOGS, checkBacklog],
   [WEIGHTS, checkWeight],
+  ['storage', checkStorage],
 ]);
 
 /** The subtrees of the configuration that Reeve reads, but that may also hold the settings of applications. */

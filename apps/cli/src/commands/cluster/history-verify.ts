@@ -1,0 +1,16 @@
+import { verifyBlobs } from '@reeve/sdk/following';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { count, formatBytes } from '../../output/format.ts';
+
+/** `reeve history verify`. */
+export async function verifyHistory(context: Context): Promise<ExitCode> {
+  const { output, signal } = context;
+  const report = await withReeve(context, (reeve) => verifyBlobs(reeve, { signal }));
+  const { blobs, bytes, failed, problems } = report;
+  const summary = `Checked ${count(blobs, 'blob')} (${formatBytes(bytes)}): ${failed === 0 ? 'all intact' : count(failed, 'problem')}`;
+  await output.show(report, () =>
+    [...problems.map(({ taskId, message }) => `${taskId}  ${message}`), summary].join('\n'),
+  );
+  return failed === 0 ? EXIT_CODES.ok : EXIT_CODES.failed;
+}

@@ -1,0 +1,125 @@
+import { chunk } from '@reeve/base';
+import { findPayloadBlob, type TaskId } from '@reeve/tasks';
+import { type Driver, type Sql, toList } from '../database/driver.ts';
+import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from '../database/rows.ts';
+import type { BlobEntry, BlobFate } from './blob-fate.ts';
+
+const ROWS_PER_STATEMENT = 200;
+const COLUMNS = `namespace, task_id AS "taskId", id, bytes, uploaded_at AS "uploadedAt", check_at AS "checkAt",
+  released_at AS "releasedAt", erased`;
+
+export interface BlobTotals {
+  readonly namespace: string;
+  readonly count: number;
+  readonly bytes: number;
+  /** The part of `bytes` that is not released. */
+  readonly liveBytes: number;
+}
+
+/** The collector's list of blobs. Downloads do not need it, and a listing of the store repairs it. */
+export interface BlobCatalog {
+  /** Skips the entries that exist. */
+  add(entries: readonly BlobEntry[]): Promise<void>;
+  /** Returns some of the entries to check, the most overdue first. */
+  listDue(now: number): Promise<readonly BlobEntry[]>;
+  /** Skips the entries that have changed since they were listed. */
+  settle(fates: ReadonlyMap<BlobEntry, BlobFate>): Promise<void>;
+  /** Returns the ids of the blobs that the archived runs of these tasks refer to. */
+  listArchived(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>>;
+  readTotals(): Promise<readonly BlobTotals[]>;
+}
+
+export class SqlBlobCatalog implements BlobCatalog {
+  readonly #driver: Driver;
+  /** The entries that wait for the transaction in progress, and then share one. */
+  #next: { readonly entries: BlobEntry[]; readonly written: Promise<void> } | undefined;
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  add(added: readonly BlobEntry[]): Promise<void> {
+    if (this.#next === undefined) {
+      const entries: BlobEntry[] = [];
+      const written = this.#writing.then(() => {
+        this.#next = undefined;
+        return this.#driver.transaction((sql) => insertEntries(sql, entries));
+      });
+      this.#next = { entries, written };
+      this.#writing = written.catch(() => undefined);
+    }
+    this.#next.entries.push(...added);
+    return this.#next.written;
+  }
+
+  listDue(now: number): Promise<readonly BlobEntry[]> {
+    return this.#driver.query(
+      `SELECT ${COLUMNS} FROM reeve_blobs WHERE check_at <= ? ORDER BY check_at LIMIT ${ROWS_PER_STATEMENT}`,
+      [now],
+    );
+  }
+
+  settle(fates: ReadonlyMap<BlobEntry, BlobFate>): Promise<void> {
+    // The sum keeps the planner from using the index of `check_at`.
+    const where = `WHERE task_id = ? AND namespace = ? AND id = ? AND check_at + 0 = ? RETURNING ${COLUMNS}`;
+    return this.#driver.transaction(async (sql) => {
+      const [removed, added]: [BlobEntry[], BlobEntry[]] = [[], []];
+      for (const [entry, fate] of fates) {
+        const key = [entry.taskId, entry.namespace, entry.id, entry.checkAt];
+        const [row] = await (fate === 'delete'
+          ? sql.query<BlobEntry>(`DELETE FROM reeve_blobs ${where}`, key)
+          : sql.query<BlobEntry>(`UPDATE reeve_blobs SET check_at = ?, released_at = ? ${where}`, [
+              fate.checkAt,
+              fate.releasedAt,
+              ...key,
+            ]));
+        if (row !== undefined) removed.push(entry);
+        if (row !== undefined && fate !== 'delete') added.push(row);
+      }
+      await addToTotals(sql, removed, -1);
+      await addToTotals(sql, added, 1);
+    });
+  }
+
+  async listArchived(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>> {
+    const rows = await this.#driver.query<StoredRun>(
+      `SELECT ${STORED_RUN_COLUMNS} FROM reeve_runs WHERE namespace = ? AND task_id IN ${toList(taskIds)} AND blob_bytes > 0`,
+      [namespace, ...taskIds],
+    );
+    const blobs = rows
+      .map(toArchivedRun)
+      .flatMap(({ spec, status }) => [findPayloadBlob(spec.work), status.resultBlob]);
+    return new Set(blobs.flatMap((blob) => blob?.id ?? []));
+  }
+
+  readTotals(): Promise<readonly BlobTotals[]> {
+    return this.#driver.query(
+      'SELECT namespace, blobs AS count, bytes, live_bytes AS "liveBytes" FROM reeve_blob_totals',
+    );
+  }
+}
+
+async function insertEntries(sql: Sql, entries: readonly BlobEntry[]): Promise<void> {
+  for (const some of chunk(entries, ROWS_PER_STATEMENT)) {
+    const rows = some.map((one) => [one.namespace, one.taskId, one.id, one.bytes, one.uploadedAt, one.checkAt]);
+    const text = `INSERT INTO reeve_blobs (namespace, task_id, id, bytes, uploaded_at, check_at) VALUES ${rows.map(toList)}
+      ON CONFLICT DO NOTHING RETURNING ${COLUMNS}`;
+    await addToTotals(sql, await sql.query<BlobEntry>(text, rows.flat()), 1);
+  }
+}
+
+async function addToTotals(sql: Sql, entries: readonly BlobEntry[], sign: 1 | -1): Promise<void> {
+  const sum = (some: readonly BlobEntry[]) => some.reduce((total, { bytes }) => total + sign * bytes, 0);
+  const changes = ['blobs', 'bytes', 'live_bytes'].map(
+    (name) => `${name} = reeve_blob_totals.${name} + excluded.${name}`,
+  );
+  for (const namespace of new Set(entries.map((entry) => entry.namespace))) {
+    const own = entries.filter((entry) => entry.namespace === namespace);
+    await sql.query(
+      `INSERT INTO reeve_blob_totals (namespace, blobs, bytes, live_bytes) VALUES (?, ?, ?, ?)
+        ON CONFLICT (namespace) DO UPDATE SET ${changes}`,
+      [namespace, sign * own.length, sum(own), sum(own.filter(({ releasedAt }) => releasedAt === null))],
+    );
+  }
+}

@@ -1,0 +1,115 @@
+import type { Clock } from '@reeve/base';
+import type { Coordination, ReadResult } from '@reeve/client';
+import {
+  BLOB_STATUS,
+  type BlobRequest,
+  type BlobResponse,
+  hashBlob,
+  listFolders,
+  readAll,
+  toPermitName,
+} from '@reeve/task-store';
+import {
+  decodeHistoryRecord,
+  HistoryLayout,
+  isNamespaceName,
+  isTaskId,
+  Layout,
+  namespaceRoot,
+  type TaskId,
+} from '@reeve/tasks';
+import { type BlobBackend, createBlobId, parseBlobId } from './blob-backend.ts';
+import type { BlobCatalog } from './blob-catalog.ts';
+import type { BlobTimes } from './blob-fate.ts';
+
+const READ = { timeoutMs: 2_000 };
+
+export interface BlobStore {
+  readonly backend: BlobBackend;
+  readonly catalog: BlobCatalog;
+  readonly times: BlobTimes;
+}
+
+export interface BlobContext extends BlobStore {
+  readonly client: Coordination;
+  /** The cluster root. */
+  readonly root: string;
+  readonly clock: Clock;
+}
+
+/** Serves the uploads and downloads of one session. Calls reject if the coordinator or the store fails. */
+export class BlobService {
+  readonly #context: BlobContext;
+
+  constructor(context: BlobContext) {
+    this.#context = context;
+  }
+
+  /** Returns the namespace's tree id if the token is valid, and the permit too if there is one. */
+  async authorize({
+    namespace,
+    token,
+    permit,
+  }: Pick<BlobRequest, 'namespace' | 'token'> & { readonly permit?: string }): Promise<string | undefined> {
+    if (!isNamespaceName(namespace)) return undefined;
+    const { client } = this.#context;
+    const { root, blobs } = new Layout(namespaceRoot({ root: this.#context.root, namespace }));
+    const proofs = permit === undefined ? [] : [`${blobs}/${toPermitName(permit, token)}`];
+    // This server may not have seen a new permit or erasure yet.
+    const [, results] = await Promise.all([
+      permit === undefined ? undefined : client.sync(root, READ),
+      readAll(client, [new HistoryLayout(root).token, blobs, ...proofs], READ),
+    ]);
+    const [wanted, record = null] = results.map(toData);
+    const isValid = wanted && results.every(({ ok }) => ok) && hashBlob(wanted) === hashBlob(token);
+    return isValid ? decodeHistoryRecord('blobs', record)?.tree : undefined;
+  }
+
+  /** @param tree the result of `authorize` */
+  async answer(request: BlobRequest, tree: string): Promise<BlobResponse> {
+    const { backend, catalog, clock, times } = this.#context;
+    const { namespace } = request;
+    if (request.do === 'get') {
+      const body = parseBlobId(request.id) && (await backend.get(`${namespace}/${request.id}`));
+      return body === undefined ? toResponse('missing', 'No such blob.') : { status: BLOB_STATUS.ok, body };
+    }
+    const { taskId, data, sha256 } = request;
+    if (!isTaskId(taskId) || hashBlob(data) !== sha256) return toResponse('invalid', 'Invalid task id or hash.');
+    if (await this.#isBeingErased(namespace, taskId))
+      return toResponse('unavailable', 'An earlier task with this id is being erased.');
+    const id = createBlobId(tree, taskId);
+    await backend.put(`${namespace}/${id}`, data);
+    const now = clock.now();
+    const entry = { namespace, taskId, id, bytes: data.length, uploadedAt: now, checkAt: now + times.checkMsMin };
+    try {
+      await catalog.add([{ ...entry, releasedAt: null, erased: 0 }]);
+    } catch (error) {
+      // Each retry would leave another copy until the next listing.
+      await backend.delete(`${namespace}/${id}`);
+      throw error;
+    }
+    return toResponse('ok', id);
+  }
+
+  /** Such an erasure would take the new blob for one of the deleted task. */
+  async #isBeingErased(namespace: string, taskId: TaskId): Promise<boolean> {
+    const { client, root } = this.#context;
+    const folders = [...new Set([root, namespaceRoot({ root, namespace })])].map(
+      (one) => new HistoryLayout(one).erasures,
+    );
+    const paths = (await listFolders(client, folders, READ)).flatMap((names = [], at) =>
+      names.map((name) => `${folders[at]}/${name}`),
+    );
+    return (await readAll(client, paths, READ))
+      .flatMap((result) => decodeHistoryRecord('erasure', toData(result)) ?? [])
+      .some((erasure) => ('taskIds' in erasure ? erasure.taskIds.includes(taskId) : erasure.namespace === namespace));
+  }
+}
+
+export function toResponse(status: keyof typeof BLOB_STATUS, text: string): BlobResponse {
+  return { status: BLOB_STATUS[status], body: Buffer.from(text) };
+}
+
+function toData(result: ReadResult): Buffer | null {
+  return 'data' in result ? result.data : null;
+}

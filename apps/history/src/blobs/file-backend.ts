@@ -1,0 +1,52 @@
+import { mkdir, opendir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ignoreCodes } from '@reeve/base';
+import { nodeDisk } from '@reeve/storage';
+import type { BlobBackend, ListedBlob } from './blob-backend.ts';
+
+const PAGE_MAX = 500;
+
+/** Keeps each blob in a file. A crash can leave a partial file, but no record refers to that. */
+export class FileBackend implements BlobBackend {
+  readonly kind = 'files';
+  readonly #directory: string;
+  readonly #requireSpace: () => Promise<void>;
+  readonly #durableFolders = new Set<string>();
+
+  constructor(directory: string, requireSpace: () => Promise<void>) {
+    this.#directory = directory;
+    this.#requireSpace = requireSpace;
+  }
+
+  async put(key: string, data: Buffer): Promise<void> {
+    const file = join(this.#directory, key);
+    const folder = dirname(file);
+    await this.#requireSpace();
+    const created = await mkdir(folder, { recursive: true, mode: 0o700 });
+    if (created !== undefined || !this.#durableFolders.has(folder)) {
+      for (const parent of [dirname(folder), this.#directory, dirname(this.#directory)])
+        await nodeDisk.syncDirectory(parent);
+      this.#durableFolders.add(folder);
+    }
+    await writeFile(file, data, { mode: 0o600, flush: true });
+    await nodeDisk.syncDirectory(folder);
+  }
+
+  get(key: string): Promise<Buffer | undefined> {
+    return readFile(join(this.#directory, key)).catch(ignoreCodes('ENOENT'));
+  }
+
+  delete(key: string): Promise<void> {
+    return rm(join(this.#directory, key), { force: true });
+  }
+
+  async *list(folder: string): AsyncIterable<readonly ListedBlob[]> {
+    const page: ListedBlob[] = [];
+    for await (const { name } of (await opendir(join(this.#directory, folder)).catch(ignoreCodes('ENOENT'))) ?? []) {
+      const found = await stat(join(this.#directory, folder, name)).catch(ignoreCodes('ENOENT'));
+      if (found !== undefined) page.push({ key: `${folder}/${name}`, bytes: found.size });
+      if (page.length === PAGE_MAX) yield page.splice(0);
+    }
+    yield page;
+  }
+}

@@ -1,0 +1,88 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import { messageOf } from '@reeve/base';
+import type { Driver } from '../database/driver.ts';
+import type { DatabaseOptions } from '../database/open-database.ts';
+import { HistoryError } from '../history-error.ts';
+import type { BlobBackend } from './blob-backend.ts';
+import { FileBackend } from './file-backend.ts';
+import { PostgresBackend } from './postgres-backend.ts';
+import { S3Backend } from './s3-backend.ts';
+import type { S3Location } from './s3-location.ts';
+
+/**
+ * Opens the default store of the database, or S3 in front of it. The database remembers the bucket, so that a process
+ * with a wrong `--blobs` does not report blobs as lost.
+ *
+ * @throws HistoryError `blob_store_unusable`
+ */
+export async function openBackend(
+  driver: Driver,
+  database: DatabaseOptions,
+  s3: S3Location | undefined,
+): Promise<BlobBackend> {
+  const local =
+    database.kind === 'sqlite'
+      ? new FileBackend(join(database.directory, 'blobs'), () => driver.requireSpace())
+      : new PostgresBackend(driver);
+  const main = s3 === undefined ? local : new S3Backend(s3);
+  const all = [...new Set<BlobBackend>([local, main])];
+  const name = s3?.name ?? null;
+  const readName = async () =>
+    (await driver.query<{ blobs: string | null }>('SELECT blobs FROM reeve_database'))[0]?.blobs ?? null;
+  const previous = await readName();
+  if (previous !== name) {
+    if (s3 !== undefined) await probe(main, s3.name);
+    if (previous !== null && !(await hasRecentBlob(driver, main))) throw toMovedError(previous);
+    await driver.transaction((sql) => sql.query('UPDATE reeve_database SET blobs = ?', [name]));
+  }
+  return {
+    kind: main.kind,
+    put: (key, data) => main.put(key, data),
+    async get(key) {
+      for (const backend of all) {
+        const data = await backend.get(key);
+        if (data !== undefined) return data;
+      }
+      const current = await readName();
+      if (current !== name) throw toMovedError(current ?? 'the default store');
+      return undefined;
+    },
+    async delete(key) {
+      for (const backend of all) await backend.delete(key);
+    },
+    async *list(folder) {
+      for (const backend of all) yield* backend.list(folder);
+    },
+  };
+}
+
+/** Only a new bucket is tested, so that an outage of S3 does not keep history from starting. */
+async function probe(backend: BlobBackend, name: string): Promise<void> {
+  const key = `_probe/${randomUUID()}`;
+  try {
+    // Without the permission to list, Amazon answers 403 for a missing key.
+    await backend.get(key);
+    await backend.put(key, Buffer.from('null'));
+    await backend.delete(key);
+  } catch (cause) {
+    const advice =
+      'Check the bucket, region and endpoint, and that the credentials allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket.';
+    throw new HistoryError({ code: 'blob_store_unusable', advice }, `Cannot use ${name}: ${messageOf(cause)}`, {
+      cause,
+    });
+  }
+}
+
+/** True if there are no blobs at all. */
+async function hasRecentBlob(driver: Driver, backend: BlobBackend): Promise<boolean> {
+  const [newest] = await driver.query<{ namespace: string; id: string }>(
+    'SELECT namespace, id FROM reeve_blobs ORDER BY task_id DESC LIMIT 1',
+  );
+  return newest === undefined || (await backend.get(`${newest.namespace}/${newest.id}`)) !== undefined;
+}
+
+function toMovedError(name: string): HistoryError {
+  const advice = 'Give every history process that --blobs, or copy the blobs to the new store first.';
+  return new HistoryError({ code: 'blob_store_unusable', advice }, `The blobs of this database are in ${name}`);
+}

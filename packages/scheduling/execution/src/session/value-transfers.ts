@@ -1,0 +1,172 @@
+import { type Backoff, type Logger, messageOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
+import { sleep } from '@reeve/base/timers';
+import { isFinalBlobError } from '@reeve/task-store';
+import { estimateJsonSize, type TaskError } from '@reeve/tasks';
+import { type AttemptResult, abortError, toFailure } from '../attempt/attempt-result.ts';
+import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AttemptValues } from '../values/attempt-values.ts';
+import type { ActiveAssignment } from './active-assignment.ts';
+
+const UPLOAD_BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
+/** A task waits for about as long as the outage has lasted, within these bounds. */
+const DELAY_MS = { min: 500, max: 60_000 };
+const HOLD_MS_MAX = 5_000;
+/** Beyond these, a transfer that waits for the store keeps its slot, which bounds the worker's memory. */
+const STALLED_MAX = 1_000;
+const STALLED_BYTES_MAX = 128 * 1024 * 1024;
+
+/** What to do with an assignment after its download. */
+export type DownloadEnd =
+  | { readonly kind: 'start' | 'hand_back' }
+  | { readonly kind: 'fail'; readonly error: TaskError }
+  | { readonly kind: 'defer'; readonly error: TaskError; readonly delayMs: number };
+
+interface DownloadOptions {
+  readonly isCached: boolean;
+  /** False if a retry record would cost the task its place in line, or replace an earlier one. */
+  readonly mayDefer: boolean;
+  readonly onEnd: (end: DownloadEnd) => void;
+}
+
+interface Transfer {
+  readonly kind: 'download' | 'upload';
+  readonly released: AbortController;
+}
+
+export interface ValueTransfersOptions {
+  readonly values: AttemptValues;
+  readonly logger: Logger;
+  /** Called when `extraSlots` changes. */
+  readonly onSlots: () => void;
+}
+
+/** The assignments that are not in the pool, because their payload is being downloaded or their result uploaded. */
+export class ValueTransfers {
+  readonly #options: ValueTransfersOptions;
+  readonly #transfers = new Map<ActiveAssignment, Transfer>();
+  /** The memory of each transfer that has lent its slot. */
+  readonly #stalled = new Map<ActiveAssignment, number>();
+  readonly #running = new Set<Promise<void>>();
+  readonly #failingSince = new Map<Transfer['kind'], number>();
+
+  constructor(options: ValueTransfersOptions) {
+    this.#options = options;
+  }
+
+  /** The slots that other tasks may use while the store fails. */
+  get extraSlots(): number {
+    return this.#stalled.size;
+  }
+
+  get downloading(): readonly AttemptSpec[] {
+    return [...this.#transfers].flatMap(([{ attemptSpec }, { kind }]) => (kind === 'download' && attemptSpec) || []);
+  }
+
+  find(active: ActiveAssignment): Transfer['kind'] | undefined {
+    return this.#transfers.get(active)?.kind;
+  }
+
+  download(active: ActiveAssignment, { isCached, mayDefer, onEnd }: DownloadOptions): void {
+    const spec = active.attemptSpec as AttemptSpec;
+    this.#begin(active, { kind: 'download', onEnd }, async (signal): Promise<DownloadEnd> => {
+      try {
+        await this.#options.values.load(spec, { signal, isCached });
+        this.#failingSince.delete('download');
+        spec.queuedMs = performance.now();
+        return { kind: 'start' };
+      } catch (cause) {
+        signal.throwIfAborted();
+        const message = messageOf(cause);
+        if (isFinalBlobError(cause)) return { kind: 'fail', error: { code: cause.code, message } };
+        const outageMs = this.#noteFailure('download', cause);
+        const delayMs = Math.ceil(Math.min(DELAY_MS.max, Math.max(DELAY_MS.min, outageMs)) * (1 - Math.random() / 2));
+        if (mayDefer) return { kind: 'defer', delayMs, error: { code: 'blob_store_unavailable', message } };
+        this.#lendSlot(active, 0);
+        await sleep(Math.min(delayMs, HOLD_MS_MAX), { signal });
+        return { kind: 'hand_back' };
+      }
+    });
+  }
+
+  /** Retries until the result is stored, the task is cancelled, or the assignment is released. */
+  upload(active: ActiveAssignment, result: AttemptResult, onEnd: (stored: AttemptResult) => void): void {
+    const spec = active.attemptSpec as AttemptSpec;
+    const tryOnce = async (signal: AbortSignal): Promise<AttemptResult> => {
+      try {
+        const stored = await this.#options.values.storeResult(spec, result, signal);
+        this.#failingSince.delete('upload');
+        return stored;
+      } catch (error) {
+        signal.throwIfAborted();
+        if (active.assignment.cancel === 'requested') return { ...result, ...toFailure(abortError('cancelled')) };
+        this.#noteFailure('upload', error);
+        this.#lendSlot(active, estimateJsonSize(result) + estimateJsonSize(spec.work));
+        throw error;
+      }
+    };
+    this.#begin(active, { kind: 'upload', onEnd }, (signal) =>
+      retry(() => tryOnce(signal), { backoff: UPLOAD_BACKOFF, signal }),
+    );
+  }
+
+  /** Stops the assignment's transfer, whose callback is then not called. */
+  release(active: ActiveAssignment): void {
+    if (this.#transfers.size === 0) return;
+    this.#transfers.get(active)?.released.abort();
+    this.#remove(active);
+  }
+
+  close(): void {
+    this.#stalled.clear();
+    for (const active of this.#transfers.keys()) this.release(active);
+  }
+
+  /** Returns undefined if no transfer is in progress. */
+  settled(): Promise<unknown> | undefined {
+    return this.#running.size === 0 ? undefined : Promise.all(this.#running);
+  }
+
+  /** @param work rejects only when its signal is aborted */
+  #begin<T>(
+    active: ActiveAssignment,
+    { kind, onEnd }: { readonly kind: Transfer['kind']; readonly onEnd: (end: T) => void },
+    work: (signal: AbortSignal) => Promise<T>,
+  ): void {
+    const released = new AbortController();
+    this.#transfers.set(active, { kind, released });
+    const deliver = (end: T) => {
+      if (released.signal.aborted) return;
+      this.#remove(active);
+      onEnd(end);
+    };
+    const running: Promise<void> = work(released.signal)
+      .then(deliver, () => {})
+      .finally(() => this.#running.delete(running));
+    this.#running.add(running);
+  }
+
+  #remove(active: ActiveAssignment): void {
+    this.#transfers.delete(active);
+    if (this.#stalled.delete(active)) this.#options.onSlots();
+  }
+
+  #lendSlot(active: ActiveAssignment, bytes: number): void {
+    if (this.#stalled.has(active) || this.#stalled.size >= STALLED_MAX) return;
+    if ([...this.#stalled.values()].reduce((sum, held) => sum + held, bytes) > STALLED_BYTES_MAX) return;
+    this.#stalled.set(active, bytes);
+    this.#options.onSlots();
+  }
+
+  /** Logs the first failure of an outage, and returns how long that has lasted. */
+  #noteFailure(kind: Transfer['kind'], error: unknown): number {
+    const since = this.#failingSince.get(kind);
+    if (since !== undefined) return performance.now() - since;
+    this.#failingSince.set(kind, performance.now());
+    this.#options.logger.warn(
+      { event: 'blob_store_unavailable', transfer: kind, reason: messageOf(error) },
+      'cannot transfer large values; their tasks wait for the blob store',
+    );
+    return 0;
+  }
+}

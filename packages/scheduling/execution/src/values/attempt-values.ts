@@ -1,0 +1,71 @@
+import { type BlobClient, isFinalBlobError, type TransferOptions } from '@reeve/task-store';
+import {
+  CHECKPOINT_BYTES_MAX,
+  type CheckpointRecord,
+  findPayloadBlob,
+  isWorkflow,
+  RECORD_BYTES_MAX,
+  withInput,
+} from '@reeve/tasks';
+import { type AttemptResult, failed } from '../attempt/attempt-result.ts';
+import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+
+/** Leaves room for the other fields of a status. */
+const RESULT_INLINE_MAX = RECORD_BYTES_MAX - 1024;
+
+/** Converts the values of attempts to references and back. Each call is one try. */
+export class AttemptValues {
+  readonly #blobs: BlobClient;
+
+  constructor(blobs: BlobClient) {
+    this.#blobs = blobs;
+  }
+
+  needsLoad({ work, checkpoint }: AttemptSpec): boolean {
+    return (findPayloadBlob(work) ?? checkpoint?.stateBlob) !== undefined;
+  }
+
+  /** Puts the payload and the checkpoint into the spec. @throws BlobError */
+  async load(spec: AttemptSpec, options?: TransferOptions): Promise<void> {
+    const { work, checkpoint } = spec;
+    const blob = findPayloadBlob(work);
+    if (blob !== undefined) spec.work = withInput(work, await this.#blobs.load(blob, options));
+    if (checkpoint?.stateBlob === undefined) return;
+    checkpoint.state = await this.#blobs.load(checkpoint.stateBlob, options);
+    checkpoint.stateBlob = undefined;
+  }
+
+  needsStore(result: AttemptResult): boolean {
+    return result.kind === 'succeeded' && !this.#blobs.isInline(result.result, RESULT_INLINE_MAX);
+  }
+
+  /** Returns the result to record. Rejects only if another try may succeed. */
+  async storeResult({ taskId }: AttemptSpec, result: AttemptResult, signal?: AbortSignal): Promise<AttemptResult> {
+    if (result.kind !== 'succeeded') return result;
+    try {
+      const resultBlob = await this.#blobs.store(result.result, {
+        taskId,
+        what: 'result',
+        inlineMax: RESULT_INLINE_MAX,
+        signal,
+      });
+      return resultBlob === undefined ? result : { ...result, result: undefined, resultBlob };
+    } catch (error) {
+      if (!isFinalBlobError(error)) throw error;
+      // The status may just fit, and otherwise its encoder names the way out.
+      const mayFit =
+        error.code === 'blob_store_absent' && Buffer.byteLength(JSON.stringify(result.result)) <= RECORD_BYTES_MAX;
+      return mayFit ? result : { ...result, ...failed('result_invalid', error.message, 'never') };
+    }
+  }
+
+  /** Returns a small record at once, so that it is written before the attempt's next write. @throws BlobError */
+  toCheckpoint(spec: AttemptSpec, state: unknown): CheckpointRecord | Promise<CheckpointRecord> {
+    const { taskId, attempt } = spec;
+    // A workflow bounds its own checkpoint.
+    if (isWorkflow(spec) || this.#blobs.isInline(state, CHECKPOINT_BYTES_MAX)) return { state, attempt };
+    return this.#blobs
+      .store(state, { taskId, what: 'state', inlineMax: CHECKPOINT_BYTES_MAX })
+      .then((stateBlob) => (stateBlob === undefined ? { state, attempt } : { state: null, stateBlob, attempt }));
+  }
+}

@@ -1,0 +1,80 @@
+import { eachLimited } from '@reeve/base';
+import { type BlobClient, BlobError } from '@reeve/task-store';
+import { INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
+import { isStepEntry, JOURNAL_BYTES_MAX, JOURNAL_ENTRY_BYTES_MAX } from '@reeve/tasks/journal';
+
+const DOWNLOADS_IN_FLIGHT = 8;
+/** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
+const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
+
+/** Keeps one journal within its size in the coordinators, by moving step results to the blob store. */
+export class JournalValues {
+  readonly #blobs: BlobClient;
+  readonly #taskId: TaskId;
+  readonly #sizes = new Map<string, number>();
+  #bytes = 0;
+
+  constructor(blobs: BlobClient, taskId: TaskId) {
+    this.#blobs = blobs;
+    this.#taskId = taskId;
+  }
+
+  /** Returns stored entries with their values. @throws BlobError */
+  async load(stored: readonly JournalEntry[], signal: AbortSignal): Promise<readonly JournalEntry[]> {
+    for (const entry of stored) this.#count(entry.name, measure(entry));
+    const entries = [...stored];
+    const large = [...stored.entries()].filter(([, entry]) => entry.valueBlob ?? entry.signal?.payloadBlob);
+    const options = { signal, isCached: true };
+    await eachLimited(large, DOWNLOADS_IN_FLIGHT, async ([at, { valueBlob, ...entry }]) => {
+      if (valueBlob !== undefined) entries[at] = { ...entry, value: await this.#blobs.load(valueBlob, options) };
+      if (entry.signal?.payloadBlob === undefined) return;
+      const { payloadBlob, ...received } = entry.signal;
+      entries[at] = { ...entry, signal: { ...received, payload: await this.#blobs.load(payloadBlob, options) } };
+    });
+    return entries;
+  }
+
+  isInline(entry: JournalEntry): boolean {
+    return entry.value === undefined || !isStepEntry(entry) || this.#blobs.isInline(entry.value, this.#findRoom(entry));
+  }
+
+  /** Returns the entry to write. @throws BlobError */
+  async store(entry: JournalEntry, signal: AbortSignal): Promise<JournalEntry> {
+    if (this.isInline(entry)) return entry;
+    const { value, ...rest } = entry;
+    const valueBlob = await this.#blobs.store(value, {
+      taskId: this.#taskId,
+      what: 'step result',
+      inlineMax: this.#findRoom(entry),
+      signal,
+      isCached: true,
+    });
+    return valueBlob === undefined ? entry : { ...rest, valueBlob };
+  }
+
+  /** Counts an entry that is about to be written. Idempotent. @throws BlobError */
+  admit(entry: JournalEntry): JournalEntry {
+    const bytes = measure(entry);
+    const total = this.#bytes - (this.#sizes.get(entry.name) ?? 0) + bytes;
+    if (bytes > JOURNAL_ENTRY_BYTES_MAX || total > STORED_BYTES_MAX) {
+      const message = `Its record has ${bytes} inline bytes, and those of the task ${total}; the limits are ${JOURNAL_ENTRY_BYTES_MAX} and ${STORED_BYTES_MAX}. Move work into child tasks.`;
+      throw new BlobError({ code: 'value_refused' }, message);
+    }
+    this.#count(entry.name, bytes);
+    return entry;
+  }
+
+  #findRoom({ value: _, ...rest }: JournalEntry): number {
+    const free = JOURNAL_BYTES_MAX - this.#bytes + (this.#sizes.get(rest.name) ?? 0);
+    return Math.max(INLINE_BYTES_MIN, Math.min(JOURNAL_ENTRY_BYTES_MAX, free) - measure(rest) - ',"value":'.length);
+  }
+
+  #count(name: string, bytes: number): void {
+    this.#bytes += bytes - (this.#sizes.get(name) ?? 0);
+    this.#sizes.set(name, bytes);
+  }
+}
+
+function measure(entry: JournalEntry): number {
+  return Buffer.byteLength(JSON.stringify(entry));
+}

@@ -1,0 +1,94 @@
+import { type Backoff, backoffMs, codeOf } from '@reeve/base';
+import { BlobClient, BlobError, type StoreOptions } from '@reeve/task-store';
+import type { BlobReference, Layout, TaskStatus } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { ReeveError } from '../reeve-error.ts';
+
+const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
+
+interface Place {
+  readonly connection: ReconnectingClient;
+  readonly layout: Layout;
+}
+
+interface LoadOptions extends CallOptions {
+  readonly isCached?: boolean;
+}
+
+const instances = new WeakMap<ReconnectingClient, LargeValues>();
+
+/** Stores and loads the large values of one connection, with retries until the deadline of each call. */
+export class LargeValues {
+  readonly blobs: BlobClient;
+  readonly #connection: ReconnectingClient;
+
+  /** All parts of a connection share one instance, which bounds their transfers. */
+  static of(place: Place): LargeValues {
+    const values = instances.get(place.connection) ?? new LargeValues(place);
+    instances.set(place.connection, values);
+    return values;
+  }
+
+  private constructor({ connection, layout }: Place) {
+    this.#connection = connection;
+    this.blobs = new BlobClient({ run: (work) => connection.run(work), layout, tls: connection.tls });
+  }
+
+  /** Returns undefined if the value stays inline. @throws ReeveError */
+  store(value: unknown, target: StoreOptions, options: CallOptions): Promise<BlobReference | undefined> {
+    const isPayload = target.what === 'payload';
+    return this.#repeat((signal) => this.blobs.store(value, { ...target, signal }), options).catch((cause: unknown) => {
+      if (!(cause instanceof BlobError)) throw cause;
+      // The spec may just fit, and otherwise its encoder names the way out.
+      if (cause.code === 'blob_store_absent' && isPayload) return undefined;
+      if (codeOf(cause.cause) === 'no_auth')
+        throw new ReeveError({ code: 'refused', reason: 'no_auth' }, cause.message, { cause });
+      throw new ReeveError(
+        { code: isPayload ? 'invalid_task' : 'invalid_argument', taskId: target.taskId },
+        cause.message,
+        { cause },
+      );
+    });
+  }
+
+  /** @throws ReeveError `blob_store_unavailable`, `blob_missing` */
+  load(blob: BlobReference, { isCached = false, ...options }: LoadOptions = {}): Promise<unknown> {
+    return this.#repeat((signal) => this.blobs.load(blob, { signal, isCached }), options);
+  }
+
+  /** Returns the status with its result in place of the reference. */
+  async loadResult({ resultBlob, ...status }: TaskStatus, options: LoadOptions): Promise<TaskStatus> {
+    return resultBlob === undefined ? status : { ...status, result: await this.load(resultBlob, options) };
+  }
+
+  async #repeat<T>(transfer: (signal: AbortSignal) => Promise<T>, { signal, timeoutMs }: CallOptions): Promise<T> {
+    const call = this.#connection.call({ signal, timeoutMs: timeoutMs ?? this.#connection.timeoutMs });
+    const abandoned = new AbortController();
+    let reason = 'The blob store did not complete the transfer in time';
+    try {
+      for (let failures = 1; ; failures += 1) {
+        call.check(this.#connection.outage);
+        try {
+          const done = await call.until(transfer(abandoned.signal).then((value) => ({ value })));
+          if (done !== undefined) return done.value;
+          abandoned.abort();
+        } catch (error) {
+          if (!(error instanceof BlobError) || error.code !== 'blob_store_unavailable') throw error;
+          reason = error.message;
+          await call.pause(backoffMs(BACKOFF, failures, Math.random));
+        }
+      }
+    } catch (cause) {
+      if (cause instanceof BlobError && cause.code === 'blob_missing')
+        throw new ReeveError({ code: cause.code }, cause.message, { cause });
+      if (codeOf(cause) !== 'deadline_exceeded' || this.#connection.outage !== undefined) throw cause;
+      const advice = 'Check it with "reeve history status", then try again.';
+      throw new ReeveError({ code: 'blob_store_unavailable', retryAfterMs: BACKOFF.ceilingMs, advice }, reason, {
+        cause,
+      });
+    } finally {
+      call.dispose();
+    }
+  }
+}

@@ -1,0 +1,79 @@
+import { chunk, eachLimited, ignoreCodes, messageOf } from '@reeve/base';
+import type { ArchivedRun } from '@reeve/task-index';
+import { listFolders, readBlobReferences } from '@reeve/task-store';
+import { type BlobReference, buckets, findPayloadBlob, isTaskId, type TaskId } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import { getSession, type ReeveSession } from '../connection/session-access.ts';
+import { LargeValues } from './large-values.ts';
+
+const TASKS_PER_PAGE = 200;
+const TASKS_IN_FLIGHT = 4;
+const PROBLEMS_MAX = 1_000;
+
+interface BlobReport {
+  blobs: number;
+  bytes: number;
+  failed: number;
+  /** The first of the failures. */
+  readonly problems: { readonly taskId: TaskId; readonly message: string }[];
+}
+
+type Page = ReadonlyMap<TaskId, readonly BlobReference[] | 'unreadable'>;
+
+/** Downloads every blob that the tree or history refers to, as a worker would. */
+export async function verifyBlobs(reeve: object, options: CallOptions): Promise<BlobReport> {
+  const session = getSession(reeve);
+  const report: BlobReport = { blobs: 0, bytes: 0, failed: 0, problems: [] };
+  const fail = (taskId: TaskId, message: string) => {
+    if (++report.failed <= PROBLEMS_MAX) report.problems.push({ taskId, message });
+  };
+  /** The blobs of the tree, many of which history has too. */
+  const seen = new Set<string>();
+  // The tree first, because tasks move from there into history.
+  for (const list of [listLive, listArchived]) {
+    for await (const page of list(session, options)) {
+      await eachLimited(page, TASKS_IN_FLIGHT, async ([taskId, blobs]) => {
+        if (blobs === 'unreadable') return fail(taskId, 'Its records cannot be read.');
+        for (const blob of blobs.filter(({ id }) => !seen.has(id))) {
+          if (list === listLive) seen.add(blob.id);
+          report.blobs += 1;
+          report.bytes += blob.bytes;
+          await LargeValues.of(session)
+            .load(blob, options)
+            .catch((error: unknown) => ignoreCodes('blob_missing')(error) ?? fail(taskId, messageOf(error)));
+        }
+      });
+    }
+  }
+  return report;
+}
+
+async function* listLive({ connection, layout }: ReeveSession, options: CallOptions): AsyncIterable<Page> {
+  for (const bucket of buckets) {
+    const [names = []] = await connection.run(
+      (client, request) => listFolders(client, [`${layout.tasks}/${bucket}`], request),
+      options,
+    );
+    for (const taskIds of chunk(names.filter(isTaskId), TASKS_PER_PAGE))
+      yield await connection.run((client) => readBlobReferences(client, layout, taskIds), options);
+  }
+}
+
+async function* listArchived({ history }: ReeveSession, options: CallOptions): AsyncIterable<Page> {
+  let before: TaskId | undefined;
+  do {
+    const found = await history.call('list', { limit: TASKS_PER_PAGE, before }, options);
+    const page = new Map<TaskId, readonly BlobReference[]>();
+    for (const latest of found?.runs ?? []) {
+      const { taskId } = latest;
+      const all = latest.run === 0 ? undefined : await history.call('runs', { taskId }, options);
+      const runs: readonly ArchivedRun[] = all?.runs ?? [latest];
+      const blobs = runs.flatMap(({ spec, status }) =>
+        [findPayloadBlob(spec.work) ?? [], status.resultBlob ?? []].flat(),
+      );
+      page.set(taskId, [...new Map(blobs.map((blob) => [blob.id, blob])).values()]);
+    }
+    yield page;
+    before = found?.next;
+  } while (before !== undefined);
+}

@@ -1,0 +1,159 @@
+import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
+import {
+  BLOB_STORE_ADVICE,
+  type BlobReference,
+  estimateJsonSize,
+  INLINE_BYTES_MIN,
+  JSON_EXPANSION_MAX,
+  type TaskId,
+  VALUE_BYTES_MAX,
+} from '@reeve/tasks';
+import { BlobEndpoint, type BlobEndpointOptions } from './blob-endpoint.ts';
+import { BlobPolicy } from './blob-policy.ts';
+import { BLOB_STATUS, BlobError, hashBlob } from './blob-protocol.ts';
+import { ByteBudget } from './byte-budget.ts';
+
+const TRANSFERS = { bytesMax: VALUE_BYTES_MAX, transfersMax: 16 };
+const CACHE_BYTES_MAX = 64 * 1024 * 1024;
+const PREVIEW_BYTES = 120;
+
+export interface TransferOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Keeps the value in memory, because a replay will read it again. */
+  readonly isCached?: boolean;
+}
+
+export interface StoreOptions extends TransferOptions {
+  /** The task whose record will hold the reference. */
+  readonly taskId: TaskId;
+  readonly what: 'payload' | 'result' | 'state' | 'step result' | 'signal payload';
+  /** The largest value that fits into the record. */
+  readonly inlineMax: number;
+  /** A blob of this task, which saves the upload if it has the same content. */
+  readonly existing?: BlobReference | undefined;
+}
+
+/** Whether repeating a failed call of `BlobClient` cannot help. */
+export function isFinalBlobError(error: unknown): error is BlobError {
+  return error instanceof BlobError && error.code !== 'blob_store_unavailable';
+}
+
+/** Serializes a value for the store. @throws BlobError `value_refused` */
+export function encodeBlob(value: unknown, what: StoreOptions['what']): Buffer {
+  const refuse = (problem: string) => new BlobError({ code: 'value_refused' }, `The ${what} is ${problem}`);
+  const tooDeep = `nested more than ${NESTING_MAX} levels deep`;
+  let json: string;
+  try {
+    json = JSON.stringify(value) ?? 'null';
+  } catch (error) {
+    throw refuse(isTooDeepToWrite(error) ? tooDeep : `not JSON-serializable: ${messageOf(error)}`);
+  }
+  const data = Buffer.from(json);
+  if (data.length > VALUE_BYTES_MAX)
+    throw refuse(
+      `${data.length} bytes as JSON; the limit is ${VALUE_BYTES_MAX}. Store it elsewhere and pass its address.`,
+    );
+  if (isNestedDeeper(json, NESTING_MAX)) throw refuse(tooDeep);
+  return data;
+}
+
+/** Turns large values into references and back, for one namespace. Each call is one try, and may be repeated. */
+export class BlobClient {
+  readonly #endpoint: BlobEndpoint;
+  readonly #policy: BlobPolicy;
+  readonly #budget = new ByteBudget(TRANSFERS);
+  /** By blob id, least recently used first. */
+  readonly #cache = new Map<string, Buffer>();
+  #cachedBytes = 0;
+
+  constructor(options: BlobEndpointOptions) {
+    this.#endpoint = new BlobEndpoint(options);
+    this.#policy = new BlobPolicy(options);
+  }
+
+  /** Whether a value is known to stay in its record. Otherwise, call `store`. It serializes only values near the limit. */
+  isInline(value: unknown, inlineMax: number): boolean {
+    try {
+      const size = estimateJsonSize(value, inlineMax);
+      if (size * JSON_EXPANSION_MAX <= INLINE_BYTES_MIN) return true;
+      const limit = Math.min(inlineMax, this.#policy.peek()?.inlineMax ?? INLINE_BYTES_MIN);
+      if (size * JSON_EXPANSION_MAX <= limit) return true;
+      return size <= limit && Buffer.byteLength(JSON.stringify(value)) <= limit;
+    } catch {
+      // The encoder of the record reports an invalid value.
+      return true;
+    }
+  }
+
+  /**
+   * Resolves once the value is durable, or to undefined if it stays inline. A value that fits into its record does so
+   * when the store fails.
+   *
+   * @throws BlobError
+   */
+  async store(value: unknown, options: StoreOptions): Promise<BlobReference | undefined> {
+    const { taskId, what, inlineMax, existing, signal } = options;
+    const known = this.#policy.peek();
+    const settings = known?.hasStore === true ? known : await this.#policy.read();
+    return this.#budget.run(estimateJsonSize(value), async () => {
+      signal?.throwIfAborted();
+      const data = encodeBlob(value, what);
+      const bytes = data.length;
+      if (bytes <= Math.min(inlineMax, settings.inlineMax)) return undefined;
+      const sha256 = hashBlob(data);
+      if (existing?.sha256 === sha256) return existing;
+      try {
+        const excess = `The ${what} is ${bytes} bytes as JSON; the limit is ${inlineMax}`;
+        if (!settings.hasStore) throw new BlobError({ code: 'blob_store_absent' }, `${excess}. ${BLOB_STORE_ADVICE}`);
+        // The primary keeps a task away from old workers only if its spec has a blob.
+        const old = what === 'payload' || what === 'result' ? undefined : await this.#policy.findOldWorker(taskId);
+        if (old !== undefined)
+          throw new BlobError(
+            { code: 'value_refused' },
+            `${excess} while worker ${old} runs an earlier release. Upgrade it.`,
+          );
+        const id = (await this.#endpoint.send({ do: 'put', taskId, sha256, data }, signal)).body.toString();
+        if (options.isCached === true) this.#keep(id, data);
+        return { id, bytes, sha256, preview: data.toString('utf8', 0, PREVIEW_BYTES).replace(/\uFFFD$/, '') };
+      } catch (error) {
+        if (bytes > inlineMax) throw error;
+        return undefined;
+      }
+    });
+  }
+
+  /** @throws BlobError */
+  async load(blob: BlobReference, { signal, isCached }: TransferOptions = {}): Promise<unknown> {
+    const data = this.#cache.get(blob.id) ?? (await this.download(blob, signal));
+    if (isCached === true) this.#keep(blob.id, data);
+    try {
+      return JSON.parse(data.toString());
+    } catch {
+      throw new BlobError({ code: 'blob_missing' }, `Blob ${blob.id} is not JSON.`);
+    }
+  }
+
+  /** Returns the JSON after checking its hash. @throws BlobError */
+  download(blob: BlobReference, signal?: AbortSignal): Promise<Buffer> {
+    return this.#budget.run(blob.bytes, async () => {
+      signal?.throwIfAborted();
+      const { status, body } = await this.#endpoint.send({ ...blob, do: 'get' }, signal);
+      if (status === BLOB_STATUS.ok && hashBlob(body) === blob.sha256) return body;
+      const problem = status === BLOB_STATUS.ok ? 'is corrupt' : 'is missing from the store';
+      throw new BlobError(
+        { code: 'blob_missing' },
+        `Blob ${blob.id} (${blob.bytes} bytes) ${problem}. Restore it from a backup.`,
+      );
+    });
+  }
+
+  #keep(id: string, data: Buffer): void {
+    if (!this.#cache.delete(id)) this.#cachedBytes += data.length;
+    this.#cache.set(id, data);
+    for (const [oldest, { length }] of this.#cache) {
+      if (this.#cachedBytes <= CACHE_BYTES_MAX) return;
+      this.#cache.delete(oldest);
+      this.#cachedBytes -= length;
+    }
+  }
+}

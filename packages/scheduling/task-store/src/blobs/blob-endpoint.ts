@@ -1,0 +1,110 @@
+import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
+import type { ClientTls, Coordination } from '@reeve/client';
+import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskId } from '@reeve/tasks';
+import { type HistoryState, HistoryStore } from '../history-store.ts';
+import { BLOB_STATUS, BlobError, type BlobResponse, toPermitName } from './blob-protocol.ts';
+import { BlobTransport } from './blob-transport.ts';
+
+/** After a failure, calls fail at once for this long, and then while one of them tries the store. */
+const REST_MS = 200;
+
+export interface BlobEndpointOptions {
+  /** Runs requests to the coordinator. */
+  readonly run: <T>(work: (client: Coordination) => Promise<T>) => Promise<T>;
+  readonly layout: Layout;
+  readonly tls?: ClientTls | undefined;
+}
+
+type Call =
+  | ({ readonly do: 'get' } & BlobReference)
+  | { readonly do: 'put'; readonly taskId: TaskId; readonly sha256: string; readonly data: Buffer };
+
+/** Finds a history process that answers, and authenticates requests to it. */
+export class BlobEndpoint {
+  readonly #options: BlobEndpointOptions;
+  readonly #transport: BlobTransport;
+  /** Separate, because a full store still serves downloads. */
+  readonly #outages = new Map<Call['do'], { readonly error: BlobError; until: number }>();
+  #state: HistoryState | undefined;
+  #permit: Promise<string> | undefined;
+  #preferred: string | undefined;
+
+  constructor(options: BlobEndpointOptions) {
+    this.#options = options;
+    this.#transport = new BlobTransport(options.tls);
+  }
+
+  /** Returns a response with the status `ok` or `missing`. @throws BlobError */
+  async send(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
+    const outage = this.#outages.get(call.do);
+    if (outage !== undefined && performance.now() < outage.until) throw outage.error;
+    if (outage !== undefined) outage.until = Number.POSITIVE_INFINITY;
+    try {
+      const response = await this.#tryServers(call, signal);
+      this.#outages.delete(call.do);
+      return response;
+    } catch (cause) {
+      if (outage !== undefined) outage.until = 0;
+      this.#forget();
+      if (codeOf(cause) === 'value_refused') throw cause;
+      const error = unavailable(`The blob store is unavailable: ${messageOf(cause)}`);
+      if (signal?.aborted !== true) this.#outages.set(call.do, { error, until: performance.now() + REST_MS });
+      throw error;
+    }
+  }
+
+  #forget(): void {
+    this.#state = undefined;
+    this.#permit = undefined;
+  }
+
+  async #tryServers(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
+    const { run, layout } = this.#options;
+    const cached = this.#state;
+    this.#state ??= await run((client) => new HistoryStore(client, layout.root).read());
+    const { servers = [], token = '' } = this.#state ?? {};
+    const addresses = servers.filter(({ blobs }) => blobs !== undefined).map(({ address }) => address);
+    addresses.sort((a, b) => Number(b === this.#preferred) - Number(a === this.#preferred));
+    const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
+    let reason = 'no history process of version 1.2 or later is running';
+    for (const address of addresses) {
+      const request = call.do === 'get' ? call : { ...call, permit: await this.#ensurePermit(token) };
+      const response = await this.#transport
+        .send(address, { ...request, namespace, token }, signal)
+        .catch((error: unknown) => ({ status: 0, body: Buffer.from(messageOf(error) || `${codeOf(error)}`) }));
+      if (response.status === BLOB_STATUS.ok || (response.status === BLOB_STATUS.missing && call.do === 'get')) {
+        this.#preferred = address;
+        return response;
+      }
+      // A revocation replaces the token, and a permit ends with its session.
+      if (response.status === BLOB_STATUS.unauthorized && cached !== undefined) {
+        this.#forget();
+        return this.#tryServers(call, signal);
+      }
+      reason = `${address}: ${response.body.toString('utf8', 0, 300)}`;
+    }
+    throw unavailable(reason);
+  }
+
+  /** The coordinator decides who may upload: only submitters and workers can create this znode. */
+  #ensurePermit(token: string): Promise<string> {
+    const { run, layout } = this.#options;
+    this.#permit ??= run(async (client) => {
+      const permit = this.#transport.toPermit(`${client.sessionId}`);
+      try {
+        await client.create(`${layout.blobs}/${toPermitName(permit, token)}`, null, { mode: 'ephemeral' });
+      } catch (cause) {
+        const message =
+          'Storing a large value requires the submitter or worker role. After an upgrade, run "reeve access apply".';
+        if (codeOf(cause) === 'no_auth') throw new BlobError({ code: 'value_refused' }, message, { cause });
+        ignoreCodes('node_exists')(cause);
+      }
+      return permit;
+    });
+    return this.#permit;
+  }
+}
+
+function unavailable(message: string): BlobError {
+  return new BlobError({ code: 'blob_store_unavailable' }, message);
+}

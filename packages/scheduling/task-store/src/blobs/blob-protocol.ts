@@ -1,0 +1,40 @@
+import { createHash } from 'node:crypto';
+import { CodedError } from '@reeve/base';
+
+/** A request to the blob store of a history process. */
+export type BlobRequest = { readonly namespace: string; readonly token: string } & (
+  | { readonly do: 'get'; readonly id: string; readonly bytes: number }
+  | {
+      readonly do: 'put';
+      readonly taskId: string;
+      readonly permit: string;
+      readonly sha256: string;
+      readonly data: Buffer;
+    }
+);
+
+/** The body is the blob, the id of a new blob, or the reason of a failure. */
+export interface BlobResponse {
+  readonly status: number;
+  readonly body: Buffer;
+}
+
+/** `missing` is not 404, which a proxy may answer although the blob exists. */
+export const BLOB_STATUS = { ok: 200, invalid: 400, unauthorized: 401, missing: 410, unavailable: 503 } as const;
+
+/**
+ * `blob_store_unavailable`: the call may succeed later. `blob_missing`: the data is lost or corrupt. `blob_store_absent`:
+ * the cluster has no store. `value_refused`: the value is invalid, or may not be stored.
+ */
+export class BlobError extends CodedError<{
+  readonly code: 'blob_store_unavailable' | 'blob_missing' | 'blob_store_absent' | 'value_refused';
+}> {}
+
+export function hashBlob(data: Uint8Array | string): string {
+  return createHash('sha256').update(data).digest('hex');
+}
+
+/** Names the znode that proves a permit. Readers cannot derive the permit from it, and a new token voids it. */
+export function toPermitName(permit: string, token: string): string {
+  return hashBlob(`${permit} ${token}`).slice(0, 32);
+}

@@ -1,0 +1,175 @@
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import { silent } from '@reeve/base';
+import type { Client } from '@reeve/client';
+import { ConfigPublisher } from '@reeve/configuration';
+import { type RunningHistory, runHistory } from '@reeve/history';
+import { connect, runWorker } from '@reeve/library';
+import { runMaster } from '@reeve/master';
+import { type AttemptContext, durableHandler, newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
+import { getSession, verifyBlobs } from '@reeve/sdk/following';
+import { HistoryStore, hashBlob } from '@reeve/task-store';
+import { encodeWorker, findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
+import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
+import { startCoordinator } from '../../apps/history/test/cluster.ts';
+
+const LARGE = 'é'.repeat(150_000);
+const layout = new Layout();
+let client: Client;
+let reeve: Reeve;
+let address: string;
+let directory: string;
+let history: RunningHistory;
+let produced = 0;
+
+const handlers = {
+  echo: (payload: unknown) => payload,
+  produce: () => `${++produced}${LARGE}`,
+  resume: async (_: unknown, { saved, save }: AttemptContext) =>
+    saved ?? save(LARGE).then(() => Promise.reject(new RangeError('again'))),
+  talk: durableHandler({
+    async run(payload: string, { step, waitForSignal, submit }) {
+      const parts: unknown[] = [await step('large', () => payload), await (await submit('echo', payload, { childKey: 'a' })).result()];
+      for (let at = 0; at < 45; at += 1) parts.push(await step(`${at}`, () => 'x'.repeat(100_000)));
+      return [...parts, (await waitForSignal('go'))?.payload].join('').length;
+    },
+  }),
+};
+
+async function startHistory(): Promise<void> {
+  history = await runHistory({ connect: address, database: { kind: 'sqlite', directory, freeBytesMin: 0 } });
+}
+
+async function findFile(task: TaskHandle): Promise<string> {
+  return join(directory, 'blobs/default', `${findPayloadBlob((await task.describe()).spec.work)?.id}`);
+}
+
+beforeAll(async () => {
+  const coordinator = await startCoordinator();
+  [client, address, directory] = [coordinator.client, `127.0.0.1:${coordinator.port}`, temporaryDirectory()];
+  const master = await runMaster({ connect: address });
+  atTestEnd(() => master.stop());
+  await startHistory();
+  atTestEnd(() => history.stop());
+  const worker = await runWorker({ connect: address, handlers, concurrency: 1, signals: [], logger: silent });
+  atTestEnd(() => worker.stop());
+  reeve = await connect({ connect: address });
+  atTestEnd(() => reeve.close());
+});
+
+test('payloads, results, checkpoints, shards and workflows carry large values', async () => {
+  const steps = {
+    a: { task: { handler: 'echo', payload: { $from: 'input' } } },
+    b: { task: { handler: 'echo', payload: { $from: 'a' } } },
+  };
+  const tasks = await Promise.all([
+    reeve.submit('echo', LARGE, { debounce: { key: 'a', wait: 1 } }),
+    reeve.submit('resume', null, { retries: 1, backoffMs: 1 }),
+    reeve.workflows.submit('flow', { steps, result: { $from: 'b' } }, LARGE),
+    reeve.submit('echo', LARGE, { shards: 2 }),
+  ]);
+  const results = await Promise.all(tasks.map((task) => task.result()));
+  expect(results.flat().map((result) => result === LARGE)).toEqual([true, true, true, true, true]);
+});
+
+test('a durable task replays large steps and children, and receives a large signal', async () => {
+  const task = await reeve.submit('talk', LARGE);
+  await eventuallyPasses(async () => {
+    const { retry, status } = await task.describe();
+    expect([retry?.suspended?.signals, status?.error]).toEqual([['go'], undefined]);
+  });
+  const old = {
+    host: '',
+    pid: 1,
+    slots: 1,
+    queues: ['default'],
+    handlers: ['talk'],
+    labels: {},
+    fleet: '',
+    startedAt: 0,
+  };
+  await client.create(layout.worker('old'), encodeWorker({ ...old, runs: ['handlers'], phase: 'draining' }));
+  const reachesOldWorker = await reeve.submit('talk', '', { delay: '1h' });
+  await expect(reachesOldWorker.sendSignal('go', LARGE)).rejects.toMatchObject({ code: 'invalid_argument' });
+  await task.sendSignal('go', LARGE);
+  await client.delete(layout.worker('old'));
+  expect(await task.result()).toBe(3 * LARGE.length + 4_500_000);
+});
+
+test('a repeated id compares large payloads, and what cannot be stored is refused', async () => {
+  const id = newTaskId();
+  await reeve.submit('echo', LARGE, { id });
+  await reeve.submit('echo', LARGE, { id });
+  await expect(reeve.submit('echo', `${LARGE}!`, { id })).rejects.toMatchObject({ code: 'task_exists' });
+  await expect(reeve.submit('echo', 'x'.repeat(VALUE_BYTES_MAX))).rejects.toMatchObject({ code: 'invalid_task' });
+  await expect(
+    reeve.schedules.put('a', { cron: '@daily', task: { handler: 'echo', payload: LARGE.repeat(4) } }),
+  ).rejects.toMatchObject({ code: 'invalid_schedule' });
+});
+
+test('the token of a viewer permits no upload', async () => {
+  const headers = { authorization: `Bearer ${(await new HistoryStore(client, layout.root).read())?.token}` };
+  const url = `${history.address}/v1/namespaces/default/blobs?task=${newTaskId()}&sha256=${hashBlob('1')}`;
+  expect((await fetch(url, { method: 'POST', headers, body: '1' })).status).toBe(401);
+});
+
+test('the retry of an archived task keeps its payload when the original is erased', async () => {
+  const task = await reeve.submit('echo', LARGE);
+  await task.finished();
+  const { history: archive } = getSession(reeve);
+  await eventually(async () => (await archive.get([task.taskId])).size === 1, { what: 'it is archived' });
+  await client.multi([layout.task(task.taskId), layout.status(task.taskId)].map((path) => ({ op: 'delete', path })));
+  const [file, again] = [await findFile(task), await task.rerun()];
+  expect(existsSync(file)).toBe(true);
+  await archive.erase([task.taskId]);
+  await eventually(() => !existsSync(file), { what: 'the blob is erased' });
+  expect([(await again.result()) === LARGE, existsSync(await findFile(again))]).toEqual([true, true]);
+});
+
+test('a missing or corrupt payload fails its task without a retry, and verifyBlobs() finds it', async () => {
+  for (const damage of [rmSync, (file: string) => writeFileSync(file, '1')]) {
+    const task = await reeve.submit('echo', LARGE, { delay: '1h', retries: 3 });
+    damage(await findFile(task));
+    await task.start();
+    expect(await task.finished()).toMatchObject({ attempts: 1, error: { code: 'blob_missing' } });
+  }
+  expect(await verifyBlobs(reeve, {})).toMatchObject({ failed: 2 });
+});
+
+test('blobs count towards the byte quota of a namespace', async () => {
+  await reeve.namespaces.create('small');
+  await reeve.namespaces.limit('small', { bytes: 250_000 });
+  const { root, full } = new Layout('/reeve/namespaces/small');
+  await eventually(async () => (await new HistoryStore(client, root).read())?.servers.length === 1, {
+    what: 'it has a store',
+  });
+  const small = await connect({ connect: address, namespace: 'small' });
+  atTestEnd(() => small.close());
+  await small.submit('echo', LARGE);
+  await eventually(async () => Boolean((await client.exists(full))?.dataLength), { what: 'it is full' });
+});
+
+test('an outage of the store delays only large values, and repeats no at-most-once task', async () => {
+  await new ConfigPublisher(client, { path: '/reeve/config', author: 'test' }).publish({
+    set: { 'storage/inlineMax': '1K' },
+  });
+  const thrifty = await connect({ connect: address });
+  atTestEnd(() => thrifty.close());
+  const medium = 'x'.repeat(2_000);
+  const reader = await thrifty.submit('echo', medium, { delay: '1h', repeat: 'once' });
+  await history.stop();
+  await reader.start();
+  await eventually(async () => (await reader.describe()).retry?.lastError?.code === 'blob_store_unavailable', {
+    what: 'it is deferred',
+  });
+  const writer = await reeve.submit('produce', null, { repeat: 'once' });
+  await eventually(() => produced === 1, { what: 'the result is ready' });
+  expect(await (await thrifty.submit('echo', medium, { repeat: 'once' })).result()).toBe(medium);
+  await expect(reeve.submitAll([{ handler: 'echo', payload: LARGE }], { timeoutMs: 500 })).rejects.toMatchObject({
+    code: 'blob_store_unavailable',
+  });
+  await startHistory();
+  expect(await reader.finished()).toMatchObject({ attempts: 1, result: medium });
+  expect((await writer.result()) === `1${LARGE}`).toBe(true);
+});

@@ -1,0 +1,82 @@
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { openDatabase, parseS3Location } from '@reeve/history';
+import { atTestEnd, eventuallyPasses, freePort, temporaryDirectory } from '@reeve/testkit';
+import { SqlBlobCatalog } from '../../apps/history/src/blobs/blob-catalog.ts';
+import { openBackend } from '../../apps/history/src/blobs/open-backend.ts';
+import { S3Backend } from '../../apps/history/src/blobs/s3-backend.ts';
+import { checkBackend } from '../../apps/history/test/backend-contract.ts';
+import { idOf } from '../../apps/history/test/runs.ts';
+
+jest.setTimeout(300_000);
+
+const PREFIX = join(tmpdir(), 'reeve-seaweedfs');
+const WEED = process.env.REEVE_WEED ?? join(PREFIX, 'bin/weed');
+const isAvailable = existsSync(WEED) || spawnSync('micromamba', ['--version']).status === 0;
+if (!isAvailable)
+  process.stderr.write('SKIPPED: the S3 tests need micromamba, or REEVE_WEED with the path of SeaweedFS\n');
+
+(isAvailable ? describe : describe.skip)('blobs in SeaweedFS', () => {
+  let endpoint: string;
+  const locate = (path: string, secret = 'secret') =>
+    parseS3Location(`s3://${path}?endpoint=${endpoint}`, { AWS_ACCESS_KEY_ID: 'reeve', AWS_SECRET_ACCESS_KEY: secret });
+
+  beforeAll(async () => {
+    if (!existsSync(WEED))
+      execFileSync('micromamba', ['create', '-y', '-q', '-p', PREFIX, '-c', 'conda-forge', 'seaweedfs']);
+    const cwd = temporaryDirectory();
+    const identity = { name: 'reeve', credentials: [{ accessKey: 'reeve', secretKey: 'secret' }], actions: ['Admin'] };
+    writeFileSync(join(cwd, 's3.json'), JSON.stringify({ identities: [identity] }));
+    const args = [
+      'server',
+      '-dir=.',
+      '-ip=127.0.0.1',
+      '-ip.bind=127.0.0.1',
+      '-master.telemetry=false',
+      '-master.volumeSizeLimitMB=64',
+      '-volume.max=30',
+      '-s3',
+      '-s3.port.iceberg=0',
+      '-s3.config=s3.json',
+    ];
+    for (const service of ['master', 'volume', 'filer', 's3']) {
+      const port = await freePort();
+      args.push(`-${service}.port=${port}`, `-${service}.port.grpc=${await freePort()}`);
+      endpoint = `http://127.0.0.1:${port}`;
+    }
+    const server = spawn(WEED, args, { cwd, stdio: 'ignore' });
+    atTestEnd(async () => void server.kill('SIGKILL'));
+    // A PUT without a key creates the bucket.
+    await eventuallyPasses(() => new S3Backend(locate('data')).put('', Buffer.alloc(0)), 120_000);
+  });
+
+  test('the back end stores, deletes, and lists more than one page', () =>
+    checkBackend(new S3Backend(locate('data/a=b/c')), 1_050));
+
+  test('a wrong bucket or secret is an error, not a missing blob', async () => {
+    await expect(new S3Backend(locate('absent')).get('a')).rejects.toMatchObject({ code: 'NoSuchBucket' });
+    await expect(new S3Backend(locate('data', 'wrong')).get('a')).rejects.toMatchObject({
+      code: 'SignatureDoesNotMatch',
+    });
+  });
+
+  test('a database moves from files to S3, and then refuses a store without its blobs', async () => {
+    const database = { kind: 'sqlite', directory: temporaryDirectory(), freeBytesMin: 0 } as const;
+    const { driver } = await openDatabase(database);
+    atTestEnd(() => driver.close());
+    const files = await openBackend(driver, database, undefined);
+    await files.put('shop/a/old', Buffer.from('1'));
+    const s3 = await openBackend(driver, database, locate('data/moved'));
+    expect(String(await s3.get('shop/a/old'))).toBe('1');
+    await s3.put('shop/a/new', Buffer.from('2'));
+    const entry = { namespace: 'shop', taskId: idOf(1), id: 'a/new', bytes: 1, uploadedAt: 0, checkAt: 0 };
+    await new SqlBlobCatalog(driver).add([{ ...entry, releasedAt: null, erased: 0 }]);
+    await expect(files.get('shop/a/new')).rejects.toMatchObject({ code: 'blob_store_unusable' });
+    await expect(openBackend(driver, database, locate('data/typo'))).rejects.toMatchObject({
+      code: 'blob_store_unusable',
+    });
+  });
+});

@@ -8,6 +8,7 @@ import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
 import { SeededRandom, type World } from '@reeve/simulator';
 import { NOTICE_QUEUE } from '@reeve/tasks';
+import { SimulatedStore } from './blobs/simulated-store.ts';
 import { SHARED } from './checkers/fairness.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
@@ -73,6 +74,12 @@ export class Cluster {
     const node: Node = { name, process: this.#spawn(name) };
     this.nodes.set(name, node);
     this.#boot(node);
+  }
+
+  addStore(): SimulatedStore {
+    return new SimulatedStore(this.#spawn('store'), this.#recorder.blobs, () =>
+      openSession({ servers: this.#servers, auth: AUTH }),
+    );
   }
 
   /** Publishes the concurrency limits and the roles, and then calls `onDone`. */

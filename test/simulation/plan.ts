@@ -1,3 +1,4 @@
+import { STORE_FAULTS } from './blobs/simulated-store.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, type FaultName, LINK_FAULTS } from './faults.ts';
 import { DEFAULT_SETUP, type Setup } from './setup.ts';
 import { SimulationError } from './simulation-error.ts';
@@ -5,7 +6,7 @@ import { OPERATOR_ACTIONS, type OperatorActionName } from './swarm/operator.ts';
 import { formatProgram, type Program, parseProgram } from './swarm/program.ts';
 import { STORIES, type StoryName } from './workloads/stories.ts';
 
-export type ActionName = StoryName | OperatorActionName | FaultName;
+export type ActionName = StoryName | OperatorActionName | FaultName | keyof typeof STORE_FAULTS;
 
 export interface Step {
   /** Counted from the moment at which the cluster is ready. */
@@ -24,7 +25,14 @@ export interface Plan {
   readonly steps: readonly Step[];
 }
 
-export const ACTIONS = { ...STORIES, ...OPERATOR_ACTIONS, ...LINK_FAULTS, ...EXIT_FAULTS, ...COORDINATOR_FAULTS };
+export const ACTIONS = {
+  ...STORIES,
+  ...OPERATOR_ACTIONS,
+  ...LINK_FAULTS,
+  ...EXIT_FAULTS,
+  ...COORDINATOR_FAULTS,
+  ...STORE_FAULTS,
+};
 
 export function isKeyOf<T extends object>(table: T, name: string): name is string & keyof T {
   return Object.hasOwn(table, name);
@@ -37,6 +45,7 @@ export function nodeNames(setup: Setup, kind: 'masters' | 'workers' | 'clients')
 /** The targets that an action accepts. */
 export function targetsFor(setup: Setup, action: ActionName): readonly string[] {
   if (isKeyOf(COORDINATOR_FAULTS, action)) return ['coordinator'];
+  if (isKeyOf(STORE_FAULTS, action)) return ['store'];
   if (isKeyOf(STORIES, action) || isKeyOf(OPERATOR_ACTIONS, action)) return nodeNames(setup, 'clients');
   if (action === 'leave') return nodeNames(setup, 'workers').slice(1);
   const servers = ['primary', ...nodeNames(setup, 'masters'), ...nodeNames(setup, 'workers')];

@@ -1,4 +1,5 @@
 import { SeededRandom } from '@reeve/simulator';
+import { STORE_FAULTS } from './blobs/simulated-store.ts';
 import { ACTIONS, type ActionName, isKeyOf, type Plan, type Step, targetsFor } from './plan.ts';
 import { DEFAULT_SETUP, type Setup } from './setup.ts';
 import { generateSwarmPlan } from './swarm/generate.ts';
@@ -195,7 +196,7 @@ const STORY_PROFILES = {
 /** These generate their tasks. `swarm` draws one of the others for half of its seeds. */
 const SWARM_PROFILES = { swarm: undefined, ...THEMES };
 
-export const PROFILES = { ...STORY_PROFILES, ...SWARM_PROFILES };
+export const PROFILES = { ...STORY_PROFILES, ...SWARM_PROFILES, blobs: undefined };
 
 export type ProfileName = keyof typeof PROFILES;
 
@@ -218,6 +219,7 @@ export function isSwarmProfile(name: ProfileName): name is keyof typeof SWARM_PR
 }
 
 export function generatePlan(seed: number, name: ProfileName): Plan {
+  if (name === 'blobs') return withBlobStore(generatePlan(seed, seed % 4 === 0 ? 'retention' : 'swarm'));
   if (isSwarmProfile(name)) return generateSwarmPlan(seed, SWARM_PROFILES[name]);
   const profile: Profile = STORY_PROFILES[name];
   const random = new SeededRandom(seed, 'plan');
@@ -235,6 +237,13 @@ export function generatePlan(seed: number, name: ProfileName): Plan {
     ...generateSteps(stream, { setup, random, untilMs: profile.durationMs }),
   ]);
   return { setup, steps: steps.sort((a, b) => a.atMs - b.atMs) };
+}
+
+/** Sends every value of a plan through a blob store that has faults. */
+function withBlobStore({ setup, steps }: Plan): Plan {
+  const stream = { everyMs: 700, weights: Object.fromEntries(Object.keys(STORE_FAULTS).map((name) => [name, 1])) };
+  const faults = generateSteps(stream, { setup, random: new SeededRandom(setup.seed, 'store'), untilMs: 2_500 });
+  return { setup: { ...setup, blobs: 1 }, steps: [...steps, ...faults].sort((a, b) => a.atMs - b.atMs) };
 }
 
 function* generateSteps(

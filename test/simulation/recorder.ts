@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { CommittedTxn } from '@reeve/simulator';
 import type { Span } from '@reeve/wire';
+import { BlobLedger } from './blobs/blob-ledger.ts';
 import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
 import type { Change, History, Moment, Violation } from './history.ts';
@@ -14,6 +15,7 @@ export class Recorder {
   readonly history: History = { commits: [], attempts: [], calls: [] };
   readonly observations: Observations = { passes: [], submissions: [], signals: [], limitChanges: [] };
   readonly violations: Violation[] = [];
+  readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));
   /** Called after each transaction that changes a znode, except the counts, which no server reads. */
   readonly writeListeners = new Set<() => void>();
@@ -48,7 +50,9 @@ export class Recorder {
     const changes: Change[] = [];
     for (const part of txn.kind === 'multi' ? txn.parts : [txn]) {
       if (!('path' in part) || part.kind === 'set_acl' || BUCKET_FOLDER.test(part.path)) continue;
-      changes.push({ op: part.kind, path: part.path, data: 'data' in part ? parseJson(part.data) : undefined });
+      changes.push(
+        this.blobs.apply({ op: part.kind, path: part.path, data: 'data' in part ? parseJson(part.data) : undefined }),
+      );
     }
     const commit = {
       ...this.now(),

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { World } from '@reeve/simulator';
+import { COLLECTION_MS, type SimulatedStore, STORE_FAULTS } from './blobs/simulated-store.ts';
 import { checkHistory } from './checkers/check-history.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
@@ -62,7 +63,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkFairness(recorder.history.commits)) recorder.report(violation);
   const { violations, ledger, history } = recorder;
   for (const violation of checkRates(ledger.tasks, history.commits)) recorder.report(violation);
-  const faults = plan.steps.filter(({ action }) => isKeyOf(FAULTS, action));
+  const faults = plan.steps.filter(({ action }) => isKeyOf(FAULTS, action) || isKeyOf(STORE_FAULTS, action));
   if (faults.length === 1 && faults[0]?.action === 'partition') {
     for (const violation of checkHandlerStarts(ledger.tasks, recorder.observations.passes)) recorder.report(violation);
   }
@@ -73,6 +74,10 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
   const evidence = run.collectEvidence(plan.steps);
   for (const violation of checkSwarm(evidence)) recorder.report(violation);
+  if (plan.setup.blobs === 1) {
+    await runUntil(world, () => false, COLLECTION_MS);
+    recorder.blobs.checkLeftovers();
+  }
   return {
     violations,
     fingerprint: recorder.fingerprint(),
@@ -90,6 +95,7 @@ class Run {
   readonly #operator: Operator;
   readonly #openSteps = new Set<Step>();
   #readyAtMs = 0;
+  #store: SimulatedStore | undefined;
 
   constructor(setup: Setup, trace: ((line: string) => void) | undefined) {
     const ensemble = { participants: setup.coordinators, observers: 0, clients: 0, syncMs: 1 };
@@ -115,6 +121,10 @@ class Run {
     world.passUntil(() => world.leader !== undefined, STARTUP_MS);
     cluster.configure(() => add('masters'));
     await runUntil(world, () => this.recorder.ledger.sessions.primaryName !== undefined, STARTUP_MS);
+    if (this.#setup.blobs === 1) {
+      this.#store = cluster.addStore();
+      await runUntil(world, () => this.#store?.isReady === true, STARTUP_MS);
+    }
     add('workers', 'clients');
     return (await runUntil(world, isUp, STARTUP_MS)) === 'done';
   }
@@ -150,7 +160,7 @@ class Run {
     const { ledger, history, observations } = this.recorder;
     const { before, after } = DISTURBANCE_MS;
     const faults = steps
-      .filter(({ action }) => isKeyOf(FAULTS, action))
+      .filter(({ action }) => isKeyOf(FAULTS, action) || isKeyOf(STORE_FAULTS, action))
       .map(({ atMs, params }) => ({ from: this.#readyAtMs + atMs, lastsMs: params.ms ?? params.downMs ?? 0 }))
       .map(({ from, lastsMs }) => ({ from, to: from + lastsMs + after }));
     // Some faults wait for a request or a write, and each of those ends in a new connection.
@@ -200,6 +210,7 @@ class Run {
     }
     this.#openSteps.delete(step);
     if (isKeyOf(COORDINATOR_FAULTS, action)) COORDINATOR_FAULTS[action].run(cluster, params);
+    else if (isKeyOf(STORE_FAULTS, action)) this.#store && STORE_FAULTS[action].run(this.#store, params);
     else if (node !== undefined) NODE_FAULTS[action].run({ cluster, node }, params);
   }
 

@@ -14,6 +14,8 @@ export const DEFAULT_SETUP = {
   clockSkewMs: 0,
   /** `w1` runs the generated durable tasks (1) or plain tasks (2) with its fallback handler. */
   fallback: 0,
+  /** 1: every value goes through a blob store. */
+  blobs: 0,
   /** How many identities have a role. Each adds an entry to the ACL of every znode, and so to the size of transactions. */
   viewers: 0,
 };

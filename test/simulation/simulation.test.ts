@@ -61,6 +61,12 @@ test(`the generated plans of ${SWARM_SEEDS} seeds keep every guarantee`, () => {
   expect(runs).toHaveLength(SWARM_SEEDS);
 });
 
+test('plans whose values are all in a faulty blob store keep every guarantee', () => {
+  const runs = simulate(simulator, ['--profile', 'blobs', '--seed', TEST_SEED, '--runs', 8]);
+  expect(describeFailures(runs)).toEqual([]);
+  expect(runs).toHaveLength(8);
+});
+
 test('the plans of fixed bugs keep every guarantee', () => {
   const plans = readdirSync(PLANS).flatMap((name) => ['--plan', join(PLANS, name)]);
   const runs = simulate(simulator, [...plans, '--runs', SEEDS_PER_PLAN]);

@@ -69,6 +69,9 @@ export function findReplayPauseMs({ identity, from }: Subject, { subjects }: Evi
   return earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
 }
 
+/** A task without its payload waits for as long as the store has been failing. */
+const STORE_OUTAGE_MS_MAX = 5_000;
+
 const waitsBySubject = new WeakMap<Subject, readonly Wait[]>();
 
 export function listWaits(subject: Subject, evidence: Evidence): readonly Wait[] {
@@ -106,6 +109,8 @@ function explainWait(
   if (write?.suspended !== undefined) return { cause: 'suspension', due: { from: atMs, to: findWakeMs(ended) } };
   if (code === undefined || code === 'worker_lost' || code === 'worker_stopped')
     return { cause: 'requeue', due: { from: atMs, to: atMs } };
+  if (code === 'blob_store_unavailable' && pass === undefined)
+    return { cause: 'requeue', due: { from: atMs, to: atMs + STORE_OUTAGE_MS_MAX } };
   const started = subject.calls.filter(({ method, end }) => method === 'start' && timeOf(end) > atMs);
   const toDue = (from: number, delayMs: number) => ({
     from: Math.min(from, ...started.map(({ start }) => start.atMs)),

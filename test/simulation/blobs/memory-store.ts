@@ -1,0 +1,37 @@
+import type { BlobBackend } from '../../../apps/history/src/blobs/blob-backend.ts';
+import type { BlobCatalog } from '../../../apps/history/src/blobs/blob-catalog.ts';
+import type { BlobEntry } from '../../../apps/history/src/blobs/blob-fate.ts';
+
+export function createBackend(blobs: Map<string, Buffer>, onDelete: (key: string) => void): BlobBackend {
+  return {
+    kind: 'files',
+    put: async (key, data) => void blobs.set(key, data),
+    get: async (key) => blobs.get(key),
+    async delete(key) {
+      onDelete(key);
+      blobs.delete(key);
+    },
+    async *list() {
+      yield [...blobs].map(([key, { length }]) => ({ key, bytes: length }));
+    },
+  };
+}
+
+/** The simulator has no archive and no quotas. */
+export function createCatalog(entries: Map<string, BlobEntry>): BlobCatalog {
+  return {
+    async add(added) {
+      for (const entry of added) entries.set(entry.id, entries.get(entry.id) ?? entry);
+    },
+    listDue: async (now) => [...entries.values()].filter(({ checkAt }) => checkAt <= now),
+    async settle(fates) {
+      for (const [entry, fate] of fates) {
+        if (entries.get(entry.id) !== entry) continue;
+        if (fate === 'delete') entries.delete(entry.id);
+        else entries.set(entry.id, { ...entry, ...fate });
+      }
+    },
+    listArchived: async () => new Set(),
+    readTotals: async () => [],
+  };
+}

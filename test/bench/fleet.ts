@@ -85,6 +85,14 @@ export class Fleet {
     );
   }
 
+  addHistory(): Promise<Measured> {
+    return this.#add(
+      'history',
+      ['--connect', this.connect, '--port', '0', '--data-dir', join(this.#directory, 'history')],
+      /History started/,
+    );
+  }
+
   /** Starts a web console and creates an API key. */
   async addConsole(): Promise<ServedConsole> {
     const process = new Measured('console', ['console', '--connect', this.connect, '--port', '0']);

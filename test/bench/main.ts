@@ -11,6 +11,7 @@ import { benchFairness } from './fairness.ts';
 import { Fleet, WORKER_KINDS } from './fleet.ts';
 import { benchGrowth, dimensionNames } from './growth/growth.ts';
 import { benchHistory } from './history.ts';
+import { benchLargeValues } from './large-values.ts';
 import { benchRates } from './rates.ts';
 import { benchScheduler } from './scheduler.ts';
 import { benchSchedules } from './schedules.ts';
@@ -41,6 +42,7 @@ npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- durable [--tasks 100000]
 npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,lookups,outage] [--reps 3] [--database DIR|postgres://HOST/NAME]
+npm run bench -- large-values [--large 2000] [--tasks 50000]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
 
@@ -82,6 +84,8 @@ durable compares steps with save(), and measures the memory of sleeping tasks, s
 history fills a database with --rows runs, then measures archiving, lookups, memory, and scheduling during an outage.
 With --database, the rows are kept, and the next run continues with them. The default is SQLite in a temporary directory.
 
+large-values compares tasks of 1 MB with plain files, and a backlog of 10 KB payloads with and without storage/inlineMax.
+
 tabs counts the coordinator requests that one and twenty open console pages cause.
 
 fairness measures the latency of a task in one namespace while another namespace is under load.
@@ -96,6 +100,7 @@ const {
   allowPositionals: true,
   options: {
     tasks: { type: 'string', default: '50000' },
+    large: { type: 'string', default: '2000' },
     reps: { type: 'string', default: '3' },
     slots: { type: 'string', default: String(availableParallelism()) },
     bullmq: { type: 'string' },
@@ -136,6 +141,8 @@ else if (what === 'failover') {
 else if (what === 'scheduler') benchScheduler(say);
 else if (what === 'crash') await benchCrash(Number(options.rounds), say);
 else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
+else if (what === 'large-values')
+  await benchLargeValues({ large: Number(options.large), waiting: Number(options.tasks) }, say);
 else if (what === 'sizing') await benchSizing(Number(options.tasks), say);
 else if (what === 'zookeeper-heap') await benchZooKeeperHeap(Number(options.tasks), say);
 else if (what === 'tenants') await benchTenants(Number(options.tasks), say);

@@ -30,7 +30,10 @@ const handlers = {
     saved ?? save(LARGE).then(() => Promise.reject(new RangeError('again'))),
   talk: durableHandler({
     async run(payload: string, { step, waitForSignal, submit }) {
-      const parts: unknown[] = [await step('large', () => payload), await (await submit('echo', payload, { childKey: 'a' })).result()];
+      const parts: unknown[] = [
+        await step('large', () => payload),
+        await (await submit('echo', payload, { childKey: 'a' })).result(),
+      ];
       for (let at = 0; at < 45; at += 1) parts.push(await step(`${at}`, () => 'x'.repeat(100_000)));
       return [...parts, (await waitForSignal('go'))?.payload].join('').length;
     },

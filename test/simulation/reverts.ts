@@ -36,7 +36,8 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     patches: [
       {
         find: 'value: { entries, run,',
-        replace: "value: { entries: entries.filter(({ kind, state }) => kind !== 'step' || state !== 'succeeded'), run,",
+        replace:
+          "value: { entries: entries.filter(({ kind, state }) => kind !== 'step' || state !== 'succeeded'), run,",
       },
     ],
     profile: 'durable',

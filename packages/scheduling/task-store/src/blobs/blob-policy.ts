@@ -7,7 +7,6 @@ import {
   HistoryLayout,
   hasFeature,
   INLINE_MAX_KEY,
-  type Layout,
   offers,
   parseInlineMax,
   type TaskId,

@@ -17,7 +17,7 @@ const STALLED_MAX = 1_000;
 const STALLED_BYTES_MAX = 128 * 1024 * 1024;
 
 /** What to do with an assignment after its download. */
-export type DownloadEnd =
+type DownloadEnd =
   | { readonly kind: 'start' | 'hand_back' }
   | { readonly kind: 'fail'; readonly error: TaskError }
   | { readonly kind: 'defer'; readonly error: TaskError; readonly delayMs: number };

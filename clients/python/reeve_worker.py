@@ -36,6 +36,7 @@ from typing import Any, Awaitable, Callable, Dict, List, Optional, Tuple, Union
 log = logging.getLogger("reeve")
 RESULT_BYTES_MAX = STATE_BYTES_MAX = 32 * 1024 * 1024
 RESEND_SECONDS = 2  # The pause after the blob store has not taken a value.
+WRITES_BYTES_MAX = 64 * 1024  # Unacknowledged stream writes per task. Beyond it, a write waits.
 FINISHED_MAX = 50  # Finished tasks reported per poll.
 POLL_BYTES_MAX = 512 * 1024  # A poll takes no further results and checkpoints once it has this many bytes of them.
 NOTE_MAX = 120
@@ -217,6 +218,9 @@ class Task:
         self.acknowledged = self.state  # The latest checkpoint that a console has acknowledged.
         self.end: Optional[Dict[str, Any]] = None
         self._wake = wake
+        self.writes: List[Tuple[Dict[str, Any], int]] = []  # Unacknowledged stream writes, with their sizes.
+        self._serial = self._writes_bytes = 0
+        self._has_room = threading.Condition()
 
     def progress(self, fraction: float, note: str = "") -> None:
         """Reports progress, from 0 to 1."""
@@ -228,6 +232,31 @@ class Task:
         """Saves a checkpoint for the next attempt. It is durable once the next poll is acknowledged."""
         self.state = {"save": to_json_value(state, "state", STATE_BYTES_MAX)}
         self._wake.set()
+
+    def write(self, stream: str, chunk: Any) -> None:
+        """Appends a JSON value to a stream of the task. Waits while many chunks are not stored yet."""
+        self._add_write({"stream": str(stream)[:200], "value": to_json_value(chunk, "chunk", WRITES_BYTES_MAX)})
+
+    def publish(self, state: Any) -> None:
+        """Replaces the task's published state."""
+        self._add_write({"value": to_json_value(state, "state", WRITES_BYTES_MAX)})
+
+    def _add_write(self, write: Dict[str, Any]) -> None:
+        size = len(json.dumps(write, ensure_ascii=False).encode(errors="replace")) + 24
+        with self._has_room:
+            while self._writes_bytes > WRITES_BYTES_MAX and not self.stopped.is_set():
+                self._has_room.wait(0.1)
+            if self._writes_bytes > WRITES_BYTES_MAX or self.end is not None:
+                raise Failure("The stream was not written: the attempt was stopped or has ended.")
+            self.writes.append(({"serial": self._serial, **write}, size))
+            self._serial, self._writes_bytes = self._serial + 1, self._writes_bytes + size
+        self._wake.set()
+
+    def acknowledge_writes(self, count: int) -> None:
+        with self._has_room:
+            self._writes_bytes -= sum(size for _, size in self.writes[:count])
+            del self.writes[:count]
+            self._has_room.notify_all()
 
     def run(self, handler: Callable[[Any, "Task"], Any], payload: Any) -> None:
         try:
@@ -361,12 +390,16 @@ class Worker:
         room, running, finished, states = POLL_BYTES_MAX, [], [], {}
         for task in self._tasks.values():
             end, state = task.end, task.state  # The task's thread may change these concurrently.
+            writes = [write for write, _ in task.writes[:]]
+            end = None if writes else end  # The result follows when the writes are stored.
             update = {**({} if state is task.acknowledged else state), **(end or {})}
+            if writes:
+                update["writes"] = writes
             if room <= 0 or time.monotonic() < task.resend_at or (end and len(finished) == FINISHED_MAX):
                 running.append(task.report)
                 continue
             room -= len(json.dumps(update, ensure_ascii=False).encode(errors="replace")) if update else 0
-            if "save" in update:
+            if "save" in update or writes:
                 states[task.id] = state
             if end:
                 finished.append(update)
@@ -380,6 +413,8 @@ class Worker:
 
     def _apply_response(self, turn: Dict[str, Any], answer: Dict[str, Any]) -> None:
         """Applies a poll response: forgets acknowledged tasks, stops aborted ones and starts new ones."""
+        for report in turn["running"]:
+            self._tasks[report["taskId"]].acknowledge_writes(len(report.get("writes", ())))
         unstored = answer.get("unstored", [])
         for task_id in unstored:
             self._tasks[task_id].resend_at = time.monotonic() + RESEND_SECONDS

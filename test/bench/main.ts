@@ -18,6 +18,7 @@ import { benchSchedules } from './schedules.ts';
 import { benchServices, chapterNames } from './services/services.ts';
 import { type SideName, sideKinds } from './services/side.ts';
 import { benchSizing } from './sizing.ts';
+import { benchStreams } from './streams.ts';
 import { benchTabs } from './tabs.ts';
 import { benchTenants } from './tenants.ts';
 import { benchWaiting } from './waiting.ts';
@@ -41,6 +42,7 @@ npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- durable [--tasks 100000]
+npm run bench -- streams [--rounds 9]
 npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,lookups,outage] [--reps 3] [--database DIR|postgres://HOST/NAME]
 npm run bench -- large-values [--large 2000] [--tasks 50000]
 npm run bench -- tabs
@@ -78,6 +80,8 @@ tenants measures priorities and fair scheduling behind a large backlog, before a
 rates measures an idle primary with that many rate-limited keys, before and after a failover.
 
 console measures the web console's memory use, response times, and recovery after a coordinator stall.
+
+streams has 200 tasks write 50 chunks a second each, and prints the readers' delay and the memory after each round of 10 s.
 
 durable compares steps with save(), and measures the memory of sleeping tasks, signal latency and the replays of a fan-out.
 
@@ -148,6 +152,7 @@ else if (what === 'zookeeper-heap') await benchZooKeeperHeap(Number(options.task
 else if (what === 'tenants') await benchTenants(Number(options.tasks), say);
 else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
+else if (what === 'streams') await benchStreams(Number(options.rounds), say);
 else if (what === 'durable') await benchDurable(Number(options.tasks), say);
 else if (what === 'history') {
   const sizes = { tasks: Number(options.tasks), rows: Number(options.rows), reps: Number(options.reps) };

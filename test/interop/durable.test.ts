@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { connect, type DurableTaskHandle, type Reeve } from '@reeve/sdk';
@@ -45,6 +46,7 @@ describe('durable handlers in real processes on Apache ZooKeeper', () => {
   test('resume after the primary and the worker are killed, and repeat no step', async () => {
     const { task, child, steps } = await submitOrder();
     await suspendedFor(child, 'awaiting_signal');
+    const streamed = Readable.from(task.stream('steps')).toArray();
     await Promise.all([master.kill(), worker.kill()]);
     await task.sendSignal('ship', 'by air');
     await child.sendSignal('approve', 'ada');
@@ -54,6 +56,7 @@ describe('durable handlers in real processes on Apache ZooKeeper', () => {
     ]);
     expect(await task.result()).toEqual({ answer: 'ada', payload: 'by air' });
     expect(steps()).toEqual(['reserve', `child ${child.taskId}`, 'pack']);
+    expect(await streamed).toMatchObject([{ step: 'reserve' }, { step: `child ${child.taskId}` }, { step: 'pack' }]);
   }, 120_000);
 
   test('clean up when cancelled, cancel their children, and resume with them after a retry', async () => {

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
 import { startReeve } from '@reeve/library/testing';
@@ -79,7 +80,9 @@ describe.each(languages)('workers in $name', (language: Language) => {
     });
     const steps = await reeve.submit('steps', {}, { queue, retries: 5 });
     expect(await steps.result()).toEqual({ done: 3, attempt: 3 });
-    const { attempts } = await steps.describe();
+    const { attempts, published } = await steps.describe();
+    const chunks = (await Readable.from(steps.stream('out')).toArray()).map(({ value }) => value.trim());
+    expect([published, chunks]).toEqual([3, Array.from({ length: 30 }, (_, index) => `3.${index}`)]);
     expect(attempts).toMatchObject([{ message: /after step 1/ }, { message: /after step 2/ }, { code: 'succeeded' }]);
 
     const hopeless = await reeve.submit('hopeless', {}, { queue, retries: 5 });

@@ -13,7 +13,7 @@ const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
 /** Records the history of a run, and feeds each commit to the ledger. */
 export class Recorder {
   readonly history: History = { commits: [], attempts: [], calls: [] };
-  readonly observations: Observations = { passes: [], submissions: [], signals: [], limitChanges: [] };
+  readonly observations: Observations = { passes: [], submissions: [], signals: [], limitChanges: [], readings: [] };
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

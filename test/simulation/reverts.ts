@@ -30,6 +30,30 @@ const READ_WHILE_COMPLETING: Patch = {
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'step-without-reset': {
+    bug: 'the chunks of a failed try of a step stay valid',
+    patches: [remove('attempt.streams?.beginStep(name);')],
+    rules: ['stream-void'],
+    plan: 'streams.plan',
+  },
+  'result-before-chunks': {
+    bug: 'a task succeeds without its last chunks',
+    patches: [{ find: 'this.complete(toResult(value))', replace: 'this.end(toResult(value))' }],
+    rules: ['stream-lost', 'state-stale'],
+    plan: 'streams.plan',
+  },
+  'chunks-after-lost-reply': {
+    bug: 'chunks are stored again after a lost reply',
+    patches: [{ find: 'if (isNext && sent', replace: 'if (false && sent' }],
+    rules: ['stream-twice', 'stream-order'],
+    plan: 'streams.plan',
+  },
+  'replayed-state': {
+    bug: 'a replay publishes an old state',
+    patches: [{ find: 'next.outcome - last.outcome || next.write - last.write', replace: '1' }],
+    rules: ['state-stale'],
+    plan: 'streams.plan',
+  },
   'journal-not-loaded': {
     bug: 'a resumed handler runs its recorded steps again',
     // Waits stay recorded, or no task with a long one would ever finish.

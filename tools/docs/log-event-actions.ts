@@ -137,6 +137,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   start_not_announced: CHECK_COORDINATOR,
   journal_unavailable: 'Check the connection to the coordinator. With roles, start a master of this release once.',
   state_not_saved: CHECK_COORDINATOR,
+  streams_not_stored: CHECK_COORDINATOR,
   status_file_unwritten: "Check the disk and the directory's permissions. The agent treats the worker as not ready.",
   restored_tasks_lost:
     'List them with `reeve tasks list --state lost`, check their side effects, then retry or delete them.',

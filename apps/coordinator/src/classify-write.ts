@@ -51,7 +51,7 @@ function findNamespaceRoot(path: string, measure: MeasureSubtree): string | unde
   }
 }
 
-function rank(write: GrowingWrite, [folder = '', , name]: readonly string[]): WritePriority | undefined {
+function rank(write: GrowingWrite, [folder = '', , name, child]: readonly string[]): WritePriority | undefined {
   if (folder === '' || NEVER_REFUSED.has(folder)) return undefined;
   switch (folder) {
     case 'tasks':
@@ -60,6 +60,9 @@ function rank(write: GrowingWrite, [folder = '', , name]: readonly string[]): Wr
       return isSmall(write) || parseRecord(write).outcome !== 'succeeded' ? undefined : 'result';
     case 'steps':
       return isSmall(write) ? undefined : 'result';
+    // A head stays small, so streams grow by their pages.
+    case 'streams':
+      return isSmall(write) && child === undefined ? undefined : 'result';
     // An idempotency key precedes a request, which may be a cancellation.
     case 'idempotency':
     case 'signals':

@@ -32,6 +32,7 @@ test.each<[string, unknown, string | undefined, GrowingWrite['kind']?]>([
   ['statuses/00/id', { outcome: 'succeeded', result: large }, 'result'],
   ['statuses/00/id', { outcome: 'cancelled', log: large }, undefined],
   ['steps/00/id/hash', { value: large }, 'result'],
+  ['streams/00/id/3', {}, 'result'],
   ['signals/00/id/approve~1', {}, 'preferred'],
   ['cancels/00/id', {}, undefined],
   ['config/scopes/all/pauses', {}, undefined],

@@ -128,6 +128,8 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
           return { kind: 'done', value: Date.now() };
         },
         save: async () => 'saved',
+        stream: () => {},
+        flush: async () => undefined,
         child: (spec, request) => probe(spec).child(request),
         output: (spec) => name !== 'workflow' && probe(spec).started.resolve(),
         progress: (spec) => name !== 'workflow' && probe(spec).started.resolve(),

@@ -7,6 +7,8 @@ import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
 /** Fakes child tasks that succeed with their name, except for `endless` and `bad`. */
 class Children implements AttemptRequests {
+  readonly stream = () => {};
+  readonly flush = async () => undefined;
   readonly journal = async () => ({ kind: 'taken' }) as const;
   readonly asked: ChildRequest[] = [];
 

@@ -7,6 +7,8 @@ export const IGNORED_EVENTS: PoolEvents = {
   onSlots: () => {},
   announceStart: async () => 'announced',
   requests: {
+    stream: () => {},
+    flush: async () => undefined,
     journal: async () => ({ kind: 'taken' }),
     save: async () => 'saved',
     child: async () => ({ kind: 'done' }),

@@ -5,6 +5,8 @@ import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
 /** Records the requests of each attempt. */
 class Requests implements AttemptRequests {
+  readonly stream = () => {};
+  readonly flush = async () => undefined;
   readonly journal = async () => ({ kind: 'taken' }) as const;
   answer: SaveAnswer = 'saved';
   readonly states: [AttemptSpec, unknown][] = [];

@@ -31,6 +31,7 @@ const (
 	resultBytesMax = 32 * 1024 * 1024
 	stateBytesMax  = resultBytesMax
 	resendPause    = 2 * time.Second
+	writesBytesMax = 64 * 1024  // Unacknowledged stream writes per task. Beyond it, a write waits.
 	finishedMax    = 50         // Finished tasks reported per poll.
 	pollBytesMax   = 512 * 1024 // A poll takes no further results and checkpoints once it has this many bytes of them.
 	textBytesMax   = 8_000      // Maximum size of an error message.
@@ -253,6 +254,9 @@ type Task struct {
 	resendAt            time.Time        // Set when the blob store has not taken a value.
 	state, acknowledged *json.RawMessage // The latest checkpoint, and the latest that a console has acknowledged.
 	stop                context.CancelFunc
+	stopped             <-chan struct{}
+	writes              []json.RawMessage // Unacknowledged stream writes.
+	serial, writesBytes int
 }
 
 var progressWarning sync.Once
@@ -280,6 +284,44 @@ func (t *Task) Save(state any) {
 	}
 	t.worker.withLock(func() { t.state = &text })
 	t.worker.notify()
+}
+
+// Write appends a JSON value to a stream of the task. It waits while many chunks are not stored yet.
+func (t *Task) Write(stream string, chunk any) error {
+	return t.addWrite(map[string]any{"stream": truncate(stream, 200)}, chunk)
+}
+
+// Publish replaces the task's published state.
+func (t *Task) Publish(state any) error {
+	return t.addWrite(map[string]any{}, state)
+}
+
+func (t *Task) addWrite(write map[string]any, value any) (err error) {
+	if write["value"], err = toJSON(value, "value", writesBytesMax); err != nil {
+		return err
+	}
+	for {
+		isAdded, hasEnded := false, false
+		t.worker.withLock(func() {
+			if hasEnded = t.end != nil; hasEnded || t.writesBytes > writesBytesMax {
+				return
+			}
+			write["serial"] = t.serial
+			text, _ := encodeJSON(write) // Its only fallible part is already JSON.
+			t.writes, t.serial, t.writesBytes, isAdded = append(t.writes, text), t.serial+1, t.writesBytes+len(text), true
+		})
+		if isAdded {
+			t.worker.notify()
+			return nil
+		} else if hasEnded {
+			return &Error{Code: "stream_closed", Detail: "the stream was written after the handler had returned"}
+		}
+		select {
+		case <-t.stopped:
+			return context.Canceled
+		case <-time.After(5 * time.Millisecond):
+		}
+	}
 }
 
 func (t *Task) run(ctx context.Context) {
@@ -461,12 +503,12 @@ func (w *Worker) buildPoll(lease string, isDraining bool) (*pollRequest, int) {
 	defer w.mu.Unlock()
 	poll := &pollRequest{Lease: lease, WaitMs: waitMs, Running: []map[string]any{}, Finished: []map[string]any{}}
 	poll.states = map[string]*json.RawMessage{}
-	room := pollBytesMax
+	room, hasWrites := pollBytesMax, false
 	for _, task := range w.tasks { // Map order is random, so no task is starved.
-		one, size := map[string]any{"taskId": task.TaskID, "fence": task.Fence}, 0
+		one, size := map[string]any{"taskId": task.TaskID, "fence": task.Fence}, task.writesBytes
 		isNew := task.state != task.acknowledged
 		if isNew {
-			size = len(*task.state)
+			size += len(*task.state)
 		}
 		fits := room > 0 && time.Now().After(task.resendAt) && (task.end == nil || len(poll.Finished) < finishedMax)
 		if fits {
@@ -474,6 +516,9 @@ func (w *Worker) buildPoll(lease string, isDraining bool) (*pollRequest, int) {
 		}
 		if fits && isNew {
 			one["save"], poll.states[task.TaskID] = task.state, task.state
+		}
+		if fits && len(task.writes) > 0 {
+			one["writes"], hasWrites = task.writes, true
 		}
 		if fits && task.end != nil {
 			for name, value := range task.end {
@@ -492,7 +537,7 @@ func (w *Worker) buildPoll(lease string, isDraining bool) (*pollRequest, int) {
 	} else if len(poll.Running) < w.Slots {
 		poll.Free = w.Slots - len(poll.Running)
 	}
-	if len(poll.states) > 0 {
+	if len(poll.states) > 0 || hasWrites {
 		poll.WaitMs = 0
 	}
 	return poll, len(w.tasks)
@@ -510,6 +555,13 @@ func (w *Worker) applyResponse(ctx context.Context, poll *pollRequest, received 
 	for taskID, state := range poll.states {
 		w.tasks[taskID].acknowledged = state
 	}
+	for _, one := range poll.Running {
+		task := w.tasks[one["taskId"].(string)]
+		writes, _ := one["writes"].([]json.RawMessage)
+		for _, write := range writes {
+			task.writes, task.writesBytes = task.writes[1:], task.writesBytes-len(write)
+		}
+	}
 	for _, end := range poll.Finished {
 		if !unstored[end["taskId"]] {
 			delete(w.tasks, end["taskId"].(string))
@@ -522,7 +574,7 @@ func (w *Worker) applyResponse(ctx context.Context, poll *pollRequest, received 
 	}
 	for _, task := range received.Tasks {
 		own, stop := context.WithCancel(ctx)
-		task.worker, task.stop = w, stop
+		task.worker, task.stop, task.stopped = w, stop, own.Done()
 		w.tasks[task.TaskID] = task
 		go task.run(own)
 	}

@@ -385,6 +385,7 @@ test('every operation has a successful response that matches the OpenAPI documen
   expect(await call(`GET /tasks/${withPayload.taskId}/value?of=payload`)).toEqual({ value: [1] });
   await call(`POST ${path}/start`, {});
   await call(`POST /tasks/${delayed}/cancel`, {});
+  expect((await send(`GET /tasks/${delayed}/stream`)).body).toContain('"type":"finished"');
   await call(`POST /workflows/${workflow.taskId}/retry`, {});
   await call('POST /tasks/change', { do: 'delete', filter: {}, dryRun: true });
   await call('POST /schedules/yearly/resume', {});

@@ -27,6 +27,14 @@ const handlers = {
       await Promise.all(Array.from({ length: ROWS }, (_, row) => submit('row', { row })));
     },
   }),
+  chat: durableHandler({
+    run: async (_: unknown, { step, stream, publish, waitForSignal }) => {
+      publish({ stage: 'confidential' });
+      await step('first', () => stream('answer').write(HOSTILE));
+      await waitForSignal('go');
+      await step('second', () => stream('answer').write(' done'));
+    },
+  }),
   refund: durableHandler({
     run: async (_: unknown, context) => {
       context.log('quoting');
@@ -60,6 +68,21 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await Promise.all(browser.contexts().map((context) => context.close()));
     expect(browserErrors).toEqual([]);
     browserErrors = [];
+  });
+
+  test('show streams and published state live, only with the "payloads" right', async () => {
+    const task = await cluster.reeve.submit('chat');
+    const page = await open(`/tasks/${task.taskId}`);
+    await page.getByText('"confidential"').waitFor();
+    await expectTexts(page.locator('.stream'), [HOSTILE]);
+    await task.sendSignal('go');
+    await expectTexts(page.locator('.stream'), [`${HOSTILE} done`]);
+    await expectFlawless(page);
+    const { key } = await it.ask<{ key: string }>('/tokens', { name: 'no-payloads', may: ['read'] });
+    const get = (path: string) =>
+      it.send(`/api/v1/tasks/${task.taskId}${path}`, { headers: { authorization: `Bearer ${key}` } });
+    expect((await get('/stream')).status).toBe(403);
+    expect(await get('')).toMatchObject({ status: 200, body: expect.not.stringContaining('confidential') });
   });
 
   test('show the failed child first among many, and expand, filter and page the others', async () => {

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { ignoreCodes } from '@reeve/base';
 import type { DurableTaskHandle, Reeve } from '@reeve/sdk';
 import { WORKFLOW } from './commands.ts';
@@ -21,7 +22,7 @@ type SubApi = Exclude<keyof Reeve, Methods<Reeve>>;
 /** Every SDK method that contacts a coordinator. `task` does not, and every role may `close`. */
 type CallName =
   | Exclude<Methods<Reeve>, 'task' | 'close'>
-  | `task.${Methods<DurableTaskHandle>}`
+  | `task.${Methods<DurableTaskHandle> | 'events'}`
   | { [Part in SubApi]: `${Part}.${Methods<Reeve[Part]>}` }[SubApi];
 
 const HOURLY = { everyMs: 3_600_000, task: { argv: ['true'] } };
@@ -51,6 +52,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'task.finished': ['vswmo', ({ session, done }) => session.task(done).finished()],
   'task.result': ['vswmo', ({ session, done }) => session.task(done).result()],
   'task.steps': ['vswmo', ({ session, waiting }) => session.task(waiting).steps()],
+  'task.events': ['vswmo', ({ session, done }) => Readable.from(session.task(done).events()).toArray()],
   'task.sendSignal': ['so', ({ session, waiting }) => session.task(waiting).sendSignal('go')],
   'task.start': ['o', ({ session, waiting }) => session.task(waiting).start()],
   'task.cancel': ['smo', ({ session, waiting }) => session.task(waiting).cancel()],

@@ -97,6 +97,7 @@ const TASKS: readonly CommandRow[] = [
   ['tasks find', ALL, '--handler nothing --unique none', { exitCode: 3 }],
   ['tasks get', ALL, '{waiting}'],
   ['tasks logs', ALL, '{done}'],
+  ['tasks stream', ALL, '{done}'],
   ['tasks watch', ALL, '{done}'],
   ['tasks start', 'o', '{waiting}'],
   ['tasks move', 'o', '{waiting} --to elsewhere'],

@@ -43,6 +43,10 @@ func main() {
 			done++
 			task.Progress(float64(done)/3, fmt.Sprintf("step %d", done))
 			task.Save(done)
+			for index := 0; index < 30; index++ {
+				_ = task.Write("out", fmt.Sprintf("%d.%-5000d", done, index))
+			}
+			_ = task.Publish(done)
 			if done < 3 {
 				return nil, &reeve.Error{Detail: fmt.Sprintf("after step %d", done), TryAfterMs: 50}
 			}

@@ -33,6 +33,9 @@ def steps(payload: Any, task: Task) -> Any:
     done = (task.saved or 0) + 1
     task.progress(done / 3, f"step {done}")
     task.save(done)
+    for index in range(30):
+        task.write("out", f"{done}.{index}".ljust(5_000))
+    task.publish(done)
     if done < 3:
         raise Failure(f"after step {done}", try_after_seconds=0.05)
     return {"done": done, "attempt": task.attempt}

@@ -8,9 +8,9 @@ export interface JournalWrite {
   readonly commit: Commit;
 }
 
-/** Replays the writes of journals and signals. Only the holder of a task writes them, and a result never changes. */
+/** Replays the writes of journals, signals and streams. Only the holder of a task writes them, and a result never changes. */
 export class Journals {
-  /** The existing znodes below `steps` and `signals`, with their entries once those have succeeded. */
+  /** The existing znodes below `steps`, `signals` and `streams`, with their entries once those have succeeded. */
   readonly #znodes = new Map<string, JournalEntry | undefined>();
   /** By task. */
   readonly #writes = new Map<string, JournalWrite[]>();
@@ -31,11 +31,11 @@ export class Journals {
   *apply(commit: Commit, tasks: ReadonlyMap<string, Task>, sessions: Sessions): Generator<Violation> {
     const workerId = sessions.workers.get(commit.session);
     for (const { op, path, data } of commit.changes) {
-      const [, , folder, , taskId] = path.split('/');
-      if ((folder !== 'steps' && folder !== 'signals') || taskId === undefined || op === 'check') continue;
+      const [, , folder = '', , taskId] = path.split('/');
+      if (!['steps', 'signals', 'streams'].includes(folder) || taskId === undefined || op === 'check') continue;
       const claims = [...(tasks.get(taskId)?.claims.values() ?? [])];
       // Any process may add to a task's signals. Only consuming one is fenced.
-      const isFenced = folder === 'steps' || op !== 'create';
+      const isFenced = folder !== 'signals' || op !== 'create';
       if (isFenced && workerId !== undefined && !claims.some((claim) => claim.workerId === workerId)) {
         yield { rule: 'journal-fence', taskId, message: `${workerId} wrote ${path} without holding the task` };
       }

@@ -24,6 +24,7 @@ const SHARES: Partial<Record<Feature, number>> = {
 const LEAVES = ['step', 'step', 'sleep', 'signal', 'child', 'gather', 'think', 'successor'] as const;
 const BLOCKS = ['all', 'race', 'try', 'try', 'finally', 'fork', 'seq'] as const;
 const FAMILY_DEPTH_MAX = 2;
+const STREAMING_SHARE = 0.3;
 
 /** Where an instruction stands: below how many tasks, and inside how many blocks. */
 interface Depth {
@@ -40,6 +41,8 @@ class Generator {
   readonly #random: SeededRandom;
   readonly #enabled: Set<Feature>;
   readonly #setup: Setup;
+  /** Present if the seed's tasks stream. Streams go with every theme. */
+  readonly #chunks: SeededRandom | undefined;
   /** How often an enabled option is set. When most tasks have it, they compete. */
   readonly #density: number;
   /** The values that this seed uses. With few of them, tasks meet in the same queue or key. */
@@ -49,7 +52,9 @@ class Generator {
     const random = new SeededRandom(seed, 'swarm');
     const draw = (features: readonly Feature[], share: number) =>
       [...new Set(features)].filter((feature) => random.happens(SHARES[feature] ?? share));
-    const programArgs = ARGS.filter((name) => !(name in OPTION_CHOICES));
+    const programArgs = ARGS.filter((name) => !(name in OPTION_CHOICES) && name !== 'chunks');
+    const chunks = new SeededRandom(seed, 'chunks');
+    this.#chunks = chunks.happens(STREAMING_SHARE) ? chunks : undefined;
     this.#random = random;
     this.#enabled = new Set([
       ...theme,
@@ -180,6 +185,7 @@ class Generator {
       if (name in OPTION_CHOICES) this.#favourites.set(name, favourite);
       args[name] = random.happens(0.6) ? favourite : random.pick(values);
     }
+    if (choices.chunks && this.#chunks?.happens(0.8)) args.chunks = this.#chunks.pick(choices.chunks);
     // By default, a broadcast waits five minutes for a host that has left.
     return args.eachHost && this.#enabled.has('leave') ? { startWithinMs: 1_500, ...args } : args;
   }

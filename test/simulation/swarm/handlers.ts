@@ -7,7 +7,9 @@ import type { SimProcess } from '../runtime/process.ts';
 import type { Setup } from '../setup.ts';
 import { Interpreter, type InterpreterOptions } from './interpreter.ts';
 import type { Job, Pass } from './observations.ts';
+import { formatProgram } from './program.ts';
 import { type NodeFinder, SignalSender } from './signal-sender.ts';
+import { StreamReaders } from './streams.ts';
 import { toSeenError, UserCode, watchAbort } from './user-code.ts';
 
 type Context = InterpreterOptions['context'] & Pick<AttemptContext, 'saved'>;
@@ -16,11 +18,13 @@ type Context = InterpreterOptions['context'] & Pick<AttemptContext, 'saved'>;
 export class GeneratedHandlers {
   readonly #recorder: Recorder;
   readonly #code: UserCode;
+  readonly #readers: StreamReaders;
   readonly #signals: SignalSender;
 
   constructor(cluster: NodeFinder, recorder: Recorder) {
     this.#recorder = recorder;
     this.#code = new UserCode(recorder);
+    this.#readers = new StreamReaders(cluster, recorder);
     this.#signals = new SignalSender(cluster, recorder);
   }
 
@@ -54,6 +58,10 @@ export class GeneratedHandlers {
     recorder.observations.passes.push(pass);
     recorder.trace(process.name, `handler of ${job.name} started ${taskId} fence ${fence}`);
     watchAbort(context.signal, recorder, (abort) => Object.assign(pass, { abort }));
+    if (formatProgram(job.program).includes('chunks=')) {
+      this.#readers.follow(taskId);
+      context.publish('started');
+    }
     try {
       await new Interpreter({ recorder, code: this.#code, signals: this.#signals, job, pass, context }).run();
       return `fence ${fence}`;

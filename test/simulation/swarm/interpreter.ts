@@ -102,7 +102,7 @@ export class Interpreter {
       await context.save(pass.fence);
       pass.saved = recorder.now();
     }
-    await code.execute({ pass, name, instruction, signal: context.signal });
+    await code.execute({ pass, context, name, instruction, signal: context.signal });
   }
 
   #step(place: Place): Promise<unknown> {
@@ -115,7 +115,7 @@ export class Interpreter {
       ...(stepTimeoutMs && { timeout: stepTimeoutMs }),
       ...(shielded && { cancellable: false }),
     };
-    const run = (step: StepContext) => code.execute({ pass, name, instruction, signal: step.signal, step });
+    const run = (step: StepContext) => code.execute({ pass, context, name, instruction, signal: step.signal, step });
     return this.#call({ kind: 'step', ...place }, () => {
       const promise = context.step(name, run, options);
       // The promise's own `then` would tell the worker that the handler has observed it.

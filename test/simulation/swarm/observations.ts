@@ -1,4 +1,5 @@
 /* What the handlers and clients of generated tasks see. */
+import type { TaskEvent } from '@reeve/sdk';
 import type { Moment } from '../history.ts';
 import type { Lineage, OptionArgs } from './options.ts';
 import type { Instruction, Program } from './program.ts';
@@ -104,7 +105,22 @@ export interface LimitChange {
   end?: Moment;
 }
 
+export interface Chunk {
+  readonly execution: number;
+  readonly index: number;
+  readonly padding: string;
+}
+
+/** The events that one reader of a task got, over all its connections. */
+export interface Reading {
+  readonly taskId: string;
+  readonly start: Moment;
+  readonly events: TaskEvent[];
+  end?: Moment;
+}
+
 export interface Observations {
+  readonly readings: Reading[];
   readonly passes: Pass[];
   readonly submissions: Submission[];
   readonly signals: SentSignal[];

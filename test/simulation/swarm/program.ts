@@ -20,6 +20,8 @@ const BEHAVIOUR = {
   failures: [1, 1, 2, 4],
   /** Fails with `DoNotRetry`. */
   permanent: [1],
+  /** The number of chunks that each execution streams. */
+  chunks: [1, 5, 9],
 } as const;
 
 /** The instructions, and the values that a seed draws their arguments from. An absent argument is 0. */

@@ -1,11 +1,13 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
+import type { StreamContext } from '@reeve/sdk';
 import { DoNotRetry, RetryAfter, type StepContext, StepFailedError } from '@reeve/sdk/handlers';
 import type { Recorder } from '../recorder.ts';
 import { LIMITS } from '../settings.ts';
 import { SimulationError } from '../simulation-error.ts';
 import type { Abort, Execution, Pass, SeenError } from './observations.ts';
 import { HANG_MS, type Instruction } from './program.ts';
+import { startChunks } from './streams.ts';
 
 export interface ExecutionRequest {
   readonly pass: Pass;
@@ -13,6 +15,7 @@ export interface ExecutionRequest {
   readonly instruction: Instruction;
   readonly signal: AbortSignal;
   readonly step?: StepContext;
+  readonly context: StreamContext;
 }
 
 /** The functions of steps and plain handlers. They act like an outside service, whose state survives every crash. */
@@ -26,7 +29,7 @@ export class UserCode {
     this.#recorder = recorder;
   }
 
-  async execute({ pass, name, instruction, signal, step }: ExecutionRequest): Promise<number> {
+  async execute({ pass, name, instruction, signal, step, context }: ExecutionRequest): Promise<number> {
     const recorder = this.#recorder;
     const { ms = 0, defers = 0, deferMs = 1, holds, hangs = 0, deaf, failures = 0, permanent } = instruction.args;
     const count = (this.#counts.get(`${pass.taskId} ${name}`) ?? 0) + 1;
@@ -40,10 +43,12 @@ export class UserCode {
     const stopWatching = watchAbort(signal, recorder, (abort) => Object.assign(execution, { abort }));
     const end = (outcome: NonNullable<Execution['outcome']>) => {
       stopWatching();
+      endChunks?.();
       Object.assign(execution, { end: recorder.now(), outcome });
       recorder.trace(pass.process, `execution ${value} of ${name} ${outcome} ${pass.taskId}`);
     };
     const durationMs = count > defers && count <= defers + hangs ? HANG_MS : ms;
+    const endChunks = instruction.args.chunks ? startChunks(context, execution, durationMs) : undefined;
     try {
       if (durationMs > 0) await sleep(durationMs, deaf ? {} : { signal });
     } catch (error) {

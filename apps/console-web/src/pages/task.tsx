@@ -22,6 +22,7 @@ import { RunFacts } from '../run/run-facts.tsx';
 import { RunSummary } from '../run/run-summary.tsx';
 import { TaskLog } from '../run/task-log.tsx';
 import { TaskRows } from '../run/task-rows.tsx';
+import { TaskStreams } from '../run/task-streams.tsx';
 import { Timeline } from '../run/timeline.tsx';
 
 const WorkflowGraph = lazy(async () => (await import('../run/workflow-graph.tsx')).WorkflowGraph);
@@ -77,6 +78,9 @@ function Report({ run, reload }: ReportProps) {
       <RunSummary task={task} />
       {workflow && workflow.steps.length > 1 && <Graph run={run} workflow={workflow} />}
       <RunTimeline run={run} reload={reload} />
+      {task.hasStreams && !isHidden(task) && (
+        <TaskStreams key={`${task.taskId} ${task.retried?.at}`} taskId={task.taskId} />
+      )}
       <InputAndResult task={task} />
       {attempts > 0 && !isHidden(task) && <TaskLog key={task.retried?.at} taskId={task.taskId} attempts={attempts} />}
       <RunFacts task={task} />

@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import * as z from 'zod';
@@ -13,6 +14,7 @@ export interface RequestContext<Query, Body> {
   readonly params: Readonly<Record<string, string>>;
   readonly query: Query;
   readonly body: Body;
+  readonly headers: IncomingHttpHeaders;
   /** Value of the `Idempotency-Key` header. */
   readonly idempotencyKey: string | undefined;
   /** `recent` allows a read shared with other requests. */
@@ -64,14 +66,14 @@ export interface ApiRoute {
   /** Schema of each line, for a route that can respond with JSON lines. */
   readonly lineResponse?: z.ZodType;
   /** Media type of a response that is not JSON. */
-  readonly contentType?: 'text/plain';
+  readonly contentType?: 'text/plain' | 'text/event-stream';
   /** Success status. Default: 200. */
   readonly status?: number;
   /** Status for a `ExistingResponse`. */
   readonly statusIfFound?: number;
   /** Details for the audit log. Default: the path parameters. Returning `undefined` skips the entry. */
   readonly about?: (context: RequestContext<never, never>) => Readonly<Record<string, unknown>> | undefined;
-  /** Returns a JSON value, an async iterable of JSON lines, a `TextResponse` or a `ExistingResponse`. */
+  /** Returns a JSON value, an async iterable of JSON lines, a `Response`, a `TextResponse` or a `ExistingResponse`. */
   readonly run: (context: RequestContext<never, never>) => Promise<unknown>;
   /** Handles a request body of JSON lines. */
   readonly lines?: (input: Readable, context: RequestContext<unknown, undefined>) => AsyncIterable<object>;

@@ -11,13 +11,17 @@ const REDACTED_FIELDS = ['payload', 'result', 'log'];
 
 export function redactTask({ may }: Caller, report: TaskReport): object {
   if (may.includes('payloads')) return report;
-  const { spec, status, retry } = report;
+  const { spec, status, retry, published, ...rest } = report;
   return {
-    ...report,
+    ...rest,
     spec: withoutInput(spec),
     ...(status && { status: withoutOutput(status) }),
     ...(retry && { retry: withoutOutput(retry) }),
-    omitted: spec.notify === undefined ? REDACTED_FIELDS : [...REDACTED_FIELDS, 'notify'],
+    omitted: [
+      ...REDACTED_FIELDS,
+      ...(spec.notify === undefined ? [] : ['notify']),
+      ...(published === undefined ? [] : ['published']),
+    ],
   };
 }
 

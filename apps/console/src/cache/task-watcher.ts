@@ -79,6 +79,7 @@ export class TaskWatcher {
     for (let failures = 1; !signal.aborted; failures += 1) {
       try {
         for await (const change of new ChangeFeed(connection, layout, { signal, onRewritten, onEvent }).read()) {
+          if (change.kind === 'published') continue;
           failures = 1;
           this.#apply(change);
           this.#options.onChange(change);

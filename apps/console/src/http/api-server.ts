@@ -175,6 +175,7 @@ function addRoute(
       const whole = { ...context, query, body: parseBody(route, request.body) };
       const response = await route.run(whole as RequestContext<never, never>);
       await auditRequest(route, whole);
+      if (route.contentType === 'text/event-stream') return reply.send(response);
       if (response instanceof TextResponse) return sendText(reply, response);
       if (typeof response === 'object' && response !== null && Symbol.asyncIterator in response)
         return sendLines(reply, response as AsyncIterable<object>, logger);
@@ -198,6 +199,7 @@ function buildContext({ request, reply }: { readonly request: FastifyRequest; re
     idempotencyKey: typeof idempotencyKey === 'string' ? idempotencyKey : undefined,
     freshness: request.method === 'GET' ? parseFreshness(request.headers['cache-control']) : 'now',
     signal: gone.signal,
+    headers: request.headers,
   };
 }
 

@@ -11,12 +11,13 @@ import {
   WorkerSession,
   type WorkerSettings,
 } from '@reeve/execution';
-import { type DeliveredTask, RemotePool, RemoteWorkerStore } from '@reeve/execution/remote';
+import { type DeliveredTask, RemotePool, RemoteWorkerStore, toStreamFailure } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
 import { type CompletionResult, isFinalBlobError, TaskStore } from '@reeve/task-store';
 import type { AttemptResult, Layout, TaskId, WorkerRecord } from '@reeve/tasks';
 import type { Lease } from './lease.ts';
 import { parseReportedResult } from './reported-result.ts';
+import { parseReportedWrites } from './reported-writes.ts';
 import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
 
 export interface RemoteWorkerOptions {
@@ -230,8 +231,9 @@ export class RemoteWorker {
     const { taskId, fence } = reported;
     const running = this.#pool.given(taskId, fence);
     if (running !== undefined) await this.#save(reported, running.spec);
+    const failure = running && (await this.#storeStreams(reported, running));
     const { values } = this.#session;
-    let result = parseReportedResult(reported, running?.at ?? Date.now());
+    let result = failure ?? parseReportedResult(reported, running?.at ?? Date.now());
     if (running !== undefined && values.needsStore(result)) result = await values.storeResult(running.spec, result);
     // A concurrent poll may have reported the same result meanwhile.
     const given = this.#pool.given(taskId, fence);
@@ -275,7 +277,20 @@ export class RemoteWorker {
       this.#progress.set(reported.taskId, `${fraction} ${note}`);
       this.#session.reportProgress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
     }
-    await this.#save(reported, spec);
+    // First, because the worker does not resend its writes if only its checkpoint was not stored.
+    const failure = await this.#storeStreams(reported, given);
+    if (failure !== undefined && this.#pool.given(given.taskId, given.fence) === given) this.#pool.end(given, failure);
+    else await this.#save(reported, spec);
+  }
+
+  /** Also voids the chunks of earlier attempts. Returns the failure of an attempt whose writes cannot be stored. */
+  async #storeStreams(reported: ReportedRunning, { spec, at }: DeliveredTask): Promise<AttemptResult | undefined> {
+    if (!reported.writes?.length && spec.hasStreams !== true) return undefined;
+    const writes = parseReportedWrites(reported);
+    if (Array.isArray(writes)) for (const write of writes) this.#session.writeStream(spec, write);
+    const failure = Array.isArray(writes) ? await this.#session.flushStreams(spec) : writes;
+    if (this.#isClosed) throw interrupted();
+    return failure && { ...toStreamFailure(failure), startedAt: at };
   }
 
   async #save(reported: ReportedRunning | ReportedFinished, spec: AttemptSpec): Promise<void> {

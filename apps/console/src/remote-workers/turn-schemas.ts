@@ -57,12 +57,24 @@ const save = z
   .optional()
   .meta({ description: 'Checkpoint for the next attempt. Resend it until a poll that carries it is answered.' });
 
+const writes = z
+  .array(
+    z.strictObject({
+      serial: z.int().min(0).describe('Numbers the writes of the attempt, from 0.'),
+      stream: z.string().optional().describe('The stream to append to. Without it, `value` is the published state.'),
+      value: z.unknown().describe('Any JSON value of up to 64 KiB.'),
+    }),
+  )
+  .optional()
+  .describe('Stream chunks and published states, in order. Resend them until a poll that carries them is answered.');
+
 const running = z.strictObject({
   taskId,
   fence,
   progress: z.number().optional().meta({ description: 'Progress, from 0 to 1.' }),
   note: z.string().optional().meta({ description: 'Short progress message.' }),
   save,
+  writes,
 });
 
 const nestedError = z
@@ -95,6 +107,7 @@ const finished = z.strictObject({
   }),
   returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
   save,
+  writes,
   log: z.string().optional().meta({ description: 'Output of the attempt. Only its tail is stored.' }),
 });
 

@@ -54,6 +54,10 @@ export interface HandlerRun<Result = unknown> {
   readonly children: readonly SubmittedChild[];
   /** The output of `context.log` and `context.logger`. */
   readonly log: string;
+  /** The chunks of each stream, without void ones. Present if the handler has streamed or published. */
+  readonly streams?: Readonly<Record<string, readonly unknown[]>>;
+  /** All published states, in order, without those that a replay repeats. Present with `streams`. */
+  readonly published?: readonly unknown[];
   /** The latest checkpoint. */
   readonly saved?: unknown;
 }

@@ -7,6 +7,7 @@ import {
   HandlerCatalog,
   InProcessExecutor,
   limitDeferral,
+  MemoryStreams,
   toFailure,
   WorkerHooks,
 } from '@reeve/execution/pool';
@@ -15,6 +16,7 @@ import {
   type HandlerDefaults,
   type Middleware,
   newTaskId,
+  type RunContext,
   type TaskId,
   type WorkerDefinition,
 } from '@reeve/sdk';
@@ -50,6 +52,7 @@ export class TestRun {
   );
   readonly #progress: { fraction: number; note?: string }[] = [];
   readonly #deferrals: { delayMs?: number; key?: string }[] = [];
+  readonly #streams = new MemoryStreams();
   readonly #submittedAt = Date.now();
   #thrown: { readonly thrown: unknown } | undefined;
   #saved: { state: unknown };
@@ -111,7 +114,16 @@ export class TestRun {
     const { state } = this.#saved;
     const children = this.#children.submitted;
     const deferrals = this.#deferrals.length === 0 ? {} : { deferrals: this.#deferrals };
-    const summary = { attempts, ...deferrals, progress: this.#progress, log: this.#log, children, ...this.#thrown };
+    const streamed = this.#streams.isUsed && { streams: this.#streams.read(), published: this.#streams.published };
+    const summary = {
+      attempts,
+      ...streamed,
+      ...deferrals,
+      progress: this.#progress,
+      log: this.#log,
+      children,
+      ...this.#thrown,
+    };
     return state === undefined ? summary : { ...summary, saved: state };
   }
 
@@ -154,6 +166,7 @@ export class TestRun {
       deferrals,
       redriven: 0,
       checkpoint: this.#saved,
+      hasStreams: this.#streams.isUsed,
       queuedMs: 0,
     };
   }
@@ -171,6 +184,8 @@ export class TestRun {
         for (const { text } of pieces) this.#log += text;
       },
       progress: () => {},
+      stream: (_, write) => this.#streams.write(write),
+      flush: async () => this.#streams.failure,
     };
   }
 
@@ -182,6 +197,13 @@ export class TestRun {
       this.#progress.push({ fraction, ...(note === undefined ? {} : { note }) });
     };
     Object.defineProperty(context, 'progress', { value: progress });
+    const { publish } = context as Partial<RunContext>;
+    // A worker skips states that follow each other quickly.
+    const publishEach = (state: unknown) => {
+      publish?.(state);
+      void this.#executor.findCaller()?.streams?.flush();
+    };
+    Object.defineProperty(context, 'publish', { value: publishEach });
     try {
       return await next();
     } catch (thrown) {

@@ -211,6 +211,7 @@ export class MasterSession {
     await addPlainFolders(this.#client, [
       ...new FleetPaths(this.#settings.root).folders,
       this.#layout.steps,
+      this.#layout.streams,
       this.#layout.signals,
       ...this.#layout.signalAuditFolders,
     ]);

@@ -107,6 +107,8 @@ export abstract class HandlerProcess implements SupervisedRunner {
         return this.#onDurableReport(report);
       case 'save':
       case 'ask':
+      case 'stream':
+      case 'flush':
       case 'output':
       case 'progress':
         return this.process.serve(report, this.findRunning(report.n), host.requests);

@@ -69,6 +69,8 @@ const REPORT_KINDS: Readonly<Record<FromRunner['kind'], true>> = {
   save: true,
   ask: true,
   journal: true,
+  stream: true,
+  flush: true,
   progress: true,
   output: true,
   succeeded: true,

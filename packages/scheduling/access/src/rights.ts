@@ -67,6 +67,10 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'steps/*': { master: 'd', worker: 'c' },
     'steps/*/*': { master: 'd', worker: 'cdw' },
     'steps/*/*/*': { worker: 'w' },
+    streams: { worker: 'c' },
+    'streams/*': { master: 'd', worker: 'c' },
+    'streams/*/*': { master: 'd', worker: 'cdw' },
+    'streams/*/*/*': { worker: 'w' },
     signals: { submitter: 'c' },
     'signals/*': { master: 'd', submitter: 'c' },
     // Senders raise the folder's version, which makes the limit on pending signals exact.

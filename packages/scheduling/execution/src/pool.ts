@@ -10,3 +10,4 @@ export * from './pool/serve-request.ts';
 export type { StartAnswer } from './pool/start-gate.ts';
 export * from './pool/worker-pool.ts';
 export * from './runtime.ts';
+export { MemoryStreams } from './streams/memory-streams.ts';

@@ -2,3 +2,4 @@
 export * from './remote/remote-pool.ts';
 export * from './remote/remote-worker-store.ts';
 export { tryRecordStop } from './session/record-stop.ts';
+export { checkStreamName, encodeStreamValue, toStreamFailure } from './streams/attempt-streams.ts';

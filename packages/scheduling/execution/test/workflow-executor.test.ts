@@ -19,6 +19,8 @@ function poolWith(answer: (request: ChildRequest) => ChildAnswer) {
       onSlots: () => {},
       announceStart: async () => 'announced',
       requests: {
+        stream: () => {},
+        flush: async () => undefined,
         journal: async (_, request) => (request.do === 'now' ? { kind: 'done', value: 0 } : { kind: 'taken' }),
         save: async () => 'saved',
         child: async (_, request) => answer(request),

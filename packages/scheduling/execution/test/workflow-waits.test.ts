@@ -56,6 +56,8 @@ class StoredWorkflow {
   attempt({ isCancelled = false } = {}): Promise<AttemptResult> {
     const ended = deferred<AttemptResult>();
     const requests: ExecutorHost['requests'] = {
+      stream: () => {},
+      flush: async () => undefined,
       journal: (_, request) => this.#serveJournal(request),
       child: (_, request) => this.#serveChild(request),
       save: async (_, state) => {

@@ -6,7 +6,7 @@ export { FALLBACK_HANDLER } from '@reeve/tasks/task';
 export type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export { isDurable } from './handlers/durable-mark.ts';
-export type { ChildOptions, SubmitChild } from './handlers/handler.ts';
+export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
 export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
 export { warnOnce, warnUnknownOptions } from './options/warnings.ts';
 export { ReeveError, type ReeveFacts } from './reeve-error.ts';

@@ -5,6 +5,7 @@ export type {
   Assignment,
   BlobReference,
   Cancellation,
+  ChunkEvent,
   DeviceIds,
   Devices,
   ErrorDetail,
@@ -14,6 +15,7 @@ export type {
   PastAttempt,
   PrimaryFailure,
   Progress,
+  ResetEvent,
   ResourceAmounts,
   Resources,
   Retried,
@@ -76,6 +78,7 @@ export type {
   RetryOptions,
   SignalOptions,
   SignalReceipt,
+  StreamingTaskHandle,
   TaskHandle,
   TaskReport,
   TaskSteps,
@@ -84,6 +87,15 @@ export { type ApplyOptions, type ApplyReport, checkSchedules } from './schedules
 export type { ScheduleReport } from './schedules/schedule-report.ts';
 export type { HandlerScheduleRequest, ScheduledTaskRequest, ScheduleRequest } from './schedules/schedule-request.ts';
 export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from './schedules/schedules.ts';
+export type {
+  FinishedEvent,
+  PublishedEvent,
+  StreamEvent,
+  StreamOptions,
+  StreamRequest,
+  TaskEvent,
+  TaskEventOptions,
+} from './streams/stream-types.ts';
 export type { SubmitContext, SubmitMiddleware } from './submit/middleware.ts';
 export { checkTask, type SubmitManyOptions } from './submit/submitter.ts';
 export * from './submit/task-id.ts';
@@ -97,6 +109,6 @@ export {
 } from './submit/task-request.ts';
 export type { UniqueOptions, UniqueThen } from './submit/unique-options.ts';
 export type { WatchOptions } from './watch/change-feed.ts';
-export type { ReasonToWait, TaskChange } from './watch/task-changes.ts';
+export type { PublishedChange, ReasonToWait, TaskChange } from './watch/task-changes.ts';
 export type { WithReferences, WorkflowDefinition, WorkflowInput } from './workflows/workflow-definition.ts';
 export type { RetryWorkflowOptions, SubmitWorkflowOptions, WorkflowReport, Workflows } from './workflows/workflows.ts';

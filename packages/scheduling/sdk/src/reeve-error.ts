@@ -27,6 +27,8 @@ export type ReeveErrorCode =
   | 'task_not_resumable'
   /** The task has as many unconsumed signals as it may. */
   | 'signals_full'
+  /** The task was deleted or archived before its streams were read to the end. */
+  | 'stream_expired'
   /** A task waits for another one that cannot finish before it: itself, or a task with the same serial key. */
   | 'task_deadlock'
   /** The awaited task did not succeed. `facts.status` has its final status. */

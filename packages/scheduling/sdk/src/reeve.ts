@@ -28,7 +28,7 @@ import type { ListOptions, TaskPage } from './query/task-list.ts';
 import { Rates } from './rates/rates.ts';
 import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
-import type { DurableTaskHandle, TaskHandle } from './results/task-handle.ts';
+import type { StreamingTaskHandle, TaskHandle } from './results/task-handle.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
 import { checkedName } from './submit/handler-name.ts';
@@ -42,7 +42,7 @@ import {
 } from './submit/task-request.ts';
 import type { Placed } from './submit/unique-submitter.ts';
 import { ChangeFeed, type WatchOptions } from './watch/change-feed.ts';
-import type { TaskChange } from './watch/task-changes.ts';
+import type { PublishedChange, TaskChange } from './watch/task-changes.ts';
 import { Workflows } from './workflows/workflows.ts';
 
 /** Options for `connect`. */
@@ -158,23 +158,23 @@ export class Reeve {
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options: SubmitArgument & { readonly shards: number },
-  ): Promise<DurableTaskHandle<readonly Result[]>>;
+  ): Promise<StreamingTaskHandle<readonly Result[]>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options: SubmitArgument & { readonly eachHost: true },
-  ): Promise<DurableTaskHandle<HostResults<Result>>>;
+  ): Promise<StreamingTaskHandle<HostResults<Result>>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options?: SubmitArgument,
-  ): Promise<DurableTaskHandle<Result>>;
-  submit(handler: string, payload?: unknown, options?: SubmitArgument): Promise<DurableTaskHandle>;
+  ): Promise<StreamingTaskHandle<Result>>;
+  submit(handler: string, payload?: unknown, options?: SubmitArgument): Promise<StreamingTaskHandle>;
   async submit(
     handler: string | NamedHandler<unknown, unknown, unknown>,
     payload: unknown = null,
     { signal, ...given }: SubmitArgument = {},
-  ): Promise<DurableTaskHandle> {
+  ): Promise<StreamingTaskHandle> {
     // Middleware expects a string.
     if (Number.isSafeInteger(given.fairnessKey)) given.fairnessKey = `${given.fairnessKey}`;
     const options = given as SubmitHandlerOptions;
@@ -215,7 +215,7 @@ export class Reeve {
   /**
    * Returns a handle for a task id, without checking that the task exists. Throws `invalid_task` for a malformed id.
    */
-  task(taskId: string): DurableTaskHandle {
+  task(taskId: string): StreamingTaskHandle {
     return new SubmittedTask(taskIdOf(taskId), this.#handles);
   }
 
@@ -227,7 +227,7 @@ export class Reeve {
    * const order = await reeve.find({ handler: 'fulfil', unique: 'order-4711' });
    * await order?.sendSignal('approve');
    */
-  async find(query: FindQuery, options?: CallOptions): Promise<DurableTaskHandle | undefined> {
+  async find(query: FindQuery, options?: CallOptions): Promise<StreamingTaskHandle | undefined> {
     const taskId = await findTask(this.#session, query, options);
     return taskId && this.task(taskId);
   }
@@ -242,8 +242,11 @@ export class Reeve {
     return read(this.#session, { filter: toIndexFilter(filter), limit, before }, { signal, timeoutMs });
   }
 
+  /** Also reports published states: the current ones of `taskIds`, and then each new one that it sees. */
+  watch(options: WatchOptions & { readonly published: boolean }): AsyncGenerator<TaskChange | PublishedChange>;
   /** Streams the state changes of all tasks or of `taskIds`, until `signal` is aborted. */
-  watch(options: WatchOptions = {}): AsyncGenerator<TaskChange> {
+  watch(options?: WatchOptions): AsyncGenerator<TaskChange>;
+  watch(options: WatchOptions = {}): AsyncGenerator<TaskChange | PublishedChange> {
     return new ChangeFeed(this.#connection, this.#layout, options).read();
   }
 
@@ -273,7 +276,7 @@ export class Reeve {
     return this.#connection.close();
   }
 
-  async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<DurableTaskHandle> {
+  async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<StreamingTaskHandle> {
     const send = async (task: TaskRequest) => this.#toHandle(await this.#submitter.submit(task, { signal }));
     if (this.#middleware.length === 0) return send(request);
     const handle = await submitThrough(this.#middleware, request, send);
@@ -284,6 +287,9 @@ export class Reeve {
       sendSignal: task.sendSignal.bind(task),
       steps: task.steps.bind(task),
       rerun: task.rerun.bind(task),
+      stream: task.stream.bind(task),
+      events: task.events.bind(task),
+      streamResponse: task.streamResponse.bind(task),
     };
     return Object.isExtensible(handle) ? Object.assign(handle, durable) : { ...handle, ...durable };
   }
@@ -297,7 +303,7 @@ export class Reeve {
     }
   }
 
-  #toHandle({ taskId, how }: Placed): DurableTaskHandle {
+  #toHandle({ taskId, how }: Placed): StreamingTaskHandle {
     return new SubmittedTask(taskId, this.#handles, how);
   }
 }

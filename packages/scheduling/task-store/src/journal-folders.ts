@@ -3,8 +3,9 @@ import type { Coordination, ReadPart, ReadResult, RequestOptions, TransactionPar
 import { bucketOf, type Layout, RecordError, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { readParts } from './read-records.ts';
+import { measureStreams } from './stream-store.ts';
 
-/** A task's folder has at most about 1,200 children, or 100 kB of names. */
+/** A task's folder has at most about 100 kB of names. */
 const FOLDERS_PER_READ = 100;
 
 const STATS_IN_FLIGHT = 8;
@@ -27,7 +28,7 @@ function toChildren(result: ReadResult): readonly string[] | undefined {
 }
 
 /**
- * Returns, by task, the operations that delete its journal and signals. A multi with them is refused if a child was added
+ * Returns, by task, the operations that delete its journal, signals and streams. A multi with them is refused if a child was added
  * after this listing.
  */
 export async function planJournalDeletes(
@@ -35,32 +36,38 @@ export async function planJournalDeletes(
   { layout, taskIds }: { readonly layout: Layout; readonly taskIds: readonly TaskId[] },
   options?: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
-  const folders = taskIds.flatMap((taskId) => [layout.stepsOf(taskId), layout.signalsOf(taskId)]);
+  const folders = taskIds.flatMap((taskId) => [
+    layout.stepsOf(taskId),
+    layout.signalsOf(taskId),
+    layout.streamsOf(taskId),
+  ]);
   const listings = await listFolders(client, folders, options);
   const toDeletes = (at: number): TransactionPart[] => {
     const folder = folders[at] as string;
     const paths = listings[at]?.map((child) => `${folder}/${child}`).concat(folder) ?? [];
     return paths.map((path) => ({ op: 'delete', path }));
   };
-  return new Map(taskIds.map((taskId, at) => [taskId, [...toDeletes(2 * at), ...toDeletes(2 * at + 1)]]));
+  return new Map(taskIds.map((taskId, at) => [taskId, [3 * at, 3 * at + 1, 3 * at + 2].flatMap(toDeletes)]));
 }
 
-/** Returns the size of a task's journal and signals. Paths count, because they outweigh most entries. */
+/** Returns the size of a task's journal, signals and streams. Paths count, because they outweigh most entries. */
 export async function measureJournal(
   client: Coordination,
   { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
   options?: RequestOptions,
 ): Promise<number> {
   const znodes = (await planJournalDeletes(client, { layout, taskIds: [taskId] }, options)).get(taskId) ?? [];
-  let bytes = 0;
-  await eachLimited(znodes, STATS_IN_FLIGHT, async ({ path }) => {
+  const streams = layout.streamsOf(taskId);
+  const others = znodes.filter(({ path }) => !path.startsWith(streams));
+  let bytes = others.length < znodes.length ? await measureStreams(client, streams, options) : 0;
+  await eachLimited(others, STATS_IN_FLIGHT, async ({ path }) => {
     const stat = await client.exists(path, options);
     bytes += path.length + (stat?.dataLength ?? 0);
   });
   return bytes;
 }
 
-/** Creates a task's bucket below `steps` or `signals`. Most namespaces never need these. */
+/** Creates a task's bucket below `steps`, `signals` or `streams`. Most namespaces never need these. */
 export function addBucket(client: Coordination, folder: string, taskId: TaskId): Promise<void> {
   return addPlainFolders(client, [folder, `${folder}/${bucketOf(taskId)}`]);
 }

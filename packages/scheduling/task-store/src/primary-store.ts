@@ -214,7 +214,9 @@ export class PrimaryStore {
   }
 
   #planJournalDeletes(views: readonly TaskView[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {
-    const taskIds = views.filter(({ hasJournal, hasSignals }) => hasJournal || hasSignals).map(({ taskId }) => taskId);
+    const taskIds = views
+      .filter(({ hasJournal, hasSignals, hasStreams }) => hasJournal || hasSignals || hasStreams)
+      .map(({ taskId }) => taskId);
     return planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
   }
 
@@ -365,14 +367,16 @@ export class PrimaryStore {
     return statuses.map((status, i) => withParent(status, specById.get(taskIds[i])));
   }
 
-  /** Returns the combined size of each task's spec, status, journal and signals. */
+  /** Returns the combined size of each task's spec, status, journal, signals and streams. */
   async readSizes(views: readonly TaskView[], options?: RequestOptions): Promise<readonly number[]> {
     const sizes = views.map(() => 0);
-    await eachLimited(views.entries(), READS_IN_FLIGHT, async ([i, { taskId, hasJournal, hasSignals }]) => {
+    await eachLimited(views.entries(), READS_IN_FLIGHT, async ([i, { taskId, hasJournal, hasSignals, hasStreams }]) => {
       const paths = [this.#layout.task(taskId), this.#layout.status(taskId)];
       const stats = await Promise.all(paths.map((path) => this.#client.exists(path, options)));
       const journal =
-        hasJournal || hasSignals ? await measureJournal(this.#client, { layout: this.#layout, taskId }, options) : 0;
+        hasJournal || hasSignals || hasStreams
+          ? await measureJournal(this.#client, { layout: this.#layout, taskId }, options)
+          : 0;
       sizes[i] = stats.reduce((sum, stat) => sum + (stat?.dataLength ?? 0), journal);
     });
     return sizes;

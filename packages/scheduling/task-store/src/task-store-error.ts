@@ -32,6 +32,7 @@ export type TaskStoreFacts =
   | { readonly code: 'key_taken'; readonly taskId: TaskId; readonly key: string }
   /** The task or its deduplication key changed between every read and write of a change. */
   | { readonly code: 'task_contended'; readonly taskId: TaskId }
+  | { readonly code: 'stream_unreadable'; readonly taskId: TaskId; readonly reason: string }
   /** No namespace has this name. */
   | { readonly code: 'namespace_unknown'; readonly namespace: string; readonly known?: readonly string[] }
   /** The namespace is being deleted. */
@@ -76,6 +77,8 @@ function formatMessage(facts: TaskStoreFacts): string {
       return `"notify" needs ${facts.root}/notices, which does not exist. Restart a master of this release or newer.`;
     case 'key_taken':
       return `The unique key ${JSON.stringify(facts.key)} is held by unfinished task ${facts.taskId}.`;
+    case 'stream_unreadable':
+      return `Cannot read the streams of task ${facts.taskId}: ${facts.reason}`;
     case 'task_contended':
       return `Task ${facts.taskId} was not changed because other clients keep changing it or its unique key. Try again.`;
     case 'namespace_unknown':

@@ -29,6 +29,7 @@ import { findBatched } from './batch-store.ts';
 import { writeMulti } from './multi-write.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { specBytes } from './spec-bytes.ts';
+import { StreamStore } from './stream-store.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** The full state of one task. */
@@ -42,6 +43,10 @@ export interface TaskDescription {
   readonly assignment?: Assignment & { readonly workerId: string; readonly since: number; readonly fence: number };
   /** The progress that its handler last reported. */
   readonly progress?: Progress;
+  /** The state that its handler last passed to `context.publish()`. It is not archived. */
+  readonly published?: unknown;
+  /** Present once its handler has written to a stream or published a state. */
+  readonly hasStreams?: true;
   /** The retry record of earlier attempts. */
   readonly retry?: RetryRecord;
   /** The most recent finished attempts, oldest first. */
@@ -107,7 +112,9 @@ export class TaskStore {
     if (!isTaskId(taskId)) return undefined;
     const layout = this.#layout;
     const paths = [layout.task(taskId), layout.status(taskId), layout.retry(taskId), layout.cancel(taskId)];
-    const [task, status, retry, cancel] = await readAll(this.#client, paths, options);
+    const streams = new StreamStore(layout, taskId);
+    const streamPaths = [streams.headPath, streams.statePath];
+    const [task, status, retry, cancel, ...streamed] = await readAll(this.#client, [...paths, ...streamPaths], options);
     const spec = value(toSpecResult(task));
     if (spec === undefined) return undefined;
     const record = value(toRecordResult('retry', retry, decodeRetry));
@@ -123,9 +130,15 @@ export class TaskStore {
     const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
     // The task may have finished between the two reads.
     const final = first ?? (assignment === undefined ? await this.#readStatus(taskId, options) : undefined);
+    const [head, state] = final === first ? streamed : await readAll(this.#client, streamPaths, options);
+    const published = streams.toHead(head)?.head.submittedAt === spec.submittedAt && {
+      hasStreams: true as const,
+      ...(state?.ok === true && { published: streams.toState(state) }),
+    };
     if (final !== undefined)
       return {
         ...known,
+        ...published,
         state: final.outcome,
         status: final,
         attempts: pastAttempts({ status: final, retry: record }),
@@ -135,6 +148,7 @@ export class TaskStore {
     return {
       ...known,
       ...(progress && { progress }),
+      ...published,
       state: assignment === undefined ? 'waiting' : 'running',
       ...(assignment && { assignment }),
       ...(cancel?.ok === true && { cancel: 'requested' as const }),

@@ -51,6 +51,8 @@ export interface AssignedTask {
   readonly cancellation?: Cancellation;
   /** Whether an earlier run has left a journal. */
   readonly hasJournal?: boolean;
+  /** Whether an earlier attempt or run has left streams. */
+  readonly hasStreams?: boolean;
   readonly resumed?: Resumed;
   /** The batch that assigned it. */
   readonly batch?: string;
@@ -253,17 +255,21 @@ export class WorkerStore {
     return tasks.map((task) => (ended.has(task) ? { ...task, attempt: 'over' } : task));
   }
 
-  /** Marks the tasks that resume a journal after a manual retry. */
+  /** Marks the tasks that have a journal or streams after a manual retry. */
   async #withEarlierRuns(tasks: readonly AssignedTask[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
     const reruns = tasks.filter(({ spec }) => isRerun(spec));
     if (reruns.length === 0) return tasks;
-    const paths = reruns.flatMap(({ taskId }) => [this.#layout.stepsOf(taskId), this.#layout.cancel(taskId)]);
+    const paths = reruns.flatMap(({ taskId }) => [
+      this.#layout.stepsOf(taskId),
+      this.#layout.cancel(taskId),
+      this.#layout.streamsOf(taskId),
+    ]);
     const results = await readAll(this.#client, paths, options);
     const resumed = new Map<AssignedTask, AssignedTask>();
     for (const [at, task] of reruns.entries()) {
-      if (results[2 * at]?.ok !== true) continue;
-      const cancellation = toCancellation(results[2 * at + 1]);
-      resumed.set(task, { ...task, hasJournal: true, ...(cancellation && { cancellation }) });
+      const cancellation = toCancellation(results[3 * at + 1]);
+      const journal = results[3 * at]?.ok === true && { hasJournal: true, ...(cancellation && { cancellation }) };
+      resumed.set(task, { ...task, ...journal, ...(results[3 * at + 2]?.ok === true && { hasStreams: true }) });
     }
     return tasks.map((task) => resumed.get(task) ?? task);
   }
@@ -280,13 +286,14 @@ export class WorkerStore {
       layout.checkpoint(taskId),
       layout.retry(taskId),
       layout.cancel(taskId),
+      layout.streamsOf(taskId),
     ]);
     const results = await readAll(this.#client, paths, options);
     const found = new Map(
       later.map((task, i): [AssignedTask, Partial<AssignedTask>] => {
-        const checkpoint = toRecordResult('checkpoint', results[3 * i], decodeCheckpoint);
-        const retry = toRecordResult('retry', results[3 * i + 1], decodeRetry);
-        const cancellation = toCancellation(results[3 * i + 2]);
+        const checkpoint = toRecordResult('checkpoint', results[4 * i], decodeCheckpoint);
+        const retry = toRecordResult('retry', results[4 * i + 1], decodeRetry);
+        const cancellation = toCancellation(results[4 * i + 2]);
         const record = retry.kind === 'found' ? retry.value : undefined;
         const history = record?.history;
         const resumed = toResumed(record);
@@ -296,6 +303,7 @@ export class WorkerStore {
             ...(checkpoint.kind === 'found' && { checkpoint: checkpoint.value }),
             ...(history && { history }),
             progress: toTaskProgress(record),
+            ...(results[4 * i + 3]?.ok === true && { hasStreams: true }),
             ...(resumed && { resumed }),
             ...(cancellation && { cancellation }),
           },

@@ -48,3 +48,7 @@ export * from './records/task-progress.ts';
 export * from './settings/ignored-settings.ts';
 export * from './settings/live-settings.ts';
 export * from './settings/precedence.ts';
+export * from './streams/stream-events.ts';
+export * from './streams/stream-log.ts';
+export * from './streams/stream-records.ts';
+export * from './streams/stream-writes.ts';

@@ -6,6 +6,7 @@ import { checkFamily } from './families.ts';
 import { checkOutcome } from './outcomes.ts';
 import { checkReplay } from './replay.ts';
 import { checkStarts } from './starts.ts';
+import { checkStreams } from './streams.ts';
 import type { Evidence } from './subject.ts';
 
 const CHECKS = [
@@ -16,6 +17,7 @@ const CHECKS = [
   checkStarts,
   checkDeduplication,
   checkFamily,
+  checkStreams,
 ];
 
 /** Checks the guarantees of docs/reference/guarantees.md for every generated task. */

@@ -11,6 +11,7 @@ import type { RawCancel, RawMove } from './change-tasks.ts';
 import { type RawFilter, withFilter } from './filter-options.ts';
 import type { RawList } from './list-tasks.ts';
 import type { RawSignal } from './signal-task.ts';
+import type { RawStreamTask } from './stream-task.ts';
 import type { RawTaskLogs } from './task-logs.ts';
 
 export function addTasks(program: Command, act: Act): void {
@@ -23,6 +24,7 @@ export function addTasks(program: Command, act: Act): void {
   addFind(tasks, act);
   addGet(tasks, act);
   addLogs(tasks, act);
+  addStream(tasks, act);
   addWatch(tasks, act);
   addCancel(tasks, act);
   addStart(tasks, act);
@@ -112,6 +114,20 @@ function addLogs(tasks: Command, act: Act): void {
     )
     .action((id: string, raw: RawTaskLogs, self: Command) =>
       act(self, async (context) => (await import('./task-logs.ts')).taskLogs(context, id, raw)),
+    );
+}
+
+function addStream(tasks: Command, act: Act): void {
+  const command = tasks
+    .command('stream')
+    .description("Print a task's streams and published state until it finishes.")
+    .addArgument(nameArgument('task', '<id>', 'Task id'))
+    .option('--name <stream>', 'Stream to print (default: all)')
+    .option('--after <event>', 'Resume behind the event with this id, which --json shows');
+  withSettings(command)
+    .addHelpText('after', examples('reeve tasks stream $(reeve submit chat) --name answer'))
+    .action((id: string, raw: RawStreamTask, self: Command) =>
+      act(self, async (context) => (await import('./stream-task.ts')).streamTask(context, id, raw)),
     );
 }
 

@@ -80,6 +80,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
     ['history', formatHistory(task, now)],
     ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
     ['worker', status?.workerId === undefined ? undefined : formatWorker(status)],
+    ['published', task.published === undefined ? undefined : JSON.stringify(task.published, undefined, 2)],
     ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
     ['result', status?.resultBlob && `${describeBlob(status.resultBlob)}\nAdd --result to print all of it.`],
     [

@@ -1,4 +1,4 @@
-import type { Reeve, TaskChange, TaskId } from '@reeve/sdk';
+import type { PublishedChange, Reeve, TaskChange, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -11,7 +11,7 @@ export async function watchTasks(context: Context, ids: readonly string[]): Prom
   let armedAt = 0;
   return withReeve(context, async (reeve) => {
     const taskIds = ids.length === 0 ? {} : { taskIds: [...open] };
-    for await (const change of reeve.watch({ ...taskIds, progress: true, signal })) {
+    for await (const change of reeve.watch({ ...taskIds, progress: true, published: true, signal })) {
       if (change.kind === 'armed') {
         if (ids.length === 0) output.note(output.colors.dim('Watching all tasks. Press Ctrl-C to stop.'));
         armedAt = change.at;
@@ -40,7 +40,10 @@ async function showStates(reeve: Reeve, output: Output, open: Set<TaskId>): Prom
   }
 }
 
-async function showChange(output: Output, change: Exclude<TaskChange, { readonly kind: 'armed' }>): Promise<void> {
+async function showChange(
+  output: Output,
+  change: Exclude<TaskChange | PublishedChange, { readonly kind: 'armed' }>,
+): Promise<void> {
   await output.show(change, () =>
     formatLine({ at: change.at, taskId: change.taskId, ...describeChange(change, output) }),
   );
@@ -53,7 +56,10 @@ interface ChangeText {
 
 const WAITING_REASONS = { submitted: 'submitted', released: 'requeued from its worker', redriven: 'retried manually' };
 
-function describeChange(change: Exclude<TaskChange, { readonly kind: 'armed' }>, { colors }: Output): ChangeText {
+function describeChange(
+  change: Exclude<TaskChange | PublishedChange, { readonly kind: 'armed' }>,
+  { colors }: Output,
+): ChangeText {
   switch (change.kind) {
     case 'waiting':
       return { what: colors.yellow('waiting'), note: WAITING_REASONS[change.reason] };
@@ -61,6 +67,8 @@ function describeChange(change: Exclude<TaskChange, { readonly kind: 'armed' }>,
       return { what: colors.blue('assigned'), note: `to ${change.workerId}` };
     case 'cancel_requested':
       return { what: colors.dim('cancel requested'), note: '' };
+    case 'published':
+      return { what: colors.blue('published'), note: JSON.stringify(change.published) };
     case 'progress':
       return { what: colors.blue('running'), note: describeProgress(change) };
     case 'finished':

@@ -508,6 +508,8 @@ export const taskReport = z
       .looseObject({ attempts: count, notBefore: recordTime, lastError: taskError.optional() })
       .optional()
       .describe('Present while the task is being retried.'),
+    published: z.unknown().optional().describe('The state that the handler last published.'),
+    hasStreams: z.literal(true).optional().describe('Present once the handler has streamed or published.'),
     progress: z.looseObject({ fraction: z.number(), note: z.string().optional() }).optional(),
     reason: reason.optional().describe('Why the task is waiting.'),
     archived,

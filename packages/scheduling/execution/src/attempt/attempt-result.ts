@@ -13,7 +13,7 @@ type Encoded = { readonly kind: 'json'; readonly json: string | undefined } | Fa
 /** `what` names the value in error messages. */
 interface EncodeLimits {
   readonly bytesMax: number;
-  readonly what: 'result' | 'state' | 'payload';
+  readonly what: 'result' | 'state' | 'payload' | 'chunk';
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { BlobReference, Devices, TaskId, TaskSpec, Work } from '@reeve/tasks';
+import type { StreamFailure, StreamWrite } from '@reeve/tasks/streams';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import type { OutputPiece, RunMessage, SaveAnswer } from './messages.ts';
 
@@ -39,6 +40,8 @@ export interface AttemptSpec {
   readonly checkpoint?: { state: unknown; stateBlob?: BlobReference | undefined };
   /** When the worker received it and its values, by `performance.now()`. */
   queuedMs: number;
+  /** Whether the task may have chunks that a new start makes void. */
+  hasStreams?: boolean | undefined;
 }
 
 /** The worker's services for running attempts. */
@@ -49,6 +52,9 @@ export interface AttemptRequests {
   child(spec: AttemptSpec, request: ChildRequest): Promise<ChildAnswer>;
   /** Serves the journal of a durable handler or workflow. Never rejects. */
   journal(spec: AttemptSpec, request: DurableRequest): Promise<DurableAnswer>;
+  stream(spec: AttemptSpec, write: StreamWrite): void;
+  /** Resolves when the attempt's stream writes are stored, or with the reason why they are not. */
+  flush(spec: AttemptSpec): Promise<StreamFailure | undefined>;
   output(spec: AttemptSpec, pieces: readonly OutputPiece[]): void;
   progress(spec: AttemptSpec, progress: { readonly fraction: number; readonly note: string }): void;
 }
@@ -77,5 +83,6 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     tags,
     retriesLeft,
     deferrals: spec.deferrals,
+    hasStreams: spec.hasStreams,
   };
 }

@@ -1,5 +1,6 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { Devices, ReplayPosition, ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
+import type { StreamFailure, StreamWrite } from '@reeve/tasks/streams';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 
 /** Starts an attempt. `n` is its sequence number within the runner. */
@@ -28,6 +29,8 @@ export interface RunMessage {
   readonly retriesLeft?: number | undefined;
   /** Number of earlier attempts that were deferred. Default: 0. */
   readonly deferrals?: number | undefined;
+  /** Whether the task may have chunks that this start makes void. */
+  readonly hasStreams?: boolean | undefined;
 }
 
 /** Why a worker aborts a running attempt. */
@@ -45,17 +48,20 @@ export interface OutputPiece {
 /** `taken`: the state was not written, because the attempt no longer owns the task. `refused`: why it is too large. */
 export type SaveAnswer = 'saved' | 'taken' | { readonly refused: string };
 
-/** A message from a running handler to its worker. `save`, `ask` and `journal` get a reply. */
+/** A message from a running handler to its worker. `save`, `ask`, `flush` and `journal` get a reply. */
 export type HandlerMessage =
   | { readonly kind: 'save'; readonly n: number; readonly state: unknown }
   /** A request about a child task. `call` numbers these requests within the attempt. */
   | { readonly kind: 'ask'; readonly n: number; readonly call: number; readonly request: ChildRequest }
   | { readonly kind: 'journal'; readonly n: number; readonly call: number; readonly request: DurableRequest }
+  | { readonly kind: 'stream'; readonly n: number; readonly write: StreamWrite }
+  | { readonly kind: 'flush'; readonly n: number }
   | { readonly kind: 'progress'; readonly n: number; readonly fraction: number; readonly note: string }
   | { readonly kind: 'output'; readonly n: number; readonly pieces: readonly OutputPiece[] };
 
 /** The worker's reply to a `HandlerMessage`. */
 export type HandlerReply =
+  | { readonly kind: 'flushed'; readonly n: number; readonly failure: StreamFailure | undefined }
   | { readonly kind: 'saved'; readonly n: number; readonly answer: SaveAnswer }
   | { readonly kind: 'journal'; readonly n: number; readonly call: number; readonly answer: DurableAnswer }
   | { readonly kind: 'answer'; readonly n: number; readonly call: number; readonly answer: ChildAnswer };

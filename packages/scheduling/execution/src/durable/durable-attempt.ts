@@ -13,6 +13,7 @@ import type { Journal, LoadedJournal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
+import { StepExecution } from './step-execution.ts';
 
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
 type DurableMembers = Pick<
@@ -43,6 +44,7 @@ export class DurableAttempt {
   readonly #timeoutAt: number | undefined;
   readonly #hooks: ReplayHooks | undefined;
   #suspension: WakeConditions | undefined;
+  #replay: Replay | undefined;
 
   /** @throws AttemptError */
   static async load(attempt: RunningAttempt, hooks: ReplayHooks | undefined): Promise<DurableAttempt> {
@@ -65,6 +67,13 @@ export class DurableAttempt {
     this.#loaded = loaded;
     this.#entries = new JournalEntries(journal, loaded.entries);
     this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs - attempt.ranMs : undefined;
+    attempt.durableScope = {
+      run: loaded.run,
+      findStep: () => this.#replay && StepExecution.findCaller(this.#replay),
+      findOutcome: () => (this.#replay?.over.aborted === false ? this.#replay.order.lastDelivered : undefined),
+      fail: (failure) => this.#replay?.fail(new AttemptError(failure)),
+    };
+    if (attempt.message.hasStreams === true) attempt.openStreams();
   }
 
   get isSuspended(): boolean {
@@ -94,13 +103,14 @@ export class DurableAttempt {
     let children: DurableChildren | undefined;
     const { run, retry } = this.#loaded;
     const members = createMembers(replay, {
-      steps: new DurableSteps(replay, { taskId, run, retry }),
+      steps: new DurableSteps(replay, { taskId, run, retry, attempt }),
       openChildren: () => {
         children ??= new DurableChildren({ replay, submitter: attempt.children, taskId, run });
         return children;
       },
     });
     Object.defineProperties(attempt.context, Object.getOwnPropertyDescriptors(members));
+    this.#replay = replay;
     attempt.setPass(replay);
     const end = await replay.run(handler);
     attempt.setPass(undefined);

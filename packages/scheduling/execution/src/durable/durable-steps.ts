@@ -8,6 +8,7 @@ import { WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
 import { readErrorProperties, toErrorDetail } from '../attempt/task-error.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
+import type { AttemptStreams } from '../streams/attempt-streams.ts';
 import { checkName, type StepPolicy, toStepPolicy, toStoredResult } from './arguments.ts';
 import type { Call } from './call.ts';
 import { isInterrupted } from './durable-waits.ts';
@@ -22,6 +23,7 @@ export interface DurableStepsOptions {
   readonly run: number;
   /** The task's retry policy, which is the default of each step. */
   readonly retry: RetryPolicy;
+  readonly attempt: { readonly streams: AttemptStreams | undefined };
 }
 
 /** The arguments of `context.step()`. */
@@ -114,7 +116,15 @@ export class DurableSteps {
       timeoutMs: step.policy.timeoutMs,
       graceMs: host.graceMs,
     });
+    const { attempt } = this.#options;
+    attempt.streams?.beginStep(name);
     const end = await this.#execute(execution, { step, entry });
+    // A recorded step never runs again, so its chunks are stored first.
+    const failure = attempt.streams && (await attempt.streams.flush());
+    if (failure !== undefined) {
+      this.#replay.fail(new AttemptError(failure));
+      return { entry };
+    }
     if (end.kind === 'threw' && end.error instanceof MisuseError) throw end.error;
     // This step takes the cancellation. Otherwise the next one would, and that may be the clean-up in a `finally` block.
     if (step.isCancellable && journal.cancellation.aborted) return { entry };

@@ -29,6 +29,7 @@ export class StepExecution {
   readonly isCancellable: boolean;
   /** When it times out, by `performance.now()`. */
   readonly dueMs: number;
+  hasEnded = false;
   readonly #options: StepExecutionOptions;
   readonly #end = deferred<StepEnd>();
   #stopError: TaskError | undefined;
@@ -79,6 +80,7 @@ export class StepExecution {
         (error: unknown) => this.fail(error),
       );
     const end = await this.#end.promise;
+    this.hasEnded = true;
     clearTimeout(timer);
     clearTimeout(this.#graceTimer);
     return end;

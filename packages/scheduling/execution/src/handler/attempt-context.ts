@@ -1,11 +1,13 @@
 import type { MiddlewareContext, RunContext, SubmitChild, TaskLogger } from '@reeve/sdk/handlers';
 import type { RunMessage } from '../attempt/messages.ts';
+import type { AttemptStreams } from '../streams/attempt-streams.ts';
 
 /** The attempt behind a context. */
 interface ContextSource extends Pick<RunContext, 'handler' | 'signal' | 'logger' | 'save' | 'progress' | 'log'> {
   readonly message: RunMessage;
   readonly payload: unknown;
   readonly children: { readonly submit: SubmitChild };
+  openStreams(): AttemptStreams;
 }
 
 /**
@@ -41,6 +43,8 @@ export class AttemptContext implements MiddlewareContext, RunContext {
   readonly save: RunContext['save'] = (state) => this.#attempt.save(state);
   readonly progress: RunContext['progress'] = (fraction, note) => this.#attempt.progress(fraction, note);
   readonly log: RunContext['log'] = (...values) => this.#attempt.log(...values);
+  readonly stream: RunContext['stream'] = (name) => this.#attempt.openStreams().open(name);
+  readonly publish: RunContext['publish'] = (state) => this.#attempt.openStreams().publish(state);
   readonly submit = ((...args: Parameters<SubmitChild>) => this.#attempt.children.submit(...args)) as SubmitChild;
   readonly #attempt: ContextSource;
 

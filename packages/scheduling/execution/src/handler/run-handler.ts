@@ -26,6 +26,7 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
   }
   attempt.startTimeout();
   attempt.onFailure = handler.onFailure;
+  if (attempt.message.hasStreams === true && !isDurable(handler)) attempt.openStreams();
   const { middleware = NO_MIDDLEWARE } = handler;
   const isPlain = handler.payload === undefined && handler.result === undefined && middleware.length === 0;
   const validated = () => runValidated(handler, work.payload, attempt);
@@ -59,7 +60,7 @@ function runPlain(handler: Handler, payload: unknown, attempt: RunningAttempt): 
   try {
     const value = handler.run(payload, attempt.context);
     if (isThenable(value)) attempt.endWith(value, toSuccess);
-    else attempt.end(toSuccess(value));
+    else attempt.complete(toSuccess(value));
   } catch (thrown) {
     attempt.endWithThrown(thrown);
   }
@@ -78,6 +79,8 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
     const value = await durable.replay(() => handler.run(payload, attempt.context));
     return durable.isSuspended ? undefined : parseResult(handler, value);
   });
+  const failure = attempt.streams && (await attempt.streams.flush());
+  if (failure !== undefined) throw new AttemptError(failure);
   durable.endIfSuspended();
   return result;
 }

@@ -17,6 +17,7 @@ import {
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
 import type { Journal } from '../durable/journal.ts';
 import { DurableChannel } from '../durable-rpc/durable-channel.ts';
+import { AttemptStreams, type DurableScope } from '../streams/attempt-streams.ts';
 import { AttemptContext } from './attempt-context.ts';
 import { ChildSubmitter } from './child-submitter.ts';
 import { AttemptError, toFailedAttempt } from './failed-attempt.ts';
@@ -78,6 +79,10 @@ export class RunningAttempt {
   tracksReachability = false;
   /** The `onError` hook. Cleared when it has been called. */
   onFailure: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
+  /** Set before any code of a durable handler runs. */
+  durableScope: DurableScope | undefined;
+  /** Undefined until `openStreams` is called. */
+  streams: AttemptStreams | undefined;
   readonly #send: (message: HandlerMessage) => void;
   #pass: DurablePass | undefined;
   #isDraining = false;
@@ -148,6 +153,14 @@ export class RunningAttempt {
     if (!this.ended) this.output.write('log', `${format(...values)}\n`);
   }
 
+  openStreams(): AttemptStreams {
+    if (this.streams !== undefined) return this.streams;
+    this.streams = new AttemptStreams(this.message.n, this.#send, this.durableScope);
+    if (this.ended) this.streams.close();
+    else this.streams.begin();
+    return this.streams;
+  }
+
   get children(): ChildSubmitter {
     this.#children ??= new ChildSubmitter(this, (call, request) =>
       this.#send({ kind: 'ask', n: this.message.n, call, request }),
@@ -215,7 +228,7 @@ export class RunningAttempt {
 
   /** Ends the attempt when the handler's promise settles. */
   endWith<T>(promise: PromiseLike<T>, toResult: (value: T) => AttemptResult): void {
-    const continuation = (value: T) => this.end(toResult(value));
+    const continuation = (value: T) => this.complete(toResult(value));
     if (this.tracksReachability) this.#continuation = new WeakRef(continuation);
     promise.then(continuation, (thrown) => this.endWithThrown(thrown));
   }
@@ -223,7 +236,18 @@ export class RunningAttempt {
   /** Fails the attempt with a value that the handler or its middleware threw. */
   endWithThrown(thrown: unknown): void {
     if (!this.ended) this.#thrown = { value: thrown };
-    this.end(thrown instanceof AttemptError ? thrown.failure : toHandlerFailure(thrown));
+    this.complete(thrown instanceof AttemptError ? thrown.failure : toHandlerFailure(thrown));
+  }
+
+  /** Ends the attempt with the handler's own result, once its streams are stored. */
+  complete(result: AttemptResult): void {
+    if (this.streams === undefined || this.ended) return this.end(result);
+    this.#continuation = undefined;
+    this.streams.close();
+    void this.streams.flush().then((failure) => {
+      const isFinal = result.kind === 'failed' && (result.retry === 'never' || result.error.code === 'cancelled');
+      this.end(isFinal ? result : (failure ?? result));
+    });
   }
 
   /** Calls `onError`, at most once. The executor calls this with the failure that it reports to the worker. */
@@ -242,13 +266,18 @@ export class RunningAttempt {
 
   receive(reply: HandlerReply): void {
     if (reply.kind === 'saved') this.#stateSaver.onReply(reply.answer);
+    else if (reply.kind === 'flushed') this.streams?.onFlushed(reply.failure);
     else if (reply.kind === 'journal') this.#journal?.onReply(reply.call, reply.answer);
     else this.#children?.onReply(reply.call, reply.answer);
   }
 
   /** Aborts the attempt. Unless the session is lost, the handler can still save a checkpoint. */
   stop(reason: AbortReason): void {
-    if (reason === 'session_lost') this.#stateSaver.close();
+    if (reason === 'session_lost') {
+      this.#stateSaver.close();
+      this.streams ??= new AttemptStreams(this.message.n, this.#send, undefined);
+      this.streams.abandon();
+    }
     this.#abort(abortError(reason));
   }
 
@@ -260,6 +289,7 @@ export class RunningAttempt {
     this.#progress?.stop();
     this.#output?.flush();
     this.#saver?.close();
+    this.streams?.close();
     this.#journal?.close();
     this.onEnd?.(this.#result);
     this.#resolve?.(this.#result);

@@ -84,6 +84,11 @@ export class InProcessExecutor implements Executor {
     this.#attempts.get(spec)?.stop(reason);
   }
 
+  /** The attempt whose code is calling. */
+  findCaller(): RunningAttempt | undefined {
+    return currentAttempt.getStore();
+  }
+
   handOver(): void {
     for (const attempt of this.#attempts.values()) attempt.handOver();
   }

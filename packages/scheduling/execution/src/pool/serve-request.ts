@@ -10,6 +10,9 @@ export function serveRequest(
   const { n } = message;
   if (message.kind === 'progress') requests.progress(spec, message);
   else if (message.kind === 'output') requests.output(spec, message.pieces);
+  else if (message.kind === 'stream') requests.stream(spec, message.write);
+  else if (message.kind === 'flush')
+    void requests.flush(spec).then((failure) => reply({ kind: 'flushed', n, failure }));
   else if (message.kind === 'save') {
     void requests.save(spec, message.state).then((answer) => reply({ kind: 'saved', n, answer }));
   } else if (message.kind === 'journal') {

@@ -110,7 +110,7 @@ interface Delivery {
 }
 
 function toAttemptSpec(
-  { taskId, spec, batch, checkpoint, progress }: AssignedTask,
+  { taskId, spec, batch, checkpoint, progress, hasStreams }: AssignedTask,
   delivery: Delivery,
 ): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
@@ -138,6 +138,7 @@ function toAttemptSpec(
     deferrals: progress?.deferrals || undefined,
     redriven: runNumber(spec.version, spec.value),
     checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob },
+    hasStreams,
     queuedMs,
   };
 }

@@ -23,6 +23,9 @@ import {
   NOT_STARTED,
   type RecordResult,
   type RetryRecord,
+  STREAM_TAKEN,
+  type StreamFailure,
+  type StreamWrite,
   type TaskError,
   type TaskId,
   toWorkerOrigin,
@@ -36,6 +39,7 @@ import { monotonicMs } from '../attempt/monotonic-clock.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import type { StartAnswer } from '../pool/start-gate.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
+import { StreamWriter } from '../streams/stream-writer.ts';
 import { AttemptValues } from '../values/attempt-values.ts';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 import {
@@ -78,6 +82,7 @@ const SLOTS_DELAY_MS = 20;
 /** Assignments beyond this number are handed back at once. */
 const ASSIGNMENTS_MAX = 20_000;
 
+const RESTARTED = { code: 'handler_exited', message: "The handler's process ended before the attempt finished" };
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 export interface WorkerSessionOptions {
@@ -116,6 +121,7 @@ export class WorkerSession {
   readonly #progress: ProgressWriter;
   readonly #durable: DurableAssignments;
   readonly #transfers: ValueTransfers;
+  readonly #streams: StreamWriter;
   readonly #assignments = new Map<TaskId, ActiveAssignment>();
   readonly #lateArrivals = new Lateness();
   readonly #lateAnnouncements = new Lateness();
@@ -157,6 +163,8 @@ export class WorkerSession {
     });
     this.#progress = new ProgressWriter({ store, logger });
     const layout = new Layout(settings.root);
+    const kind = options.remote === undefined ? 'local' : 'remote';
+    this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
     const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls });
     this.values = new AttemptValues(blobs);
     this.#transfers = new ValueTransfers({ values: this.values, logger, onSlots: () => this.slotsChanged() });
@@ -308,6 +316,17 @@ export class WorkerSession {
     return active === undefined ? Promise.resolve({ kind: 'taken' }) : this.#durable.answer(active, request);
   }
 
+  writeStream(spec: AttemptSpec, write: StreamWrite): void {
+    const active = this.#findOpen(spec);
+    if (active !== undefined) this.#streams.write(active, write);
+  }
+
+  /** Resolves when the attempt's stream writes are stored, or with the reason why they are not. */
+  flushStreams(spec: AttemptSpec): Promise<StreamFailure | undefined> {
+    const active = this.#findOpen(spec);
+    return active === undefined ? Promise.resolve(STREAM_TAKEN) : this.#streams.flush(active);
+  }
+
   /** The run from which the ids of the attempt's children derive. */
   findChildRun(spec: AttemptSpec): number {
     const active = this.#findOpen(spec);
@@ -412,6 +431,7 @@ export class WorkerSession {
     this.#progress.stop();
     this.#durable.close();
     this.#transfers.close();
+    this.#streams.close();
     this.#assignments.clear();
   }
 
@@ -494,6 +514,7 @@ export class WorkerSession {
   #release(active: ActiveAssignment): void {
     this.#durable.release(active);
     this.#transfers.release(active);
+    this.#streams.release(active);
   }
 
   /**
@@ -602,6 +623,8 @@ export class WorkerSession {
   #handBackOne(active: ActiveAssignment, deferral?: RetryRecord): void {
     // The wake conditions in its retry record may no longer hold, so that record has to be replaced.
     if (this.#durable.hasRun(active)) return this.#finish(active, toSuspension({ until: 0 }));
+    // Only a retry record makes the next worker look for chunks to void.
+    if (this.#streams.has(active)) return this.#finish(active, toFailure(RESTARTED, 'reassign'));
     const { taskId, batch } = active;
     active.phase = 'returning';
     this.#release(active);

@@ -5,7 +5,7 @@ import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
 import { initialise, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
-import { Layout } from '@reeve/tasks';
+import { Layout, STREAM_TAKEN } from '@reeve/tasks';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
 import { ChildService } from '../session/child-service.ts';
@@ -69,6 +69,10 @@ class Worker implements RunningWorker {
           this.#children?.answer(spec, request, this.#session?.findChildRun(spec)) ?? Promise.resolve(SESSION_LOST),
         journal: async (spec, request) => (await this.#session?.journal(spec, request)) ?? { kind: 'taken' },
         save: async (spec, state) => (await this.#session?.save(spec, state)) ?? 'taken',
+        stream: (spec, write) => this.#session?.writeStream(spec, write),
+        // The self-check runs before the first session, and has no task to store streams with.
+        flush: async (spec) =>
+          this.#workerId === '' ? undefined : (this.#session?.flushStreams(spec) ?? STREAM_TAKEN),
         output: (spec, pieces) => {
           const added = this.#session?.onOutput(spec, pieces) ?? pieces;
           if (added.length > 0) settings.taskLogs?.logs.write(spec, added);

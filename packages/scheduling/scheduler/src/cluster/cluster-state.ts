@@ -22,9 +22,9 @@ export interface ClusterStateListener {
   assignedTwice(view: TaskView, workerId: string): void;
 }
 
-/** A bucket of `steps` or `signals`. */
+/** A bucket of `steps`, `signals` or `streams`. */
 export interface JournalFolder {
-  readonly kind: 'steps' | 'signals';
+  readonly kind: 'steps' | 'signals' | 'streams';
   readonly bucket: number;
 }
 
@@ -42,7 +42,7 @@ const FLAG_BY_KIND = {
   checkpoint: 'hasCheckpoint',
 } as const;
 
-const JOURNAL_FLAGS = { steps: 'hasJournal', signals: 'hasSignals' } as const;
+const JOURNAL_FLAGS = { steps: 'hasJournal', signals: 'hasSignals', streams: 'hasStreams' } as const;
 
 const noListener: ClusterStateListener = {
   taskChanged() {},

@@ -16,6 +16,7 @@ const BITS = {
   hasJournal: 32,
   hasSignals: 64,
   isForced: 128,
+  hasStreams: 256,
 } as const;
 
 /** The name under which a view reports that one of the task's znodes exists. */
@@ -71,6 +72,10 @@ export class TaskView {
     return (this.#flags & BITS.hasSignals) !== 0;
   }
 
+  get hasStreams(): boolean {
+    return (this.#flags & BITS.hasStreams) !== 0;
+  }
+
   /** Whether the primary has read `force` in its cancellation request. */
   get isForced(): boolean {
     return (this.#flags & BITS.isForced) !== 0;
@@ -108,7 +113,7 @@ export function awaitsCancellation({ cancelRequested, pending }: TaskView): bool
   return cancelRequested && pending?.isCleaningUp !== true;
 }
 
-/** Whether a task was deleted without its journal or signals, as processes of earlier releases do. */
-export function hasOrphanedJournal({ hasSpec, finished, hasJournal, hasSignals }: TaskView): boolean {
-  return !hasSpec && !finished && (hasJournal || hasSignals);
+/** Whether a task was deleted without its journal, signals or streams, as processes of earlier releases do. */
+export function hasOrphanedJournal({ hasSpec, finished, hasJournal, hasSignals, hasStreams }: TaskView): boolean {
+  return !hasSpec && !finished && (hasJournal || hasSignals || hasStreams);
 }

@@ -67,6 +67,7 @@ function fromStore(error: TaskStoreError): ReeveError {
     case 'uniques_missing':
     case 'notices_missing':
     case 'task_contended':
+    case 'stream_unreadable':
     case 'deposed':
     case 'not_initialisable':
       return refused(error);

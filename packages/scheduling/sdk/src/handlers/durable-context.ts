@@ -1,7 +1,7 @@
 import type { Duration, HostResults } from '../options/submit-options.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { AsJson } from './as-json.ts';
-import type { ChildOptions, HandlerContext, NamedHandler } from './handler.ts';
+import type { ChildOptions, HandlerContext, NamedHandler, StreamContext } from './handler.ts';
 
 /** The argument of a step's function. */
 export interface StepContext {
@@ -96,7 +96,7 @@ type ItemResult<Item> = Item extends TaskHandle<infer Result> ? Result : Item;
  * The second argument of a durable handler. The handler runs from the top whenever its task resumes, so all I/O, clock
  * reads and randomness belong inside steps. Each step, sleep and signal wait needs a name that is unique in the task.
  */
-export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | 'save' | 'saved'> {
+export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | 'save' | 'saved'>, StreamContext {
   /**
    * Runs a function and records its result as JSON. A replay returns the recorded result without running the function.
    * Rejects with a `StepFailedError` after the last retry.
@@ -141,7 +141,7 @@ export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | '
   ) => Promise<AllResults<Items>>;
 }
 
-/** A durable context in which `sleepUntil` is optional, so that a mock may omit it. */
+/** A durable context in which `sleepUntil`, `stream` and `publish` are optional, so that a mock may omit them. */
 export interface DurableContext
-  extends Omit<DurableHandlerContext, 'sleepUntil'>,
-    Partial<Pick<DurableHandlerContext, 'sleepUntil'>> {}
+  extends Omit<DurableHandlerContext, 'sleepUntil' | keyof StreamContext>,
+    Partial<Pick<DurableHandlerContext, 'sleepUntil' | keyof StreamContext>> {}

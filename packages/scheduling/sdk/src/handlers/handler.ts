@@ -112,8 +112,32 @@ export interface HandlerContext extends AttemptContext {
   readonly logger: TaskLogger;
 }
 
+/** A named stream of the running task. */
+export interface StreamWriter<Value = unknown> {
+  /**
+   * Appends a chunk of up to 64 KiB of JSON, or throws `stream_invalid`. Await it: it waits while many chunks are not stored
+   * yet. A step or an attempt succeeds only once all its chunks are stored.
+   */
+  readonly write: (value: Value) => Promise<void>;
+}
+
+/** The members of a context that send output to the readers of the task. */
+export interface StreamContext {
+  /**
+   * Returns the stream with this name. A durable handler may write to it only inside steps. When an attempt or a step runs
+   * again, its earlier chunks are void.
+   *
+   * @example
+   * const answer = context.stream<string>('answer');
+   * for await (const token of tokens) await answer.write(token);
+   */
+  readonly stream: <Value = unknown>(name: string) => StreamWriter<Value>;
+  /** Replaces the task's published state with up to 64 KiB of JSON, or throws `stream_invalid`. Cheap enough to call often. */
+  readonly publish: (state: unknown) => void;
+}
+
 /** Everything that a worker passes to a handler. It gains members over time, so give a mock the type `AttemptContext`. */
-export interface RunContext extends HandlerContext {
+export interface RunContext extends HandlerContext, StreamContext {
   readonly deferrals: number;
   readonly submittedAt: number;
   readonly retriesLeft: number;

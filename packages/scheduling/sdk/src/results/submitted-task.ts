@@ -22,6 +22,15 @@ import type { HistoryClient } from '../history/history-client.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { StreamReader, type StreamSource } from '../streams/stream-reader.ts';
+import { createStreamResponse } from '../streams/stream-response.ts';
+import type {
+  StreamEvent,
+  StreamOptions,
+  StreamRequest,
+  TaskEvent,
+  TaskEventOptions,
+} from '../streams/stream-types.ts';
 import { requireBoolean, requireText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
 import { LargeValues } from '../values/large-values.ts';
@@ -29,10 +38,10 @@ import type { FinalStatuses } from './final-statuses.ts';
 import type { Wait } from './pending-waits.ts';
 import type {
   CancelOptions,
-  DurableTaskHandle,
   RetryOptions,
   SignalOptions,
   SignalReceipt,
+  StreamingTaskHandle,
   TaskHandle,
   TaskReport,
   TaskSteps,
@@ -51,7 +60,7 @@ export interface HandleContext {
 }
 
 /** The `TaskHandle` implementation of a connection. */
-export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result> {
+export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Result> {
   readonly taskId: TaskId;
   readonly joined: boolean;
   readonly #origin: Wait['origin'];
@@ -151,7 +160,7 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     await this.rerun(options);
   }
 
-  async rerun({ by, newTaskId, ...options }: RetryOptions = {}): Promise<DurableTaskHandle<Result>> {
+  async rerun({ by, newTaskId, ...options }: RetryOptions = {}): Promise<StreamingTaskHandle<Result>> {
     requireBoolean(options.fresh, 'fresh');
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
@@ -213,6 +222,27 @@ export class SubmittedTask<Result = unknown> implements DurableTaskHandle<Result
     return connection
       .run((client, request) => readSteps(client, { layout, taskId: this.taskId }, request), options)
       .catch(async (error: unknown) => toArchivedSteps(await this.#findArchived(error, options)));
+  }
+
+  async *stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
+    for await (const events of new StreamReader(this.#streamSource, { ...options, streams: [name] }).read()) {
+      for (const event of events)
+        if (event.type === 'chunk' || event.type === 'reset') yield event as StreamEvent<Value>;
+    }
+  }
+
+  async *events(options: TaskEventOptions = {}): AsyncGenerator<TaskEvent<Result>, void> {
+    for await (const events of new StreamReader(this.#streamSource, options).read())
+      yield* events as readonly TaskEvent<Result>[];
+  }
+
+  streamResponse(request: StreamRequest, options: TaskEventOptions = {}): Response {
+    return createStreamResponse(this.#streamSource, request, options);
+  }
+
+  get #streamSource(): StreamSource {
+    const { connection, layout } = this.#context;
+    return { connection, layout, taskId: this.taskId, awaitStatus: (signal) => this.finished({ signal }) };
   }
 
   async #describe(options?: CallOptions): Promise<TaskReport> {

@@ -1,6 +1,13 @@
 import type { TaskDescription } from '@reeve/task-store';
 import type { JournalEntry, ReceivedSignal, TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import type {
+  StreamEvent,
+  StreamOptions,
+  StreamRequest,
+  TaskEvent,
+  TaskEventOptions,
+} from '../streams/stream-types.ts';
 
 /** The full state of a task. */
 export interface TaskReport extends TaskDescription {
@@ -113,4 +120,21 @@ export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> 
    * set and no recorded steps. Otherwise it is this task.
    */
   rerun(options?: RetryOptions): Promise<DurableTaskHandle<Result>>;
+}
+
+/** A handle from a connection, which can also read the task's streams. */
+export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle<Result> {
+  /**
+   * Yields the chunks of a stream, each once and in order, through reconnects. Ends when the task has finished, whatever its
+   * outcome. Rejects with `task_unknown` or `stream_expired`.
+   *
+   * @example
+   * for await (const event of task.stream<string>('answer')) text = event.type === 'chunk' ? text + event.value : '';
+   */
+  stream<Value = unknown>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void>;
+  /** Like `stream`, for all streams, the published state and the outcome. */
+  events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
+  /** Returns `events()` as server-sent events, from the request's `Last-Event-ID` on. Check the user's access first. */
+  streamResponse(request: StreamRequest, options?: TaskEventOptions): Response;
+  rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result>>;
 }

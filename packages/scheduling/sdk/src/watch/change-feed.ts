@@ -1,6 +1,6 @@
 import { BoundedQueue, deferred } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import { readBatchAt, TaskStore } from '@reeve/task-store';
+import { readAll, readBatchAt, StreamStore, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
@@ -8,7 +8,13 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { ProgressReader, type ProgressTold } from '../results/progress-reader.ts';
 import { taskIdOf } from '../submit/task-request.ts';
-import { type BatchGiven, ChangeReader, type RawChange, type TaskChange } from './task-changes.ts';
+import {
+  type BatchGiven,
+  ChangeReader,
+  type PublishedChange,
+  type RawChange,
+  type TaskChange,
+} from './task-changes.ts';
 
 /** Options for `watch`. */
 export interface WatchOptions {
@@ -22,6 +28,7 @@ export interface WatchOptions {
 
 /** Additional options for Reeve's own processes. */
 export interface FeedOptions extends WatchOptions {
+  readonly published?: boolean;
   /** Called synchronously when a task's spec is rewritten, for example when it moves to another queue. */
   readonly onRewritten?: (taskId: TaskId) => void;
   /** Called synchronously for each watch event, in order with the replies on the same connection. */
@@ -29,7 +36,7 @@ export interface FeedOptions extends WatchOptions {
 }
 
 type Armed = Extract<TaskChange, { readonly kind: 'armed' }>;
-type Unread = RawChange | ProgressTold | BatchGiven | Armed;
+type Unread = RawChange | ProgressTold | BatchGiven | Armed | Omit<PublishedChange, 'published'>;
 
 /** The maximum number of changes buffered for the caller. */
 const UNREAD_MAX = 100_000;
@@ -59,7 +66,7 @@ export class ChangeFeed {
     if (options.progress === true) this.#progress = new ProgressReader(layout, this.#taskIds);
   }
 
-  async *read(): AsyncGenerator<TaskChange> {
+  async *read(): AsyncGenerator<TaskChange | PublishedChange> {
     const { signal } = this.#options;
     const call = this.#connection.call({ signal });
     try {
@@ -94,6 +101,7 @@ export class ChangeFeed {
   #onEvent(event: WatchedEvent): void {
     this.#options.onEvent?.(event);
     if (event.type === 'data_changed') this.#notifyRewritten(event.path);
+    if (this.#options.published === true) this.#offerPublished(event);
     const published = this.#progress?.toldBy(event);
     if (published !== undefined) return this.#offer(published);
     const batch = this.#reader.batchGiven(event, Date.now());
@@ -102,6 +110,12 @@ export class ChangeFeed {
     if (change === undefined || this.#taskIds?.has(change.taskId) === false) return;
     if (this.#taskIds !== undefined) this.#trackFinished(change);
     this.#offer(change);
+  }
+
+  #offerPublished({ type, path }: WatchedEvent): void {
+    const taskId = type === 'deleted' ? undefined : this.#layout.locateJournal(path)?.taskId;
+    if (taskId === undefined || path !== this.#layout.published(taskId) || this.#taskIds?.has(taskId) === false) return;
+    this.#offer({ kind: 'published', taskId, at: Date.now() });
   }
 
   #notifyRewritten(path: string): void {
@@ -120,7 +134,7 @@ export class ChangeFeed {
     this.#wake.resolve();
   }
 
-  async *#drain(armed: ArmedWatch, call: Call): AsyncGenerator<TaskChange> {
+  async *#drain(armed: ArmedWatch, call: Call): AsyncGenerator<TaskChange | PublishedChange> {
     while (!armed.hasEnded() || this.#unread.length > 0) {
       if (this.#unread.length === 0) await call.until(this.#wake.promise);
       this.#wake = deferred();
@@ -142,17 +156,19 @@ export class ChangeFeed {
   /**
    * Adds the statuses of finished tasks. Drops the change of a task that has been retried since, which has no status.
    */
-  async #complete(changes: readonly Unread[], call: Call): Promise<readonly TaskChange[]> {
+  async #complete(changes: readonly Unread[], call: Call): Promise<readonly (TaskChange | PublishedChange)[]> {
     const finished = changes.flatMap((change) => (change.kind === 'finished' ? [change.taskId] : []));
     const statuses = await this.#readStatuses(finished, call);
-    const complete: TaskChange[] = [];
+    const states = await this.#readPublished(changes, call);
+    const complete: (TaskChange | PublishedChange)[] = [];
     for (const change of changes) {
       const status = change.kind === 'finished' ? statuses.get(change.taskId) : undefined;
       if (change.kind === 'progress_told') complete.push(...(await this.#readProgress(change, call)));
       else if (change.kind === 'batch_given') complete.push(...(await this.#assignedBy(change, call)));
+      else if (change.kind === 'published') complete.push(...(states.get(change) ?? []));
       else if (change.kind !== 'finished') complete.push(change);
       else if (status !== undefined) complete.push({ ...change, status });
-      if (change.kind === 'armed') complete.push(...(await this.#readAlreadyFinished(change, call)));
+      if (change.kind === 'armed') complete.push(...(await this.#catchUp(change, call)));
     }
     return complete;
   }
@@ -168,6 +184,37 @@ export class ChangeFeed {
       new TaskStore(client, this.#layout).readProgress([workerId], call.request),
     );
     return record === undefined || this.#progress === undefined ? [] : this.#progress.changesIn(record, workerId);
+  }
+
+  /** Returns the current state of each task, for the last of its `published` changes. */
+  async #readPublished(
+    changes: readonly Unread[],
+    call: Call,
+  ): Promise<ReadonlyMap<Unread, readonly PublishedChange[]>> {
+    const written = changes.filter((change) => change.kind === 'published');
+    if (written.length === 0) return new Map();
+    const last = [...new Map(written.map((change) => [change.taskId, change])).values()];
+    const paths = last.map(({ taskId }) => this.#layout.published(taskId));
+    return this.#connection.repeat(call, async (client) => {
+      const results = await readAll(client, paths, call.request);
+      return new Map(
+        last.map((change, at) => {
+          const published = new StreamStore(this.#layout, change.taskId).toState(results[at]);
+          return [change, published === undefined ? [] : [{ ...change, published }]];
+        }),
+      );
+    });
+  }
+
+  /** Reads the states last, so that a finished task has its final one. */
+  async #catchUp(armed: Armed, call: Call): Promise<readonly (TaskChange | PublishedChange)[]> {
+    const finished = await this.#readAlreadyFinished(armed, call);
+    const taskIds = this.#options.published === true ? [...(this.#taskIds ?? [])] : [];
+    const states = await this.#readPublished(
+      taskIds.map((taskId) => ({ kind: 'published', taskId, at: armed.at })),
+      call,
+    );
+    return [...[...states.values()].flat(), ...finished];
   }
 
   /** Reports tasks that finished before the watch was set, for which no event will arrive. */

@@ -16,6 +16,14 @@ export type TaskChange =
    */
   | { readonly kind: 'armed'; readonly at: number };
 
+/** A handler has published a state. `watch` reports it with the `published` option. */
+export interface PublishedChange {
+  readonly kind: 'published';
+  readonly taskId: TaskId;
+  readonly at: number;
+  readonly published: unknown;
+}
+
 /** Why a task became waiting: it is new, was requeued from its worker, or was retried after finishing. */
 export type ReasonToWait = 'submitted' | 'released' | 'redriven';
 

@@ -13,7 +13,8 @@ export type Feature =
   | 'kept_keys'
   | 'rates'
   | 'resources'
-  | 'shards';
+  | 'shards'
+  | 'streams';
 
 /** The features that a master of this release supports. */
 export const MASTER_FEATURES: readonly Feature[] = [
@@ -27,6 +28,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
   'rates',
   'resources',
   'shards',
+  'streams',
 ];
 
 /** The features that a worker of this release supports. */

@@ -18,16 +18,16 @@ export type PathKind =
   | { readonly kind: 'worker' | 'assignments' | 'progress'; readonly workerId: string }
   | { readonly kind: 'assignment'; readonly workerId: string; readonly taskId: TaskId };
 
-/** A task's folder of steps or signals, or a znode in it. */
+/** A task's folder of steps, signals or streams, or a znode in it. */
 export interface JournalPath {
-  readonly kind: 'steps' | 'signals';
+  readonly kind: 'steps' | 'signals' | 'streams';
   readonly taskId: TaskId;
   /** Undefined for the folder itself. */
   readonly child: string | undefined;
 }
 
 /** The bucketed folders that hold a folder per task. Their buckets are created on first use. */
-export const JOURNAL_FOLDERS = ['steps', 'signals'] as const;
+export const JOURNAL_FOLDERS = ['steps', 'signals', 'streams'] as const;
 
 /** The bucketed folders whose children are named by task id. */
 export const BUCKET_FOLDERS = ['tasks', 'statuses', 'retries', 'cancels', 'checkpoints'] as const;
@@ -56,6 +56,7 @@ export class Layout {
   readonly checkpoints: string;
   readonly steps: string;
   readonly signals: string;
+  readonly streams: string;
   /** Holds the audit log of signals. Its children are the inboxes. */
   readonly signalAudit: string;
   readonly progress: string;
@@ -91,6 +92,7 @@ export class Layout {
     this.checkpoints = `${root}/checkpoints`;
     this.steps = `${root}/steps`;
     this.signals = `${root}/signals`;
+    this.streams = `${root}/streams`;
     this.signalAudit = `${root}/signal-audit`;
     this.progress = `${root}/progress`;
     this.uniques = `${root}/uniques`;
@@ -134,6 +136,15 @@ export class Layout {
   /** The pending signals of a task, and a receipt for every signal that it was sent. */
   signalsOf(taskId: TaskId): string {
     return `${this.signals}/${bucketOf(taskId)}/${taskId}`;
+  }
+
+  /** The head of a task's streams. Its children are the sealed pages and the published state. */
+  streamsOf(taskId: TaskId): string {
+    return `${this.streams}/${bucketOf(taskId)}/${taskId}`;
+  }
+
+  published(taskId: TaskId): string {
+    return `${this.streamsOf(taskId)}/published`;
   }
 
   /** Exists once a child that the task needs to resume was deleted. Every release discards it with the task's signals. */
@@ -211,7 +222,7 @@ export class Layout {
     return name === undefined ? undefined : workerId;
   }
 
-  /** Parses a path below `steps` or `signals`. Returns undefined for buckets and unrelated paths. */
+  /** Parses a path below `steps`, `signals` or `streams`. Returns undefined for buckets and unrelated paths. */
   locateJournal(path: string): JournalPath | undefined {
     const kind = JOURNAL_FOLDERS.find((folder) => path.startsWith(this[folder]));
     if (kind === undefined) return undefined;

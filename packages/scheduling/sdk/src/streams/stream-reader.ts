@@ -1,0 +1,234 @@
+import { deferred } from '@reeve/base';
+import type { Coordination, ReadResult } from '@reeve/client';
+import { decodeStatusEvent, readAll, StreamStore, toSpecResult } from '@reeve/task-store';
+import {
+  findFanOutKind,
+  isStreamName,
+  isWorkflow,
+  LAST_EVENT_SUFFIX,
+  type Layout,
+  listStreamEvents,
+  parseEventId,
+  STREAM_NAME_RULE,
+  STREAM_START,
+  type StreamCursor,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
+  toCursorPage,
+  toEventId,
+} from '@reeve/tasks';
+import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
+import type { Call } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { warnUnknownOptions } from '../options/warnings.ts';
+import { ReeveError } from '../reeve-error.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
+import { readBatched } from './read-batcher.ts';
+import type { TaskEvent, TaskEventOptions } from './stream-types.ts';
+
+export interface StreamSource {
+  readonly connection: ReconnectingClient;
+  readonly layout: Layout;
+  readonly taskId: TaskId;
+  readonly awaitStatus: (signal: AbortSignal) => Promise<TaskStatus>;
+}
+
+/** The result of one atomic read. */
+interface Snapshot {
+  readonly head: ReadResult | undefined;
+  /** Absent if it cannot have changed. */
+  readonly state?: ReadResult | undefined;
+  /** Present if the task has finished. */
+  readonly status?: TaskStatus | undefined;
+}
+
+/** Reads the events of one task. It reads only when its consumer asks, and its watch only marks what has changed. */
+export class StreamReader {
+  readonly #source: StreamSource;
+  readonly #options: TaskEventOptions;
+  readonly #store: StreamStore;
+  readonly #closed = new AbortController();
+  readonly #stale = new Set<'head' | 'state' | 'task'>(['task']);
+  #cursor: StreamCursor;
+  #watch: ArmedWatch | undefined;
+  #wake = deferred();
+  #submittedAt: number | undefined;
+  #stateJson: string | undefined;
+  #status: TaskStatus | undefined;
+  #failure: unknown;
+
+  /** @throws ReeveError `invalid_argument` */
+  constructor(source: StreamSource, options: TaskEventOptions) {
+    warnUnknownOptions(options, { of: 'a stream reader', known: ['after', 'streams', 'signal', 'timeoutMs'] });
+    checkNames(options.streams ?? []);
+    this.#source = source;
+    this.#options = options;
+    this.#store = new StreamStore(source.layout, source.taskId);
+    this.#cursor = toCursor(options.after || '0');
+  }
+
+  /** Yields the new events after each change. */
+  async *read(): AsyncGenerator<readonly TaskEvent[], void> {
+    const { connection } = this.#source;
+    const call = connection.call(this.#options);
+    this.#awaitStatus();
+    try {
+      for (;;) {
+        if (this.#stale.size === 0) await call.until(this.#wake.promise);
+        this.#wake = deferred();
+        call.check(connection.outage);
+        if (this.#failure !== undefined) throw this.#failure;
+        const events = await connection.repeat(call, (client) =>
+          this.#readNext(client, call).catch((error: unknown) => {
+            this.#stale.add('task');
+            throw error;
+          }),
+        );
+        if (events.length > 0) yield events;
+        if (events.at(-1)?.type === 'finished') return;
+      }
+    } finally {
+      this.#closed.abort();
+      call.dispose();
+      void this.#watch?.disarm();
+    }
+  }
+
+  #awaitStatus(): void {
+    this.#status = undefined;
+    void this.#source
+      .awaitStatus(this.#closed.signal)
+      .then(
+        (status) => {
+          this.#status = status;
+        },
+        (error: unknown) => {
+          this.#failure = error;
+        },
+      )
+      .then(() => this.#mark('task'));
+  }
+
+  #mark(stale: 'head' | 'state' | 'task'): void {
+    this.#stale.add(stale);
+    this.#wake.resolve();
+  }
+
+  async #readNext(client: Coordination, call: Call): Promise<readonly TaskEvent[]> {
+    const store = this.#store;
+    const snapshot = await this.#readSnapshot(client, call);
+    if (snapshot === undefined) return this.#readAgain([]);
+    if (this.#submittedAt === undefined) return [];
+    const stored = store.toHead(snapshot.head);
+    const own = stored?.head.submittedAt === this.#submittedAt ? stored : undefined;
+    const sealed =
+      own && (await store.readPages(client, own, { ...call.request, fromPage: toCursorPage(this.#cursor) }));
+    if (own !== undefined && sealed === undefined) return this.#readAgain([]);
+    const listed = listStreamEvents(own && sealed ? [...sealed, own.head] : [], this.#cursor);
+    this.#cursor = listed?.cursor ?? STREAM_START;
+    const id = toEventId(this.#cursor);
+    if (listed === undefined) return this.#readAgain([{ type: 'reset', id }]);
+    const { streams } = this.#options;
+    const events: TaskEvent[] = listed.events.filter(({ stream = '' }) => streams?.includes(stream) ?? true);
+    if (snapshot.state !== undefined) {
+      const value = own && store.toState(snapshot.state);
+      const json = JSON.stringify(value);
+      if (json !== this.#stateJson) events.push({ type: 'published', id, value: value ?? null });
+      this.#stateJson = json;
+    }
+    if (snapshot.status !== undefined) events.push(toFinishedEvent(snapshot.status, id));
+    return events;
+  }
+
+  #readAgain(events: readonly TaskEvent[]): readonly TaskEvent[] {
+    this.#stale.add('task');
+    return events;
+  }
+
+  /** Returns undefined if the task itself has to be read. */
+  async #readSnapshot(client: Coordination, call: Call): Promise<Snapshot | undefined> {
+    const { headPath, statePath } = this.#store;
+    if (this.#watch?.hasEnded() !== false) await this.#arm(client, call);
+    const [needsTask, needsState] = [this.#stale.has('task'), this.#stale.has('state')];
+    this.#stale.clear();
+    if (needsTask) return this.#readWithTask(client, call);
+    const [head, state] = needsState
+      ? await readAll(client, [headPath, statePath], call.request)
+      : [await call.until(readBatched(client, headPath))];
+    return head?.ok === true && this.#submittedAt !== undefined ? { head, state } : undefined;
+  }
+
+  async #arm(client: Coordination, call: Call): Promise<void> {
+    const { headPath, statePath } = this.#store;
+    // A lagging server would lack the cursor's entry.
+    await client.sync(headPath, call.request);
+    this.#watch = await armWatch(client, {
+      path: headPath,
+      request: call.request,
+      onEvent: ({ path }) => this.#mark(path === statePath ? 'state' : 'head'),
+      onGap: () => this.#mark('task'),
+      onEnd: () => this.#mark('task'),
+    });
+  }
+
+  async #readWithTask(client: Coordination, call: Call): Promise<Snapshot> {
+    const { layout, taskId } = this.#source;
+    const awaited = this.#status;
+    const paths = [layout.status(taskId), this.#store.headPath, this.#store.statePath, layout.task(taskId)];
+    const [final, head, state, task] = await readAll(client, paths, call.request);
+    const found = toSpecResult(task);
+    if (found.kind === 'unreadable') throw found.error;
+    const spec = found.kind === 'found' ? found.value : undefined;
+    this.#submittedAt ??= spec?.submittedAt;
+    if (this.#submittedAt !== spec?.submittedAt || (awaited && !spec)) throw expiredError(taskId, awaited);
+    if (spec !== undefined && this.#options.streams?.length) requireHandler(taskId, spec);
+    const current = final !== undefined && 'data' in final ? decodeStatusEvent(final) : undefined;
+    const isRetried = awaited !== undefined && current?.finishedAt !== awaited.finishedAt;
+    if (isRetried) this.#awaitStatus();
+    return { head, state, status: isRetried ? undefined : awaited };
+  }
+}
+
+function toFinishedEvent({ outcome, result, error }: TaskStatus, id: string): TaskEvent {
+  const details = { ...(result !== undefined && { result }), ...(error && { error: { code: error.code } }) };
+  return { type: 'finished', id: `${id}${LAST_EVENT_SUFFIX}`, outcome, ...details };
+}
+
+function toCursor(after: unknown): StreamCursor {
+  const cursor = typeof after === 'string' ? parseEventId(after) : undefined;
+  if (cursor !== undefined) return cursor;
+  const message = `Invalid event id ${quoteValue(after)}: expected the id of an earlier event, such as "4294967310-17".`;
+  throw new ReeveError({ code: 'invalid_argument' }, message);
+}
+
+function checkNames(names: readonly unknown[]): void {
+  if (!Array.isArray(names)) {
+    throw new ReeveError(
+      { code: 'invalid_argument' },
+      `\`streams\` must be an array of names; got ${quoteValue(names)}.`,
+    );
+  }
+  for (const name of names) {
+    const message = `Invalid stream name ${quoteValue(name)}: expected ${STREAM_NAME_RULE}.`;
+    if (!isStreamName(name)) throw new ReeveError({ code: 'invalid_argument' }, message);
+  }
+}
+
+function requireHandler(taskId: TaskId, spec: TaskSpec): void {
+  const isCommand = spec.work.kind === 'command';
+  if (!isCommand && !isWorkflow(spec) && findFanOutKind(spec.work) === undefined) return;
+  const [kind, advice] = isCommand
+    ? ['a command', `Follow its output with "reeve tasks logs ${taskId} --follow".`]
+    : ['a workflow, a sharded task or a broadcast', `Read those of its parts: "reeve tasks list --parent ${taskId}".`];
+  throw new ReeveError(
+    { code: 'invalid_argument', taskId, advice },
+    `Task ${taskId} is ${kind}, so it has no streams.`,
+  );
+}
+
+function expiredError(taskId: TaskId, status: TaskStatus | undefined): ReeveError {
+  const advice = 'Streams are not archived. To read them later, give the task a longer `retain`.';
+  const message = `Task ${taskId} was deleted or archived, and its streams are gone.`;
+  return new ReeveError({ code: 'stream_expired', taskId, ...(status && { status }), advice }, message);
+}

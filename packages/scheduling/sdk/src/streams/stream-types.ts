@@ -1,0 +1,41 @@
+import type { ChunkEvent, Outcome, ResetEvent } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+
+/** An event of one stream. */
+export type StreamEvent<Value = unknown> = ChunkEvent<Value> | ResetEvent;
+
+/** The latest published state. Every reader gets it, also one that resumes. It is null if a fresh retry has removed it. */
+export interface PublishedEvent {
+  readonly type: 'published';
+  readonly id: string;
+  readonly value: unknown;
+}
+
+/** The last event of a task. It is meant for end users, so it has neither the error's message nor its stack. */
+export interface FinishedEvent<Result = unknown> {
+  readonly type: 'finished';
+  readonly id: string;
+  readonly outcome: Outcome;
+  readonly result?: Result;
+  readonly error?: { readonly code: string };
+}
+
+/** An event of any stream of a task, its published state, or its outcome. */
+export type TaskEvent<Result = unknown> = StreamEvent | PublishedEvent | FinishedEvent<Result>;
+
+/** Options for reading streams. By default there is no timeout. */
+export interface StreamOptions extends CallOptions {
+  /** Resumes behind the event with this id. Default: from the start. */
+  readonly after?: string | undefined;
+}
+
+/** Options for reading the events of a task. */
+export interface TaskEventOptions extends StreamOptions {
+  /** The names of the streams to include. Default: all. */
+  readonly streams?: readonly string[] | undefined;
+}
+
+/** A Fetch API `Request`, or a request of Node.js, Express or Fastify. */
+export interface StreamRequest {
+  readonly headers: { get(name: string): string | null } | Readonly<Record<string, string | string[] | undefined>>;
+}

@@ -1,0 +1,68 @@
+import type { PublishPosition } from './stream-writes.ts';
+
+/** Consecutive entries of one attempt, stream and step. */
+export interface StreamSegment {
+  /** The fencing token of the attempt. */
+  readonly fence: number;
+  readonly stream: string;
+  readonly step?: string | undefined;
+  /** One for each chunk. A reset has the single value `null`. */
+  readonly values: unknown[];
+  /** Marks a reset, which voids the earlier chunks of this stream and step. It is the position of the first. */
+  readonly voids?: number;
+}
+
+/** A part of the log that holds all streams of a task. */
+export interface StreamPage {
+  readonly page: number;
+  readonly segments: StreamSegment[];
+}
+
+/** The last page of a log, which is the only one that changes. */
+export interface StreamHead extends StreamPage {
+  /** Tells the task from a deleted one with the same id. */
+  readonly submittedAt: number;
+  /** The fencing token of the last writer. */
+  readonly fence: number;
+  readonly firstPage: number;
+  /** The size of all pages. */
+  readonly bytes: number;
+  readonly owner?: string | undefined;
+  /** The last `serial` that the owner has written. */
+  readonly serial?: number | undefined;
+  /** The size of the published state, if there is one. */
+  readonly stateBytes?: number | undefined;
+  /** The last state that a durable handler has published outside its steps. */
+  readonly replay?: (PublishPosition & { readonly run: number; readonly hash: number }) | undefined;
+}
+
+/** The position of an entry is its page number times this, plus its index in the page. */
+export const POSITIONS_PER_PAGE = 2 ** 16;
+
+export function encodeStreamPage(page: StreamPage): Buffer {
+  return Buffer.from(JSON.stringify({ v: 1, ...page }));
+}
+
+/** Returns undefined for data of another format. Readers decode a head for each chunk, so this uses no schema. */
+export function decodeStreamPage<Page extends StreamPage>(data: Buffer | null): Page | undefined {
+  try {
+    const page = JSON.parse(String(data)) as Page & { readonly v: unknown };
+    const isValid = page.v === 1 && page.page >= 0 && page.segments.every(({ values }) => Array.isArray(values));
+    return isValid ? page : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Lists the segments of pages, each with the position of its first entry. */
+export function locateSegments(pages: readonly StreamPage[]): { segment: StreamSegment; start: number }[] {
+  const located = [];
+  for (const { page, segments } of pages) {
+    let start = page * POSITIONS_PER_PAGE;
+    for (const segment of segments) {
+      located.push({ segment, start });
+      start += segment.values.length;
+    }
+  }
+  return located;
+}

@@ -1,0 +1,55 @@
+import { cpSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from '@jest/globals';
+import { startReeve } from '@reeve/library/testing';
+import { atTestEnd, startProcess, temporaryDirectory } from '@reeve/testkit';
+import { browserPath, openPage, startBrowser } from '../browser.ts';
+import { linkModules } from '../documentation/modules.ts';
+import { reeve } from '../fleet.ts';
+import { expectTexts } from '../page-assertions.ts';
+
+const EXAMPLE = fileURLToPath(new URL('../../../examples/agent', import.meta.url));
+const LOCAL_FILES = ['node_modules', 'reeve-data'];
+
+(browserPath === undefined ? test.skip : test)(
+  'examples/agent shows the answer exactly once after a reload and a killed worker',
+  async () => {
+    const project = temporaryDirectory();
+    cpSync(EXAMPLE, project, { recursive: true, filter: (path) => !LOCAL_FILES.includes(basename(path)) });
+    linkModules(project);
+    const cluster = await startReeve();
+    atTestEnd(cluster.stop);
+    const env = { REEVE_CONNECT: cluster.connect, PORT: '0' };
+    const argv = reeve('worker', '--handlers', join(project, 'handlers.js'), '--slots', '1', '--session-timeout', '4s');
+    const [worker, server, browser] = await Promise.all([
+      // This model stalls after its first word.
+      startProcess(argv, { env: { ...env, TOKEN_MS: '1000000' } }),
+      startProcess([process.execPath, join(project, 'server.js')], { env, ready: /http.*\n/, readyDeadlineMs: 60_000 }),
+      startBrowser(),
+    ]);
+    const errors: string[] = [];
+    const origin = server.stdout.replace('Open', '').trim();
+    const page = await openPage(browser, origin, { onError: (text) => errors.push(text) });
+    const answer = page.locator('#answer');
+
+    await page.getByLabel('Question').fill('<b>Where?</b>');
+    await page.getByRole('button', { name: 'Ask' }).click();
+    await page.getByRole('button', { name: 'Approve' }).click();
+    await expectTexts(answer, ['You ']);
+    await page.reload();
+    await expectTexts(answer, ['You ']);
+    worker.kill('SIGKILL');
+    await startProcess(argv, { env: { ...env, TOKEN_MS: '1' } });
+
+    const { composeAnswer, searchOrders } = await import(join(EXAMPLE, 'mocks.js'));
+    for (const _ of ['live', 'reloaded']) {
+      await page.getByText('Status: answered').waitFor();
+      expect(await answer.textContent()).toBe(composeAnswer('<b>Where?</b>', searchOrders()));
+      await page.reload();
+    }
+    const stranger = await fetch(`${origin}chats/${new URL(page.url()).searchParams.get('chat')}/events`);
+    expect({ status: stranger.status, errors }).toEqual({ status: 404, errors: [] });
+  },
+  120_000,
+);

@@ -103,7 +103,7 @@ function describeProblem(member: MemberView, { leader, learner }: LeaderContext)
 
 function describeShortage({ resource, level, detail }: Shortage): string {
   if (level === 'warning') return `is low on ${resource === 'disk' ? 'disk space' : resource} (${detail})`;
-  return `refuses new work: its ${resource} is full (${detail})`;
+  return `refuses new work: ${resource === 'disk' ? 'its disk' : 'memory'} is full (${detail})`;
 }
 
 function describeLag({ phase, behind, silentMs }: LearnerView): string {

@@ -26,6 +26,7 @@ export interface LearnerRequestsOptions {
   readonly proposer: Proposer;
   readonly closer: SessionCloser;
   readonly syncs: Syncs;
+  readonly id: MemberId;
   readonly pressure: Pressure;
 }
 
@@ -62,6 +63,8 @@ export class LearnerRequests {
         return this.#close(learner, message);
       case 'sync':
         return this.#parts.syncs.ask({ learner, request: message.request });
+      case 'capacity':
+        return this.#learnCapacities(message);
       default:
         throw reader.malformed(`unexpected ${message.kind} message from a learner`);
     }
@@ -132,12 +135,28 @@ export class LearnerRequests {
   }
 
   #learnResources(learner: MemberId, reader: Reader): void {
-    const { pressure, zab } = this.#parts;
+    const { id, pressure } = this.#parts;
     const resources = readResources(reader);
     if (resources === undefined) return;
-    // A coordinator that was removed, or is not added yet, follows the leader too. It must not limit the members.
-    if (zab.membership.members.some(({ id }) => id === learner)) pressure.reported(learner, resources);
-    this.tell(learner, { kind: 'capacity', capacityBytes: pressure.capacityBytes });
+    if (this.#isOtherMember(learner)) pressure.reported(learner, resources);
+    const own = pressure.own === undefined ? [] : [{ member: id, capacityBytes: pressure.own.capacityBytes }];
+    this.tell(learner, {
+      kind: 'capacity',
+      members: [...own, ...pressure.others.filter(({ member }) => member !== learner)],
+    });
+  }
+
+  #learnCapacities({ members }: Message<'capacity'>): void {
+    const { pressure } = this.#parts;
+    for (const { member, capacityBytes } of members) {
+      const isKnown = pressure.others.some((known) => known.member === member);
+      if (!isKnown && this.#isOtherMember(member)) pressure.reported(member, { capacityBytes, usage: 0 });
+    }
+  }
+
+  /** A coordinator that was removed, or is not added yet, follows the leader too. It must not limit the members. */
+  #isOtherMember(member: MemberId): boolean {
+    return member !== this.#parts.id && this.#parts.zab.membership.members.some(({ id }) => id === member);
   }
 
   #open(learner: MemberId, { request, session: id, timeoutMs }: Message<'open'>): void {

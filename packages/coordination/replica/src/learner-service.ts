@@ -138,7 +138,7 @@ export class LearnerService implements ClientService {
       case 'synced':
         return this.#synced(message.request, message.zxid);
       case 'capacity':
-        return this.#parts.pressure.reported(this.#parts.leader, { capacityBytes: message.capacityBytes, usage: 0 });
+        return this.#learnCapacities(message);
       case 'moved':
         return this.#moved(this.#parts.sessions.get(message.session));
       default:
@@ -185,6 +185,14 @@ export class LearnerService implements ClientService {
     const item = this.#sent.get(key);
     this.#sent.delete(key);
     return item;
+  }
+
+  #learnCapacities({ members }: Extract<MemberMessage, { kind: 'capacity' }>): void {
+    const { pressure, zab } = this.#parts;
+    for (const { member, capacityBytes } of members) pressure.reported(member, { capacityBytes, usage: 0 });
+    pressure.keepMembers(zab.membership.members.map(({ id }) => id));
+    const missing = pressure.others.filter((known) => !members.some(({ member }) => member === known.member));
+    if (missing.length > 0) this.#send({ kind: 'capacity', members: missing });
   }
 
   #send(message: MemberMessage, frame?: Frame): void {

@@ -51,8 +51,11 @@ const reopened = record({ request: long, timeoutMs: int });
 const synced = record({ request: long, zxid: long });
 /** The session has moved to another member. */
 const moved = record({ session: sessionId });
-/** The capacity of the smallest member. Sent only to a learner that reports its resources; version 1.1 rejects it. */
-const capacity = record({ capacityBytes: long });
+/**
+ * The capacities that the sender knows, without the receiver's. The leader sends them to a learner that reports its
+ * resources, which answers with those that were missing. Version 1.1 rejects this message.
+ */
+const capacity = record({ members: vector(record({ member: long, capacityBytes: long })) });
 
 const records = {
   write,

@@ -112,7 +112,7 @@ export class Replica {
       answer: (learner, { request, zxid }) => this.#learners.tell(learner, { kind: 'synced', request, zxid }),
     });
     const shared = { options, context, sessionPassword, sessions, connections, proposals, proposer, closer, syncs };
-    this.#learners = new LearnerRequests({ ...shared, zab, pressure });
+    this.#learners = new LearnerRequests({ ...shared, id: options.zab.id, zab, pressure });
     this.#leaderService = new LeaderService({
       ...shared,
       id: options.zab.id,
@@ -331,7 +331,7 @@ export class Replica {
       restored: () => this.#recovery.finish(),
       reconfigured: (membership) => {
         this.outbox.membership = membership;
-        this.#pressure.forgetMembers();
+        this.#pressure.keepMembers(membership.members.map(({ id }) => id));
       },
     };
   }
@@ -439,7 +439,6 @@ export class Replica {
     this.#closer.forget();
     this.#syncs.forget();
     this.#learners.forget();
-    this.#pressure.forgetMembers();
   }
 
   #onMemberMessage(from: MemberId, reader: Reader): void {

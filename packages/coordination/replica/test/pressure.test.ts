@@ -88,6 +88,22 @@ describe('back-pressure', () => {
     expect(write('/a/new', 200)).toBe('quota_exceeded');
   });
 
+  test('remembers the capacity of a leader that has gone down', () => {
+    const { ensemble, measure } = setUp();
+    measure(ensemble.leader, CAPACITY / 2);
+    ensemble.pass(4000);
+    ensemble.kill(ensemble.leader);
+    ensemble.pass(12_000);
+    expect(ensemble.leader.replica.memory.capacityBytes).toBe(CAPACITY / 2);
+  });
+
+  test('raises the capacity at every member when the smallest one grows', () => {
+    const { ensemble, small, measure } = setUp();
+    measure(small, 2 * CAPACITY);
+    ensemble.pass(4000);
+    for (const { replica } of ensemble.members) expect(replica.memory.capacityBytes).toBe(2 * CAPACITY);
+  });
+
   test('ignores the disk and the capacity of a removed member that keeps running', () => {
     const { ensemble, small, client, measure, write, errors } = setUp();
     measure(small, CAPACITY, 1.3);

@@ -12,6 +12,12 @@ export interface Resources {
   readonly usage: number;
 }
 
+/** The last known capacity of a member. Members pass these on, so that a new leader knows those of absent members. */
+interface MemberCapacity {
+  readonly member: number;
+  readonly capacityBytes: number;
+}
+
 /**
  * An owner may hold this many times the room that is left below a ceiling. So a single owner stops at 4/5 of the
  * ceiling, and each further one leaves a fifth of the room that it found.
@@ -74,9 +80,14 @@ export class Pressure {
     this.#combine();
   }
 
-  /** Drops the reports of other members, after a change of leader or membership. */
-  forgetMembers(): void {
-    this.#others.clear();
+  /** The capacities of the other members. */
+  get others(): readonly MemberCapacity[] {
+    return Array.from(this.#others, ([member, { capacityBytes }]) => ({ member, capacityBytes }));
+  }
+
+  /** Drops the reports of former members. */
+  keepMembers(members: readonly number[]): void {
+    for (const member of this.#others.keys()) if (!members.includes(member)) this.#others.delete(member);
     this.#combine();
   }
 

@@ -175,6 +175,20 @@ test('queries hide deleted tasks before a process is elected to erase them', asy
   expect(await call('status', {})).toMatchObject({ runs: 3 });
 });
 
+test('queries hide the tasks of a deleted namespace whose name is in use again', async () => {
+  const { history, database, root, open, store } = await start();
+  const namespaces = new NamespaceStore(client, root);
+  await namespaces.create('images');
+  await namespaces.rolesInherited('images');
+  await finish(client, open('images').layout, [makeRun(1)]);
+  await open('images').holds(1);
+  await history.stop();
+  await store.requestErasure({ namespace: 'images' });
+  await client.create(`${root}/history/archivers/candidate-`, null, { mode: 'ephemeral_sequential' });
+  const { call } = (await start({ root, database })).open('images');
+  expect(await call('list', { limit: 5 })).toMatchObject({ runs: [] });
+});
+
 test('a restore of the coordinators is a gap up to the time of the restore', async () => {
   const { history, database, root, layout, store, holds } = await start();
   await finish(client, layout, [makeRun(1)]);

@@ -8,6 +8,7 @@ import { HistoryReader } from '../database/history-reader.ts';
 import { describeFailure } from '../database/open-database.ts';
 import type { Reply } from './http-server.ts';
 import { REQUESTS } from './requests.ts';
+import type { DeletedTasks } from './unerased-tasks.ts';
 
 const BODY_BYTES_MAX = 256 * 1024;
 /** Bounds the memory of replies, and the queue in front of the database. */
@@ -31,7 +32,7 @@ export interface QueryApiOptions {
   readonly driver: Driver;
   readonly findToken: (namespace: string) => Promise<string | undefined>;
   /** Returns the deleted tasks that no reply may show. */
-  readonly readDeleted: (namespace: string) => Promise<ReadonlySet<TaskId>>;
+  readonly readDeleted: (namespace: string) => Promise<DeletedTasks>;
   readonly readStatus: (namespace: string) => Promise<HistoryStatus>;
 }
 

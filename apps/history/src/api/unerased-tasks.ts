@@ -1,7 +1,14 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { readAll } from '@reeve/task-store';
-import { decodeHistoryRecord, HistoryLayout, namespaceRoot, type TaskId } from '@reeve/tasks';
+import {
+  decodeHistoryRecord,
+  type HistoryErasure,
+  HistoryLayout,
+  NAMESPACE_DEFAULT,
+  namespaceRoot,
+  type TaskId,
+} from '@reeve/tasks';
 import { listReceipts, toReceiptPath } from '../archiver/receipts.ts';
 import type { Driver } from '../database/driver.ts';
 import { HistoryError } from '../history-error.ts';
@@ -9,6 +16,8 @@ import { HistoryError } from '../history-error.ts';
 /** Each has up to 1,000 ids, which every query reads. */
 const ERASURES_MAX = 200;
 const REQUEST = { timeoutMs: 5_000 };
+
+export type DeletedTasks = Pick<ReadonlySet<TaskId>, 'has'>;
 
 interface Sources {
   readonly client: Coordination;
@@ -23,10 +32,21 @@ interface Sources {
  *
  * @throws HistoryError `database_unavailable` if they are too many
  */
-export async function readUnerasedTasks(
+export async function readUnerasedTasks(sources: Sources, namespace: string): Promise<DeletedTasks> {
+  const [own, ofCluster] = await Promise.all([
+    readOpenErasures(sources, namespace),
+    namespace === NAMESPACE_DEFAULT ? [] : readOpenErasures(sources, NAMESPACE_DEFAULT),
+  ]);
+  // The rows then belong to an earlier namespace of this name.
+  if (ofCluster.some((erasure) => 'namespace' in erasure && erasure.namespace === namespace))
+    return { has: () => true };
+  return new Set(own.flatMap((erasure) => ('taskIds' in erasure ? erasure.taskIds : [])));
+}
+
+async function readOpenErasures(
   { client, driver, root }: Sources,
   namespace: string,
-): Promise<ReadonlySet<TaskId>> {
+): Promise<readonly HistoryErasure[]> {
   const paths = new HistoryLayout(namespaceRoot({ root, namespace }));
   const [pending = [], receipts, [applied]] = await Promise.all([
     client.getChildren(paths.erasures, REQUEST).catch(ignoreCodes('no_node')),
@@ -42,9 +62,6 @@ export async function readUnerasedTasks(
   ];
   if (znodes.length > ERASURES_MAX)
     throw new HistoryError({ code: 'database_unavailable' }, `${znodes.length} erasures must be applied first`);
-  const taskIds = (await readAll(client, znodes, REQUEST)).flatMap((result) => {
-    const erasure = decodeHistoryRecord('erasure', 'data' in result ? result.data : null);
-    return erasure !== undefined && 'taskIds' in erasure ? erasure.taskIds : [];
-  });
-  return new Set(taskIds);
+  const results = await readAll(client, znodes, REQUEST);
+  return results.flatMap((result) => decodeHistoryRecord('erasure', 'data' in result ? result.data : null) ?? []);
 }

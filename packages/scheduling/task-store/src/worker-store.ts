@@ -49,7 +49,7 @@ export interface AssignedTask {
   readonly progress?: TaskProgress;
   /** The cancellation request of a task that has begun, which the primary may not have relayed yet. */
   readonly cancellation?: Cancellation;
-  /** Whether an earlier run has left a journal. */
+  /** Whether an earlier attempt or run has left a journal. */
   readonly hasJournal?: boolean;
   /** Whether an earlier attempt or run has left streams. */
   readonly hasStreams?: boolean;
@@ -287,13 +287,14 @@ export class WorkerStore {
       layout.retry(taskId),
       layout.cancel(taskId),
       layout.streamsOf(taskId),
+      layout.stepsOf(taskId),
     ]);
     const results = await readAll(this.#client, paths, options);
     const found = new Map(
       later.map((task, i): [AssignedTask, Partial<AssignedTask>] => {
-        const checkpoint = toRecordResult('checkpoint', results[4 * i], decodeCheckpoint);
-        const retry = toRecordResult('retry', results[4 * i + 1], decodeRetry);
-        const cancellation = toCancellation(results[4 * i + 2]);
+        const checkpoint = toRecordResult('checkpoint', results[5 * i], decodeCheckpoint);
+        const retry = toRecordResult('retry', results[5 * i + 1], decodeRetry);
+        const cancellation = toCancellation(results[5 * i + 2]);
         const record = retry.kind === 'found' ? retry.value : undefined;
         const history = record?.history;
         const resumed = toResumed(record);
@@ -303,7 +304,8 @@ export class WorkerStore {
             ...(checkpoint.kind === 'found' && { checkpoint: checkpoint.value }),
             ...(history && { history }),
             progress: toTaskProgress(record),
-            ...(results[4 * i + 3]?.ok === true && { hasStreams: true }),
+            ...(results[5 * i + 3]?.ok === true && { hasStreams: true }),
+            ...(results[5 * i + 4]?.ok === true && { hasJournal: true }),
             ...(resumed && { resumed }),
             ...(cancellation && { cancellation }),
           },

@@ -42,6 +42,8 @@ export interface AttemptSpec {
   queuedMs: number;
   /** Whether the task may have chunks that a new start makes void. */
   hasStreams?: boolean | undefined;
+  /** Whether an earlier attempt ran it as a durable task. */
+  readonly hasJournal?: boolean | undefined;
 }
 
 /** The worker's services for running attempts. */
@@ -84,5 +86,6 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     retriesLeft,
     deferrals: spec.deferrals,
     hasStreams: spec.hasStreams,
+    hasJournal: spec.hasJournal,
   };
 }

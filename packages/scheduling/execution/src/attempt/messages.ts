@@ -31,6 +31,8 @@ export interface RunMessage {
   readonly deferrals?: number | undefined;
   /** Whether the task may have chunks that this start makes void. */
   readonly hasStreams?: boolean | undefined;
+  /** Whether an earlier attempt ran it as a durable task. */
+  readonly hasJournal?: boolean | undefined;
 }
 
 /** Why a worker aborts a running attempt. */

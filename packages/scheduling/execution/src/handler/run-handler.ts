@@ -24,6 +24,15 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
   if (handler === undefined || work.kind !== 'handler') {
     return attempt.end(unknownHandlerFailure(work, [...handlers.keys()]));
   }
+  // A plain fallback would end a half-finished durable task with a result of its own.
+  if (attempt.message.hasJournal === true && !handlers.has(work.handler) && !isDurable(handler)) {
+    return attempt.end(
+      unknownHandlerFailure(
+        work,
+        [...handlers.keys()].filter((name) => name !== FALLBACK_HANDLER),
+      ),
+    );
+  }
   attempt.startTimeout();
   attempt.onFailure = handler.onFailure;
   if (attempt.message.hasStreams === true && !isDurable(handler)) attempt.openStreams();

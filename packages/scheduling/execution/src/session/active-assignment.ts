@@ -110,7 +110,7 @@ interface Delivery {
 }
 
 function toAttemptSpec(
-  { taskId, spec, batch, checkpoint, progress, hasStreams }: AssignedTask,
+  { taskId, spec, batch, checkpoint, progress, hasStreams, hasJournal }: AssignedTask,
   delivery: Delivery,
 ): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
@@ -139,6 +139,7 @@ function toAttemptSpec(
     redriven: runNumber(spec.version, spec.value),
     checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob },
     hasStreams,
+    hasJournal,
     queuedMs,
   };
 }

@@ -52,6 +52,19 @@ const addDurable = async () => addJournal((await submit()).taskId);
 const stateOf = async (taskId: TaskId) => (await reeve.task(taskId).describe()).state;
 const remove = (taskId: TaskId) => new TaskChangesStore(stage.client, stage.layout).remove([taskId]);
 
+test('a deletion skips what an unfinished task would run again or has joined, until that task finishes', async () => {
+  const [durable, plain, unique] = [await addDurable(), (await submit()).taskId, newKey()];
+  const once = ((await submitChild(plain, { once: true })) as { value: { taskId: TaskId } }).value.taskId;
+  const joined = (await submit({ unique })).taskId;
+  await submitChild(plain, { unique });
+  await stage.finish([once, joined]);
+  const needed = [await addChild(durable, {}), once, joined];
+  expect((await Promise.all(needed.map(remove))).flat()).toEqual([]);
+  expect(await remove(await addChild(plain, {}))).toHaveLength(1);
+  await stage.finish([durable, plain]);
+  expect((await Promise.all(needed.map(remove))).flat()).toEqual(needed);
+});
+
 describe('the retry of a durable task', () => {
   test('reruns the children that failed or were cancelled with it, and no others', async () => {
     const parent = await addDurable();
@@ -134,8 +147,9 @@ describe('a submit that joins a unique task', () => {
 describe('a sharded task', () => {
   test('is not retried after a succeeded shard was deleted', async () => {
     const task = await submit({ shards: 2 });
-    await remove(await addChild(task.taskId, {}));
+    const shard = await addChild(task.taskId, {});
     await stage.finish([task.taskId], FAILED);
+    await remove(shard);
     await expect(task.retry()).rejects.toMatchObject({ code: 'task_not_resumable' });
   });
 

@@ -10,6 +10,7 @@ import {
   taskIdTime,
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
+import { JoinStore } from './join-store.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -31,6 +32,37 @@ export async function requireResumable(
     options,
   );
   if (isIncomplete && isFinished) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
+}
+
+/**
+ * Leaves out the finished tasks whose deletion would harm an unfinished task: one that has joined them, or a parent that
+ * would submit them again although they are recorded effects or at-most-once.
+ */
+export async function dropNeeded(
+  { client, layout }: Target,
+  runs: readonly TaskRun[],
+  options?: RequestOptions,
+): Promise<readonly TaskRun[]> {
+  const unique = runs.filter(({ spec }) => spec?.unique !== undefined).map(({ taskId }) => taskId);
+  const joiners = await new JoinStore(client, layout).listJoiners(unique);
+  const findParent = ({ taskId, spec }: TaskRun) => (spec && isReplayed(taskId, spec) ? spec.parent : undefined);
+  const readers = [...new Set([...runs.flatMap((run) => findParent(run) ?? []), ...[...joiners.values()].flat()])];
+  const statuses = readers.map((taskId) => layout.status(taskId));
+  const isFinished = await existAll(client, statuses, options);
+  const open = readers.filter((_, at) => isFinished[at] !== true);
+  const paths = open.flatMap((taskId) => [layout.task(taskId), layout.stepsOf(taskId)]);
+  const records = await readAll(client, paths, options);
+  const unfinished = new Map<TaskId | undefined, 'resumable' | 'plain'>();
+  for (const [at, taskId] of open.entries()) {
+    const spec = toSpecResult(records[2 * at]);
+    if (spec.kind === 'found')
+      unfinished.set(taskId, records[2 * at + 1]?.ok || isWorkflow(spec.value) ? 'resumable' : 'plain');
+  }
+  return runs.filter((run) => {
+    const parent = unfinished.get(findParent(run));
+    if (parent === 'resumable' || (parent === 'plain' && run.spec?.repeat === 'once')) return false;
+    return !joiners.get(run.taskId)?.some((joiner) => unfinished.has(joiner));
+  });
 }
 
 /**

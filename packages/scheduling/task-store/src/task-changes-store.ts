@@ -16,7 +16,7 @@ import {
   withRetried,
 } from '@reeve/tasks';
 import { planCancelRequest } from './cancel-requests.ts';
-import { markIncompleteParents, requireResumable } from './families.ts';
+import { dropNeeded, markIncompleteParents, requireResumable } from './families.ts';
 import { keepJoiners } from './join-store.ts';
 import { planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
@@ -189,12 +189,13 @@ export class TaskChangesStore {
     return this.#change(taskIds, { plan, isDone }, options);
   }
 
-  /** Deletes finished tasks with all their records. */
+  /** Deletes finished tasks with all their records, except those that an unfinished task needs. */
   remove(taskIds: readonly TaskId[], { isRerun, ...options }: RemoveOptions = {}): Promise<ChangedTasks> {
     const layout = this.#layout;
     const plan: RunChange['plan'] = async (runs) => {
       const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
-      const finished = runs.filter(({ taskId }) => existing.has(layout.status(taskId)));
+      const ended = runs.filter(({ taskId }) => existing.has(layout.status(taskId)));
+      const finished = isRerun ? ended : await dropNeeded({ client: this.#client, layout }, ended, options);
       if (isRerun !== true) await markIncompleteParents({ client: this.#client, layout }, finished, options);
       const specs = finished.map(({ spec }) => spec);
       await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs }, options), options);

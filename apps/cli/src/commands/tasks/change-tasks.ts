@@ -83,7 +83,7 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
       );
     // An archive that cannot be asked may hold the task.
     if (deleted.length === 0 && (await isArchived().catch(ignoreCodes('history_unavailable'))) === false)
-      throw await wrongStateError(task, 'only finished tasks can be deleted');
+      throw await wrongStateError(task, 'only finished tasks can be deleted, and none that an unfinished parent needs');
     const erasure = await history.erase([task.taskId], { signal });
     if (erasure === 'pending')
       context.output.note(`Task ${task.taskId} will be erased from history once it is available.`);

@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { readChangeZxid } from '@reeve/task-store';
 import { encodeCounts, encodePrimary, encodeRetry, type TaskId } from '@reeve/tasks';
+import { eventually } from '@reeve/testkit';
 import type { FindQuery, Reeve, TaskFilter, TaskRequest } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -90,6 +91,15 @@ test('bulk changes affect only the matching tasks', async () => {
   expect(await reeve.tasks.delete(mine)).toMatchObject({ done: 1 });
   expect(await reeve.tasks.cancel(mine)).toMatchObject({ done: 2 });
   expect(await reeve.tasks.count({ handler: 'bulk', state: 'failed' })).toBe(1);
+});
+
+test('a deletion right after a cancellation finds the cancelled tasks', async () => {
+  const { taskId } = await reeve.submit('unwanted');
+  const emptied = reeve.tasks.cancel({ handler: 'unwanted' }).then(() => reeve.task(taskId).describe());
+  await eventually(() => stage.client.exists(stage.layout.cancel(taskId)), { what: 'the request is stored' });
+  await stage.finish([taskId], { outcome: 'cancelled' });
+  expect(await emptied).toMatchObject({ state: 'cancelled' });
+  expect(await reeve.tasks.delete({ handler: 'unwanted' })).toMatchObject({ done: 1 });
 });
 
 test('queues.set(), pause() and resume() change only the given settings', async () => {

@@ -10,6 +10,9 @@ import { TaskRetrier } from '../durable/task-retrier.ts';
 /** The number of tasks changed between two progress reports. */
 const STEP = 200;
 const IN_FLIGHT = 16;
+/** A cancellation stops waiting for its tasks once none has finished for this long. */
+const QUIET_MS = 2_000;
+const POLL_MS = 100;
 
 /** A bulk change and its settings. */
 export interface ChangeOrder {
@@ -74,6 +77,29 @@ export async function* changeTasks(
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
   }
   if (taskIds.length === 0) yield { ...counts, tasks: 0 };
+  if (order.do === 'cancel' && counts.done > 0) await awaitFinished(session, taskIds, { signal, stop });
+}
+
+/** Waits while the primary carries out cancellations, so that a deletion or a count that follows finds the tasks finished. */
+async function awaitFinished(
+  { connection, layout }: ReeveSession,
+  taskIds: ChosenTasks['taskIds'],
+  { signal, stop }: Required<ChangeSignals>,
+): Promise<void> {
+  let [unfinished, changedAt] = [taskIds, performance.now()];
+  for (;;) {
+    const left: TaskId[] = [];
+    for (let start = 0; start < unfinished.length && !stop.aborted; start += STEP) {
+      const some = unfinished.slice(start, start + STEP);
+      const paths = some.map((taskId) => layout.status(taskId));
+      const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });
+      left.push(...some.filter((_, at) => exists[at] !== true));
+    }
+    if (left.length < unfinished.length) changedAt = performance.now();
+    if (left.length === 0 || performance.now() - changedAt > QUIET_MS) return;
+    unfinished = left;
+    await sleep(POLL_MS, { signal: stop }).catch(() => {});
+  }
 }
 
 interface Step extends Required<ChangeSignals> {

@@ -61,7 +61,7 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   readonly tasks: number;
   /** How many of them were changed. */
   readonly done: number;
-  /** How many no longer qualified when their turn came. */
+  /** How many no longer qualified when their turn came, or were not deleted because an unfinished task needs them. */
   readonly skipped: number;
   /** How many could not be retried, because their deduplication key is held or they cannot resume. */
   readonly failed: number;
@@ -109,7 +109,7 @@ export class Tasks {
   }
 
   /**
-   * Requests the cancellation of waiting and running tasks.
+   * Cancels waiting and running tasks. Resolves when they have finished, or none of them has for two seconds.
    *
    * @example
    * const { done } = await reeve.tasks.cancel({ queue: 'mail', fairnessKey: 'acme' });

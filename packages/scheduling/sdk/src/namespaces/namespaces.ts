@@ -138,7 +138,8 @@ export class Namespaces {
    * @example
    * await reeve.namespaces.delete('images', { confirm: 'images' });
    */
-  async delete(name: string, { confirm, ...options }: DeleteNamespaceOptions): Promise<void> {
+  async delete(name: string, given: DeleteNamespaceOptions): Promise<void> {
+    const { confirm, ...options } = { ...given };
     checkName(name);
     if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot be deleted.`);
     if (confirm !== name) {

@@ -9,9 +9,9 @@ const jest = (...args: readonly string[]): readonly string[] => ['npm', 'run', '
 
 /** Returns the stages in the order in which they run. */
 export function listStages({ seed, runs }: { readonly seed: number; readonly runs: number }): readonly Stage[] {
-  const simulate = (simulator: string): readonly string[] => [
+  const simulate = (simulator: string, count = runs): readonly string[] => [
     ...['npm', 'run', '-s', 'sim', '--', simulator],
-    ...['--seed', `${seed}`, '--runs', `${runs}`],
+    ...['--seed', `${seed}`, '--runs', `${count}`],
   ];
   return [
     {
@@ -22,7 +22,11 @@ export function listStages({ seed, runs }: { readonly seed: number; readonly run
     {
       name: 'simulators',
       description: 'Random runs of the coordinator simulator and the task simulator',
-      commands: [simulate('coordinator'), simulate('tasks')],
+      commands: [
+        simulate('coordinator'),
+        simulate('tasks'),
+        [...simulate('tasks', Math.ceil(runs / 10)), '--profile', 'blobs'],
+      ],
     },
     {
       name: 'reverts',

@@ -80,7 +80,7 @@ func main() {
 		},
 		"unfit": func(_ context.Context, task *reeve.Task) (any, error) {
 			if string(task.Payload) == `"state"` {
-				task.Save(strings.Repeat("x", 100_000))
+				task.Save(int64(1<<60 + 1))
 			}
 			return int64(1<<60 + 1), nil
 		},

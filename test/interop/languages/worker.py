@@ -75,7 +75,7 @@ def hoard(payload: Any, task: Task) -> int:
 def unfit(payload: Any, task: Task) -> int:
     """Produces a value that the API rejects."""
     if payload == "state":
-        task.save("x" * 100_000)
+        task.save(2**60 + 1)
     return 2**60 + 1
 
 

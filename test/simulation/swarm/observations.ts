@@ -85,6 +85,8 @@ export interface Submission {
   /** The new task, or the holder of the deduplication key. */
   taskId?: string;
   how?: 'created' | 'joined' | 'refused';
+  /** When it threw, for any reason. */
+  rejected?: Moment;
 }
 
 export interface SentSignal {

@@ -20,6 +20,7 @@ export async function recordSubmission(
     settle(task.joined ? 'joined' : 'created', task.taskId);
     return task;
   } catch (error) {
+    submission.rejected = recorder.now();
     if (codeOf(error) !== 'task_duplicate') throw error;
     settle('refused', (error as { readonly facts: { readonly taskId: string } }).facts.taskId);
     return undefined;

@@ -46,12 +46,13 @@ export function findEndMs({ end, abort }: Execution): number {
   return Math.min(timeOf(end), timeOf(abort) + GRACE_MS);
 }
 
-/** A retry runs failed steps again, and so may take another branch. Each pass then waits once for the calls of the old one. */
-export function findReplayPauseMs({ identity, from }: Subject, { subjects }: Evidence): number {
+/** A retry runs failed steps and refused submits again, and so may take another branch. Each pass then waits once for the calls of the old one. */
+export function findReplayPauseMs({ identity, from }: Subject, { subjects, submissions }: Evidence): number {
   const earlier = subjects.filter((other) => other.identity === identity && other.from < from);
   const hasGoneOn = ({ passes, journal, to }: Subject) => {
     const failures = passes.flatMap(({ calls }) => calls).filter(({ error }) => error !== undefined);
-    const failedAt = Math.min(NEVER, ...failures.map(({ end }) => positionOf(end)));
+    const rejections = submissions.filter(({ pass }) => pass && passes.includes(pass)).map(({ rejected }) => rejected);
+    const failedAt = Math.min(NEVER, ...[...failures.map(({ end }) => end), ...rejections].map(positionOf));
     const isNumbered = ({ entry }: JournalWrite) => entry.order !== undefined || /^reeve:order \d/.test(entry.name);
     return (
       journal.some(

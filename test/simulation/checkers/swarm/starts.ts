@@ -125,11 +125,11 @@ function* checkOvertaking({ subject, wait, ready }: Waiting, evidence: Evidence)
     if (other.handler !== handler || findQueue(other, atMs) !== findQueue(subject, window.from)) continue;
     if (!keys.every((key) => other.keys.includes(key)) || other.run.isRetry || other.args.debounceMs) continue;
     const lead = (args.priority ?? 0) - (other.args.priority ?? 0);
-    // The age of a task is that of its id, so a child is as old as its parent.
+    // The age of a task is that of its id, so a child is as old as its parent. A replacement inherits its place.
     const isOlder =
       wait.cause === 'first' &&
       other.from > inLineMs + SLACK_MS &&
-      taskIdTime(other.task.id as TaskId) > taskIdTime(first.task.id as TaskId) &&
+      taskIdTime(findFirstReplaced(other, evidence).task.id as TaskId) > taskIdTime(first.task.id as TaskId) &&
       readTenant(other) === readTenant(subject);
     if (lead < 0 || (lead === 0 && !isOlder)) continue;
     if ([...listBlockers(subject, window, evidence)].includes('serial')) continue;

@@ -1,6 +1,6 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { CertificateAuthority, eventually, temporaryDirectory } from '@reeve/testkit';
 import type { MemberId, Membership } from '@reeve/zab';
 import type { EnsembleConfig, PeerTlsConfig } from '../src/peers/ensemble-config.ts';
@@ -74,6 +74,9 @@ async function together([first, second]: [TestPeer, TestPeer]): Promise<void> {
   await eventually(() => first.notifications.length > 0, { what: 'the vote arrives' });
   expect([first.warnings, second.warnings]).toEqual([[], []]);
 }
+
+// A rejected member redials twenty times a second, and its handshakes would starve the later tests.
+afterEach(() => TestPeer.stopAll());
 
 const SECRET = 'a secret of enough bytes';
 

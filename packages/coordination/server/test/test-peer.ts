@@ -73,6 +73,7 @@ export function wholeConfig(id: MemberId, membership: Membership): EnsembleConfi
 
 /** A member's network layer without Zab. It records everything that it receives. */
 export class TestPeer {
+  static readonly #running: TestPeer[] = [];
   readonly id: MemberId;
   readonly peers: Peers;
   /** Its address, in `server.N` format. */
@@ -103,7 +104,12 @@ export class TestPeer {
     const party = new TestPeer({ ...wholeConfig(id, membership), ...config }, parts ?? {});
     await party.peers.listen();
     atTestEnd(() => party.peers.stop());
+    TestPeer.#running.push(party);
     return party;
+  }
+
+  static async stopAll(): Promise<void> {
+    for (const { peers } of TestPeer.#running.splice(0)) await peers.stop();
   }
 
   /** Sends an election notification. `round` distinguishes notifications. */

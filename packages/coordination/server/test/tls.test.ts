@@ -187,16 +187,14 @@ describe('TLS handshakes', () => {
     await (await RawClient.silent(securePort)).ended;
     await silent.destroy();
     await eventually(async () => (await secured(securePort, as(alice))).welcome !== undefined, {
-      deadlineMs: 5_000,
       what: 'the server accepts a handshake again',
     });
   });
 
   test('count towards maxClientCnxns', async () => {
-    const { securePort } = await started({ connectionsPerAddressMax: 1, tls: tls({ handshakeMs: 50 }) });
+    const { securePort } = await started({ connectionsPerAddressMax: 1, tls: tls({ handshakeMs: 1_000 }) });
     await (await RawClient.silent(securePort)).ended;
     await eventually(async () => (await secured(securePort, as(alice))).welcome !== undefined, {
-      deadlineMs: 5_000,
       what: 'the address is free again',
     });
     expect((await secured(securePort, as(alice))).welcome).toBeUndefined();

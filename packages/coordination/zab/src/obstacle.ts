@@ -28,7 +28,7 @@ export function awaitingMembers(members: {
 }): Obstacle {
   const absent = formatMembers(members.absent);
   const what = `${formatMembers(members.recovering)} started with empty or restored data, so only ${absent} may have the latest writes`;
-  const fix = `Start ${absent}, with an empty data directory if the data is lost`;
+  const fix = `Start ${absent}. If that data is lost too, do not start empty: back up a member that has data and restore all from it, so that at-most-once tasks are not repeated`;
   return { code: 'awaiting_members', message: `${what}. ${fix}` };
 }
 

@@ -1,11 +1,11 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { tryParseJson } from '@reeve/base';
-import type { HistoryCalls, HistoryFailure, HistoryStatus } from '@reeve/task-index';
-import type { TaskId } from '@reeve/tasks';
+import type { ArchivedRun, HistoryCalls, HistoryFailure, HistoryStatus } from '@reeve/task-index';
 import type { Driver } from '../database/driver.ts';
 import { HistoryReader } from '../database/history-reader.ts';
 import { describeFailure } from '../database/open-database.ts';
+import { findExpiry } from '../database/rows.ts';
 import type { Reply } from './http-server.ts';
 import { REQUESTS } from './requests.ts';
 import type { DeletedTasks } from './unerased-tasks.ts';
@@ -76,12 +76,10 @@ export class QueryApi {
     }
     const reader = new HistoryReader(this.#options.driver, namespace);
     const readDeleted = () => this.#options.readDeleted(namespace);
-    const dropDeleted = async <Page extends { readonly runs: readonly { readonly taskId: TaskId }[] }>(
-      read: () => Promise<Page>,
-    ) => {
+    const dropDeleted = async <Page extends { readonly runs: readonly ArchivedRun[] }>(read: () => Promise<Page>) => {
       const deleted = await readDeleted();
       const page = await read();
-      return { ...page, runs: page.runs.filter(({ taskId }) => !deleted.has(taskId)) };
+      return { ...page, runs: page.runs.filter((run) => !deleted.has(run.taskId) && !hasExpired(run)) };
     };
     const handlers: Handlers = {
       get: (request) => dropDeleted(() => reader.get(request)),
@@ -93,6 +91,11 @@ export class QueryApi {
     };
     return toJsonReply(200, await handlers[call](parsed.data));
   }
+}
+
+/** Only the archiver deletes such a run, and an outage or a restore delays that. */
+function hasExpired(run: ArchivedRun): boolean {
+  return (findExpiry(run) ?? Infinity) < Date.now();
 }
 
 function fail(code: HistoryFailure['code'], message: string): Reply {

@@ -90,11 +90,15 @@ export function toTagRows(namespace: string, { taskId, run, spec }: NewRun): rea
   }));
 }
 
-export function toExpiryRows(namespace: string, { taskId, run, spec, status }: NewRun): readonly object[] {
+export function toExpiryRows(namespace: string, { taskId, run, ...records }: NewRun): readonly object[] {
+  const expiresAt = findExpiry(records);
+  return expiresAt === undefined ? [] : [{ namespace, task_id: taskId, run, expires_at: expiresAt }];
+}
+
+/** Returns when a run's own `retain` ends. */
+export function findExpiry({ spec, status }: Pick<NewRun, 'spec' | 'status'>): number | undefined {
   const retainMs = findRetainMs(spec, status);
-  if (retainMs === undefined) return [];
-  const expiresAt = toTime(status.finishedAt + Math.max(retainMs, RETAIN_GRACE_MS));
-  return [{ namespace, task_id: taskId, run, expires_at: expiresAt }];
+  return retainMs === undefined ? undefined : toTime(status.finishedAt + Math.max(retainMs, RETAIN_GRACE_MS));
 }
 
 export function toLogRows(namespace: string, { taskId, run, logs = [] }: NewRun): readonly object[] {

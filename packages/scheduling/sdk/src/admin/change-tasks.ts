@@ -1,18 +1,15 @@
 import { codeOf, eachLimited } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { RequestOptions } from '@reeve/client';
 import type { Change } from '@reeve/task-index';
 import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
+import { BulkCancellation } from './bulk-cancellation.ts';
 
 /** The number of tasks changed between two progress reports. */
 const STEP = 200;
 const IN_FLIGHT = 16;
-/** A cancellation stops waiting for its tasks once none has finished for this long. */
-const QUIET_MS = 2_000;
-const POLL_MS = 100;
 
 /** A bulk change and its settings. */
 export interface ChangeOrder {
@@ -64,6 +61,7 @@ export async function* changeTasks(
 ): AsyncGenerator<ChangeProgress> {
   const counts = { done: 0, skipped: 0, failed: 0 };
   const retrier = new TaskRetrier(session);
+  const cancellation = new BulkCancellation(session, { ...order, taskIds, signal, stop });
   const { perSecond = Number.POSITIVE_INFINITY } = order;
   const size = Math.min(STEP, perSecond);
   for (let start = 0; start < taskIds.length && !stop.aborted; start += size) {
@@ -71,40 +69,19 @@ export async function* changeTasks(
     const chosen = taskIds.slice(start, start + size);
     const fitting = await stillFitting(chosen, signal);
     counts.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ session, retrier, taskIds: fitting, order, signal, stop, counts });
+    await CHANGES[order.do]({ session, retrier, cancellation, taskIds: fitting, order, signal, stop, counts });
     yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
   }
   if (taskIds.length === 0) yield { ...counts, tasks: 0 };
-  if (order.do === 'cancel' && counts.done > 0) await awaitFinished(session, taskIds, { signal, stop });
-}
-
-/** Waits while the primary carries out cancellations, so that a deletion or a count that follows finds the tasks finished. */
-async function awaitFinished(
-  { connection, layout }: ReeveSession,
-  taskIds: ChosenTasks['taskIds'],
-  { signal, stop }: Required<ChangeSignals>,
-): Promise<void> {
-  let [unfinished, changedAt] = [taskIds, performance.now()];
-  for (;;) {
-    const left: TaskId[] = [];
-    for (let start = 0; start < unfinished.length && !stop.aborted; start += STEP) {
-      const some = unfinished.slice(start, start + STEP);
-      const paths = some.map((taskId) => layout.status(taskId));
-      const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });
-      left.push(...some.filter((_, at) => exists[at] !== true));
-    }
-    if (left.length < unfinished.length) changedAt = performance.now();
-    if (left.length === 0 || performance.now() - changedAt > QUIET_MS) return;
-    unfinished = left;
-    await sleep(POLL_MS, { signal: stop }).catch(() => {});
-  }
+  if (order.do === 'cancel' && counts.done > 0) await cancellation.finish();
 }
 
 interface Step extends Required<ChangeSignals> {
   readonly session: ReeveSession;
   readonly retrier: TaskRetrier;
+  readonly cancellation: BulkCancellation;
   readonly taskIds: readonly TaskId[];
   readonly order: ChangeOrder;
   readonly counts: { done: number; skipped: number; failed: number };
@@ -126,22 +103,19 @@ async function retryAll({ retrier, taskIds, order, signal, stop, counts }: Step)
   });
 }
 
-async function cancelAll(step: Step): Promise<void> {
-  const { by, reason, force, cascade } = step.order;
-  await inStore(step, (store, request) =>
-    store.cancel(step.taskIds, {
-      ...request,
-      by,
-      ...(reason !== undefined && { reason }),
-      ...(force && { force }),
-      ...(cascade && { cascade }),
-    }),
-  );
+async function cancelAll({ cancellation, taskIds, counts }: Step): Promise<void> {
+  const done = await cancellation.cancel(taskIds);
+  counts.done += done;
+  counts.skipped += taskIds.length - done;
 }
 
-async function moveAll(step: Step): Promise<void> {
-  const { to = '' } = step.order;
-  await inStore(step, (store, request) => store.move(step.taskIds, to, request));
+async function moveAll({ session, taskIds, order, signal, counts }: Step): Promise<void> {
+  const moved = await session.connection.runGuarded(
+    (client, request) => new TaskChangesStore(client, session.layout).move(taskIds, order.to ?? '', request),
+    { signal },
+  );
+  counts.done += moved.length;
+  counts.skipped += taskIds.length - moved.length;
 }
 
 /** Also erases the tasks from history, including those that exist only there. */
@@ -159,20 +133,6 @@ async function deleteAll({ session, taskIds, signal, counts }: Step): Promise<vo
   const done = hasHistory ? gone.length : removed.length;
   counts.done += done;
   counts.skipped += taskIds.length - done;
-}
-
-type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
-
-async function inStore({ session, taskIds, signal, counts }: Step, work: StoreWork): Promise<void> {
-  const { connection, layout } = session;
-  const changed = await connection.runGuarded(
-    (client, request) => work(new TaskChangesStore(client, layout), request),
-    {
-      signal,
-    },
-  );
-  counts.done += changed.length;
-  counts.skipped += taskIds.length - changed.length;
 }
 
 const CHANGES = { retry: retryAll, cancel: cancelAll, move: moveAll, delete: deleteAll };

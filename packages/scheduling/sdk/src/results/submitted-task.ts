@@ -225,24 +225,27 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
   }
 
   async *stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
-    for await (const events of new StreamReader(this.#streamSource, { ...options, streams: [name] }).read()) {
+    for await (const events of new StreamReader(this.#toStreamSource('reference'), {
+      ...options,
+      streams: [name],
+    }).read()) {
       for (const event of events)
         if (event.type === 'chunk' || event.type === 'reset') yield event as StreamEvent<Value>;
     }
   }
 
   async *events(options: TaskEventOptions = {}): AsyncGenerator<TaskEvent<Result>, void> {
-    for await (const events of new StreamReader(this.#streamSource, options).read())
+    for await (const events of new StreamReader(this.#toStreamSource('value'), options).read())
       yield* events as readonly TaskEvent<Result>[];
   }
 
   streamResponse(request: StreamRequest, options: TaskEventOptions = {}): Response {
-    return createStreamResponse(this.#streamSource, request, options);
+    return createStreamResponse(this.#toStreamSource('value'), request, options);
   }
 
-  get #streamSource(): StreamSource {
+  #toStreamSource(result: 'value' | 'reference'): StreamSource {
     const { connection, layout } = this.#context;
-    return { connection, layout, taskId: this.taskId, awaitStatus: (signal) => this.finished({ signal }) };
+    return { connection, layout, taskId: this.taskId, awaitStatus: (signal) => this.#wait({ signal }, result) };
   }
 
   async #describe(options?: CallOptions): Promise<TaskReport> {

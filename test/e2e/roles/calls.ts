@@ -72,13 +72,14 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'queues.set': ['o', ({ session }) => session.queues.set('idle', { limit: 3 })],
   'tasks.list': ['vswmo', ({ session }) => session.tasks.list(NOBODY)],
   'tasks.count': ['vswmo', ({ session }) => session.tasks.count(NOBODY)],
-  // No history process runs here, so every role gets as far as looking for one.
+  // No history process runs here, so this covers only the way to a reference and the search for the store.
   'tasks.readValue': [
     'vswmo',
-    ({ session }) =>
-      session.tasks
-        .readValue({ id: '', bytes: 1, sha256: '', preview: '' }, { timeoutMs: 100 })
-        .catch(ignoreCodes('blob_store_unavailable')),
+    async ({ session, done }) => {
+      await session.task(done).describe();
+      const reference = { id: '', bytes: 1, sha256: '', preview: '' };
+      await session.tasks.readValue(reference, { timeoutMs: 100 }).catch(ignoreCodes('blob_store_unavailable'));
+    },
   ],
   'tasks.move': ['o', ({ session }) => session.tasks.move(NOBODY, { to: 'elsewhere', limit: 1 })],
   'tasks.cancel': ['smo', ({ session }) => session.tasks.cancel(NOBODY, { limit: 2 })],

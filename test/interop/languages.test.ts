@@ -19,7 +19,7 @@ let address = '';
 let key = '';
 
 beforeAll(async () => {
-  const started = await startReeve();
+  const started = await startReeve({ history: true });
   atTestEnd(started.stop);
   address = started.connect;
   reeve = await connect({ connect: address });

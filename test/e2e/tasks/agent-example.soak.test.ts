@@ -18,7 +18,7 @@ const LOCAL_FILES = ['node_modules', 'reeve-data'];
     const project = temporaryDirectory();
     cpSync(EXAMPLE, project, { recursive: true, filter: (path) => !LOCAL_FILES.includes(basename(path)) });
     linkModules(project);
-    const cluster = await startReeve();
+    const cluster = await startReeve({ history: true });
     atTestEnd(cluster.stop);
     const env = { REEVE_CONNECT: cluster.connect, PORT: '0' };
     const argv = reeve('worker', '--handlers', join(project, 'handlers.js'), '--slots', '1', '--session-timeout', '4s');

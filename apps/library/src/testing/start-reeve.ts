@@ -14,6 +14,8 @@ import type { FromTestServer, TestServerOptions } from './test-server-messages.t
 export interface StartReeveOptions extends Pick<ProgramWorkerOptions, 'concurrency' | 'queues' | 'onError' | 'logger'> {
   /** Handlers or a worker definition to run in the test's process, or paths of modules to run in child processes. */
   readonly handlers?: ProgramWorkerOptions['handlers'] | WorkerDefinition | string | readonly string[] | undefined;
+  /** Also runs task history, which stores large values. */
+  readonly history?: boolean | undefined;
 }
 
 /** A running Reeve cluster for a test. */
@@ -36,9 +38,13 @@ const STOP_MS_MAX = 10_000;
  * @example
  * const { reeve, stop } = await startReeve({ handlers: { add } });
  */
-export async function startReeve({ handlers = [], ...options }: StartReeveOptions = {}): Promise<TestReeve> {
+export async function startReeve({
+  handlers = [],
+  history = false,
+  ...options
+}: StartReeveOptions = {}): Promise<TestReeve> {
   const files = typeof handlers === 'string' ? [handlers] : handlers;
-  const server = startServer({ handlers: isList(files) ? files.map((file) => resolve(file)) : [] });
+  const server = startServer({ history, handlers: isList(files) ? files.map((file) => resolve(file)) : [] });
   let worker: RunningWorker | undefined;
   let reeve: Reeve | undefined;
   const stop = async () => {

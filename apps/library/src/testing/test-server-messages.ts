@@ -1,5 +1,6 @@
 /** The test server's only command-line argument, as JSON. */
 export interface TestServerOptions {
+  readonly history: boolean;
   /** Absolute paths of handler modules. */
   readonly handlers: readonly string[];
 }

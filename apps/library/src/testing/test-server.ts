@@ -3,7 +3,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf, silent } from '@reeve/base';
-import { runHistory } from '@reeve/history';
 import { runMaster } from '@reeve/master';
 import { coordinatorConfig, createServer } from '@reeve/server';
 import { runWorker } from '@reeve/worker';
@@ -12,7 +11,7 @@ import type { FromTestServer, TestServerOptions } from './test-server-messages.t
 
 const HOST = '127.0.0.1';
 
-const { handlers } = JSON.parse(process.argv[2] ?? '{}') as TestServerOptions;
+const { handlers, history } = JSON.parse(process.argv[2] ?? '{}') as TestServerOptions;
 const dataDirectory = makeTemporaryDirectory('reeve-test-');
 process.once('exit', () => rmSync(dataDirectory, { recursive: true, force: true }));
 /** In shutdown order. */
@@ -40,7 +39,7 @@ async function start(): Promise<string> {
   const connect = `${HOST}:${coordinator.port}`;
   const database = { kind: 'sqlite', directory: join(dataDirectory, 'history'), freeBytesMin: 0 } as const;
   const members = [
-    runHistory({ connect, database }),
+    ...(history ? [import('@reeve/history').then(({ runHistory }) => runHistory({ connect, database }))] : []),
     runMaster({ connect }),
     runWorker({ connect, handlers, commands: 'allowed', name: 'test' }),
   ];

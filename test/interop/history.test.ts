@@ -66,7 +66,8 @@ test('history archives on Apache ZooKeeper, and continues in the same database a
 
   const { sdk } = await startCluster(address, dataDir);
   const later = await runTasks(sdk, [8, 9, 10, 11]);
-  await waitUntilOnlyArchived(sdk, earlier[6]);
+  // Retention orders the copied statuses by the time of their copy, so any of them may be the one that stays.
+  await eventually(async () => (await sdk.tasks.count()) === RETAINED, { what: 'retention has caught up', ...SOON });
   const taskIds = [...earlier, ...later];
   expect((await sdk.list()).tasks.map(({ taskId }) => taskId)).toEqual(taskIds.toReversed());
   for (const [number, taskId] of taskIds.entries()) {

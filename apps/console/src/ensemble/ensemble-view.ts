@@ -32,6 +32,7 @@ const OBSTACLE_PROBLEMS: Readonly<Record<string, string>> = {
   other_cluster: OTHER_CLUSTER,
   leader_lacks_writes: 'has writes that the leader lacks',
   awaiting_members: 'waits for an absent member',
+  majority_lost: 'waits for a restore',
 };
 
 /** Combines the members' own reports. */

@@ -2,7 +2,7 @@ import type { LinkId } from './event.ts';
 import type { Member } from './member.ts';
 import type { MemberId, Membership } from './membership.ts';
 import type { Notification, Vote } from './notification.ts';
-import { awaitingMembers, otherCluster } from './obstacle.ts';
+import { awaitingMembers, majorityLost, otherCluster } from './obstacle.ts';
 import type { EarlyLink, Election, OpenedLink, Received, Role, RoleStatus } from './role.ts';
 import { compareVotes, formatVote } from './vote.ts';
 
@@ -20,7 +20,8 @@ export class ElectionRole implements Role {
   /** The notifications of members that lead or follow, from any round. */
   readonly #settled = new Map<MemberId, Notification>();
   /** The members that may have forgotten their promises. */
-  readonly #recovering = new Set<MemberId>();
+  /** The last zxid of each recovering member. */
+  readonly #recovering = new Map<MemberId, number>();
   /** The members of another cluster. */
   readonly #strangers = new Set<MemberId>();
   readonly #early = new Map<LinkId, EarlyLink>();
@@ -42,7 +43,7 @@ export class ElectionRole implements Role {
     const { nowMs, failures, options } = member;
     this.#startedMs = nowMs;
     this.#vote = member.ownVote;
-    if (member.recovering) this.#recovering.add(member.id);
+    if (member.recovering) this.#recovering.set(member.id, member.history.last);
     this.#resendMs = options.resendMs;
     this.#resendAtMs = nowMs + options.resendMs;
     const waitMs = failures < 2 ? 0 : Math.min(options.resendMsMax, options.resendMs * 2 ** (failures - 2));
@@ -80,7 +81,8 @@ export class ElectionRole implements Role {
       return this.#onStranger(notification, own, cluster);
     this.#strangers.delete(from);
     // A vote is at least as good as the sender's own history, so an empty one shows an empty disk.
-    if (notification.recovering ?? (vote.epoch === 0 && vote.zxid === 0)) this.#recovering.add(from);
+    if (notification.recovering ?? (vote.epoch === 0 && vote.zxid === 0))
+      this.#recovering.set(from, notification.lastZxid ?? 0);
     else this.#recovering.delete(from);
     const hasNewerMembership = membership.version > member.membership.version;
     if (hasNewerMembership) this.#reconfigure(membership);
@@ -249,24 +251,28 @@ export class ElectionRole implements Role {
   #mayElect(agrees: (id: MemberId) => boolean): boolean {
     const { quorum, nowMs, options } = this.#member;
     const remembers = (id: MemberId) => !this.#recovering.has(id);
+    const matches = (id: MemberId) => this.#recovering.get(id) === this.#vote.zxid;
     const isMajority = quorum.reached(agrees);
-    if (!isMajority || quorum.covered(agrees, remembers)) {
+    if (!isMajority || quorum.covered({ present: agrees, remembers, matches })) {
       this.#uncoveredSinceMs = undefined;
       return isMajority;
     }
     this.#uncoveredSinceMs ??= nowMs;
     if (nowMs < this.#uncoveredSinceMs + options.foundingWaitMs) return false;
     if (!quorum.some((id) => (agrees(id) || this.#settled.has(id)) && remembers(id))) return true;
-    this.#reportAbsent(agrees);
+    this.#reportUncovered(agrees);
     return false;
   }
 
-  #reportAbsent(agrees: (id: MemberId) => boolean): void {
+  #reportUncovered(agrees: (id: MemberId) => boolean): void {
     const member = this.#member;
     if (this.#strangers.size > 0 && member.obstacle !== undefined) return;
     const voters = member.membership.members.filter(({ role }) => role === 'participant').map(({ id }) => id);
     const recovering = voters.filter((id) => agrees(id) && this.#recovering.has(id));
-    member.obstructed(awaitingMembers({ recovering, absent: voters.filter((id) => !agrees(id)) }));
+    const absent = voters.filter((id) => !agrees(id));
+    member.obstructed(
+      absent.length > 0 ? awaitingMembers({ recovering, absent }) : majorityLost(recovering, this.#vote.leader),
+    );
   }
 
   /** Joins a member that reports itself as leader and that a quorum follows. */

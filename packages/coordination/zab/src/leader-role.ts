@@ -325,7 +325,11 @@ export class LeaderRole implements Role {
     if (!this.#quorum.reached(hasPromised)) return;
     const remembers = (id: MemberId) => !(id === this.#member.id ? this.#member : this.#learners.of(id))?.recovering;
     const isFounding = !this.#quorum.some((id) => hasPromised(id) && remembers(id));
-    if (!isFounding && !this.#quorum.covered(hasPromised, remembers)) return;
+    const matches = (id: MemberId) => {
+      const phase = this.#learners.of(id)?.phase;
+      return id === this.#member.id || (phase?.kind === 'promised' && phase.log.lastZxid === this.#member.history.last);
+    };
+    if (!isFounding && !this.#quorum.covered({ present: hasPromised, remembers, matches })) return;
     this.#phase = 'synchronizing';
     this.#beginEpoch();
     for (const learner of this.#learners.all) this.#syncLearner(learner);

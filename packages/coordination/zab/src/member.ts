@@ -250,7 +250,7 @@ export class Member {
   /** Sends this member's vote. */
   notify(to: MemberId, { vote, round, cluster }: Election, state: Notification['state']): void {
     const own = { membership: this.#membership, cluster: this.cluster ?? cluster, recovering: this.#recovering };
-    this.outbox.notifications.set(to, { from: this.id, vote, round, state, ...own });
+    this.outbox.notifications.set(to, { from: this.id, vote, round, state, ...own, lastZxid: this.history.last });
   }
 
   notifyAll(election: Election, state: Notification['state']): void {

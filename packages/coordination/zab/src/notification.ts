@@ -21,4 +21,6 @@ export interface Notification {
   readonly cluster?: string | undefined;
   /** Whether the sender may have forgotten its promises. Absent from members of release 1.1. */
   readonly recovering?: boolean | undefined;
+  /** The last zxid in the sender's log. Absent from members of release 1.1. */
+  readonly lastZxid?: number | undefined;
 }

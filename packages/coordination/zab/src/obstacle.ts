@@ -3,13 +3,13 @@ import type { MemberId } from './membership.ts';
 
 /** Why a member does not serve although it reaches other members. It lasts until an operator acts. */
 export interface Obstacle {
-  readonly code: 'other_cluster' | 'leader_lacks_writes' | 'awaiting_members';
+  readonly code: 'other_cluster' | 'leader_lacks_writes' | 'awaiting_members' | 'majority_lost';
   /** One line that says what happened and what to do. */
   readonly message: string;
 }
 
 const CHOICES =
-  'Its files are unchanged. To keep its data, stop the other members and start them with empty data directories. ' +
+  'Its files are unchanged. To keep its data, back it up and restore all members from that backup. ' +
   'To discard its data, start this member with an empty data directory';
 
 export function otherCluster(own: string, other: { readonly member: MemberId; readonly cluster: string }): Obstacle {
@@ -28,8 +28,14 @@ export function awaitingMembers(members: {
 }): Obstacle {
   const absent = formatMembers(members.absent);
   const what = `${formatMembers(members.recovering)} started with empty or restored data, so only ${absent} may have the latest writes`;
-  const fix = `Start ${absent}. If that data is lost too, do not start empty: back up a member that has data and restore all from it, so that at-most-once tasks are not repeated`;
+  const fix = `Start ${absent}. If that data is lost too, back up a member that has data and restore all members from that backup`;
   return { code: 'awaiting_members', message: `${what}. ${fix}` };
+}
+
+export function majorityLost(recovering: readonly MemberId[], survivor: MemberId): Obstacle {
+  const what = `${formatMembers(recovering)} started with empty or restored data, and member ${survivor} may lack the latest writes`;
+  const fix = `Put their data back. If it is lost, run "reeve coordinator backup --config" on member ${survivor}, and restore all members from that backup`;
+  return { code: 'majority_lost', message: `${what}. ${fix}` };
 }
 
 function formatMembers(ids: readonly MemberId[]): string {

@@ -1,5 +1,7 @@
 import type { MemberId, Membership } from './membership.ts';
 
+type Witnesses = Readonly<Record<'present' | 'remembers' | 'matches', (member: MemberId) => boolean>>;
+
 function participantIds(membership: Membership): MemberId[] {
   return membership.members.filter((member) => member.role === 'participant').map((member) => member.id);
 }
@@ -25,13 +27,15 @@ export class Quorum {
   }
 
   /**
-   * Whether the `present` members must have seen every committed entry that still exists. An entry was acknowledged by
-   * a majority, so that holds if the absent and the forgetful members together are no majority, or if nobody is absent.
+   * Whether the `present` members must have seen every committed entry. An entry was acknowledged by a majority, so that
+   * holds if the absent and the forgetful members together are no majority. If nobody is absent, a forgetful member counts
+   * when its log ends where the candidate's does: their first start or their restore was interrupted.
    */
-  covered(present: (member: MemberId) => boolean, remembers: (member: MemberId) => boolean): boolean {
+  covered({ present, remembers, matches }: Witnesses): boolean {
     return this.#electorates.every((members) => {
-      const witnesses = members.filter((member) => present(member) && remembers(member));
-      return witnesses.length * 2 >= members.length || members.every(present);
+      const isComplete = members.every(present);
+      const witnesses = members.filter((id) => present(id) && (remembers(id) || (isComplete && matches(id))));
+      return witnesses.length * 2 >= members.length;
     });
   }
 

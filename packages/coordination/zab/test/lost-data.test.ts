@@ -57,6 +57,27 @@ describe('a member with an empty disk', () => {
     expect(logOf(2)).toEqual(['a', 'b']);
   });
 
+  test('does not elect a survivor together with another empty member', () => {
+    const { status, start, stop, write, wipe, logOf } = ensemble();
+    write('a');
+    stop(1);
+    write('b');
+    stop(2, 3);
+    for (const id of [2, 3]) wipe(id);
+    start(1, 2, 3);
+    for (const id of [1, 2, 3])
+      expect(status(id)).toMatchObject({ role: 'looking', obstacle: { code: 'majority_lost' } });
+    expect([logOf(1), logOf(2)]).toEqual([['a'], []]);
+  });
+
+  test('continues a first start that only its leader has recorded', () => {
+    const { status, start, stop, wipe } = ensemble();
+    stop(1, 2, 3);
+    for (const id of [1, 2]) wipe(id);
+    start(1, 2, 3);
+    expect(status(1)).toMatchObject({ phase: 'serving', leader: 3 });
+  });
+
   test('is still recovering after a crash during its first synchronization', () => {
     const { network, status, start, stop, write, wipe } = ensemble();
     write('a');

@@ -8,7 +8,7 @@ const STATES = ['looking', 'following', 'leading', 'observing'] as const;
 
 /** Encodes an election notification. The sender is known from the handshake, so it is omitted. */
 export function writeNotification(writer: Writer, notification: Notification): void {
-  const { vote, round, state, membership, cluster, recovering } = notification;
+  const { vote, round, state, membership, cluster, recovering, lastZxid = 0 } = notification;
   const start = writer.beginFrame();
   writer.int(vote.leader);
   writer.long(vote.epoch);
@@ -20,6 +20,7 @@ export function writeNotification(writer: Writer, notification: Notification): v
   if (recovering !== undefined) {
     writer.bool(recovering);
     writer.string(cluster ?? '');
+    writer.long(lastZxid);
   }
   writer.endFrame(start);
 }
@@ -33,5 +34,5 @@ export function readNotification(frame: Buffer, from: MemberId): Notification {
   if (state === undefined) throw reader.malformed('unknown member state');
   const notification = { from, vote, round, state, membership: readMembership(reader) };
   if (reader.remaining === 0) return notification;
-  return { ...notification, recovering: reader.bool(), cluster: reader.string() || undefined };
+  return { ...notification, recovering: reader.bool(), cluster: reader.string() || undefined, lastZxid: reader.long() };
 }

@@ -44,7 +44,8 @@ export function checkDisaster(world: World, leader: Member, random: SeededRandom
     const what = phase === 'serving' ? `serves without ${ACKNOWLEDGED_PATH}` : 'neither serves nor says why';
     return world.report('last-copy-survives', `member ${survivor.id} ${what}, after the others got ${loss}`);
   }
-  repair(world, others);
+  checkEmptyMajority(world, others);
+  repair(world, survivor);
 }
 
 function writeAndAcknowledge(world: World): boolean {
@@ -55,11 +56,24 @@ function writeAndAcknowledge(world: World): boolean {
   return world.violations.length === 0;
 }
 
-/** Follows the advice of the member that refuses: the others start again with empty disks. */
-function repair(world: World, others: readonly Member[]): void {
+/** Empty members cannot know whether the survivor is behind, so they must not serve its data. */
+function checkEmptyMajority(world: World, others: readonly Member[]): void {
   for (const member of others) member.kill();
   for (const { disk } of others) disk.replace(EMPTY_DISK);
-  restart(others);
+  restart(world.configuredMembers);
+  world.pass(TIMING.initTimeoutMs);
+  const follower = others.find(hasAcknowledgedWrite);
+  if (follower !== undefined)
+    world.report('last-copy-survives', `member ${follower.id} follows a leader that only empty members have confirmed`);
+}
+
+/** Follows the advice of the member that refuses: all members are restored from its data. */
+function repair(world: World, survivor: Member): void {
+  const members = world.configuredMembers;
+  for (const member of members) member.kill();
+  const backup = { ...survivor.disk.copy(), epochs: undefined, lineage: undefined };
+  for (const { disk } of members) disk.replace(backup);
+  restart(members);
   if (!waitUntilHealthy(world, 'the repair')) return;
   const lacking = world.configuredMembers.find((member) => !hasAcknowledgedWrite(member));
   if (lacking !== undefined)

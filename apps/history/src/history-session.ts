@@ -80,6 +80,10 @@ export class HistorySession {
     return this.#archiver;
   }
 
+  hasRoles(namespace: string): boolean {
+    return this.#access.areInEffect(namespaceRoot({ root: this.#options.root, namespace }));
+  }
+
   /** Reads the token for each query, because a revocation replaces it. */
   async readToken(namespace: string): Promise<string | undefined> {
     // A client can find a new registration before this process has read it back.
@@ -141,7 +145,10 @@ export class HistorySession {
     const { driver, logger } = this.#options;
     const context = { ...this.#options, client: this.client, candidatePath, writer: new HistoryWriter(driver) };
     const retention = new RetentionGuard(driver, this.#options.retention, logger);
-    this.#archiver = new Archiver({ ...context, retention }, () => this.registrations);
+    this.#archiver = new Archiver(
+      { ...context, retention, hasRoles: (name) => this.hasRoles(name) },
+      () => this.registrations,
+    );
     this.#collector = new BlobCollector({
       ...context,
       ...context.blobs,

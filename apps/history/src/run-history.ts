@@ -109,6 +109,7 @@ class History {
     this.#api = new QueryApi({
       driver: database.driver,
       findToken: async (namespace) => this.#session?.readToken(namespace),
+      hasRoles: (namespace) => this.#session?.hasRoles(namespace) === true,
       readDeleted: (namespace) => {
         // A session has checked the query's token.
         const { client } = this.#session as HistorySession;

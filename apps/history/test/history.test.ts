@@ -1,9 +1,10 @@
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { beforeAll, expect, jest, test } from '@jest/globals';
-import { AccessRules } from '@reeve/access';
+import { AccessRules, AccessStore } from '@reeve/access';
 import { silent } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { type HistoryOptions, runHistory } from '@reeve/history';
@@ -291,4 +292,24 @@ test('a run is archived with its steps and with the logs that its status does no
   expect(await call('runs', { taskId: idOf(2) })).toMatchObject({ runs: [{ logs: [{ state: 'unavailable' }] }] });
   const { log } = await call('log', { taskId: idOf(1), run: 0, attempt: 3 });
   expect((log as { text: string }).text === `${'x'.repeat(2 ** 20 - 3)}end`).toBe(true);
+});
+
+test('runs that were archived under roles are not served to a cluster that has lost its roles', async () => {
+  const auth = [{ scheme: 'digest', auth: Buffer.from('ada:secret') }];
+  await client.addAuth('digest', Buffer.from('ada:secret'));
+  const applyRoles = async (root: string) => {
+    const store = new AccessStore(client, root);
+    await store.grant('operator', [`digest:ada:${hash('sha1', 'ada:secret', 'base64')}`]);
+    await store.apply();
+  };
+  await initialise(client, new Layout('/with-roles'));
+  await applyRoles('/with-roles');
+  const before = await start({ auth, root: '/with-roles' });
+  await finish(client, before.layout, [makeRun(1)]);
+  await before.holds(1);
+  await before.history.stop();
+  const after = await start({ auth, database: before.database });
+  expect(await after.call('list', { limit: 5 })).toMatchObject({ http: 503 });
+  await applyRoles(after.root);
+  await after.holds(1);
 });

@@ -14,6 +14,8 @@ const BODY_BYTES_MAX = 256 * 1024;
 /** Bounds the memory of replies, and the queue in front of the database. */
 const QUERIES_MAX = 64;
 const PATH = /^\/v1\/namespaces\/([^/]+)\/([a-z]+)$/;
+const ROLES_LOST =
+  'This namespace had roles when its tasks were archived, and has none now. Restore the coordinators, or grant roles and run "reeve access apply".';
 
 const STATUS_CODES: Readonly<Record<HistoryFailure['code'], number>> = {
   invalid_request: 400,
@@ -31,6 +33,7 @@ type Handlers = {
 export interface QueryApiOptions {
   readonly driver: Driver;
   readonly findToken: (namespace: string) => Promise<string | undefined>;
+  readonly hasRoles: (namespace: string) => boolean;
   /** Returns the deleted tasks that no reply may show. */
   readonly readDeleted: (namespace: string) => Promise<DeletedTasks>;
   readonly readStatus: (namespace: string) => Promise<HistoryStatus>;
@@ -75,6 +78,9 @@ export class QueryApi {
       return fail('invalid_request', `Invalid ${issue?.path.join('.') || 'body'}: ${issue?.message}`.slice(0, 300));
     }
     const reader = new HistoryReader(this.#options.driver, namespace);
+    // Roles cannot be switched off, so the coordinators have lost them, and everyone can read the token.
+    if (!this.#options.hasRoles(namespace) && (await reader.hadRoles()))
+      return fail('database_unavailable', ROLES_LOST);
     const readDeleted = () => this.#options.readDeleted(namespace);
     const dropDeleted = async <Page extends { readonly runs: readonly ArchivedRun[] }>(read: () => Promise<Page>) => {
       const deleted = await readDeleted();

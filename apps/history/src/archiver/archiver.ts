@@ -14,6 +14,7 @@ const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3
 
 interface TermContext extends ArchiverContext {
   readonly retention: RetentionGuard;
+  readonly hasRoles: (namespace: string) => boolean;
 }
 
 interface Member {
@@ -22,6 +23,8 @@ interface Member {
   readonly registration: object;
   failures: number;
   retryAt: number;
+  /** The writer's epoch in which the database learned of its roles. */
+  rolesSavedIn?: number;
 }
 
 /** One term of the elected archiver. It serves the namespaces in turn, and a failure in one does not stop the others. */
@@ -102,6 +105,7 @@ export class Archiver {
       if (!this.#hasClaimed || member.failures > 0) await writer.claim();
       this.#hasClaimed = true;
       if (!waitsForRoot()) await archiver.eraser.run();
+      if (!waitsForRoot()) await this.#saveRoles(name, member);
       const pruned = archiver === root ? await this.#prune() : 'done';
       const archived = await archiver.archive(isBlocked);
       await archiver.advance();
@@ -125,6 +129,13 @@ export class Archiver {
       await archiver.reportProblem(reason).catch(() => undefined);
       return 'done';
     }
+  }
+
+  async #saveRoles(name: string, member: Member): Promise<void> {
+    const { writer, hasRoles } = this.#context;
+    if (member.rolesSavedIn === writer.epoch || !hasRoles(name)) return;
+    await writer.saveHadRoles(name);
+    member.rolesSavedIn = writer.epoch;
   }
 
   async #prune(): Promise<'more' | 'done'> {

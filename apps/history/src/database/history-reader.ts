@@ -55,6 +55,11 @@ export class HistoryReader {
     return readAggregates(this.#driver, this.#namespace, request);
   }
 
+  async hadRoles(): Promise<boolean> {
+    const text = 'SELECT had_roles FROM reeve_namespaces WHERE namespace = ? AND had_roles = 1';
+    return (await this.#driver.query(text, [this.#namespace])).length > 0;
+  }
+
   /** Returns the number of runs and the earliest finish time. */
   async summarize(): Promise<{ readonly runs: number; readonly oldestFinishedAt?: number }> {
     const [found] = await this.#driver.query<{ runs: number; oldest: number | null }>(

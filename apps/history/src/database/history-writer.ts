@@ -132,6 +132,11 @@ export class HistoryWriter {
     return this.#saveColumns(namespace, { cursor_zxid: zxid, cursor_origin: origin, cursor_runs: runs, cursor_at: at });
   }
 
+  /** Records that roles protect the namespace's runs. */
+  saveHadRoles(namespace: string): Promise<void> {
+    return this.#saveColumns(namespace, { had_roles: 1 });
+  }
+
   /** Returns the serial number of the last erasure that the database has seen, or 0. */
   async readLastErasure(namespace: string): Promise<number> {
     const text = 'SELECT last_erasure AS serial FROM reeve_namespaces WHERE namespace = ?';

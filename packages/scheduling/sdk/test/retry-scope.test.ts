@@ -93,6 +93,15 @@ describe('RetryScope', () => {
     expect(await leftOut({ includeOnce: true })).toEqual({ [mail]: 'children' });
   });
 
+  test('leaves out the ancestors of an at-most-once task that has been deleted', async () => {
+    const root = await finished('root');
+    const parent = await finished('parent', { parent: root, outcome: 'succeeded' });
+    await finished('charge', { parent, once: true, outcome: 'succeeded' });
+    expect(await reeve.tasks.delete({ state: 'succeeded' })).toMatchObject({ done: 2 });
+    expect(await leftOut()).toEqual({ [root]: 'once' });
+    expect(await leftOut({ includeOnce: true })).toEqual({});
+  });
+
   test('leaves out a workflow only if its at-most-once step has not succeeded', async () => {
     const workflow = () => finished(workflowHandler('order'), { payload: { workflow: {} } });
     const [paid, unpaid] = [await workflow(), await workflow()];

@@ -19,6 +19,7 @@ export { planUndoneMarkers, readKeys } from './key-holders.ts';
 export { countFitting, failedMultiPart, type MultiWrite, measureParts, writeMulti } from './multi-write.ts';
 export * from './namespace-bounds.ts';
 export * from './namespace-store.ts';
+export { OnceStore } from './once-store.ts';
 export * from './primary-store.ts';
 export { existAll, readAll, toSpecResult } from './read-records.ts';
 export { RerunStore } from './rerun-store.ts';

@@ -1,7 +1,7 @@
 import { chunk } from '@reeve/base';
 import type { Znode } from '@reeve/client';
 import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
-import { RerunStore, readAll } from '@reeve/task-store';
+import { OnceStore, RerunStore, readAll } from '@reeve/task-store';
 import { decodeRetried, decodeSpec, isWorkflow, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
@@ -39,6 +39,8 @@ export class RetryScope {
   readonly #members = new Map<TaskId, Member | undefined>();
   /** Tasks that have a rerun. */
   readonly #originals = new Set<TaskId>();
+  /** Tasks that have had at-most-once descendants, which may be deleted by now. */
+  readonly #onceAncestors = new Set<TaskId>();
 
   constructor(session: ReeveSession, selection: Selection) {
     this.#session = session;
@@ -59,22 +61,21 @@ export class RetryScope {
   async findLeftOut(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const leftOut = new Map<TaskId, LeftOutTask>();
     await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
-    await this.#addMarkedOriginals(selected, signal);
+    await this.#readMarkers(selected, signal);
     const replaced: TaskId[] = [];
     if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
-    await this.#readWithAncestors(replaced, signal);
+    await this.#readWithAncestors([...replaced, ...this.#onceAncestors], signal);
     if (this.#members.size === 0) return leftOut;
     const retried = new Set<TaskId>();
     for (const taskId of selected) if (this.#members.has(taskId)) retried.add(taskId);
-    for (const taskId of replaced) {
+    const leaveOut = (taskId: TaskId, reason: LeftOutTask['reason']): void => {
       const spec = this.#members.get(taskId)?.spec;
-      if (spec !== undefined && retried.delete(taskId)) leftOut.set(taskId, { reason: 'rerun', spec });
-    }
-    for (const [taskId, hasSucceeded] of this.#once) {
-      for (const [ancestor, { spec }] of this.#ancestorsThatRerun(taskId, { hasSucceeded })) {
-        if (retried.delete(ancestor)) leftOut.set(ancestor, { reason: 'once', spec });
-      }
-    }
+      if (spec !== undefined && retried.delete(taskId)) leftOut.set(taskId, { reason, spec });
+    };
+    for (const taskId of replaced) leaveOut(taskId, 'rerun');
+    for (const taskId of this.#onceAncestors) leaveOut(taskId, 'once');
+    for (const [taskId, hasSucceeded] of this.#once)
+      for (const [ancestor] of this.#ancestorsThatRerun(taskId, { hasSucceeded })) leaveOut(ancestor, 'once');
     for (const [taskId, finishedAt] of this.#children) {
       const spec = this.#members.get(taskId)?.spec;
       if (spec === undefined || !retried.has(taskId)) continue;
@@ -87,8 +88,8 @@ export class RetryScope {
     return this.#originals.has(taskId) || [...this.#ancestors(taskId)].some(([one]) => this.#originals.has(one));
   }
 
-  /** Retention deletes a successful rerun sooner than its failed original. */
-  async #addMarkedOriginals(selected: Iterable<TaskId>, signal: AbortSignal): Promise<void> {
+  /** Retention deletes a successful rerun or child sooner than its failed original or parent. */
+  async #readMarkers(selected: Iterable<TaskId>, signal: AbortSignal): Promise<void> {
     const { connection, layout } = this.#session;
     for (const taskIds of this.#batchWithAncestors(selected)) {
       const replaced = await connection.run(
@@ -96,6 +97,12 @@ export class RetryScope {
         { signal },
       );
       for (const taskId of replaced) this.#originals.add(taskId);
+      if (this.#selection.includeOnce) continue;
+      const marked = await connection.run(
+        (client, request) => new OnceStore(client, layout).findMarked(taskIds, request),
+        { signal },
+      );
+      for (const taskId of marked) this.#onceAncestors.add(taskId);
     }
   }
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Backoff, codeOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { RerunStore, TaskStore, type UniqueTask } from '@reeve/task-store';
+import { TaskStore, type UniqueTask } from '@reeve/task-store';
 import {
   estimateJsonSize,
   findPayloadBlob,
@@ -21,6 +21,7 @@ import { checkLargePayload, PayloadUploader, toHashedWork } from '../values/payl
 import { Admission } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
+import { needsRetryMarker, RetryMarkers } from './retry-markers.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { type Duplicates, encodeTask, NO_DUPLICATES, TaskWriter } from './task-writer.ts';
@@ -75,6 +76,7 @@ export class Submitter {
   readonly #parentOptions: ParentOptions;
   readonly #writer: TaskWriter;
   readonly #uploader: PayloadUploader;
+  readonly #retryMarkers: RetryMarkers;
   readonly #debounceOrder = new DebounceOrder();
   readonly #parent: () => TaskId | undefined;
 
@@ -86,6 +88,7 @@ export class Submitter {
     this.#parentOptions = new ParentOptions(connection, layout);
     this.#writer = new TaskWriter(connection, layout);
     this.#uploader = new PayloadUploader(connection, layout);
+    this.#retryMarkers = new RetryMarkers(connection, layout);
     this.#parent = parent;
   }
 
@@ -196,7 +199,7 @@ export class Submitter {
       const placed = await this.#uploader.run(tasks, options, (ready) =>
         ready.length > 1 ? this.#placeMany(ready, options) : this.#place(ready, options),
       );
-      if (tasks.some(({ spec }) => spec.retryOf !== undefined)) await this.#markOriginals(tasks, placed, options);
+      if (tasks.some(needsRetryMarker)) await this.#retryMarkers.record(tasks, placed, options);
       return placed;
     } catch (error) {
       throw inDoubt(error, tasks);
@@ -208,17 +211,6 @@ export class Submitter {
     const placed: Placed[] = [];
     for (const group of isOrdered ? groupInOrder(tasks) : [tasks]) placed.push(...(await this.#place(group, options)));
     return placed;
-  }
-
-  #markOriginals(tasks: readonly OwnTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
-    const reruns = placed.flatMap(({ taskId }, at) => {
-      const original = tasks[at]?.spec.retryOf;
-      return original === undefined || original === taskId ? [] : [{ taskId, original }];
-    });
-    return this.#connection.run(
-      (client, request) => new RerunStore(client, this.#layout).mark(reruns, request),
-      options,
-    );
   }
 
   async #toChildren(tasks: readonly OwnTask[], parent: TaskId, options: CallOptions): Promise<readonly OwnTask[]> {

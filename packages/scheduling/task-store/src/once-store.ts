@@ -1,0 +1,54 @@
+import { ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { bucketOf, isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
+import { addPlainFolders } from './initialise.ts';
+import { existAll, readAll, toSpecResult } from './read-records.ts';
+
+const MARKER = '~once';
+/** Deleting and resubmitting ids can form a cycle, and a task that submits its successor forms an endless chain. */
+const ANCESTORS_MAX = 100;
+
+/**
+ * Records with a task that its retry may start at-most-once work again, because that work is usually deleted first. The
+ * marker is among the task's signals, so submitters may create it and every release deletes it with the task.
+ */
+export class OnceStore {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+
+  constructor(client: Coordination, layout: Layout) {
+    this.#client = client;
+    this.#layout = layout;
+  }
+
+  /** Marks the parent of an at-most-once task, and its ancestors. Idempotent. A refusal is no error, because the task is submitted. */
+  async markAncestors(parent: TaskId, options?: RequestOptions): Promise<void> {
+    const layout = this.#layout;
+    const unmarked: TaskId[] = [];
+    let next: TaskId | undefined = parent;
+    for (let depth = 0; next !== undefined && depth < ANCESTORS_MAX; depth += 1) {
+      const [task, marker] = await readAll(this.#client, [layout.task(next), this.#toPath(next)], options);
+      const spec = toSpecResult(task);
+      if (spec.kind !== 'found' || marker?.ok === true) break;
+      // A workflow keeps its own steps, so they show whether a retry would repeat them.
+      if (unmarked.length > 0 || !isWorkflow(spec.value)) unmarked.unshift(next);
+      next = spec.value.parent;
+    }
+    // From the top, so that the ancestors of a marked task are always marked.
+    const paths = unmarked.flatMap((taskId) => [
+      ...[layout.signals, `${layout.signals}/${bucketOf(taskId)}`],
+      ...[layout.signalsOf(taskId), this.#toPath(taskId)],
+    ]);
+    await addPlainFolders(this.#client, [...new Set(paths)]).catch(ignoreCodes('no_auth', 'quota_exceeded', 'no_node'));
+  }
+
+  async findMarked(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly TaskId[]> {
+    const paths = taskIds.map((taskId) => this.#toPath(taskId));
+    const exists = await existAll(this.#client, paths, options);
+    return taskIds.filter((_, at) => exists[at]);
+  }
+
+  #toPath(taskId: TaskId): string {
+    return `${this.#layout.signalsOf(taskId)}/${MARKER}`;
+  }
+}

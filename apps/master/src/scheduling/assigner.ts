@@ -95,10 +95,18 @@ export class Assigner {
   async #assignEach(decisions: readonly Decision[]): Promise<void> {
     if (decisions.length === 0) return;
     const { store, specs, rates } = this.#options;
-    const refusals = await rates.assign(decisions, (extraParts) => store.assign(decisions, { specs, extraParts }));
+    const described = decisions.map((decision) => this.#describeLeftovers(decision));
+    const refusals = await rates.assign(described, (extraParts) => store.assign(described, { specs, extraParts }));
     for (const [at, refusal] of refusals.entries()) {
       if (refusal !== undefined) this.#refused(decisions[at] as Decision, refusal);
     }
+  }
+
+  /** The events of an attempt's writes precede that of its end, so the view is complete. */
+  #describeLeftovers(decision: Decision): Decision {
+    const view = this.#options.cluster.task(decision.taskId);
+    if (view?.retried !== true || view.hasCheckpoint || view.hasJournal || view.hasStreams) return decision;
+    return { ...decision, assignment: { left: 'nothing', ...decision.assignment } };
   }
 
   async #assignBatch(decisions: readonly Decision[]): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import {
   type Assignment,
   type Cancellation,
@@ -282,37 +282,20 @@ export class WorkerStore {
     const later = tasks.filter(({ assignment }) => assignment.kind === 'found' && !isFirstAttempt(assignment.value));
     if (later.length === 0) return tasks;
     const layout = this.#layout;
-    const paths = later.flatMap(({ taskId }) => [
-      layout.checkpoint(taskId),
-      layout.retry(taskId),
-      layout.cancel(taskId),
-      layout.streamsOf(taskId),
-      layout.stepsOf(taskId),
-    ]);
-    const results = await readAll(this.#client, paths, options);
-    const found = new Map(
-      later.map((task, i): [AssignedTask, Partial<AssignedTask>] => {
-        const checkpoint = toRecordResult('checkpoint', results[5 * i], decodeCheckpoint);
-        const retry = toRecordResult('retry', results[5 * i + 1], decodeRetry);
-        const cancellation = toCancellation(results[5 * i + 2]);
-        const record = retry.kind === 'found' ? retry.value : undefined;
-        const history = record?.history;
-        const resumed = toResumed(record);
-        return [
-          task,
-          {
-            ...(checkpoint.kind === 'found' && { checkpoint: checkpoint.value }),
-            ...(history && { history }),
-            progress: toTaskProgress(record),
-            ...(results[5 * i + 3]?.ok === true && { hasStreams: true }),
-            ...(results[5 * i + 4]?.ok === true && { hasJournal: true }),
-            ...(resumed && { resumed }),
-            ...(cancellation && { cancellation }),
-          },
-        ];
-      }),
-    );
-    const completed = tasks.map((task) => ({ ...task, ...found.get(task) }));
+    const paths = later.map(({ taskId, assignment }) => {
+      const records = [layout.retry(taskId), layout.cancel(taskId)];
+      if (assignment.kind === 'found' && assignment.value.left === 'nothing') return records;
+      return [...records, layout.checkpoint(taskId), layout.streamsOf(taskId), layout.stepsOf(taskId)];
+    });
+    const results = await readAll(this.#client, paths.flat(), options);
+    const found = new Map<AssignedTask, AssignedTask>();
+    let start = 0;
+    for (const [at, task] of later.entries()) {
+      const end = start + (paths[at]?.length ?? 0);
+      found.set(task, withLeftovers(task, results.slice(start, end)));
+      start = end;
+    }
+    const completed = tasks.map((task) => found.get(task) ?? task);
     return markSuperseded(this.#client, { layout: this.#layout, tasks: completed }, options);
   }
 
@@ -453,4 +436,25 @@ export class WorkerStore {
 
 function isRerun(spec: RecordResult<TaskSpec>): boolean {
   return spec.kind === 'found' && runNumber(spec.version, spec.value) > 0;
+}
+
+function withLeftovers(
+  task: AssignedTask,
+  [retried, cancel, saved, streams, steps]: readonly ReadResult[],
+): AssignedTask {
+  const retry = toRecordResult('retry', retried, decodeRetry);
+  const record = retry.kind === 'found' ? retry.value : undefined;
+  const checkpoint = saved && toRecordResult('checkpoint', saved, decodeCheckpoint);
+  const cancellation = toCancellation(cancel);
+  const resumed = toResumed(record);
+  return {
+    progress: toTaskProgress(record),
+    ...task,
+    ...(checkpoint?.kind === 'found' && { checkpoint: checkpoint.value }),
+    ...(record?.history && { history: record.history }),
+    ...(streams?.ok === true && { hasStreams: true }),
+    ...(steps?.ok === true && { hasJournal: true }),
+    ...(resumed && { resumed }),
+    ...(cancellation && { cancellation }),
+  };
 }

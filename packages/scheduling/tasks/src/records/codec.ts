@@ -406,8 +406,10 @@ function plainAssignment(raw: Raw): Assignment | undefined {
   const isRare = workersStopped !== undefined || cancel !== undefined || started !== undefined || batch !== undefined;
   if (isRare || raw.startWithinMs !== undefined) return;
   if (!isCount(attempt) || attempt === 0 || !isCount(workersLost) || !isRepeat(repeat)) return;
+  if (raw.left !== undefined)
+    return raw.left === 'nothing' ? { attempt, workersLost, repeat, left: raw.left } : undefined;
   return { attempt, workersLost, repeat } satisfies Required<
-    Omit<Assignment, 'workersStopped' | 'cancel' | 'cancellation' | 'started' | 'startWithinMs' | 'batch'>
+    Omit<Assignment, 'workersStopped' | 'cancel' | 'cancellation' | 'started' | 'startWithinMs' | 'left' | 'batch'>
   >;
 }
 

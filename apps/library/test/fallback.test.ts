@@ -5,7 +5,7 @@ import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
 
-test('a plain fallback handler does not finish a durable task that has begun', async () => {
+test('a plain fallback handler leaves a durable task that has begun to a durable one', async () => {
   const { reeve, connect, stop } = await startReeve();
   atTestEnd(stop);
   const begun = deferred<undefined>();
@@ -14,6 +14,7 @@ test('a plain fallback handler does not finish a durable task that has begun', a
       await context.step('reserve', () => 1);
       begun.resolve(undefined);
       await context.waitForSignal('pay');
+      return 'paid';
     },
   });
   const first = await runWorker({ connect, handlers: { order }, signals: [] });
@@ -22,6 +23,10 @@ test('a plain fallback handler does not finish a durable task that has begun', a
   await first.drain();
   const fallback = await runWorker({ connect, handlers: { '*': () => 'other' }, signals: [], onError: () => {} });
   await task.sendSignal('pay');
-  expect(await task.finished()).toMatchObject({ outcome: 'failed', error: { code: 'handler_unknown' } });
+  expect(await (await reeve.submit('order')).result()).toBe('other');
+  expect(await task.describe()).toMatchObject({ state: 'waiting', reason: { code: 'handler_not_loaded' } });
+  const durable = await runWorker({ connect, handlers: { '*': order }, signals: [] });
+  expect(await task.result()).toBe('paid');
+  await durable.drain();
   await fallback.drain();
 });

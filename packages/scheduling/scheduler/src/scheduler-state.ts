@@ -568,6 +568,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #enter(task: PendingTask): void {
+    if (this.#cluster.task(task.taskId)?.hasJournal === true) this.#backlog.requireJournal(task);
     if (this.#successors.holdBack(task)) this.#backlog.lock(task);
     else this.#backlog.enter(task, this.#now);
   }

@@ -20,6 +20,10 @@ export class HandlerCatalog {
     return [...this.#options.values()].flatMap((options) => (isQueueName(options?.queue) ? [options.queue] : []));
   }
 
+  get hasDurableFallback(): boolean {
+    return this.#options.get(FALLBACK_HANDLER)?.durable === true;
+  }
+
   replace(names: readonly string[], runOptions: RunOptionsByHandler): void {
     const given = new Map(Object.entries(runOptions));
     this.#options = new Map(names.map((name) => [name, given.get(name)]));

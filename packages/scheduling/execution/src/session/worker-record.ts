@@ -2,10 +2,13 @@ import { hostname } from 'node:os';
 import { WORKER_FEATURES, type WorkerRecord } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 
-export type WorkerState = Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'>;
+export interface WorkerState extends Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'> {
+  readonly hasDurableFallback?: boolean | undefined;
+}
 
 /** Builds the record with which a worker registers. */
-export function workerRecord(settings: WorkerSettings, { handlers, startedAt, phase }: WorkerState): WorkerRecord {
+export function workerRecord(settings: WorkerSettings, state: WorkerState): WorkerRecord {
+  const { handlers, startedAt, phase, hasDurableFallback } = state;
   const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs, resources, devices } = settings;
   const runs: WorkerRecord['runs'] = [
     ...(handlers.length > 0 ? (['handlers'] as const) : []),
@@ -16,7 +19,7 @@ export function workerRecord(settings: WorkerSettings, { handlers, startedAt, ph
     pid: process.pid,
     announces: 'starts',
     takes: 'batches',
-    features: WORKER_FEATURES,
+    features: hasDurableFallback ? [...WORKER_FEATURES, 'durable_fallback'] : WORKER_FEATURES,
   } as const;
   const memory = memoryMaxMb === undefined ? {} : { memoryMb: memoryMaxMb };
   const logs = taskLogs?.address === undefined ? {} : { logs: taskLogs.address };

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
-import { type Backoff, type Clock, CodedError, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { setInterval, setTimeout } from '@reeve/base/timers';
-import { type Coordination, monotonicClock } from '@reeve/client';
+import { setInterval } from '@reeve/base/timers';
+import type { Coordination } from '@reeve/client';
 import {
   type AssignedTask,
   type AttemptIdentity,
@@ -17,7 +17,6 @@ import {
   type CheckpointRecord,
   type Completion,
   completeAttempt,
-  coordinatorClock,
   hasSerialKey,
   Layout,
   NOT_STARTED,
@@ -63,10 +62,7 @@ import { tryRecordStop } from './record-stop.ts';
 import { withHandlerDefaults } from './task-defaults.ts';
 import { ValueTransfers } from './value-transfers.ts';
 import { workerRecord } from './worker-record.ts';
-
-/** A reading of the coordinators' clock that takes longer is repeated. */
-const CLOCK_LAG_MS_MAX = 100;
-const CLOCK_TRIES_MAX = 3;
+import { WorkerRegistration } from './worker-registration.ts';
 
 /** An assignment that has not started within this time is handed back, because another worker may be free. */
 const HAND_BACK_MS = 1_000;
@@ -77,8 +73,6 @@ const TICKS_PER_SESSION = 10;
 /** The rate without tasks. A lease lasts more than half a session timeout. */
 const TICKS_PER_SESSION_IDLE = 4;
 
-/** Slot changes within this time are published together. */
-const SLOTS_DELAY_MS = 20;
 /** Assignments beyond this number are handed back at once. */
 const ASSIGNMENTS_MAX = 20_000;
 
@@ -115,6 +109,7 @@ export class WorkerSession {
   readonly values: AttemptValues;
   readonly #origin: WorkerOrigin;
   readonly #options: WorkerSessionOptions;
+  readonly #registration: WorkerRegistration;
   readonly #watcher: AssignmentWatcher;
   readonly #writer: CompletionWriter;
   readonly #live: LiveSettings;
@@ -127,15 +122,9 @@ export class WorkerSession {
   readonly #lateAnnouncements = new Lateness();
   #phase: 'accepting' | 'draining' | 'over' = 'accepting';
   #isRegistered = false;
-  #isRegistrationStale = false;
-  /** The coordinator's clock once the worker is registered, because the local one may be wrong by hours. */
-  #clock: Clock = monotonicClock;
-  /** How far that clock may be behind: the duration of the write that set it. */
-  #lagMs = 0;
   #lease: Lease;
   #ticker: NodeJS.Timeout | undefined;
   #pace: 'idle' | 'busy' | undefined;
-  #slotsTimer: NodeJS.Timeout | undefined;
   #unlisten: (() => void) | undefined;
 
   constructor(options: WorkerSessionOptions) {
@@ -164,6 +153,7 @@ export class WorkerSession {
     this.#progress = new ProgressWriter({ store, logger });
     const layout = new Layout(settings.root);
     const kind = options.remote === undefined ? 'local' : 'remote';
+    this.#registration = new WorkerRegistration({ store, kind, logger, buildRecord: () => this.#record() });
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
     const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls });
     this.values = new AttemptValues(blobs);
@@ -174,7 +164,7 @@ export class WorkerSession {
       blobs,
       workerId: this.workerId,
       pool: options.pool,
-      clock: { now: () => this.#clock.now() },
+      clock: { now: () => this.#registration.clock.now() },
       logger,
       awaitChild: options.awaitChild ?? (async () => {}),
       finish: (active, result) => this.#finish(active, result),
@@ -197,16 +187,12 @@ export class WorkerSession {
 
   /** Publishes the slot count and the handlers after a short delay, which coalesces changes. */
   slotsChanged(): void {
-    this.#slotsTimer ??= setTimeout(() => {
-      this.#slotsTimer = undefined;
-      this.#isRegistrationStale = true;
-      if (this.#phase !== 'over') this.#publishIfStale();
-    }, SLOTS_DELAY_MS);
+    this.#registration.changedSoon();
   }
 
   /** Registers the worker, so that the primary assigns it tasks. */
   async begin(): Promise<void> {
-    const { client, pool, settings, store, remote } = this.#options;
+    const { client, pool, settings, remote } = this.#options;
     pool.resize(settings.slots);
     pool.renewLease(this.#lease.endMs);
     this.#tickAt('idle');
@@ -216,20 +202,14 @@ export class WorkerSession {
     });
     await this.#watcher.open();
     await this.#live.start();
-    this.#isRegistrationStale = false;
-    await this.#announce(() => (remote === undefined ? this.#register() : store.update(this.#record())));
-    // The delay of one slow or lost reply would otherwise shorten every backoff and sleep of this session.
-    for (let tries = 1; this.#lagMs > CLOCK_LAG_MS_MAX && tries < CLOCK_TRIES_MAX; tries += 1) {
-      store.forgetLastUpdate();
-      await this.#announce(() => store.update(this.#record())).catch(ignoreCodes('connection_loss'));
-    }
+    await this.#registration.open();
     // A session that is lost during `begin` reports that by this rejection only, not by `onLost`.
     if (this.#phase !== 'accepting')
       throw new WorkerSessionError({ code: 'session_lost' }, 'The session was lost during registration');
     this.#isRegistered = true;
     if (remote !== undefined) await this.#watcher.reconcile(() => []).then(() => this.#watcher.settled());
     // The settings may have changed since the record was built.
-    this.#publishIfStale();
+    this.#registration.publishIfStale();
     const { slots, queues } = this.#live;
     this.#options.logger.info(
       { event: 'worker_registered', workerId: this.workerId, slots, queues, fleet: settings.fleet },
@@ -237,32 +217,10 @@ export class WorkerSession {
     );
   }
 
-  /** Writes the worker's record and its will, and sets the clock by the time of that write. */
-  async #announce(write: () => Promise<void>): Promise<void> {
-    const sentMs = monotonicClock.now();
-    await write();
-    const ownMs = monotonicClock.now();
-    const [theirMs] = await Promise.all([this.#options.store.announcedAt(), this.#setWill(this.#record())]);
-    if (theirMs === undefined) return;
-    this.#lagMs = Math.ceil(ownMs - sentMs);
-    this.#clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
-  }
-
-  /** After a lost reply the registration may exist. The worker id is random, so an existing registration is this one. */
-  #register(): Promise<void> {
-    const register = () => this.#options.store.register(this.#record()).catch(ignoreCodes('node_exists'));
-    return retry(register, {
-      backoff: retryBackoff,
-      onError: (error) => {
-        if (codeOf(error) !== 'connection_loss' || this.#phase === 'over') throw error;
-      },
-    });
-  }
-
   /** Records the start of an attempt, with retries. An attempt of an earlier session is withheld. */
   announceStart({ taskId, workerId, fence }: AttemptSpec): Promise<StartAnswer> {
     const { store, logger } = this.#options;
-    const since = this.#clock.now();
+    const since = this.#registration.clock.now();
     const announce = async (): Promise<StartAnswer> => {
       if (this.#phase === 'over' || workerId !== this.workerId) return 'withheld';
       const answer = await store.announceStart({ taskId, fence });
@@ -345,7 +303,7 @@ export class WorkerSession {
     { fraction, note }: { readonly fraction: number; readonly note: string },
   ): void {
     if (this.#assignments.get(taskId)?.phase !== 'open') return;
-    this.#progress.update(taskId, { fraction, ...(note !== '' && { note }), at: this.#clock.now() });
+    this.#progress.update(taskId, { fraction, ...(note !== '' && { note }), at: this.#registration.clock.now() });
   }
 
   /** Keeps the tail of a handler's output for the task's record. Returns the pieces that the log does not have yet. */
@@ -374,7 +332,7 @@ export class WorkerSession {
     this.#phase = 'draining';
     const { pool } = this.#options;
     // The phase is only a hint for the primary. Tasks that it still assigns are handed back.
-    this.#publish();
+    this.#registration.publish();
     this.#durable.drain();
     this.#handBack(pool.takeUnstarted());
     this.#handBack(this.#transfers.downloading);
@@ -423,7 +381,7 @@ export class WorkerSession {
   end(): void {
     this.#phase = 'over';
     clearInterval(this.#ticker);
-    clearTimeout(this.#slotsTimer);
+    this.#registration.close();
     this.#unlisten?.();
     this.#watcher.close();
     this.#writer.stop();
@@ -437,29 +395,7 @@ export class WorkerSession {
 
   #onSettings(): void {
     this.#options.pool.resize(this.#live.slots);
-    this.#isRegistrationStale = true;
-    this.#publishIfStale();
-  }
-
-  #publishIfStale(): void {
-    if (this.#isRegistered && this.#isRegistrationStale) this.#publish();
-  }
-
-  /** Updates the worker's record. A failed update is repeated at the next tick or reconnect. */
-  #publish(): void {
-    const { store, logger } = this.#options;
-    this.#isRegistrationStale = false;
-    const record = this.#record();
-    Promise.all([store.update(record), this.#setWill(record)]).catch((error: unknown) => {
-      this.#isRegistrationStale = true;
-      const facts = { workerId: this.workerId, code: codeOf(error), reason: messageOf(error) };
-      logger.warn({ event: 'registration_outdated', ...facts }, "cannot update the worker's registration; retrying");
-    });
-  }
-
-  /** HTTP workers share the console's connection. */
-  async #setWill(record: WorkerRecord): Promise<void> {
-    if (this.#options.remote === undefined) await this.#options.store.setWill(record);
+    this.#registration.changed();
   }
 
   #onAssigned(task: AssignedTask): void {
@@ -498,7 +434,7 @@ export class WorkerSession {
         else
           this.#handBackOne(active, {
             ...NOT_STARTED,
-            notBefore: Math.ceil(this.#clock.now() + end.delayMs),
+            notBefore: Math.ceil(this.#registration.clock.now() + end.delayMs),
             lastError: end.error,
           });
       },
@@ -566,7 +502,7 @@ export class WorkerSession {
   /** Whether a rate-limited task arrived too late for the tokens taken at its assignment. */
   #isLate(lateness: Lateness, active: ActiveAssignment | undefined, since: number): boolean {
     const allowedMs = active?.assignment.startWithinMs;
-    return allowedMs !== undefined && lateness.isLate({ since, now: this.#clock.now() }, allowedMs);
+    return allowedMs !== undefined && lateness.isLate({ since, now: this.#registration.clock.now() }, allowedMs);
   }
 
   #cancelUnstarted(active: ActiveAssignment): void {
@@ -579,14 +515,14 @@ export class WorkerSession {
 
   #finish(active: ActiveAssignment, result: AttemptResult): void {
     const { startedAt } = result;
-    const now = this.#clock.now();
+    const now = this.#registration.clock.now();
     const started = startedAt === undefined ? undefined : now - Math.max(0, Date.now() - startedAt);
     const plain = toAttempt(active, result, { workerId: this.workerId, origin: this.#origin, startedAt: started });
     const durable = this.#durable.describe(active, result);
     const attempt = durable === undefined ? plain : { ...plain, ...durable };
     const completion = completeAttempt(attempt, result, {
       now,
-      lagMs: this.#lagMs,
+      lagMs: this.#registration.lagMs,
       random: Math.random,
       policy: active.retry,
     });
@@ -683,7 +619,7 @@ export class WorkerSession {
     if (nowMs >= this.#lease.stopMs) return this.#lose('the coordinator did not respond in time');
     pool.renewLease(this.#lease.endMs);
     this.#handBack(pool.takeWaiting(performance.now() - HAND_BACK_MS));
-    if (client.state === 'connected') this.#publishIfStale();
+    if (client.state === 'connected') this.#registration.publishIfStale();
     this.#tickAt(this.#assignments.size === 0 ? 'idle' : 'busy');
   }
 
@@ -706,9 +642,7 @@ export class WorkerSession {
       'reconnected to the coordinator',
     );
     this.#writer.wake();
-    this.#options.store.forgetLastUpdate();
-    this.#isRegistrationStale ||= this.#options.remote === undefined;
-    this.#publishIfStale();
+    this.#registration.reconnected();
     void this.#watcher.reconcile(() => this.#assignments.values());
   }
 
@@ -716,7 +650,9 @@ export class WorkerSession {
     const { settings, handlers, startedAt } = this.#options;
     const { queues } = this.#live;
     const phase = this.#phase === 'accepting' ? 'accepting' : 'draining';
-    const record = workerRecord({ ...settings, slots: this.slots, queues }, { handlers: handlers(), startedAt, phase });
+    const hasDurableFallback = this.#options.pool.handlers?.hasDurableFallback;
+    const state = { handlers: handlers(), startedAt, phase, hasDurableFallback } as const;
+    const record = workerRecord({ ...settings, slots: this.slots, queues }, state);
     const { remote } = this.#options;
     // HTTP workers cannot run workflows.
     const workflows = remote === undefined ? { workflows: 'run' as const } : {};

@@ -45,8 +45,9 @@ export class ReadyQueues {
   }
 }
 
-function toKey({ queue, repeat, prefetch, handler, on, memoryMb, needs, feature }: TaskRequirements): string {
-  const key = `${queue} ${repeat} ${prefetch} ${handler ?? ''}`;
+function toKey(requirements: TaskRequirements): string {
+  const { queue, repeat, prefetch, handler, hasJournal, on, memoryMb, needs, feature } = requirements;
+  const key = `${queue} ${repeat} ${prefetch}${hasJournal ? '+journal' : ''} ${handler ?? ''}`;
   return (on ?? memoryMb ?? needs ?? feature) === undefined
     ? key
     : `${JSON.stringify([on, memoryMb, needs, feature])} ${key}`;

@@ -1,4 +1,4 @@
-import { toRequirements } from '@reeve/tasks';
+import { type TaskRequirements, toRequirements } from '@reeve/tasks';
 import { FairShares } from '../fairness/fair-shares.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
@@ -76,11 +76,17 @@ export class TaskBacklog {
 
   learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.requirements !== undefined) return;
-    const readyQueue = this.#readyQueues.ensure(spec.requirements ?? toRequirements(spec.value));
-    if (readyQueue.members === 0 && !this.#emptied.has(readyQueue)) this.#workers.addQueue(readyQueue);
-    readyQueue.members += 1;
-    task.learnSpec(spec, readyQueue.requirements);
+    task.learnSpec(spec, this.#addMember(spec.requirements ?? toRequirements(spec.value)));
     this.shares.enrol(task, spec.value);
+  }
+
+  /** Restricts a task to the workers that can continue its journal. Call it before `enter`. */
+  requireJournal(task: PendingTask): void {
+    const previous = this.#readyQueues.ofTask(task);
+    if (previous === undefined || !ENTERS_FROM.has(task.stage)) return;
+    if (previous.requirements.hasJournal || previous.requirements.isWorkflow) return;
+    task.requirements = this.#addMember({ ...previous.requirements, hasJournal: true });
+    this.#removeMember(previous);
   }
 
   /** Moves the delayed tasks that are due to their ready queues. */
@@ -101,6 +107,18 @@ export class TaskBacklog {
     if (readyQueue === undefined) return;
     this.shares.forget(task);
     task.requirements = undefined;
+    this.#removeMember(readyQueue);
+  }
+
+  /** Returns the requirements that all members of the ready queue share. */
+  #addMember(requirements: TaskRequirements): TaskRequirements {
+    const readyQueue = this.#readyQueues.ensure(requirements);
+    if (readyQueue.members === 0 && !this.#emptied.has(readyQueue)) this.#workers.addQueue(readyQueue);
+    readyQueue.members += 1;
+    return readyQueue.requirements;
+  }
+
+  #removeMember(readyQueue: ReadyQueue): void {
     readyQueue.members -= 1;
     if (readyQueue.members > 0) return;
     this.#emptied.add(readyQueue);

@@ -131,7 +131,9 @@ function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: num
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
-  return describeMissingWorker(toRequirements(task.spec), workers) ?? describeRateOrCapacity(task, workers, now);
+  const hasJournal = (task.retry?.suspended ?? task.retry?.resumptions ?? task.retry?.cleaningUp) !== undefined;
+  const requirements = { ...toRequirements(task.spec), ...(hasJournal && { hasJournal }) };
+  return describeMissingWorker(requirements, workers) ?? describeRateOrCapacity(task, workers, now);
 }
 
 /** A fast rate limit leaves no record, so it counts as the cause only if nothing else explains a free slot. */

@@ -10,6 +10,8 @@ export interface TaskRequirements extends WorkerDemands {
   /** The handler's name; undefined for a command. */
   readonly handler: string | undefined;
   readonly isWorkflow?: true;
+  /** A durable task that has begun. A plain fallback handler cannot continue it. */
+  readonly hasJournal?: true;
   readonly repeat: TaskSpec['repeat'];
   /**
    * Whether it may be queued at a worker before a slot is free. At-most-once tasks, and tasks with concurrency keys, resources, a large payload or a
@@ -48,10 +50,12 @@ export function offers(record: WorkerRecord, requirements: TaskRequirements): bo
 
 /** Whether a worker serves the queue and can run the handler or command. */
 export function runsWork(record: WorkerRecord, requirements: TaskRequirements): boolean {
-  const { queue, handler, feature, isWorkflow } = requirements;
+  const { queue, handler, feature, isWorkflow, hasJournal } = requirements;
   if (!record.queues.includes(queue) || (feature !== undefined && !hasFeature(record, feature))) return false;
   if (handler === undefined) return record.runs.includes('commands');
   if (record.workflows === 'run' && isWorkflow === true) return true;
   if (!record.runs.includes('handlers')) return false;
-  return record.handlers.includes(handler) || (isWorkflow !== true && record.handlers.includes(FALLBACK_HANDLER));
+  if (record.handlers.includes(handler)) return true;
+  if (isWorkflow === true || !record.handlers.includes(FALLBACK_HANDLER)) return false;
+  return hasJournal !== true || hasFeature(record, 'durable_fallback');
 }

@@ -8,6 +8,7 @@ export type Feature =
   | 'counts'
   | 'deadlines'
   | 'durable'
+  | 'durable_fallback'
   | 'fairness'
   | 'history'
   | 'kept_keys'

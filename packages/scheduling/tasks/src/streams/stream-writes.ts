@@ -40,7 +40,7 @@ export interface StreamFailure {
 
 export const STREAM_LIMIT: StreamFailure = {
   code: 'stream_limit',
-  message: `The task's streams exceed the limit of ${STREAM_BYTES_MAX} bytes. Write less, or continue in another task.`,
+  message: `The task's streams exceed the limit of ${STREAM_BYTES_MAX} bytes, which includes the chunks of failed tries of steps. Write less, or continue in another task.`,
 };
 
 export const STREAM_TAKEN: StreamFailure = {

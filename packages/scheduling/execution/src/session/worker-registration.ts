@@ -1,0 +1,118 @@
+import { type Backoff, type Clock, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
+import { setTimeout } from '@reeve/base/timers';
+import { monotonicClock } from '@reeve/client';
+import type { WorkerStore } from '@reeve/task-store';
+import { coordinatorClock, type WorkerRecord } from '@reeve/tasks';
+
+/** A reading of the coordinators' clock that takes longer is repeated. */
+const CLOCK_LAG_MS_MAX = 100;
+const CLOCK_TRIES_MAX = 3;
+/** Changes within this time are published together. */
+const PUBLISH_DELAY_MS = 20;
+const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
+
+export interface WorkerRegistrationOptions {
+  readonly store: WorkerStore;
+  /** An HTTP worker is already registered. It shares the console's connection, so it leaves no will. */
+  readonly kind: 'local' | 'remote';
+  readonly buildRecord: () => WorkerRecord;
+  readonly logger: Logger;
+}
+
+/** Keeps a worker's record and its will up to date, and reads the coordinators' clock from the first write. */
+export class WorkerRegistration {
+  /** The coordinator's clock once the worker is registered, because the local one may be wrong by hours. */
+  clock: Clock = monotonicClock;
+  /** How far that clock may be behind: the duration of the write that set it. */
+  lagMs = 0;
+  readonly #options: WorkerRegistrationOptions;
+  #phase: 'opening' | 'open' | 'closed' = 'opening';
+  #isStale = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: WorkerRegistrationOptions) {
+    this.#options = options;
+  }
+
+  async open(): Promise<void> {
+    const { store, kind, buildRecord } = this.#options;
+    const update = () => store.update(buildRecord());
+    this.#isStale = false;
+    await this.#announce(kind === 'local' ? () => this.#register() : update);
+    // The delay of one slow or lost reply would otherwise shorten every backoff and sleep of this session.
+    for (let tries = 1; this.lagMs > CLOCK_LAG_MS_MAX && tries < CLOCK_TRIES_MAX; tries += 1) {
+      store.forgetLastUpdate();
+      await this.#announce(update).catch(ignoreCodes('connection_loss'));
+    }
+    if (this.#phase === 'opening') this.#phase = 'open';
+  }
+
+  changed(): void {
+    this.#isStale = true;
+    this.publishIfStale();
+  }
+
+  /** Like `changed`, after a short delay that coalesces changes. */
+  changedSoon(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.changed();
+    }, PUBLISH_DELAY_MS);
+  }
+
+  /** The will may have been executed while the connection was lost. */
+  reconnected(): void {
+    this.#options.store.forgetLastUpdate();
+    this.#isStale ||= this.#options.kind === 'local';
+    this.publishIfStale();
+  }
+
+  publishIfStale(): void {
+    if (this.#phase === 'open' && this.#isStale) this.publish();
+  }
+
+  /** Updates the worker's record. After a failure it is stale. */
+  publish(): void {
+    const { store, logger, buildRecord } = this.#options;
+    this.#isStale = false;
+    const record = buildRecord();
+    Promise.all([store.update(record), this.#setWill(record)]).catch((error: unknown) => {
+      this.#isStale = true;
+      const facts = { workerId: store.workerId, code: codeOf(error), reason: messageOf(error) };
+      logger.warn({ event: 'registration_outdated', ...facts }, "cannot update the worker's registration; retrying");
+    });
+  }
+
+  close(): void {
+    this.#phase = 'closed';
+    clearTimeout(this.#timer);
+  }
+
+  /** Writes the worker's record and its will, and sets the clock by the time of that write. */
+  async #announce(write: () => Promise<void>): Promise<void> {
+    const { store, buildRecord } = this.#options;
+    const sentMs = monotonicClock.now();
+    await write();
+    const ownMs = monotonicClock.now();
+    const [theirMs] = await Promise.all([store.announcedAt(), this.#setWill(buildRecord())]);
+    if (theirMs === undefined) return;
+    this.lagMs = Math.ceil(ownMs - sentMs);
+    this.clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
+  }
+
+  /** After a lost reply the registration may exist. The worker id is random, so an existing registration is this one. */
+  #register(): Promise<void> {
+    const { store, buildRecord } = this.#options;
+    return retry(() => store.register(buildRecord()).catch(ignoreCodes('node_exists')), {
+      backoff: retryBackoff,
+      onError: (error) => {
+        if (codeOf(error) !== 'connection_loss' || this.#phase === 'closed') throw error;
+      },
+    });
+  }
+
+  async #setWill(record: WorkerRecord): Promise<void> {
+    if (this.#options.kind === 'local') await this.#options.store.setWill(record);
+  }
+}

@@ -15,6 +15,10 @@ export function forge(member: BrokenMember, link: LinkId, message: Message): voi
   );
 }
 
+export function replacedMessage(link: LinkId, message: Message): ReplicaEvent {
+  return messageEvent(link, toBytes(message));
+}
+
 /** Builds a proposal event with a different payload. */
 export function replacedPayload(link: LinkId, head: Proposal, payload: Buffer): ReplicaEvent {
   const writer = new Writer();

@@ -1,11 +1,29 @@
 import { NO_SESSION } from '@reeve/wire';
 import type { ZabOptions } from '@reeve/zab';
+import { messageIn } from '../message-in.ts';
 import type { BrokenMember, Sabotage } from '../sabotage.ts';
 import { TIMING } from '../world.ts';
+import { replacedMessage } from './messages.ts';
 
 /** Bug: a member with an empty disk or a restored backup votes as if it had never promised anything. */
 export function trustsEmptyDisks(): Sabotage {
   return withZabOptions(({ epochs }) => ({ epochs: epochs ?? { acceptedEpoch: 0, currentEpoch: 0 } }));
+}
+
+/** Bug: empty members elect a survivor if no member is absent. */
+export function trustsEmptyMajority(): Sabotage {
+  return {
+    event(_member, event) {
+      if (event.kind !== 'zab') return event;
+      const own = event.event;
+      if (own.kind === 'notified') {
+        const notification = { ...own.notification, lastZxid: own.notification.vote.zxid };
+        return { ...event, event: { ...own, notification } };
+      }
+      const { link = 0, message } = messageIn(event) ?? {};
+      return message?.kind === 'promise' ? replacedMessage(link, { ...message, recovering: false }) : event;
+    },
+  };
 }
 
 /** Bug: a member does not notice that its log ends before the last commit that it saw. */

@@ -21,6 +21,7 @@ import {
   ignoresClusterId,
   skipsEpochTags,
   trustsEmptyDisks,
+  trustsEmptyMajority,
   trustsShortLogs,
   waitsForSilentLeader,
 } from './recovery.ts';
@@ -40,6 +41,7 @@ export const variants: ReadonlyMap<string, () => Sabotage> = new Map([
   ['keeps-its-own-secret', keepsItsOwnSecret],
   ['clock-runs-ahead', clockRunsAhead],
   ['trusts-empty-disks', trustsEmptyDisks],
+  ['trusts-empty-majority', trustsEmptyMajority],
   ['trusts-short-logs', trustsShortLogs],
   ['ignores-cluster-id', ignoresClusterId],
   ['forgets-commits', forgetsCommits],

@@ -1,6 +1,8 @@
 import { availableParallelism } from 'node:os';
 
 const project = {
+  // Jest would otherwise list all of node_modules at every start.
+  roots: ['apps', 'packages', 'test', 'tools'].map((directory) => `<rootDir>/${directory}`),
   testEnvironment: '<rootDir>/test/jest/environment.js',
   extensionsToTreatAsEsm: ['.ts'],
   moduleFileExtensions: ['ts', 'js', 'mjs', 'cjs', 'json', 'node'],
@@ -39,6 +41,27 @@ const THIRD_PARTY = [
   ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 's3'],
 ].map((name) => `test/interop/${name}.test.ts`);
 
+/** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
+const DETAILS = Object.entries({
+  'e2e/chaos': ['chaos'],
+  'e2e/cli': ['live-settings', 'shell-completion', 'windows'],
+  'e2e/console': [
+    ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
+    ...['console-tabs', 'detail-pages', 'run-page'],
+  ],
+  'e2e/coordinator': ['membership', 'restore-ensemble'],
+  'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'three-machines'],
+  'e2e/fleets': ['fleet-hosts', 'fleet-releases', 'fleet-scaling'],
+  'e2e/recipes': ['shell-config', 'shell-locks', 'shell-services', 'shell-znodes'],
+  'e2e/schedules': ['shell-schedules'],
+  'e2e/tasks': ['children', 'demands', 'drained-hosts', 'limited-keys', 'long-tasks', 'parents', 'paused-queues'],
+  'e2e/workers': ['ordinary-project', 'stopping', 'worker'],
+  interop: [
+    ...['client-session', 'collections', 'counter-contention', 'discovery', 'ensemble-admin', 'history'],
+    ...['languages-roles', 'membership', 'mirrors', 'partitioner', 'tls'],
+  ],
+}).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
+
 function defineProject(displayName, patterns, excluded = [SOAK]) {
   const testMatch = patterns.map((pattern) => `<rootDir>/${pattern}`);
   return { ...project, displayName, testMatch, testPathIgnorePatterns: ['/node_modules/', ...excluded] };
@@ -68,11 +91,12 @@ export default {
     defineProject('smoke', SMOKE),
     // .ci/run adds
     defineProject('simulation', ['test/simulation/**/*.test.ts', `${COORDINATOR_SIMULATOR}*.test.ts`], [SOAK, REVERTS]),
-    defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE]),
+    defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE, ...DETAILS]),
     defineProject('promises', ['test/promises/**/*.test.ts']),
-    defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY]),
+    defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY, ...DETAILS]),
     defineProject('package', ['test/package/**/*.test.ts'], [SOAK, INSTALLERS]),
     // npm run test:long adds
+    defineProject('details', DETAILS),
     defineProject('reverts', [REVERTS]),
     defineProject('third-party', THIRD_PARTY),
     defineProject('installers', [INSTALLERS]),

@@ -28,8 +28,10 @@ async function main(): Promise<void> {
     say(`Building ${commit}, unless it is cached`);
     const released = await buildOfCommit(commit);
     const features = BASIC_RELEASES.includes(released.name) ? 'basic' : 'durable';
-    const report = reportOf(await upgrade({ released, today: thisBuild, features, say }));
-    say(report.text);
+    // The long test runs all releases at once.
+    const sayStep = (line: string) => say(`${released.name}: ${line}`);
+    const report = reportOf(await upgrade({ released, today: thisBuild, features, say: sayStep }));
+    say(`\nFrom ${released.name}:\n${report.text}`);
     if (report.faults.length > 0) process.exitCode = 1;
     await endTest();
   }

@@ -1,6 +1,7 @@
 // `npm run test:long`: runs everything that CI leaves out, with a random seed.
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { readdirSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { formatSummary, runStages } from './run-stages.ts';
 import { listStages, type Stage } from './stages.ts';
@@ -55,7 +56,8 @@ const { names, runs, help } = readArguments();
 const seed = process.env.REEVE_SEED || `${randomInt(1, SEED_MAX)}`;
 if (!WHOLE_NUMBER.test(seed)) refuse(`REEVE_SEED must be an integer such as 42; got "${seed}".`);
 if (!WHOLE_NUMBER.test(runs) || Number(runs) === 0) refuse(`--runs must be an integer such as 5000; got "${runs}".`);
-const stages = listStages({ seed: Number(seed), runs: Number(runs) });
+const releases = readdirSync('test/released').filter((name) => /^[\da-f]{7}$/.test(name));
+const stages = listStages({ seed: Number(seed), runs: Number(runs), releases });
 const unknown = names.find((name) => !stages.some((stage) => stage.name === name));
 if (unknown !== undefined) refuse(`Unknown stage "${unknown}".\n\n${formatUsage(stages)}`);
 

@@ -5,10 +5,17 @@ export interface Stage {
   readonly commands: readonly (readonly string[])[];
 }
 
+interface StageOptions {
+  readonly seed: number;
+  readonly runs: number;
+  /** The released commits. */
+  readonly releases: readonly string[];
+}
+
 const jest = (...args: readonly string[]): readonly string[] => ['npm', 'run', '-s', 'jest', '--', ...args];
 
 /** Returns the stages in the order in which they run. */
-export function listStages({ seed, runs }: { readonly seed: number; readonly runs: number }): readonly Stage[] {
+export function listStages({ seed, runs, releases }: StageOptions): readonly Stage[] {
   const simulate = (simulator: string, count = runs): readonly string[] => [
     ...['npm', 'run', '-s', 'sim', '--', simulator],
     ...['--seed', `${seed}`, '--runs', `${count}`],
@@ -16,8 +23,8 @@ export function listStages({ seed, runs }: { readonly seed: number; readonly run
   return [
     {
       name: 'properties',
-      description: 'Unit tests, with five times as many cases for each property',
-      commands: [jest('--selectProjects', 'unit')],
+      description: 'The unit tests that use the seed, with five times as many cases for each property',
+      commands: [jest('--filter', './test/jest/seeded-files.cjs', '--selectProjects', 'unit')],
     },
     {
       name: 'simulators',
@@ -32,6 +39,11 @@ export function listStages({ seed, runs }: { readonly seed: number; readonly run
       name: 'reverts',
       description: 'The task simulator finds each past bug when its fix is reverted',
       commands: [jest('--selectProjects', 'reverts')],
+    },
+    {
+      name: 'details',
+      description: 'The slow end-to-end tests: browser pages, fleets, deployments and recipes',
+      commands: [jest('--selectProjects', 'details')],
     },
     {
       name: 'third-party',
@@ -57,7 +69,7 @@ export function listStages({ seed, runs }: { readonly seed: number; readonly run
     {
       name: 'upgrade',
       description: 'Upgrade and rollback of a loaded cluster from each release',
-      commands: [['node', 'test/dist/upgrade/main.js']],
+      commands: releases.map((commit) => ['node', 'test/dist/upgrade/main.js', '--from', commit]),
     },
   ];
 }

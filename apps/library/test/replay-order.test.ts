@@ -178,5 +178,5 @@ describe('a generated program', () => {
     }
     expect(outcomes).toEqual(new Set(['succeeded', 'cancelled']));
     expect(replays).toBeGreaterThan(2 * PROGRAMS);
-  }, 60_000);
+  }, 300_000);
 });

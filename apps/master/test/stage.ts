@@ -15,10 +15,9 @@ import {
 } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 
-/** Test sessions last between 2 and 20 ticks. */
 const TICK_MS = 250;
 /** Long enough to survive a stalled machine. No test waits for a session to expire. */
-const SESSION_MS = 5_000;
+const SESSION_MS = 30_000;
 
 /** An in-process coordinator that can be restarted with the same data and port. */
 export class RestartableCoordinator {
@@ -39,6 +38,7 @@ export class RestartableCoordinator {
         dataDirectory: this.#dataDirectory,
         port,
         tickMs: TICK_MS,
+        sessionTimeoutMsMax: SESSION_MS,
         sync: 'never',
         memoryLimitBytes: this.memoryLimitBytes,
         // Clients stay connected until the end of their test file.

@@ -75,6 +75,19 @@ test('a request-scoped processor is created for each attempt, with its context',
     expect(await task.result()).toBe(task.taskId);
 });
 
+test.each([Scope.REQUEST, Scope.TRANSIENT])('a processor from a factory of scope %i is found', async (scope) => {
+  class Made {
+    made() {
+      return scope;
+    }
+  }
+  const provide = decorate(Made, Processor(), { made: Process() });
+  const app = await start([{ provide, scope, useFactory: () => new Made() }]);
+  expect(app.get(ReeveWorkers).byQueue.size).toBe(1);
+  expect(await (await app.get(Reeve).submit('made')).result()).toBe(scope);
+  await app.close();
+});
+
 test('close() drains the workers before any provider is destroyed, and closes the client last', async () => {
   const [started, released] = [deferred(), deferred()];
   const events: string[] = [];

@@ -22,7 +22,7 @@ export function discoverQueues(modules: ModulesContainer): ReadonlyMap<string, D
   const seen = new Set<object | null>([null]);
   for (const module of modules.values()) {
     for (const provider of [...module.providers.values(), ...module.controllers.values()]) {
-      const prototype = Object.getPrototypeOf(provider.instance ?? {}) as object;
+      const prototype = findPrototype(provider);
       if (provider.isAlias || seen.has(prototype)) continue;
       seen.add(prototype);
       addHandlers(queues, prototype, (context) =>
@@ -31,6 +31,13 @@ export function discoverQueues(modules: ModulesContainer): ReadonlyMap<string, D
     }
   }
   return queues;
+}
+
+/** A factory that is not a singleton has created nothing yet, so only its token can name the class. */
+function findPrototype({ instance, token }: Provider): object {
+  return (instance ?? undefined) === undefined && typeof token === 'function'
+    ? ((token.prototype ?? Object.prototype) as object)
+    : (Object.getPrototypeOf(instance ?? {}) as object);
 }
 
 function addHandlers(

@@ -30,10 +30,12 @@ export async function streamTask(context: Context, id: string, { name, after }: 
 }
 
 /** Prints text chunks as they are, other chunks as lines of JSON, and all other events as notes. */
-class EventPrinter {
+export class EventPrinter {
   readonly #output: Output;
   #stream: string | undefined;
   #isWithinLine = false;
+  /** The first half of a surrogate pair that ended the last chunk. */
+  #half = '';
 
   constructor(output: Output) {
     this.#output = output;
@@ -52,13 +54,15 @@ class EventPrinter {
     if (stream !== this.#stream || typeof value !== 'string') await this.#endLine();
     if (stream !== this.#stream) await this.#note(`Stream ${stream}:`);
     this.#stream = stream;
-    const text = typeof value === 'string' ? value : `${JSON.stringify(value)}\n`;
+    const text = typeof value === 'string' ? this.#half + value : `${JSON.stringify(value)}\n`;
     if (text !== '') this.#isWithinLine = !text.endsWith('\n');
-    await this.#output.part(text);
+    this.#half = /[\ud800-\udbff]/.test(text.slice(-1)) ? text.slice(-1) : '';
+    await this.#output.part(text.slice(0, text.length - this.#half.length));
   }
 
   async #endLine(): Promise<void> {
-    if (this.#isWithinLine) await this.#output.part('\n');
+    if (this.#isWithinLine) await this.#output.part(`${this.#half}\n`);
+    this.#half = '';
     this.#isWithinLine = false;
   }
 

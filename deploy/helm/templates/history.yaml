@@ -22,6 +22,9 @@
 {{- $args = concat $args (list "--data-dir" "/data/history") }}
 {{- $mounts = append $mounts (dict "name" "data" "mountPath" "/data") }}
 {{- end }}
+{{- if and ($values.blobs).secretName (not ($values.blobs).url) }}
+{{- fail "history.blobs.secretName requires history.blobs.url" }}
+{{- end }}
 {{- with ($values.blobs).url }}
 {{- $args = concat $args (list "--blobs" .) }}
 {{- $secret := required "history.blobs.url requires history.blobs.secretName" $values.blobs.secretName }}

@@ -121,6 +121,12 @@ function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], no
   return { code: 'cancel_requested', message: `${isBlocked ? 'will' : 'about to'} be cancelled${detail}` };
 }
 
+const FEATURE_NAMES = {
+  blobs: 'large payloads',
+  durable: 'sleep or signal steps',
+  shards: 'shards or broadcasts',
+} as const;
+
 function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   const { work, queue } = task.spec;
   if (task.primary !== undefined && toSpecVersion(task.spec) > toSpecVersionMax(task.primary))
@@ -201,7 +207,7 @@ export function describeMissingWorker(
   if (feature !== undefined && workers.some(({ record }) => runsWork(record, withoutFeature)))
     return {
       code: 'handler_not_loaded',
-      message: `no worker of queue ${queue} supports shards or broadcasts; upgrade them`,
+      message: `no worker of queue ${queue} supports ${FEATURE_NAMES[feature]}; upgrade them`,
     };
   if (handler === undefined) return { code: 'commands_not_run', message: `no worker of queue ${queue} runs commands` };
   return { code: 'handler_not_loaded', message: `no worker of queue ${queue} has handler ${handler}` };

@@ -33,10 +33,10 @@ async function finished(
 }
 
 /** Why a retry of all failed tasks leaves out each task that it leaves out. */
-async function leftOut({ includeOnce = false } = {}) {
+async function leftOut({ includeOnce = false, fresh = false } = {}) {
   const { signal } = new AbortController();
   const chosen = chosenBy({ do: 'retry', filter: {}, upTo: Date.now() + 1_000, once: includeOnce ? 'too' : undefined });
-  const scope = new RetryScope(getSession(reeve), { chosen, includeOnce });
+  const scope = new RetryScope(getSession(reeve), { chosen, includeOnce, fresh });
   const selected: TaskId[] = [];
   for await (const index of new MatchingTasks(getSession(reeve), {}).all(signal)) {
     scope.add(index);
@@ -108,5 +108,6 @@ describe('RetryScope', () => {
     await finished('charge', { parent: paid, once: true, outcome: 'succeeded' });
     await finished('charge', { parent: unpaid, once: true });
     expect(await leftOut()).toEqual({ [unpaid]: 'once' });
+    expect(await leftOut({ fresh: true })).toEqual({ [paid]: 'once', [unpaid]: 'once' });
   });
 });

@@ -7,6 +7,7 @@ export { ByteBudget } from './blobs/byte-budget.ts';
 export { readCancellation } from './cancel-requests.ts';
 export { type CancelledTask, CascadeStore, isRetriedSince } from './cascade-store.ts';
 export * from './change-zxid.ts';
+export { findCleanUpTasks } from './clean-up-tasks.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export { requireResumable } from './families.ts';
 export * from './history-store.ts';

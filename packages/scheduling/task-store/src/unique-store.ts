@@ -180,6 +180,7 @@ export async function reclaimParts(
   const found = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
   if (found === undefined) return buildClaimParts(layout, { taskId, spec, found });
   // A manual retry ignores the key's minimum hold time, and replaces no task.
+  if (isHolding(found) && found.taskId === taskId) throw new TaskStoreError({ code: 'task_not_finished', taskId });
   if (isHolding(found)) throw new TaskStoreError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
   // Its spec cannot name the task to wait for, so that one must have finished.
   const follows = found.marks.includes(found.taskId) ? found.follows : undefined;

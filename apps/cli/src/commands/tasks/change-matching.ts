@@ -58,7 +58,7 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
   const once = raw.includeOnce === true ? { once: 'too' as const } : {};
   const choice: ChangeChoice = { do: what, filter, upTo: raw.upTo ?? Date.now(), ...once };
   return withReeve(context, async (reeve) => {
-    const selection = await scanTasks(context, reeve, { ...choice, limit: raw.limit });
+    const selection = await scanTasks(context, reeve, { ...choice, limit: raw.limit, fresh: raw.fresh });
     const { taskIds, counts, incomplete, archived } = selection;
     if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
     if (archived !== undefined) output.note(describeArchived(archived));
@@ -80,7 +80,7 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
 async function scanTasks(
   { output, signal }: Context,
   reeve: Reeve,
-  { limit, ...choice }: ChangeChoice & { readonly limit: number | undefined },
+  { limit, fresh, ...choice }: ChangeChoice & { readonly limit: number | undefined; readonly fresh: true | undefined },
 ): Promise<Selection> {
   const { getSession, selectTasks } = await import('@reeve/sdk/changing');
   const progress = showProgress({ label: 'tasks scanned', total: 0, stream: barStream(output) });
@@ -88,6 +88,7 @@ async function scanTasks(
     return await selectTasks(getSession(reeve), choice, {
       signal,
       limit,
+      fresh,
       onScanned: (tasks) => progress.advance(tasks),
     });
   } finally {

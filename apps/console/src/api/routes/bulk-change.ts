@@ -75,7 +75,10 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const includeOnce = body.once !== undefined;
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
       const session = getSession(state.reeve);
-      const scope = body.do === 'retry' ? new RetryScope(session, { chosen, includeOnce }).add(index) : undefined;
+      const scope =
+        body.do === 'retry'
+          ? new RetryScope(session, { chosen, includeOnce, fresh: body.fresh }).add(index)
+          : undefined;
       // Only a retry and a deletion need the ids for a preview.
       const live = dryRun === true && (body.do === 'cancel' || body.do === 'move') ? [] : index.ids(chosen);
       const leftOut = (await scope?.findLeftOut(live, signal)) ?? new Map<TaskId, LeftOutTask>();

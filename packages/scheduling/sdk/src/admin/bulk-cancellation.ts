@@ -1,6 +1,6 @@
 import { chunk } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { existAll, TaskChangesStore, TaskStore } from '@reeve/task-store';
+import { existAll, findCleanUpTasks, TaskChangesStore, TaskStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
@@ -22,13 +22,14 @@ interface BulkCancellationOptions {
 
 /**
  * Cancels a selection of tasks. The attached child of a selected parent is left to that parent's cancellation. Otherwise
- * the parent would see its child fail first, and its own cancellation would then interrupt its compensation.
+ * the parent would see its child fail first, and its own cancellation would then interrupt its compensation. The tasks
+ * of a clean-up inherit their parent's tags, so a repeated cancellation selects them, and must skip them.
  */
 export class BulkCancellation {
   readonly #session: ReeveSession;
   readonly #options: BulkCancellationOptions;
   readonly #leftToParents = new Set<TaskId>();
-  /** Built for the first attached child. */
+  /** Built for the first child. */
   #selected: ReadonlySet<TaskId> | undefined;
 
   constructor(session: ReeveSession, options: BulkCancellationOptions) {
@@ -39,18 +40,28 @@ export class BulkCancellation {
   /** Cancels a part of the selection, and returns to how many tasks that applied. */
   async cancel(taskIds: readonly TaskId[]): Promise<number> {
     const { connection, layout } = this.#session;
-    const { signal, force, taskIds: all } = this.#options;
+    const { signal, force } = this.#options;
     if (force) return this.#request(taskIds);
-    const specs = await connection.run((client, request) => new TaskStore(client, layout).readSpecs(taskIds, request), {
+    const read = await connection.run((client, request) => new TaskStore(client, layout).readSpecs(taskIds, request), {
       signal,
     });
-    for (const [at, spec] of specs.entries()) {
-      if (spec.kind !== 'found' || spec.value.attached !== true || spec.value.parent === undefined) continue;
-      this.#selected ??= new Set(all.slice(0, all.length));
-      if (this.#selected.has(spec.value.parent)) this.#leftToParents.add(taskIds[at] as TaskId);
+    const specs = new Map(read.map((spec, at) => [taskIds[at] as TaskId, spec]));
+    const search = { layout, specs, isOwner: (taskId: TaskId) => this.#isSelected(taskId) };
+    const spared = await connection.run((client, request) => findCleanUpTasks(client, search, request), { signal });
+    const direct: TaskId[] = [];
+    for (const [taskId, spec] of specs) {
+      if (spared.has(taskId)) continue;
+      const parent = spec.kind === 'found' && spec.value.attached === true ? spec.value.parent : undefined;
+      if (parent !== undefined && this.#isSelected(parent)) this.#leftToParents.add(taskId);
+      else direct.push(taskId);
     }
-    const others = taskIds.filter((taskId) => !this.#leftToParents.has(taskId));
-    return taskIds.length - others.length + (await this.#request(others));
+    return specs.size - spared.size - direct.length + (await this.#request(direct));
+  }
+
+  #isSelected(taskId: TaskId): boolean {
+    const { taskIds } = this.#options;
+    this.#selected ??= new Set(taskIds.slice(0, taskIds.length));
+    return this.#selected.has(taskId);
   }
 
   /**

@@ -22,6 +22,8 @@ interface Selection {
   /** The tasks to retry. */
   readonly chosen: IndexFilter;
   readonly includeOnce: boolean;
+  /** Whether workflows run their succeeded steps again. */
+  readonly fresh?: boolean | undefined;
 }
 
 /**
@@ -72,7 +74,10 @@ export class RetryScope {
       const spec = this.#members.get(taskId)?.spec;
       if (spec !== undefined && retried.delete(taskId)) leftOut.set(taskId, { reason, spec });
     };
-    for (const taskId of replaced) leaveOut(taskId, 'rerun');
+    for (const taskId of replaced) {
+      const isOldChild = this.#isCovered(taskId, { finishedAt: this.#children.get(taskId) ?? 0, retried: new Set() });
+      leaveOut(taskId, isOldChild ? 'children' : 'rerun');
+    }
     for (const taskId of this.#onceAncestors) leaveOut(taskId, 'once');
     for (const [taskId, hasSucceeded] of this.#once)
       for (const [ancestor] of this.#ancestorsThatRerun(taskId, { hasSucceeded })) leaveOut(ancestor, 'once');
@@ -123,7 +128,7 @@ export class RetryScope {
     taskId: TaskId,
     { hasSucceeded }: { readonly hasSucceeded: boolean },
   ): Iterable<readonly [TaskId, Member]> {
-    let isKept = hasSucceeded;
+    let isKept = hasSucceeded && this.#selection.fresh !== true;
     for (const [ancestor, member] of this.#ancestors(taskId)) {
       isKept &&= member.isWorkflow;
       if (!isKept) yield [ancestor, member];

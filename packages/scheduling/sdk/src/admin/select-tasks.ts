@@ -15,6 +15,8 @@ interface SelectOptions {
   readonly signal: AbortSignal;
   /** Selects only this many tasks, newest first. */
   readonly limit?: number | undefined;
+  /** For a retry; see `RetryOptions`. */
+  readonly fresh?: boolean | undefined;
   readonly onScanned?: (tasks: number) => void;
 }
 
@@ -22,13 +24,15 @@ interface SelectOptions {
 export async function selectTasks(
   session: ReeveSession,
   choice: ChangeChoice,
-  { signal, limit = Number.POSITIVE_INFINITY, onScanned }: SelectOptions,
+  { signal, limit = Number.POSITIVE_INFINITY, fresh, onScanned }: SelectOptions,
 ): Promise<Selection> {
   const chosen = chosenBy(choice);
   const counted = new ChangeCount(choice);
   let taskIds = new TaskIdList();
   const scope =
-    choice.do === 'retry' ? new RetryScope(session, { chosen, includeOnce: choice.once !== undefined }) : undefined;
+    choice.do === 'retry'
+      ? new RetryScope(session, { chosen, fresh, includeOnce: choice.once !== undefined })
+      : undefined;
   // A retry also depends on descendants, whatever their state.
   const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release };
   for await (const index of new MatchingTasks(session, scanned).all(signal)) {

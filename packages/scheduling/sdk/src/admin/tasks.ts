@@ -138,7 +138,11 @@ export class Tasks {
     checkOptions(action, options);
     const { signal = new AbortController().signal, dryRun, limit, includeOnce, by = 'sdk', ...rest } = options;
     const choice = { do: action, filter, upTo: Date.now(), once: includeOnce ? ('too' as const) : undefined };
-    const { counts, incomplete, archived, ...selected } = await selectTasks(this.#session, choice, { signal, limit });
+    const { counts, incomplete, archived, ...selected } = await selectTasks(this.#session, choice, {
+      signal,
+      limit,
+      fresh: rest.fresh,
+    });
     let progress = { tasks: selected.taskIds.length, done: 0, skipped: 0, failed: 0 };
     const order = { ...rest, ...selected, do: action, by };
     if (dryRun !== true) for await (const update of changeTasks(this.#session, order, { signal })) progress = update;

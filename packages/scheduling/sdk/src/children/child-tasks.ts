@@ -14,7 +14,7 @@ import { Submitter } from '../submit/submitter.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
 import { selectHosts } from './broadcast-hosts.ts';
-import { childId, type Parent } from './child-id.ts';
+import { childId, listEarlierChildIds, type Parent } from './child-id.ts';
 import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
 import { JoinRecorder } from './join-recorder.ts';
@@ -194,6 +194,8 @@ export class ChildTasks {
       signal,
       onRefused,
       child,
+      // A workflow reuses the steps of its earlier runs.
+      replaces: mark && verb === 'submit' && parent.redriven > 0 ? listEarlierChildIds(parent, mark) : undefined,
       trace,
       schedule,
       attached,

@@ -4,9 +4,14 @@ import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { Placed } from './unique-submitter.ts';
 
+export interface MarkedTask extends NewTask {
+  /** For a child, its counterparts from earlier runs of its parent. */
+  readonly replaces?: readonly TaskId[] | undefined;
+}
+
 /** Whether a bulk retry of other tasks must know of this one, even after it is deleted. */
-export function needsRetryMarker({ spec }: NewTask): boolean {
-  return spec.retryOf !== undefined || (spec.repeat === 'once' && spec.parent !== undefined);
+export function needsRetryMarker({ spec, replaces }: MarkedTask): boolean {
+  return (spec.retryOf ?? replaces) !== undefined || (spec.repeat === 'once' && spec.parent !== undefined);
 }
 
 /** Marks the originals of reruns, and the ancestors of at-most-once tasks. */
@@ -21,12 +26,13 @@ export class RetryMarkers {
     this.#layout = layout;
   }
 
-  async record(tasks: readonly NewTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
+  async record(tasks: readonly MarkedTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
     const parents = tasks.flatMap(({ spec }) => (spec.repeat === 'once' ? (spec.parent ?? []) : []));
     for (const parent of new Set(parents)) await this.#markAncestors(parent);
     const reruns = placed.flatMap(({ taskId }, at) => {
-      const original = tasks[at]?.spec.retryOf;
-      return original === undefined || original === taskId ? [] : [{ taskId, original }];
+      const { spec, replaces = [] } = tasks[at] as MarkedTask;
+      const originals = spec.retryOf === undefined ? replaces : [spec.retryOf, ...replaces];
+      return originals.filter((original) => original !== taskId).map((original) => ({ taskId, original }));
     });
     if (reruns.length === 0) return;
     await this.#connection.run(

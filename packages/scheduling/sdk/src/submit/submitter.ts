@@ -21,7 +21,7 @@ import { checkLargePayload, PayloadUploader, toHashedWork } from '../values/payl
 import { Admission } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
-import { needsRetryMarker, RetryMarkers } from './retry-markers.ts';
+import { type MarkedTask, needsRetryMarker, RetryMarkers } from './retry-markers.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { type Duplicates, encodeTask, NO_DUPLICATES, TaskWriter } from './task-writer.ts';
@@ -42,7 +42,7 @@ export interface SubmitManyOptions {
 }
 
 /** The parent of a child task, and its derived id unless the request has an explicit one. */
-export interface ChildPlan {
+export interface ChildPlan extends Pick<MarkedTask, 'replaces'> {
   readonly parent: TaskId;
   readonly inherited: InheritedOptions;
   /** See `TaskSpec.attached`. */
@@ -119,7 +119,7 @@ export class Submitter {
    */
   submitChild(
     request: TaskRequest,
-    { parent, inherited, child, trace, schedule, attached, shard, signal, onRefused }: ChildPlan,
+    { parent, inherited, child, replaces, trace, schedule, attached, shard, signal, onRefused }: ChildPlan,
   ): Promise<readonly Placed[]> {
     const own = newTask(request);
     const spec: WritableSpec = own.spec;
@@ -128,7 +128,7 @@ export class Submitter {
     if (shard !== undefined) spec.shard = shard;
     const task: OwnTask =
       child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };
-    const tasks = [asChild(withTrace(trace, task), parent, inherited)];
+    const tasks = [asChild(withTrace(trace, replaces === undefined ? task : { replaces, ...task }), parent, inherited)];
     const submit = () => this.#submitNow(tasks, {}, undefined);
     const rethrow = async (error: unknown): Promise<never> => {
       if (lacksRoom(error) && !signal.aborted) await onRefused();
@@ -274,7 +274,7 @@ export function checkTask(request: TaskRequest): void {
 }
 
 /** A task to submit. A `made` id is generated, so no other task can have it. */
-interface OwnTask extends NewTask {
+interface OwnTask extends MarkedTask {
   readonly id: 'given' | 'made';
   readonly ifTaken: UniqueThen;
   /** How the spans of its attempts relate to the submit span. */

@@ -1,0 +1,66 @@
+import { expect, test } from '@jest/globals';
+import { durableHandler, handler } from '@reeve/sdk';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { startReeve } from '../src/testing.ts';
+
+test('cancelling durable parents together with their children runs the compensations', async () => {
+  const undone: unknown[] = [];
+  const saga = durableHandler({
+    run: async (order, context) => {
+      try {
+        await (await context.submit('unserved', null, { childKey: 'ship' })).result();
+      } catch (error) {
+        await context.step('undo', () => undone.push(order));
+        throw error;
+      }
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { saga } });
+  atTestEnd(stop);
+  const filter = { tags: { customer: '42' } };
+  const parents = await Promise.all([1, 2, 3].map((order) => reeve.submit('saga', order, filter)));
+  await eventually(async () => (await reeve.tasks.count({ phase: 'sleeping' })) === 3, { what: 'the parents sleep' });
+  expect(await reeve.tasks.cancel(filter)).toMatchObject({ tasks: 6, done: 6 });
+  await Promise.all(parents.map((parent) => parent.finished()));
+  expect(undone.toSorted()).toEqual([1, 2, 3]);
+});
+
+test('a repeated cancellation skips the tasks of a clean-up, at any depth', async () => {
+  const saga = durableHandler({
+    run: async (_, context) => {
+      try {
+        await context.waitForSignal('never');
+      } finally {
+        await (await context.submit('undo', null, { childKey: 'undo' })).result();
+      }
+    },
+  });
+  const undo = durableHandler({
+    run: async (_, context) => (await context.submit('refund', null, { childKey: 'refund', delay: '1h' })).result(),
+  });
+  const { reeve, stop } = await startReeve({ handlers: { saga, undo } });
+  atTestEnd(stop);
+  const filter = { tags: { customer: '42' } };
+  const parent = await reeve.submit('saga', null, filter);
+  await eventually(async () => (await reeve.tasks.count({ phase: 'sleeping' })) === 1, { what: 'the parent sleeps' });
+  await parent.cancel();
+  await eventually(async () => (await reeve.tasks.count(filter)) === 3, { what: 'the refund is submitted' });
+  expect(await reeve.tasks.cancel(filter)).toMatchObject({ tasks: 3, skipped: 2 });
+  expect(await reeve.tasks.count({ state: 'cancelled' })).toBe(0);
+  expect(await reeve.tasks.cancel({ handler: 'refund' })).toMatchObject({ done: 1 });
+});
+
+test('a retry leaves out a child that a later run of its deleted parent has replaced', async () => {
+  let calls = 0;
+  const child = async () => (++calls === 1 ? Promise.reject(new Error('down')) : 'sent');
+  const parent = handler({ run: async (_, context) => (await context.submit('child')).result() });
+  const { reeve, stop } = await startReeve({ handlers: { parent, child } });
+  atTestEnd(stop);
+  const task = await reeve.submit('parent');
+  await task.finished();
+  await task.retry();
+  expect(await task.result()).toBe('sent');
+  expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { children: 1 } });
+  expect(await reeve.tasks.delete({ state: 'succeeded' })).toMatchObject({ done: 2 });
+  expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { rerun: 1 } });
+});

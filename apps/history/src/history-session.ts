@@ -10,6 +10,7 @@ import {
   HistoryLayout,
   type HistoryServerRecord,
   Layout,
+  NAMESPACE_DEFAULT,
   namespaceRoot,
   namespacesFolder,
 } from '@reeve/tasks';
@@ -19,6 +20,7 @@ import { BlobService, type BlobStore } from './blobs/blob-service.ts';
 import type { Driver } from './database/driver.ts';
 import { HistoryWriter } from './database/history-writer.ts';
 import { RetentionGuard, type RetentionSettings } from './database/retention-guard.ts';
+import type { Guard } from './guard.ts';
 import { HistoryError } from './history-error.ts';
 import { Registrar, type Registration } from './registrar.ts';
 
@@ -33,6 +35,7 @@ export interface SessionOptions {
   readonly driver: Driver;
   readonly blobs: BlobStore;
   readonly retention: RetentionSettings;
+  readonly confirmedCluster: string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onArchived: (namespace: string, count: number) => void;
@@ -80,8 +83,11 @@ export class HistorySession {
     return this.#archiver;
   }
 
-  hasRoles(namespace: string): boolean {
-    return this.#access.areInEffect(namespaceRoot({ root: this.#options.root, namespace }));
+  findGuard(namespace: string): Guard | undefined {
+    const { root, confirmedCluster } = this.#options;
+    const cluster = this.registrations.get(NAMESPACE_DEFAULT)?.tree;
+    const hasRoles = this.#access.areInEffect(namespaceRoot({ root, namespace }));
+    return cluster === undefined ? undefined : { cluster, hasRoles, isConfirmed: cluster === confirmedCluster };
   }
 
   /** Reads the token for each query, because a revocation replaces it. */
@@ -146,7 +152,7 @@ export class HistorySession {
     const context = { ...this.#options, client: this.client, candidatePath, writer: new HistoryWriter(driver) };
     const retention = new RetentionGuard(driver, this.#options.retention, logger);
     this.#archiver = new Archiver(
-      { ...context, retention, hasRoles: (name) => this.hasRoles(name) },
+      { ...context, retention, findGuard: (name) => this.findGuard(name) },
       () => this.registrations,
     );
     this.#collector = new BlobCollector({

@@ -4,6 +4,7 @@ import { codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import type { Coordination, Watch } from '@reeve/client';
 import { NamespaceStore, readAll } from '@reeve/task-store';
 import {
+  decodeHistoryRecord,
   encodeHistoryRecord,
   HistoryLayout,
   type HistoryServerRecord,
@@ -16,6 +17,8 @@ import {
 export interface Registration {
   /** The czxid of the cursor's znode. */
   readonly origin: number;
+  /** The random id of the namespace's tree. */
+  readonly tree: string | undefined;
 }
 
 export interface RegistrarOptions {
@@ -89,7 +92,7 @@ export class Registrar {
       ...(name === NAMESPACE_DEFAULT ? [paths.archivers] : []),
     ];
     const { blobs } = new Layout(root);
-    const read = () => readAll(client, [paths.token, ...folders, blobs, own]);
+    const read = () => readAll(client, [paths.token, blobs, ...folders, own]);
     let results = await read();
     if (results.some(({ ok }) => !ok)) {
       await access.follow(client, root);
@@ -103,9 +106,10 @@ export class Registrar {
       await client.create(own, encodeHistoryRecord(record), { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
       results = await read();
     }
-    const [token, cursor] = results.map((result) => ('data' in result ? result : undefined));
+    const [token, ofBlobs, cursor] = results.map((result) => ('data' in result ? result : undefined));
     if (!token?.data || cursor === undefined) return void this.registrations.delete(name);
     const origin = cursor.stat.czxid;
-    if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin });
+    const tree = decodeHistoryRecord('blobs', ofBlobs?.data ?? null)?.tree;
+    if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin, tree });
   }
 }

@@ -47,6 +47,8 @@ export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pic
   readonly retainBytes?: number | undefined;
   /** The limits that apply at once, even if they delete most of the archive. */
   readonly confirmed?: RetentionSettings['confirmed'];
+  /** The cluster that may read tasks which were archived under other roles. */
+  readonly confirmedCluster?: string | undefined;
   readonly sessionTimeoutMs?: number | undefined;
   readonly logger?: Logger | undefined;
 }
@@ -109,7 +111,7 @@ class History {
     this.#api = new QueryApi({
       driver: database.driver,
       findToken: async (namespace) => this.#session?.readToken(namespace),
-      hasRoles: (namespace) => this.#session?.hasRoles(namespace) === true,
+      findGuard: (namespace) => this.#session?.findGuard(namespace),
       readDeleted: (namespace) => {
         // A session has checked the query's token.
         const { client } = this.#session as HistorySession;
@@ -143,6 +145,7 @@ class History {
       blobs: { backend, catalog: this.#catalog, times: BLOB_TIMES },
       root: this.#root,
       retention: { ...this.#retention, confirmed: this.#options.confirmed },
+      confirmedCluster: this.#options.confirmedCluster,
       clock: Date,
       driver,
       logger,

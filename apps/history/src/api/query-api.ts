@@ -6,6 +6,7 @@ import type { Driver } from '../database/driver.ts';
 import { HistoryReader } from '../database/history-reader.ts';
 import { describeFailure } from '../database/open-database.ts';
 import { findExpiry } from '../database/rows.ts';
+import { findRefusal, type Guard } from '../guard.ts';
 import type { Reply } from './http-server.ts';
 import { REQUESTS } from './requests.ts';
 import type { DeletedTasks } from './unerased-tasks.ts';
@@ -14,8 +15,6 @@ const BODY_BYTES_MAX = 256 * 1024;
 /** Bounds the memory of replies, and the queue in front of the database. */
 const QUERIES_MAX = 64;
 const PATH = /^\/v1\/namespaces\/([^/]+)\/([a-z]+)$/;
-const ROLES_LOST =
-  'This namespace had roles when its tasks were archived, and has none now. Restore the coordinators, or grant roles and run "reeve access apply".';
 
 const STATUS_CODES: Readonly<Record<HistoryFailure['code'], number>> = {
   invalid_request: 400,
@@ -33,7 +32,7 @@ type Handlers = {
 export interface QueryApiOptions {
   readonly driver: Driver;
   readonly findToken: (namespace: string) => Promise<string | undefined>;
-  readonly hasRoles: (namespace: string) => boolean;
+  readonly findGuard: (namespace: string) => Guard | undefined;
   /** Returns the deleted tasks that no reply may show. */
   readonly readDeleted: (namespace: string) => Promise<DeletedTasks>;
   readonly readStatus: (namespace: string) => Promise<HistoryStatus>;
@@ -78,9 +77,8 @@ export class QueryApi {
       return fail('invalid_request', `Invalid ${issue?.path.join('.') || 'body'}: ${issue?.message}`.slice(0, 300));
     }
     const reader = new HistoryReader(this.#options.driver, namespace);
-    // Roles cannot be switched off, so the coordinators have lost them, and everyone can read the token.
-    if (!this.#options.hasRoles(namespace) && (await reader.hadRoles()))
-      return fail('database_unavailable', ROLES_LOST);
+    const refusal = findRefusal(await reader.readGuardedBy(), this.#options.findGuard(namespace));
+    if (refusal !== undefined) return fail('database_unavailable', refusal);
     const readDeleted = () => this.#options.readDeleted(namespace);
     const dropDeleted = async <Page extends { readonly runs: readonly ArchivedRun[] }>(read: () => Promise<Page>) => {
       const deleted = await readDeleted();

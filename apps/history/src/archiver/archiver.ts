@@ -3,6 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks';
 import { describeFailure } from '../database/open-database.ts';
 import type { RetentionGuard } from '../database/retention-guard.ts';
+import type { Guard } from '../guard.ts';
 import { BATCHES_PER_TURN, NamespaceArchiver } from './namespace-archiver.ts';
 import type { ArchiverContext } from './namespace-context.ts';
 
@@ -14,7 +15,7 @@ const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3
 
 interface TermContext extends ArchiverContext {
   readonly retention: RetentionGuard;
-  readonly hasRoles: (namespace: string) => boolean;
+  readonly findGuard: (namespace: string) => Guard | undefined;
 }
 
 interface Member {
@@ -23,8 +24,8 @@ interface Member {
   readonly registration: object;
   failures: number;
   retryAt: number;
-  /** The writer's epoch in which the database learned of its roles. */
-  rolesSavedIn?: number;
+  /** What the database has learned of its roles, and in which epoch of the writer. */
+  savedGuard?: { readonly epoch: number; readonly hasRoles: boolean };
 }
 
 /** One term of the elected archiver. It serves the namespaces in turn, and a failure in one does not stop the others. */
@@ -105,7 +106,7 @@ export class Archiver {
       if (!this.#hasClaimed || member.failures > 0) await writer.claim();
       this.#hasClaimed = true;
       if (!waitsForRoot()) await archiver.eraser.run();
-      if (!waitsForRoot()) await this.#saveRoles(name, member);
+      if (!waitsForRoot()) await this.#saveGuard(name, member);
       const pruned = archiver === root ? await this.#prune() : 'done';
       const archived = await archiver.archive(isBlocked);
       await archiver.advance();
@@ -131,11 +132,12 @@ export class Archiver {
     }
   }
 
-  async #saveRoles(name: string, member: Member): Promise<void> {
-    const { writer, hasRoles } = this.#context;
-    if (member.rolesSavedIn === writer.epoch || !hasRoles(name)) return;
-    await writer.saveHadRoles(name);
-    member.rolesSavedIn = writer.epoch;
+  async #saveGuard(name: string, member: Member): Promise<void> {
+    const { writer, findGuard } = this.#context;
+    const [guard, saved] = [findGuard(name), member.savedGuard];
+    if (guard === undefined || (saved?.epoch === writer.epoch && saved.hasRoles === guard.hasRoles)) return;
+    await writer.saveGuard(name, guard);
+    member.savedGuard = { epoch: writer.epoch, hasRoles: guard.hasRoles };
   }
 
   async #prune(): Promise<'more' | 'done'> {

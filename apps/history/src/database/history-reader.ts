@@ -55,9 +55,10 @@ export class HistoryReader {
     return readAggregates(this.#driver, this.#namespace, request);
   }
 
-  async hadRoles(): Promise<boolean> {
-    const text = 'SELECT had_roles FROM reeve_namespaces WHERE namespace = ? AND had_roles = 1';
-    return (await this.#driver.query(text, [this.#namespace])).length > 0;
+  /** Returns the cluster whose roles protect these runs, if any. */
+  async readGuardedBy(): Promise<string | undefined> {
+    const text = 'SELECT guarded_by AS id FROM reeve_namespaces WHERE namespace = ?';
+    return (await this.#driver.query<{ id: string | null }>(text, [this.#namespace]))[0]?.id ?? undefined;
   }
 
   /** Returns the number of runs and the earliest finish time. */

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import type { Guard } from '../guard.ts';
 import { HistoryError } from '../history-error.ts';
 import { addToAggregates, SPANS_MS } from './aggregates.ts';
 import { type Driver, type Sql, type SqlValue, toList } from './driver.ts';
@@ -132,9 +133,15 @@ export class HistoryWriter {
     return this.#saveColumns(namespace, { cursor_zxid: zxid, cursor_origin: origin, cursor_runs: runs, cursor_at: at });
   }
 
-  /** Records that roles protect the namespace's runs. */
-  saveHadRoles(namespace: string): Promise<void> {
-    return this.#saveColumns(namespace, { had_roles: 1 });
+  /** Records whose roles protect the namespace's runs. Only a confirmation replaces an earlier record. */
+  async saveGuard(namespace: string, guard: Guard): Promise<void> {
+    if (!guard.hasRoles && !guard.isConfirmed) return;
+    const value = guard.isConfirmed
+      ? 'excluded.guarded_by'
+      : 'coalesce(reeve_namespaces.guarded_by, excluded.guarded_by)';
+    const text = `INSERT INTO reeve_namespaces (namespace, guarded_by) VALUES (?, ?)
+      ON CONFLICT (namespace) DO UPDATE SET guarded_by = ${value}`;
+    await this.#write((sql) => sql.query(text, [namespace, guard.hasRoles ? guard.cluster : null]));
   }
 
   /** Returns the serial number of the last erasure that the database has seen, or 0. */

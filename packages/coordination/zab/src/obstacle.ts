@@ -10,7 +10,7 @@ export interface Obstacle {
 
 const CHOICES =
   'Its files are unchanged. To keep its data, back it up and restore all members from that backup. ' +
-  'To discard its data, start this member with an empty data directory';
+  'To discard its data, start this member with an empty data directory, and restart all masters and applications';
 
 export function otherCluster(own: string, other: { readonly member: MemberId; readonly cluster: string }): Obstacle {
   const what = `this member has the data of cluster ${own}, but member ${other.member} belongs to cluster ${other.cluster}`;

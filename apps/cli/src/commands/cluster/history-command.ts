@@ -34,6 +34,7 @@ interface RawHistory extends RawStart {
   readonly retain?: number;
   readonly retainSize?: number;
   readonly confirmRetain?: number;
+  readonly confirmCluster?: string;
   readonly confirmRetainSize?: number;
   readonly minFree?: number;
   readonly sessionTimeout?: number;
@@ -93,6 +94,7 @@ export function addHistory(program: Command, act: Act): void {
       'Apply this --retain-size at once, even if it deletes most tasks',
       archiveSize,
     )
+    .option('--confirm-cluster <id>', 'Serve this cluster the tasks that were archived under the roles of a lost one')
     .option(
       '--min-free <amount>',
       'Free disk space below which SQLite stops archiving and storing blobs (default: 1G)',
@@ -164,6 +166,7 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     port: raw.port,
     retainMs: raw.retain,
     retainBytes: toBytes(raw.retainSize),
+    confirmedCluster: raw.confirmCluster?.trim(),
     confirmed: { retainMs: raw.confirmRetain, retainBytes: toBytes(raw.confirmRetainSize) },
     sessionTimeoutMs: raw.sessionTimeout,
     logger,

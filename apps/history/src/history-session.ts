@@ -10,17 +10,16 @@ import {
   HistoryLayout,
   type HistoryServerRecord,
   Layout,
-  NAMESPACE_DEFAULT,
   namespaceRoot,
   namespacesFolder,
 } from '@reeve/tasks';
+import { ArchiveGuard } from './archive-guard.ts';
 import { Archiver } from './archiver/archiver.ts';
 import { BlobCollector } from './blobs/blob-collector.ts';
 import { BlobService, type BlobStore } from './blobs/blob-service.ts';
 import type { Driver } from './database/driver.ts';
 import { HistoryWriter } from './database/history-writer.ts';
 import { RetentionGuard, type RetentionSettings } from './database/retention-guard.ts';
-import type { Guard } from './guard.ts';
 import { HistoryError } from './history-error.ts';
 import { Registrar, type Registration } from './registrar.ts';
 
@@ -45,6 +44,7 @@ export interface SessionOptions {
 export class HistorySession {
   readonly client: Client;
   readonly blobs: BlobService;
+  readonly guard: ArchiveGuard;
   /** Resolves when the session or its candidacy is lost, or `stop` is called. */
   readonly ended: Promise<void>;
   readonly #options: SessionOptions;
@@ -62,6 +62,7 @@ export class HistorySession {
     this.#options = options;
     this.client = createClient({ ...options.connection, aclOf: this.#access.aclOf });
     this.blobs = new BlobService({ ...options, ...options.blobs, client: this.client });
+    this.guard = new ArchiveGuard({ ...options, client: this.client, access: this.#access });
     this.#registrar = new Registrar({
       ...options,
       client: withRoleCheck(this.client, options.root),
@@ -81,13 +82,6 @@ export class HistorySession {
   /** Present while this process is elected. */
   get archiver(): Archiver | undefined {
     return this.#archiver;
-  }
-
-  findGuard(namespace: string): Guard | undefined {
-    const { root, confirmedCluster } = this.#options;
-    const cluster = this.registrations.get(NAMESPACE_DEFAULT)?.tree;
-    const hasRoles = this.#access.areInEffect(namespaceRoot({ root, namespace }));
-    return cluster === undefined ? undefined : { cluster, hasRoles, isConfirmed: cluster === confirmedCluster };
   }
 
   /** Reads the token for each query, because a revocation replaces it. */
@@ -151,10 +145,7 @@ export class HistorySession {
     const { driver, logger } = this.#options;
     const context = { ...this.#options, client: this.client, candidatePath, writer: new HistoryWriter(driver) };
     const retention = new RetentionGuard(driver, this.#options.retention, logger);
-    this.#archiver = new Archiver(
-      { ...context, retention, findGuard: (name) => this.findGuard(name) },
-      () => this.registrations,
-    );
+    this.#archiver = new Archiver({ ...context, retention, guard: this.guard }, () => this.registrations);
     this.#collector = new BlobCollector({
       ...context,
       ...context.blobs,

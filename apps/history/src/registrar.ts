@@ -4,7 +4,6 @@ import { codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import type { Coordination, Watch } from '@reeve/client';
 import { NamespaceStore, readAll } from '@reeve/task-store';
 import {
-  decodeHistoryRecord,
   encodeHistoryRecord,
   HistoryLayout,
   type HistoryServerRecord,
@@ -17,8 +16,6 @@ import {
 export interface Registration {
   /** The czxid of the cursor's znode. */
   readonly origin: number;
-  /** The random id of the namespace's tree. */
-  readonly tree: string | undefined;
 }
 
 export interface RegistrarOptions {
@@ -92,7 +89,7 @@ export class Registrar {
       ...(name === NAMESPACE_DEFAULT ? [paths.archivers] : []),
     ];
     const { blobs } = new Layout(root);
-    const read = () => readAll(client, [paths.token, blobs, ...folders, own]);
+    const read = () => readAll(client, [paths.token, ...folders, blobs, own]);
     let results = await read();
     if (results.some(({ ok }) => !ok)) {
       await access.follow(client, root);
@@ -106,10 +103,9 @@ export class Registrar {
       await client.create(own, encodeHistoryRecord(record), { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
       results = await read();
     }
-    const [token, ofBlobs, cursor] = results.map((result) => ('data' in result ? result : undefined));
+    const [token, cursor] = results.map((result) => ('data' in result ? result : undefined));
     if (!token?.data || cursor === undefined) return void this.registrations.delete(name);
     const origin = cursor.stat.czxid;
-    const tree = decodeHistoryRecord('blobs', ofBlobs?.data ?? null)?.tree;
-    if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin, tree });
+    if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin });
   }
 }

@@ -111,7 +111,7 @@ class History {
     this.#api = new QueryApi({
       driver: database.driver,
       findToken: async (namespace) => this.#session?.readToken(namespace),
-      findGuard: (namespace) => this.#session?.findGuard(namespace),
+      checkGuard: (namespace) => (this.#session as HistorySession).guard.check(namespace),
       readDeleted: (namespace) => {
         // A session has checked the query's token.
         const { client } = this.#session as HistorySession;

@@ -8,7 +8,7 @@ import { AccessRules, AccessStore } from '@reeve/access';
 import { silent } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { type HistoryOptions, runHistory } from '@reeve/history';
-import { HistoryStore, initialise, NamespaceStore, toArchivedZxid } from '@reeve/task-store';
+import { HistoryStore, initialise, NamespaceStore } from '@reeve/task-store';
 import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
 import { Registrar } from '../src/registrar.ts';
@@ -294,7 +294,7 @@ test('a run is archived with its steps and with the logs that its status does no
   expect((log as { text: string }).text === `${'x'.repeat(2 ** 20 - 3)}end`).toBe(true);
 });
 
-test('runs that were archived under roles are served to another cluster only after a confirmation', async () => {
+test('runs that were archived under roles are read or erased by another cluster only after a confirmation', async () => {
   const auth = [{ scheme: 'digest', auth: Buffer.from('ada:secret') }];
   await client.addAuth('digest', Buffer.from('ada:secret'));
   const applyRoles = async (root: string) => {
@@ -308,27 +308,29 @@ test('runs that were archived under roles are served to another cluster only aft
   await finish(client, before.layout, [makeRun(1)]);
   await before.holds(1);
   await before.history.stop();
-  const after = await start({ auth, database: before.database });
-  expect(await after.call('list', { limit: 5 })).toMatchObject({ http: 503 });
-  await after.history.stop();
-  await applyRoles(after.root);
-  const ask = async (confirmedCluster?: string) => {
-    const { call, layout, history } = await start({
-      auth,
-      root: after.root,
-      database: before.database,
-      confirmedCluster,
-    });
-    await finish(client, layout, [makeRun(++roots + 1)]);
-    const { czxid = 0 } = (await client.exists(layout.status(idOf(roots + 1)))) ?? {};
-    const readCursor = async () => toArchivedZxid(await client.getData(`${layout.root}/history/cursor`));
-    await eventually(async () => (await readCursor()) >= czxid, { what: 'the run is archived' });
-    const reply = await call('list', { limit: 5 });
+  const { database } = before;
+  const other = await start({ auth, database });
+  expect(await other.call('list', { limit: 5 })).toMatchObject({ http: 503 });
+  await other.history.stop();
+  await other.store.requestErasure({ taskIds: [idOf(1)] });
+  await applyRoles(other.root);
+  const cursor = `${other.root}/history/cursor`;
+  await client.setData(cursor, null);
+  const unconfirmed = await start({ auth, database, root: other.root, confirmedCluster: 'wrong' });
+  await eventuallyPasses(async () =>
+    expect(String((await client.getData(cursor)).data)).toContain('--confirm-cluster'),
+  );
+  const { message } = await unconfirmed.call('list', { limit: 5 });
+  await unconfirmed.history.stop();
+
+  const confirmedCluster = /--confirm-cluster (\w+)/.exec(String(message))?.[1];
+  for (const [changes, runs] of [
+    [{ root: before.root }, 1],
+    [{ root: other.root, confirmedCluster }, 0],
+    [{ root: other.root }, 0],
+  ] as const) {
+    const { holds, history } = await start({ auth, database, ...changes });
+    await holds(runs);
     await history.stop();
-    return reply;
-  };
-  const refused = await ask('other');
-  expect(refused.http).toBe(503);
-  expect((await ask(/--confirm-cluster (\w+)/.exec(String(refused.message))?.[1])).http).toBe(200);
-  expect((await ask()).http).toBe(200);
+  }
 });

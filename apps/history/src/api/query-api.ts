@@ -6,7 +6,6 @@ import type { Driver } from '../database/driver.ts';
 import { HistoryReader } from '../database/history-reader.ts';
 import { describeFailure } from '../database/open-database.ts';
 import { findExpiry } from '../database/rows.ts';
-import { findRefusal, type Guard } from '../guard.ts';
 import type { Reply } from './http-server.ts';
 import { REQUESTS } from './requests.ts';
 import type { DeletedTasks } from './unerased-tasks.ts';
@@ -32,7 +31,8 @@ type Handlers = {
 export interface QueryApiOptions {
   readonly driver: Driver;
   readonly findToken: (namespace: string) => Promise<string | undefined>;
-  readonly findGuard: (namespace: string) => Guard | undefined;
+  /** Rejects if the cluster may not read the archive. */
+  readonly checkGuard: (namespace: string) => Promise<void>;
   /** Returns the deleted tasks that no reply may show. */
   readonly readDeleted: (namespace: string) => Promise<DeletedTasks>;
   readonly readStatus: (namespace: string) => Promise<HistoryStatus>;
@@ -77,8 +77,7 @@ export class QueryApi {
       return fail('invalid_request', `Invalid ${issue?.path.join('.') || 'body'}: ${issue?.message}`.slice(0, 300));
     }
     const reader = new HistoryReader(this.#options.driver, namespace);
-    const refusal = findRefusal(await reader.readGuardedBy(), this.#options.findGuard(namespace));
-    if (refusal !== undefined) return fail('database_unavailable', refusal);
+    await this.#options.checkGuard(namespace);
     const readDeleted = () => this.#options.readDeleted(namespace);
     const dropDeleted = async <Page extends { readonly runs: readonly ArchivedRun[] }>(read: () => Promise<Page>) => {
       const deleted = await readDeleted();

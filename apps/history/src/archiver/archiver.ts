@@ -1,9 +1,9 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks';
+import type { ArchiveGuard } from '../archive-guard.ts';
 import { describeFailure } from '../database/open-database.ts';
 import type { RetentionGuard } from '../database/retention-guard.ts';
-import type { Guard } from '../guard.ts';
 import { BATCHES_PER_TURN, NamespaceArchiver } from './namespace-archiver.ts';
 import type { ArchiverContext } from './namespace-context.ts';
 
@@ -15,7 +15,7 @@ const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3
 
 interface TermContext extends ArchiverContext {
   readonly retention: RetentionGuard;
-  readonly findGuard: (namespace: string) => Guard | undefined;
+  readonly guard: ArchiveGuard;
 }
 
 interface Member {
@@ -24,8 +24,8 @@ interface Member {
   readonly registration: object;
   failures: number;
   retryAt: number;
-  /** What the database has learned of its roles, and in which epoch of the writer. */
-  savedGuard?: { readonly epoch: number; readonly hasRoles: boolean };
+  /** When its archive was last bound: the writer's epoch, and whether it had roles. */
+  bound?: { readonly epoch: number; readonly hasRoles: boolean };
 }
 
 /** One term of the elected archiver. It serves the namespaces in turn, and a failure in one does not stop the others. */
@@ -105,8 +105,9 @@ export class Archiver {
     try {
       if (!this.#hasClaimed || member.failures > 0) await writer.claim();
       this.#hasClaimed = true;
+      if (!waitsForRoot()) await this.#bind(name, member);
+      if (member.bound === undefined) return 'done';
       if (!waitsForRoot()) await archiver.eraser.run();
-      if (!waitsForRoot()) await this.#saveGuard(name, member);
       const pruned = archiver === root ? await this.#prune() : 'done';
       const archived = await archiver.archive(isBlocked);
       await archiver.advance();
@@ -132,12 +133,12 @@ export class Archiver {
     }
   }
 
-  async #saveGuard(name: string, member: Member): Promise<void> {
-    const { writer, findGuard } = this.#context;
-    const [guard, saved] = [findGuard(name), member.savedGuard];
-    if (guard === undefined || (saved?.epoch === writer.epoch && saved.hasRoles === guard.hasRoles)) return;
-    await writer.saveGuard(name, guard);
-    member.savedGuard = { epoch: writer.epoch, hasRoles: guard.hasRoles };
+  async #bind(name: string, member: Member): Promise<void> {
+    const { writer, guard } = this.#context;
+    const [{ epoch }, hasRoles] = [writer, guard.hasRoles(name)];
+    if (member.bound?.epoch === epoch && member.bound.hasRoles === hasRoles) return;
+    await guard.bind(name, writer);
+    member.bound = { epoch, hasRoles };
   }
 
   async #prune(): Promise<'more' | 'done'> {

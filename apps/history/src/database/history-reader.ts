@@ -55,9 +55,9 @@ export class HistoryReader {
     return readAggregates(this.#driver, this.#namespace, request);
   }
 
-  /** Returns the cluster whose roles protect these runs, if any. */
-  async readGuardedBy(): Promise<string | undefined> {
-    const text = 'SELECT guarded_by AS id FROM reeve_namespaces WHERE namespace = ?';
+  /** Returns the value by which `ArchiveGuard` has bound these runs, if any. */
+  async readGuard(): Promise<string | undefined> {
+    const text = 'SELECT guard AS id FROM reeve_namespaces WHERE namespace = ?';
     return (await this.#driver.query<{ id: string | null }>(text, [this.#namespace]))[0]?.id ?? undefined;
   }
 

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
-import type { Guard } from '../guard.ts';
 import { HistoryError } from '../history-error.ts';
 import { addToAggregates, SPANS_MS } from './aggregates.ts';
 import { type Driver, type Sql, type SqlValue, toList } from './driver.ts';
@@ -133,15 +132,8 @@ export class HistoryWriter {
     return this.#saveColumns(namespace, { cursor_zxid: zxid, cursor_origin: origin, cursor_runs: runs, cursor_at: at });
   }
 
-  /** Records whose roles protect the namespace's runs. Only a confirmation replaces an earlier record. */
-  async saveGuard(namespace: string, guard: Guard): Promise<void> {
-    if (!guard.hasRoles && !guard.isConfirmed) return;
-    const value = guard.isConfirmed
-      ? 'excluded.guarded_by'
-      : 'coalesce(reeve_namespaces.guarded_by, excluded.guarded_by)';
-    const text = `INSERT INTO reeve_namespaces (namespace, guarded_by) VALUES (?, ?)
-      ON CONFLICT (namespace) DO UPDATE SET guarded_by = ${value}`;
-    await this.#write((sql) => sql.query(text, [namespace, guard.hasRoles ? guard.cluster : null]));
+  saveGuard(namespace: string, guard: string | undefined): Promise<void> {
+    return this.#saveColumns(namespace, { guard: guard ?? null });
   }
 
   /** Returns the serial number of the last erasure that the database has seen, or 0. */
@@ -238,7 +230,7 @@ export class HistoryWriter {
     });
   }
 
-  async #saveColumns(namespace: string, columns: Readonly<Record<string, number>>): Promise<void> {
+  async #saveColumns(namespace: string, columns: Readonly<Record<string, number | string | null>>): Promise<void> {
     const [names, values] = [Object.keys(columns), [namespace, ...Object.values(columns)]];
     const text = `INSERT INTO reeve_namespaces (namespace, ${names}) VALUES ${toList(values)}
       ON CONFLICT (namespace) DO UPDATE SET ${names.map((name) => `${name} = excluded.${name}`)}`;

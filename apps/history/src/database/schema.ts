@@ -71,7 +71,7 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
       'CREATE INDEX reeve_expiries_expires_at ON reeve_expiries (namespace, expires_at) WHERE expires_at IS NOT NULL',
     ],
     listBlobStatements(kind, { key, clustered }),
-    ['ALTER TABLE reeve_namespaces ADD COLUMN guarded_by TEXT'],
+    ['ALTER TABLE reeve_namespaces ADD COLUMN guard TEXT'],
   ];
 }
 

@@ -51,6 +51,8 @@ export interface HistoryServerRecord {
 export interface BlobStoreRecord {
   /** Random, and the start of each blob id. A backup or migration keeps it, and another cluster has another. */
   readonly tree: string;
+  /** Random, and written once the namespace has roles. History serves the archive only to a tree that has it. */
+  readonly guard?: string | undefined;
   /** The size of the blobs of the tasks in the tree, which counts towards the namespace's quota. */
   readonly bytes: number;
 }
@@ -158,7 +160,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       runs: number.optional(),
       lost: z.object({ zxid: number, runs: number, at: number }).optional(),
     }),
-    blobs: z.object({ tree: text.regex(/^[0-9a-f]{12}$/), bytes: number }),
+    blobs: z.object({ tree: text.regex(/^[0-9a-f]{12}$/), guard: text.optional(), bytes: number }),
     restore: z.object({ zxid: number, at: number }),
     gaps: z.object({ gaps: z.array(gap) }),
     erasure: z.union([z.object({ taskIds }), z.object({ namespace: text.refine(isNamespaceName) })]),

@@ -1,0 +1,80 @@
+import { randomBytes } from 'node:crypto';
+import type { AccessRules } from '@reeve/access';
+import type { Coordination } from '@reeve/client';
+import {
+  type BlobStoreRecord,
+  decodeHistoryRecord,
+  encodeHistoryRecord,
+  Layout,
+  NAMESPACE_DEFAULT,
+  namespaceRoot,
+} from '@reeve/tasks';
+import type { Driver } from './database/driver.ts';
+import { HistoryReader } from './database/history-reader.ts';
+import type { HistoryWriter } from './database/history-writer.ts';
+import { HistoryError } from './history-error.ts';
+
+const REQUEST = { timeoutMs: 5_000 };
+
+export interface ArchiveGuardOptions {
+  readonly client: Coordination;
+  readonly access: AccessRules;
+  readonly driver: Driver;
+  /** The cluster root. */
+  readonly root: string;
+  /** The tree id of a cluster that the operator has given the archive to. */
+  readonly confirmedCluster: string | undefined;
+}
+
+/**
+ * Binds an archive to the roles under which it was written. Coordinators that start empty, or from a backup without roles,
+ * let anyone become their operator. They lack the random value that the tree and the database share once there are roles.
+ */
+export class ArchiveGuard {
+  readonly #options: ArchiveGuardOptions;
+
+  constructor(options: ArchiveGuardOptions) {
+    this.#options = options;
+  }
+
+  hasRoles(namespace: string): boolean {
+    return this.#options.access.areInEffect(this.#toLayout(namespace).root);
+  }
+
+  /** @throws HistoryError `database_conflict` if this cluster may neither read nor change the namespace's archive */
+  async check(namespace: string): Promise<void> {
+    const stored = await new HistoryReader(this.#options.driver, namespace).readGuard();
+    if (stored === undefined || stored === (await this.#read(namespace)).record?.guard) return;
+    const cluster = (await this.#read(NAMESPACE_DEFAULT)).record?.tree;
+    if (cluster !== undefined && cluster === this.#options.confirmedCluster) return;
+    const fix = `Restore them, or check the roles and restart history with --confirm-cluster ${cluster}`;
+    throw new HistoryError(
+      { code: 'database_conflict' },
+      `the coordinators have lost the roles that protected the archive. ${fix}`,
+    );
+  }
+
+  /** Like `check`, and then binds the archive to the current roles, if there are any. Idempotent. */
+  async bind(namespace: string, writer: HistoryWriter): Promise<void> {
+    await this.check(namespace);
+    const { record, version } = await this.#read(namespace);
+    if (record === undefined) return;
+    const guard = record.guard ?? (this.hasRoles(namespace) ? randomBytes(16).toString('hex') : undefined);
+    if (guard !== record.guard) {
+      const data = encodeHistoryRecord({ ...record, guard });
+      await this.#options.client.setData(this.#toLayout(namespace).blobs, data, { version });
+    }
+    if (guard !== (await new HistoryReader(this.#options.driver, namespace).readGuard()))
+      await writer.saveGuard(namespace, guard);
+  }
+
+  /** Unlike history's own folder, this znode outlives `reeve history disable`. */
+  async #read(namespace: string): Promise<{ readonly record: BlobStoreRecord | undefined; readonly version: number }> {
+    const { data, stat } = await this.#options.client.getData(this.#toLayout(namespace).blobs, REQUEST);
+    return { record: decodeHistoryRecord('blobs', data), version: stat.version };
+  }
+
+  #toLayout(namespace: string): Layout {
+    return new Layout(namespaceRoot({ root: this.#options.root, namespace }));
+  }
+}

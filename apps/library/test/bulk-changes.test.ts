@@ -50,17 +50,20 @@ test('a repeated cancellation skips the tasks of a clean-up, at any depth', asyn
   expect(await reeve.tasks.cancel({ handler: 'refund' })).toMatchObject({ done: 1 });
 });
 
-test('a retry leaves out a child that a later run of its deleted parent has replaced', async () => {
-  let calls = 0;
-  const child = async () => (++calls === 1 ? Promise.reject(new Error('down')) : 'sent');
-  const parent = handler({ run: async (_, context) => (await context.submit('child')).result() });
-  const { reeve, stop } = await startReeve({ handlers: { parent, child } });
-  atTestEnd(stop);
-  const task = await reeve.submit('parent');
-  await task.finished();
-  await task.retry();
-  expect(await task.result()).toBe('sent');
-  expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { children: 1 } });
-  expect(await reeve.tasks.delete({ state: 'succeeded' })).toMatchObject({ done: 2 });
-  expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { rerun: 1 } });
-});
+test.each(['child', 'shard'])(
+  'a retry leaves out a %s that a later run of its deleted parent has replaced',
+  async (kind) => {
+    let calls = 0;
+    const child = async () => (++calls === 1 ? Promise.reject(new Error('down')) : 'sent');
+    const parent = handler({ run: async (_, context) => (await context.submit('child')).result() });
+    const { reeve, stop } = await startReeve({ handlers: { parent, child } });
+    atTestEnd(stop);
+    const task = await (kind === 'child' ? reeve.submit('parent') : reeve.submit('child', null, { shards: 1 }));
+    await task.finished();
+    await task.retry();
+    await task.result();
+    expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { children: 1 } });
+    expect(await reeve.tasks.delete({ state: 'succeeded' })).toMatchObject({ done: 2 });
+    expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { rerun: 1 } });
+  },
+);

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { chosenBy } from '@reeve/task-index';
 import { workflowHandler } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
-import { MatchingTasks, RetryScope } from '../src/changing.ts';
+import { changeTasks, MatchingTasks, RetryScope } from '../src/changing.ts';
 import { getSession } from '../src/connection/session-access.ts';
 import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
 import type { Reeve, TaskId } from '../src/index.ts';
@@ -111,3 +111,19 @@ describe('RetryScope', () => {
     expect(await leftOut({ fresh: true })).toEqual({ [paid]: 'once', [unpaid]: 'once' });
   });
 });
+
+test.each(['retry', 'delete'] as const)(
+  'a bulk %s skips a run that finishes between its check and its write',
+  async (action) => {
+    const { taskId } = await reeve.submit('job');
+    await stage.finish([taskId], { outcome: 'failed', finishedAt: 1 });
+    const stillFitting = async () => {
+      await reeve.task(taskId).retry();
+      await stage.finish([taskId], { outcome: 'succeeded', finishedAt: 3 });
+      return [taskId];
+    };
+    const order = { do: action, by: 'ada', taskIds: [taskId], finishedUntil: 2, stillFitting };
+    const { value } = await changeTasks(getSession(reeve), order, new AbortController()).next();
+    expect([value.skipped, (await reeve.task(taskId).describe()).state]).toEqual([1, 'succeeded']);
+  },
+);

@@ -6,6 +6,7 @@ import {
   changedSpec,
   decodeRetried,
   decodeRetry,
+  decodeStatus,
   dueRetry,
   isWorkflow,
   type Layout,
@@ -42,13 +43,18 @@ interface CancelRequestOptions extends GuardedOptions, Omit<Cancellation, 'sourc
   readonly canceller?: Canceller;
 }
 
-export interface RedriveOptions extends GuardedOptions {
+interface FinishedRunOptions extends GuardedOptions {
+  /** A run that finished later counts as unfinished, because it is not the one that a bulk change has selected. */
+  readonly finishedUntil?: number | undefined;
+}
+
+export interface RedriveOptions extends FinishedRunOptions {
   readonly retried?: Retried;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean;
 }
 
-interface RemoveOptions extends GuardedOptions {
+interface RemoveOptions extends FinishedRunOptions {
   /** Whether the retry of their parent is meant to run the tasks again. Otherwise that retry is refused. */
   readonly isRerun?: boolean;
 }
@@ -109,6 +115,8 @@ export class TaskChangesStore {
   async redrive(taskId: TaskId, { retried, fresh, ...options }: RedriveOptions = {}): Promise<void> {
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
+      if ((await this.#dropLater([run], options)).length === 0)
+        throw new TaskStoreError({ code: 'task_not_finished', taskId });
       const { data, stat } = run.znode;
       if (fresh !== true) await requireResumable({ client: this.#client, layout: this.#layout }, taskId, options);
       const freshRun = fresh === true ? runNumber(stat.version, run.spec) + 1 : decodeRetried(data)?.freshRun;
@@ -194,7 +202,7 @@ export class TaskChangesStore {
     const layout = this.#layout;
     const plan: RunChange['plan'] = async (runs) => {
       const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
-      const ended = runs.filter(({ taskId }) => existing.has(layout.status(taskId)));
+      const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
       const finished = isRerun ? ended : await dropNeeded({ client: this.#client, layout }, ended, options);
       if (isRerun !== true) await markIncompleteParents({ client: this.#client, layout }, finished, options);
       const specs = finished.map(({ spec }) => spec);
@@ -207,6 +215,19 @@ export class TaskChangesStore {
     };
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
     return this.#change(taskIds, { plan, isDone }, options);
+  }
+
+  async #dropLater(
+    runs: readonly TaskRun[],
+    { finishedUntil, ...options }: FinishedRunOptions,
+  ): Promise<readonly TaskRun[]> {
+    if (finishedUntil === undefined) return runs;
+    const paths = runs.map(({ taskId }) => this.#layout.status(taskId));
+    const results = await readAll(this.#client, paths, options);
+    return runs.filter((_, at) => {
+      const status = toRecordResult('status', results[at], decodeStatus);
+      return status.kind === 'found' ? status.value.finishedAt <= finishedUntil : status.kind === 'unreadable';
+    });
   }
 
   #change(taskIds: readonly TaskId[], change: RunChange, options: GuardedOptions | undefined): Promise<ChangedTasks> {

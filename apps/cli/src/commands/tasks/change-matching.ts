@@ -121,7 +121,7 @@ interface BulkChange extends Selection {
 async function changeAll(
   context: Context,
   reeve: Reeve,
-  { raw, what, taskIds, stillFitting, incomplete }: BulkChange,
+  { raw, what, taskIds, finishedUntil, stillFitting, incomplete }: BulkChange,
 ): Promise<ExitCode> {
   const { output, signal: stop } = context;
   const { getSession, changeTasks } = await import('@reeve/sdk/changing');
@@ -129,7 +129,19 @@ async function changeAll(
   stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
   const { signal } = late;
   const { to, perSecond, reason, cascade, force, fresh } = raw;
-  const order = { do: what, to, perSecond, reason, cascade, force, fresh, by: localIdentity(), taskIds, stillFitting };
+  const order = {
+    do: what,
+    to,
+    perSecond,
+    reason,
+    cascade,
+    force,
+    fresh,
+    by: localIdentity(),
+    taskIds,
+    finishedUntil,
+    stillFitting,
+  };
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });
   let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: taskIds.length };
   const processed = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;

@@ -99,6 +99,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
           .filter((taskId) => !leftOut.has(taskId))
           .concat(archived)
           .slice(0, limit),
+        finishedUntil: chosen.finishedUntil,
         stillFitting: async (taskIds: readonly TaskId[]) => [
           ...stillFitting(index.rows, chosen, taskIds),
           ...(body.do === 'delete' ? taskIds.filter((taskId) => index.get(taskId) === undefined) : []),

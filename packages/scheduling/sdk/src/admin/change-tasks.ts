@@ -30,6 +30,8 @@ export interface ChangeOrder {
 export interface ChosenTasks {
   /** Fixed before the first change, so tasks that are submitted meanwhile are not affected. */
   readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
+  /** For a retry or a deletion, the end of the selection. A task may run again between `stillFitting` and the write. */
+  readonly finishedUntil?: number | undefined;
   /** Returns those that still match. A rate-limited change can take hours, and tasks change meanwhile. */
   readonly stillFitting: (taskIds: readonly TaskId[], signal: AbortSignal) => Promise<readonly TaskId[]>;
 }
@@ -83,7 +85,7 @@ interface Step extends Required<ChangeSignals> {
   readonly retrier: TaskRetrier;
   readonly cancellation: BulkCancellation;
   readonly taskIds: readonly TaskId[];
-  readonly order: ChangeOrder;
+  readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil'>;
   readonly counts: { done: number; skipped: number; failed: number };
 }
 
@@ -91,7 +93,8 @@ async function retryAll({ retrier, taskIds, order, signal, stop, counts }: Step)
   await eachLimited(taskIds, IN_FLIGHT, async (taskId) => {
     if (stop.aborted) return;
     try {
-      await retrier.retry(taskId, { signal, retried: { at: Date.now(), by: order.by }, fresh: order.fresh === true });
+      const { by, fresh = false, finishedUntil } = order;
+      await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, fresh, finishedUntil });
       counts.done += 1;
     } catch (error) {
       const code = codeOf(error);
@@ -119,10 +122,10 @@ async function moveAll({ session, taskIds, order, signal, counts }: Step): Promi
 }
 
 /** Also erases the tasks from history, including those that exist only there. */
-async function deleteAll({ session, taskIds, signal, counts }: Step): Promise<void> {
+async function deleteAll({ session, taskIds, order: { finishedUntil }, signal, counts }: Step): Promise<void> {
   const { connection, layout, history } = session;
   const removed = await connection.runGuarded(
-    (client, request) => new TaskChangesStore(client, layout).remove(taskIds, request),
+    (client, request) => new TaskChangesStore(client, layout).remove(taskIds, { ...request, finishedUntil }),
     { signal },
   );
   const others = taskIds.filter((taskId) => !removed.includes(taskId));

@@ -59,6 +59,7 @@ export async function selectTasks(
     ...(scope && (await countArchivedMatches(session, chosen, signal))),
     counts: counted.counts,
     taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
+    finishedUntil: chosen.finishedUntil,
     stillFitting: async (some: readonly TaskId[], abort: AbortSignal) => {
       const index = await current.read(some, abort);
       const archived = choice.do === 'delete' ? some.filter((taskId) => !index.has(taskId)) : [];

@@ -194,8 +194,7 @@ export class ChildTasks {
       signal,
       onRefused,
       child,
-      // A workflow reuses the steps of its earlier runs.
-      replaces: mark && verb === 'submit' && parent.redriven > 0 ? listEarlierChildIds(parent, mark) : undefined,
+      replaces: mark && parent.redriven > 0 ? listEarlierChildIds(parent, mark) : undefined,
       trace,
       schedule,
       attached,

@@ -43,6 +43,8 @@ interface FinishedParent {
 export interface RetryRequest extends CallOptions {
   readonly retried: Retried;
   readonly fresh?: boolean;
+  /** Refuses a run that finished later. */
+  readonly finishedUntil?: number | undefined;
 }
 
 /**
@@ -60,7 +62,7 @@ export class TaskRetrier {
   }
 
   /** @throws ReeveError `task_not_resumable`, before any task is retried */
-  async retry(taskId: TaskId, { retried, fresh = false, ...options }: RetryRequest): Promise<void> {
+  async retry(taskId: TaskId, { retried, fresh = false, finishedUntil, ...options }: RetryRequest): Promise<void> {
     const generations = fresh ? [] : await this.#findFailedDescendants(taskId, options);
     const { at, by } = retried;
     // Children first, or the parent would see their old statuses.
@@ -69,12 +71,13 @@ export class TaskRetrier {
         this.#redrive(child, { ...options, retried: { at, ...(by !== undefined && { by }) } }).catch(ignoreChanged),
       );
     }
-    await this.#redrive(taskId, { ...options, retried, fresh });
+    await this.#redrive(taskId, { ...options, retried, fresh, finishedUntil });
   }
 
-  #redrive(taskId: TaskId, { retried, fresh = false, ...options }: RetryRequest): Promise<void> {
+  #redrive(taskId: TaskId, { retried, fresh = false, finishedUntil, ...options }: RetryRequest): Promise<void> {
     return this.#connection.runGuarded(
-      (client, request) => new TaskChangesStore(client, this.#layout).redrive(taskId, { ...request, retried, fresh }),
+      (client, request) =>
+        new TaskChangesStore(client, this.#layout).redrive(taskId, { ...request, retried, fresh, finishedUntil }),
       options,
     );
   }

@@ -12,6 +12,16 @@ describe('StepWatch', () => {
     expect(watch.findOverdue(1e9, GRACE_MS)).toBeUndefined();
   });
 
+  test("starts the attempt's timeout when the journal has loaded", () => {
+    const watch = new StepWatch();
+    watch.onRequest('load');
+    expect(watch.loadedMs).toBe(Number.POSITIVE_INFINITY);
+    watch.onReply('load', reply({ isCancelled: false }), 5_000);
+    watch.onRequest('record');
+    watch.onReply('record', reply(), 6_000);
+    expect(watch.loadedMs).toBe(5_000);
+  });
+
   test('finds a step that is long past its timeout, until the runner reports its end', () => {
     const watch = new StepWatch();
     watch.onLimits({ timeoutInMs: 10_000, isExempt: false }, 0);

@@ -81,8 +81,9 @@ export abstract class HandlerProcess implements SupervisedRunner {
     const { timeoutMs } = spec;
     const { graceMs } = this.supervisor.options.settings;
     const cutoffMs = nowMs - graceMs;
-    if (timeoutMs > 0 && times.startedMs + timeoutMs < cutoffMs) return timeoutError(timeoutMs);
-    if (times.aborted === undefined) return this.#stepWatches.get(spec)?.findOverdue(nowMs, graceMs);
+    const watch = this.#stepWatches.get(spec);
+    if (timeoutMs > 0 && (watch?.loadedMs ?? times.startedMs) + timeoutMs < cutoffMs) return timeoutError(timeoutMs);
+    if (times.aborted === undefined) return watch?.findOverdue(nowMs, graceMs);
     return times.aborted.atMs < cutoffMs ? times.aborted.error : undefined;
   }
 
@@ -166,6 +167,7 @@ export abstract class HandlerProcess implements SupervisedRunner {
     const watch = this.#stepWatches.get(spec) ?? new StepWatch();
     this.#stepWatches.set(spec, watch);
     if (report.kind === 'step_limits') return watch.onLimits(report.limits, performance.now());
+    watch.onRequest(report.request.do);
     serveRequest(report, { spec, requests: this.supervisor.host.requests }, (reply) => {
       watch.onReply(report.request.do, reply, performance.now());
       this.process.reply(reply);

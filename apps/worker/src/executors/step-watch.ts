@@ -17,6 +17,16 @@ export class StepWatch {
   /** When the cancellation began to apply, by `performance.now()`. */
   #cancelledMs = Number.POSITIVE_INFINITY;
   #beganCancelled = false;
+  #loadedMs: number | undefined;
+
+  /** When the attempt's timeout began. It is infinite while the journal loads. */
+  get loadedMs(): number | undefined {
+    return this.#loadedMs;
+  }
+
+  onRequest(request: string): void {
+    if (request === 'load') this.#loadedMs = Number.POSITIVE_INFINITY;
+  }
 
   onLimits({ timeoutInMs = Number.POSITIVE_INFINITY, isExempt }: StepLimits, nowMs: number): void {
     this.#dueMs = nowMs + timeoutInMs;
@@ -26,6 +36,7 @@ export class StepWatch {
 
   /** @param request the kind of journal request that `reply` answers */
   onReply(request: string, reply: HandlerReply, nowMs: number): void {
+    if (request === 'load') this.#loadedMs = nowMs;
     if (reply.kind !== 'journal' || reply.answer.kind !== 'done') return;
     const { value } = reply.answer;
     const beganCancelled = typeof value === 'object' && 'isCancelled' in value && value.isCancelled;

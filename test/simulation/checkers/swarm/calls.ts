@@ -162,16 +162,15 @@ function* checkChildResult(
     ];
 }
 
-/** Retention keeps a task for its joiners, unless it was already being deleted. An operator may delete it at any time. */
+/** A task is kept for its joiners, unless it was already being deleted. An operator may delete it between their runs. */
 function mayLoseJoined(taskId: string, joiner: Subject, { submissions, subjects, masters }: Evidence): boolean {
   const joins = submissions.filter(
     (one) => one.how === 'joined' && one.taskId === taskId && one.pass?.taskId === joiner.task.id,
   );
   return subjects.some(({ task, run: { removed }, to }) => {
     if (task.id !== taskId || removed === undefined) return false;
-    return joins.some(
-      ({ end }) => !masters.has(removed.session) || (to <= timeOf(end) && removed.atMs <= timeOf(end) + SLACK_MS),
-    );
+    const isBetweenRuns = !masters.has(removed.session) && joiner.run.isRetry && removed.atMs <= joiner.from + SLACK_MS;
+    return joins.some(({ end }) => isBetweenRuns || (to <= timeOf(end) && removed.atMs <= timeOf(end) + SLACK_MS));
   });
 }
 

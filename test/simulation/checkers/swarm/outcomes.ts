@@ -34,10 +34,6 @@ export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<F
   if (kind === 'fan-out') return;
   if (status?.error?.errorCode === 'task_deadlock' && isDeadlocked(subject, subject.to, evidence)) return;
   if (status?.outcome === 'succeeded') yield* checkSuccess(subject, status);
-  // The timeout of an attempt includes loading its journal, which a fault can delay.
-  const last = subject.assignments.at(-1);
-  const isUnloaded = kind === 'durable' && last !== undefined && passes.every(({ start }) => start.atMs < last.from);
-  if (status?.error?.code === 'timed_out' && args.timeoutMs && isUnloaded && !evidence.calm.covers(last)) return;
   if (status?.outcome === 'failed') yield* checkFailure(subject, { status, failures: failures + 1 });
 }
 

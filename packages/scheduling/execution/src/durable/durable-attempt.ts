@@ -66,7 +66,9 @@ export class DurableAttempt {
     this.#journal = journal;
     this.#loaded = loaded;
     this.#entries = new JournalEntries(journal, loaded.entries);
-    this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs - attempt.ranMs : undefined;
+    // The timeout limits the handler. Loading the journal may have taken as long as a coordinator failover.
+    attempt.startTimeout();
+    this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs : undefined;
     attempt.durableScope = {
       run: loaded.run,
       findStep: () => this.#replay && StepExecution.findCaller(this.#replay),

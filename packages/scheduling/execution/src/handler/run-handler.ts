@@ -33,7 +33,7 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
       ),
     );
   }
-  attempt.startTimeout();
+  if (!isDurable(handler)) attempt.startTimeout();
   attempt.onFailure = handler.onFailure;
   if (attempt.message.hasStreams === true && !isDurable(handler)) attempt.openStreams();
   const { middleware = NO_MIDDLEWARE } = handler;

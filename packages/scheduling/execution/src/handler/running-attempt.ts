@@ -201,7 +201,8 @@ export class RunningAttempt {
   /** Enforces the timeout of handlers in all executors. Killing a handler that ignores it is up to the executor. */
   startTimeout(): void {
     const { timeoutMs } = this.message;
-    if (timeoutMs > 0) this.#timeoutTimer = setTimeout(() => this.#timeOut(timeoutError(timeoutMs)), timeoutMs);
+    if (timeoutMs > 0 && !this.ended)
+      this.#timeoutTimer = setTimeout(() => this.#timeOut(timeoutError(timeoutMs)), timeoutMs);
   }
 
   /** Sets the pass that is running, if any. */

@@ -12,7 +12,7 @@ import { SimulatedStore } from './blobs/simulated-store.ts';
 import { SHARED } from './checkers/fairness.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
-import { GRACE_MS, LIMITS, OFFER, RATE_SETTINGS, RATES, RETAIN_GRACE_MS, TUNED } from './settings.ts';
+import { GRACE_MS, LIMITS, OFFER, OWN_LIMIT, RATE_SETTINGS, RATES, RETAIN_GRACE_MS, TUNED } from './settings.ts';
 import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
 import { Client } from './workloads/client.ts';
@@ -88,6 +88,7 @@ export class Cluster {
       const client = await openSession({ servers: this.#servers, auth: AUTH });
       const set = {
         [`limits/${LIMITS.keyFamily}/atOnce`]: LIMITS.perKey,
+        [OWN_LIMIT.setting]: OWN_LIMIT.limit,
         ...RATE_SETTINGS,
         [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
         [`queues/${SHARED.queue}/limit`]: SHARED.limit,

@@ -2,7 +2,7 @@ import { SeededRandom } from '@reeve/simulator';
 import { STORE_FAULTS } from './blobs/simulated-store.ts';
 import { ACTIONS, type ActionName, isKeyOf, type Plan, type Step, targetsFor } from './plan.ts';
 import { DEFAULT_SETUP, type Setup } from './setup.ts';
-import { generateSwarmPlan } from './swarm/generate.ts';
+import { generatePatternPlan, generateSwarmPlan } from './swarm/generate.ts';
 import { THEMES } from './swarm/themes.ts';
 import { STORIES } from './workloads/stories.ts';
 
@@ -193,10 +193,10 @@ const STORY_PROFILES = {
   },
 } as const satisfies Record<string, Profile>;
 
-/** These generate their tasks. `swarm` draws one of the others for half of its seeds. */
+/** These generate their tasks. `swarm` uses patterns for half of its seeds, and a theme for a quarter. */
 const SWARM_PROFILES = { swarm: undefined, ...THEMES };
 
-export const PROFILES = { ...STORY_PROFILES, ...SWARM_PROFILES, blobs: undefined };
+export const PROFILES = { ...STORY_PROFILES, ...SWARM_PROFILES, patterns: undefined, blobs: undefined };
 
 export type ProfileName = keyof typeof PROFILES;
 
@@ -220,6 +220,7 @@ export function isSwarmProfile(name: ProfileName): name is keyof typeof SWARM_PR
 
 export function generatePlan(seed: number, name: ProfileName): Plan {
   if (name === 'blobs') return withBlobStore(generatePlan(seed, seed % 4 === 0 ? 'retention' : 'swarm'));
+  if (name === 'patterns') return generatePatternPlan(seed);
   if (isSwarmProfile(name)) return generateSwarmPlan(seed, SWARM_PROFILES[name]);
   const profile: Profile = STORY_PROFILES[name];
   const random = new SeededRandom(seed, 'plan');

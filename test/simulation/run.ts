@@ -182,6 +182,8 @@ class Run {
           to: this.#readyAtMs + atMs + ms,
         })),
       slots: this.#setup.slots,
+      retainMax: this.#setup.retainMax,
+      tasks: ledger.tasks,
       hasOneClock: this.#setup.clockSkewMs === 0,
     };
   }

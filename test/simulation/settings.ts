@@ -2,6 +2,14 @@
 
 export const LIMITS = { keyFamily: 'pair', perKey: 2, queue: 'limited', perQueue: 2 } as const;
 
+/** These keys have limits of their own, which replace those of their families. */
+export const OWN_LIMIT = { key: 'pair:3', setting: 'limits/pair/of/3/atOnce', limit: 1 } as const;
+const OWN_RATE = {
+  key: 'slow:3',
+  setting: 'rates/keys/slow/of/3',
+  rate: { limit: 1, periodMs: 700, burst: 2 },
+} as const;
+
 /** The queue and the key family whose concurrency limits the operator changes. They start without one. */
 export const TUNED = 'tuned';
 
@@ -21,13 +29,20 @@ export interface Rate {
   readonly burst: number;
 }
 
+export const findKeyRate = (key: string, ofFamily: Rate): Rate => (key === OWN_RATE.key ? OWN_RATE.rate : ofFamily);
+
 const toRate = ({ limit, periodMs, burst }: Rate) => ({ limit, periodMs, burst });
+
+const toFields = (key: string, rate: Rate) => Object.entries(rate).map(([field, value]) => [`${key}/${field}`, value]);
 
 /** The config keys of `RATES`. */
 export const RATE_SETTINGS = {
+  ...Object.fromEntries(toFields(OWN_RATE.setting, OWN_RATE.rate)),
   [`rates/queues/${RATES.queue.name}`]: toRate(RATES.queue),
   ...Object.fromEntries(RATES.handlers.names.map((name) => [`rates/handlers/${name}`, toRate(RATES.handlers)])),
-  ...Object.fromEntries(Object.entries(RATES.families).map(([family, rate]) => [`rates/keys/${family}`, rate])),
+  ...Object.fromEntries(
+    Object.entries(RATES.families).flatMap(([family, rate]) => toFields(`rates/keys/${family}`, rate)),
+  ),
 };
 
 /** What every worker offers. */

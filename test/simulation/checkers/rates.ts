@@ -1,5 +1,5 @@
 import type { Commit, Violation } from '../history.ts';
-import { RATES, type Rate } from '../settings.ts';
+import { findKeyRate, RATES, type Rate } from '../settings.ts';
 import type { Pass } from '../swarm/observations.ts';
 import { groupBy } from './groups.ts';
 import { isFanOut, type Task } from './task.ts';
@@ -60,7 +60,7 @@ function listBuckets({ task, commit }: Start): readonly { name: string; rate: Ra
   const ofKeys = Object.entries(RATES.families).flatMap(([family, rate]) =>
     (spec.keys ?? [])
       .filter((key) => key.startsWith(`${family}:`))
-      .map((name) => ({ name, rate, cost: spec.cost?.[family] ?? 1 })),
+      .map((name) => ({ name, rate: findKeyRate(name, rate), cost: spec.cost?.[name] ?? spec.cost?.[family] ?? 1 })),
   );
   return [
     ...ofKeys,

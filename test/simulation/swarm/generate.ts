@@ -3,6 +3,7 @@ import { SeededRandom } from '@reeve/simulator';
 import { FAULTS as FAULT_ACTIONS, type FaultName } from '../faults.ts';
 import { ACTIONS, type ActionName, type Plan, type Step, targetsFor } from '../plan.ts';
 import { DEFAULT_SETUP, type Setup } from '../setup.ts';
+import { drawPatterns } from './draw-patterns.ts';
 import { OPERATOR_ACTIONS, type OperatorActionName } from './operator.ts';
 import { dropConflicts, OPTION_CHOICES, type OptionName } from './options.ts';
 import { type ArgName, INSTRUCTIONS, type Instruction, type Op, type Program } from './program.ts';
@@ -11,7 +12,9 @@ import { type Feature, THEMES } from './themes.ts';
 const FAULTS = Object.keys(FAULT_ACTIONS) as FaultName[];
 const OPERATIONS = Object.keys(OPERATOR_ACTIONS).filter((name) => name !== 'submit') as OperatorActionName[];
 const OPTIONS = Object.keys(OPTION_CHOICES) as OptionName[];
-const ARGS = Object.values(INSTRUCTIONS).flatMap((args) => Object.keys(args)) as ArgName[];
+const ARGS = Object.values(INSTRUCTIONS).flatMap((args) =>
+  Object.entries(args).flatMap(([name, values]) => (values.length > 0 ? [name] : [])),
+) as ArgName[];
 
 /** The share of seeds that enable a feature, where it differs from that of its kind. */
 const SHARES: Partial<Record<Feature, number>> = {
@@ -25,6 +28,10 @@ const LEAVES = ['step', 'step', 'sleep', 'signal', 'child', 'gather', 'think', '
 const BLOCKS = ['all', 'race', 'try', 'try', 'finally', 'fork', 'seq'] as const;
 const FAMILY_DEPTH_MAX = 2;
 const STREAMING_SHARE = 0.3;
+/** The share of the plans from patterns that also get the seed's options, actions and faults. */
+const MIXED_SHARE = 0.25;
+/** A pattern does not get these added: they would multiply its tasks, or could contradict its values. */
+const NOT_MIXED = ['shards', 'eachHost', 'maxWaitMs', 'backoffMs', 'backoffMaxMs'];
 
 /** Where an instruction stands: below how many tasks, and inside how many blocks. */
 interface Depth {
@@ -33,8 +40,13 @@ interface Depth {
 }
 
 export function generateSwarmPlan(seed: number, theme: readonly Feature[] | undefined): Plan {
+  if (theme === undefined && seed % 2 === 1) return generatePatternPlan(seed);
   const random = new SeededRandom(seed, 'theme');
   return new Generator(seed, theme ?? (random.happens(0.5) ? random.pick(Object.values(THEMES)) : [])).generate();
+}
+
+export function generatePatternPlan(seed: number): Plan {
+  return new Generator(seed, []).generateFromPatterns();
 }
 
 class Generator {
@@ -84,11 +96,35 @@ class Generator {
     const steps = [...submits, ...submits.flatMap((submit) => this.#operate(submit))];
     const tunes = submits.some(({ params }) => params.tuned || params.queue === 4);
     for (let i = 0; tunes && i < 3; i += 1) steps.push(this.#step('set-limit', i * random.integer(0, spanMs + 1_000)));
+    return toPlan(this.#setup, [...steps, ...this.#drawFaults(submits)]);
+  }
+
+  generateFromPatterns(): Plan {
+    const random = this.#random;
+    const isMixed = random.happens(MIXED_SHARE);
+    const roomy = { ...this.#setup, slots: 10, retainMax: DEFAULT_SETUP.retainMax };
+    const { setup, steps } = drawPatterns(random, isMixed ? this.#setup : roomy);
+    if (!isMixed) return toPlan(setup, steps);
+    // A broadcast would wait five minutes for a host that has left.
+    this.#enabled.delete('leave');
+    const submits = steps.filter(({ action }) => action === 'submit');
+    const operations = submits.flatMap((submit) => (random.happens(0.3) ? this.#operate(submit) : []));
+    const mixed = steps.map((step) => (submits.includes(step) ? this.#addOptions(step) : step));
+    return toPlan(setup, [...mixed, ...operations, ...this.#drawFaults(submits)]);
+  }
+
+  #addOptions(submit: Step): Step {
+    const added = Object.entries(this.#drawArgs(OPTION_CHOICES, 0.3)).filter(
+      ([name]) => !submit.params[name] && !NOT_MIXED.includes(name),
+    );
+    return { ...submit, params: { ...submit.params, ...Object.fromEntries(added) } };
+  }
+
+  #drawFaults(submits: readonly Step[]): Step[] {
+    const random = this.#random;
     const faults = this.#listEnabled(FAULTS);
-    for (let count = faults.length > 0 ? random.integer(1, 6) : 0; count > 0; count -= 1) {
-      steps.push(this.#step(random.pick(faults), random.pick(submits).atMs + this.#drawDelayMs()));
-    }
-    return { setup: this.#setup, steps: steps.sort((a, b) => a.atMs - b.atMs) };
+    if (faults.length === 0) return [];
+    return this.#repeat(1, 6, () => this.#step(random.pick(faults), random.pick(submits).atMs + this.#drawDelayMs()));
   }
 
   #submit(task: number, spanMs: number): Step {
@@ -197,4 +233,8 @@ class Generator {
   #repeat<T>(least: number, most: number, make: () => T): T[] {
     return Array.from({ length: this.#random.integer(least, most) }, make);
   }
+}
+
+function toPlan(setup: Setup, steps: readonly Step[]): Plan {
+  return { setup, steps: steps.toSorted((a, b) => a.atMs - b.atMs) };
 }

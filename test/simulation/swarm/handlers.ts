@@ -52,6 +52,7 @@ export class GeneratedHandlers {
     const pass: Pass = {
       ...{ taskId, fence, attempt, deferrals, process: process.name, start: recorder.now() },
       ...{ shard: context.shard?.index, gpus: context.devices?.gpu ?? [], restoredFence: context.saved },
+      shardCount: context.shard?.count,
       calls: [],
       executions: [],
     };

@@ -7,7 +7,7 @@ import { EPOCH_MS } from '../runtime/process.ts';
 import type { ContextCall, Job, Pass } from './observations.ts';
 import { buildOptions, dropConflicts, toHandlerName } from './options.ts';
 import type { Instruction, Program } from './program.ts';
-import type { SignalSender } from './signal-sender.ts';
+import { SIGNAL_NAMES, type SignalSender, toSignalName } from './signal-sender.ts';
 import { recordSubmission } from './submissions.ts';
 import { toSeenError, type UserCode } from './user-code.ts';
 
@@ -42,7 +42,8 @@ export class Interpreter {
   async run(): Promise<void> {
     const { job, pass, signals } = this.#options;
     const places = toPlaces(job.program, { name: '', isForked: false });
-    for (const { name } of listEarlySignals(places)) signals.send({ pass, wait: name, afterMs: 0 });
+    for (const { name, instruction } of listEarlySignals(places))
+      signals.send({ pass, wait: name, afterMs: instruction.args.sendMs ?? 0 });
     await this.#runInOrder(places);
   }
 
@@ -108,10 +109,11 @@ export class Interpreter {
   #step(place: Place): Promise<unknown> {
     const { code, context, pass } = this.#options;
     const { name, instruction } = place;
-    const { attempts, stepBackoffMs, stepTimeoutMs, shielded } = instruction.args;
+    const { attempts, stepBackoffMs, stepBackoffMaxMs, stepTimeoutMs, shielded } = instruction.args;
     const options = {
       ...(attempts && { retries: attempts - 1 }),
       ...(stepBackoffMs && { backoff: stepBackoffMs }),
+      ...(stepBackoffMaxMs && { backoffMax: stepBackoffMaxMs }),
       ...(stepTimeoutMs && { timeout: stepTimeoutMs }),
       ...(shielded && { cancellable: false }),
     };
@@ -140,8 +142,11 @@ export class Interpreter {
     const { name, instruction } = place;
     const { sendMs = 0, unsent } = instruction.args;
     if (!unsent) signals.send({ pass, wait: name, afterMs: sendMs });
-    const options = { signals: [toSignalName(instruction)], timeout: toSignalTimeoutMs(instruction) };
-    return this.#call({ kind: 'signal', ...place }, async () => (await context.waitForSignal(name, options))?.payload);
+    const options = { signals: toSignalNames(instruction), timeout: toSignalTimeoutMs(instruction) };
+    return this.#call({ kind: 'signal', ...place }, async () => {
+      const signal = await context.waitForSignal<number>(name, options);
+      return signal && (signal.name === toSignalName(signal.payload) ? signal.payload : `the name ${signal.name}`);
+    });
   }
 
   async #runChild(place: Place): Promise<void> {
@@ -232,8 +237,8 @@ export class Interpreter {
 }
 
 /** A wait whose signal is never sent has a name of its own, so that it takes no signal from another wait. */
-export function toSignalName({ args }: Instruction): string {
-  return args.unsent ? 'rare' : 'go';
+export function toSignalNames({ args }: Instruction): readonly string[] {
+  return args.unsent ? ['rare'] : SIGNAL_NAMES;
 }
 
 export function toSignalTimeoutMs({ args }: Instruction): number | undefined {

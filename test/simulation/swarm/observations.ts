@@ -51,7 +51,7 @@ export interface ContextCall {
 
 export interface SeenError {
   readonly code: string;
-  /** The code of its cause. */
+  /** The code of its cause, or the child that did not succeed. */
   readonly cause?: unknown;
 }
 
@@ -63,6 +63,7 @@ export interface Pass {
   readonly attempt: number;
   readonly deferrals: number;
   readonly shard: number | undefined;
+  readonly shardCount: number | undefined;
   readonly gpus: readonly string[];
   /** The fence of the attempt whose checkpoint it received. */
   readonly restoredFence: unknown;

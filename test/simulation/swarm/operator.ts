@@ -75,10 +75,11 @@ export const OPERATOR_ACTIONS = {
     operator.withTask(client, task, (handle) => client.call('start', handle)),
   ),
 
-  /** Pauses the queue `default`, or one of the handlers. */
+  /** Pauses the queue `default` (0) or `other` (3), or the plain (1) or durable (2) handler. */
   'pause-tasks': action({ what: [0, 0, 1, 2], ms: [300, 1_500, 4_000] }, async ({ operator }, { what, ms }) => {
-    const name = what === 0 ? 'default' : toHandlerName({ durable: what - 1 });
-    const setting = { subject: `pause ${name}`, key: what === 0 ? `pauses/${name}` : toPauseKey(name) };
+    const queue = { 0: 'default', 3: 'other' }[what];
+    const name = queue ?? toHandlerName({ durable: what - 1 });
+    const setting = { subject: `pause ${name}`, key: queue ? `pauses/${name}` : toPauseKey(name) };
     await operator.changeLimit({ ...setting, limit: 0, value: { since: Date.now(), by: 'simulator' } });
     await sleep(ms);
     await operator.changeLimit({ ...setting, limit: Number.POSITIVE_INFINITY, value: undefined });

@@ -5,7 +5,7 @@ import { LIMITS, RATES, TUNED } from '../settings.ts';
 export type Args<Name extends string> = { readonly [Key in Name]?: number };
 
 export const THROTTLE_MS = 1_500;
-const REPLACE_WITHIN_MS = 600;
+export const REPLACE_WITHIN_MS = 600;
 
 /** The serial keys from this number on are the same in every lineage, so a family can deadlock over one. */
 const FAMILY_SERIAL = 3;
@@ -101,7 +101,7 @@ const GENERATORS: { readonly [Name in keyof Required<TaskOptions>]: Generate<Nam
   backoffMaxMs: ({ backoffMaxMs }) => backoffMaxMs,
   repeat: ({ once }) => (once ? 'once' : undefined),
   keys: (args, lineage) => (listKeys(args, lineage).length > 0 ? listKeys(args, lineage) : undefined),
-  cost: ({ cost }) => (cost ? { tokens: cost } : undefined),
+  cost: ({ cost, tokens }) => (cost ? { [tokens === 2 ? 'tokens:2' : 'tokens']: cost } : undefined),
   unique: toUnique,
   debounce: ({ debounceMs, maxWaitMs }, lineage) =>
     debounceMs ? { key: `debounce${lineage}`, wait: debounceMs, ...(maxWaitMs && { maxWait: maxWaitMs }) } : undefined,

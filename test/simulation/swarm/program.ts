@@ -20,19 +20,30 @@ const BEHAVIOUR = {
   failures: [1, 1, 2, 4],
   /** Fails with `DoNotRetry`. */
   permanent: [1],
+  /** Fails with a `RetryAfter` that uses a retry. */
+  retryInMs: [],
+  /** Succeeds at once, except in the first shard or on the first host. */
+  uneven: [],
   /** The number of chunks that each execution streams. */
   chunks: [1, 5, 9],
 } as const;
 
-/** The instructions, and the values that a seed draws their arguments from. An absent argument is 0. */
+/** The instructions, and the values that a seed draws their arguments from. An absent argument is 0. Only patterns set those without values. */
 export const INSTRUCTIONS = {
-  /** Code outside steps. */
-  work: { ...BEHAVIOUR, saves: [1] },
+  /** Code outside steps. With `backsOff`, it defers without naming a delay. */
+  work: { ...BEHAVIOUR, saves: [1], backsOff: [] },
   /** `attempts` replaces the task's retry policy. */
-  step: { ...BEHAVIOUR, attempts: [1, 2, 3], stepBackoffMs: [10, 400, 5_000], stepTimeoutMs: [200], shielded: [1] },
+  step: {
+    ...BEHAVIOUR,
+    attempts: [1, 2, 3],
+    stepBackoffMs: [10, 400, 5_000],
+    stepBackoffMaxMs: [],
+    stepTimeoutMs: [200],
+    shielded: [1],
+  },
   /** `elapsed` passes a negative duration once the sleep is over, as `dueAt - Date.now()` does. */
   sleep: { ms: WAIT_MS, until: [1], elapsed: [1] },
-  /** A client sends the signal `sendMs` after the wait has begun, or when the task starts, or never. */
+  /** A client sends the signal `sendMs` after the wait has begun, or after the task has started, or never. */
   signal: { sendMs: WAIT_MS, early: [1], unsent: [1], waitMs: WAIT_MS },
   /** Submits its body as a child, and waits for it, unless it `leaves` it. It may cancel it first. */
   child: { ...OPTION_CHOICES, durable: [1], detach: [1], leaves: [1], cancels: [1] },

@@ -5,6 +5,10 @@ import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import type { Pass, SentSignal } from './observations.ts';
 
+export const SIGNAL_NAMES = ['go', 'also'] as const;
+
+export const toSignalName = (payload: number): string => SIGNAL_NAMES[payload % 3 === 0 ? 1 : 0];
+
 /** Finds a simulated process by name. */
 export interface NodeFinder {
   find(name: string): { readonly process: SimProcess; readonly client?: { readonly reeve: Reeve } } | undefined;
@@ -33,7 +37,7 @@ export class SignalSender {
 
   async #sendTwice(reeve: Reeve, request: Pick<SentSignal, 'taskId' | 'payload'>): Promise<void> {
     const recorder = this.#recorder;
-    const signal: SentSignal = { ...request, name: 'go', start: recorder.now() };
+    const signal: SentSignal = { ...request, name: toSignalName(request.payload), start: recorder.now() };
     const { taskId, name, payload } = signal;
     const send = () => reeve.task(taskId as TaskId).sendSignal(name, payload, { id: `signal-${payload}` });
     recorder.observations.signals.push(signal);

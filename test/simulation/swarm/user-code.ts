@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { StreamContext } from '@reeve/sdk';
+import { ReeveError, type StreamContext } from '@reeve/sdk';
 import { DoNotRetry, RetryAfter, type StepContext, StepFailedError } from '@reeve/sdk/handlers';
 import type { Recorder } from '../recorder.ts';
 import { LIMITS } from '../settings.ts';
@@ -31,7 +31,9 @@ export class UserCode {
 
   async execute({ pass, name, instruction, signal, step, context }: ExecutionRequest): Promise<number> {
     const recorder = this.#recorder;
-    const { ms = 0, defers = 0, deferMs = 1, holds, hangs = 0, deaf, failures = 0, permanent } = instruction.args;
+    const { deferMs = 1, backsOff, holds, deaf, permanent, retryInMs, uneven } = instruction.args;
+    const isFirstPart = pass.shard === undefined ? pass.process === 'w1' : pass.shard === 0;
+    const { ms = 0, defers = 0, hangs = 0, failures = 0 } = uneven && !isFirstPart ? {} : instruction.args;
     const count = (this.#counts.get(`${pass.taskId} ${name}`) ?? 0) + 1;
     this.#counts.set(`${pass.taskId} ${name}`, count);
     this.#lastValue += 1;
@@ -57,7 +59,7 @@ export class UserCode {
     }
     if (count <= defers) {
       end('deferred');
-      throw new RetryAfter(deferMs, holds ? { key: LIMITS.keyFamily } : {});
+      throw new RetryAfter(backsOff ? undefined : deferMs, holds ? { key: LIMITS.keyFamily } : {});
     }
     if (count <= defers + hangs || count > defers + hangs + failures) {
       end('succeeded');
@@ -65,6 +67,7 @@ export class UserCode {
     }
     end('failed');
     const message = `execution ${value}`;
+    if (retryInMs) throw new RetryAfter(retryInMs, { useRetry: true, message });
     throw permanent
       ? new DoNotRetry(message)
       : Object.assign(new SimulationError('handler_failed', message), { code: value });
@@ -80,9 +83,11 @@ export function watchAbort(signal: AbortSignal, recorder: Recorder, onAbort: (ab
 }
 
 export function toSeenError(error: unknown): SeenError {
-  if (error instanceof RetryAfter) return { code: 'deferred' };
+  if (error instanceof RetryAfter && !error.useRetry) return { code: 'deferred' };
   if (error instanceof DOMException) return { code: 'aborted' };
   if (error instanceof StepFailedError) return { code: 'step_failed', cause: identify(error.cause) };
+  if (error instanceof ReeveError && error.facts.status !== undefined)
+    return { code: error.code, cause: error.facts.taskId };
   const cause = identify(error);
   return typeof cause === 'number' ? { code: 'own', cause } : { code: codeOf(error) ?? String(error) };
 }
@@ -90,5 +95,5 @@ export function toSeenError(error: unknown): SeenError {
 /** The value of the execution that threw the error, or else its code. */
 function identify(error: unknown): unknown {
   const { name, code, message } = error as { name?: string; code?: unknown; message?: string };
-  return name === 'DoNotRetry' ? Number(message?.split(' ')[1]) : code;
+  return name === 'DoNotRetry' || name === 'RetryAfter' ? Number(message?.split(' ')[1]) : code;
 }

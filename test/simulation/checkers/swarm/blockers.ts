@@ -1,5 +1,5 @@
 /* The reference model of limits: what may keep a due task from starting. A task holds only what the guides say. */
-import { LIMITS, OFFER, RATES, type Rate, TUNED } from '../../settings.ts';
+import { findKeyRate, LIMITS, OFFER, OWN_LIMIT, RATES, type Rate, TUNED } from '../../settings.ts';
 import { listWaits } from './due.ts';
 import { type Evidence, findCancellation, type Subject } from './subject.ts';
 import { NEVER, overlap, type Period, timeOf } from './timing.ts';
@@ -39,7 +39,9 @@ export function listBuckets(subject: Subject, atMs: number): Bucket[] {
   const buckets = Object.entries(RATES.families).flatMap(([family, rate]) =>
     keys
       .filter((key) => key.startsWith(`${family}:`))
-      .map((name): Bucket => ({ name, rate, cost: family === 'tokens' ? (args.cost ?? 1) : 1 })),
+      .map(
+        (name): Bucket => ({ name, rate: findKeyRate(name, rate), cost: family === 'tokens' ? (args.cost ?? 1) : 1 }),
+      ),
   );
   if (kind === 'fan-out') return [];
   if (args.metered) buckets.push({ name: handler, rate: RATES.handlers, cost: 1 });
@@ -51,6 +53,7 @@ export function listBuckets(subject: Subject, atMs: number): Bucket[] {
 export function listLimits(subject: string, period: Period, { limitChanges, calm }: Evidence): number[] {
   if (subject === `queue ${LIMITS.queue}`) return [LIMITS.perQueue];
   if (subject === `key ${LIMITS.keyFamily}`) return [LIMITS.perKey];
+  if (subject === `key ${OWN_LIMIT.key}`) return [OWN_LIMIT.limit];
   if (limitChanges.length === 0) return [NEVER];
   const changes = [{ limit: NEVER, start: { atMs: 0 } }, ...limitChanges.filter((one) => one.subject === subject)];
   const ends = limitChanges.filter((one) => one.subject === subject).map(({ end }) => calm.noticedBy(timeOf(end)));
@@ -73,7 +76,7 @@ export function listConcurrencyLimits(subject: Subject, atMs: number): Limit[] {
     .filter((key) => key.startsWith(`${LIMITS.keyFamily}:`) || key.startsWith(`${TUNED}:`))
     .map(
       (key): Limit => ({
-        subject: `key ${key.split(':')[0]}`,
+        subject: `key ${key === OWN_LIMIT.key ? key : key.split(':')[0]}`,
         blocker: 'key-limit',
         counts: ({ keys }) => keys.includes(key),
       }),

@@ -4,12 +4,13 @@ import type { ContextCall, Execution } from '../../swarm/observations.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import {
   type Caller,
+  findBeginMs,
   findEndMs,
   findPendingSignalMs,
   findReplayPauseMs,
   findSettleMs,
   hasFailed,
-  toBackoffMs,
+  toBackoff,
   toPolicy,
 } from './due.ts';
 import {
@@ -20,7 +21,7 @@ import {
   listPassesOfWork,
   type Subject,
 } from './subject.ts';
-import { CLOCK_ERROR_MS, formatMs, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
 
 /** A task that only waits is suspended after 2 s, and a little more for each child that it awaits. */
 const LINGER_MS = 2_200;
@@ -112,14 +113,9 @@ function* checkStepFailure(
 function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
   const { kind, name, value, instruction } = call;
   const { subject, evidence } = caller;
-  if (value !== undefined) {
-    const isSent = evidence.signals.some(
-      ({ taskId, payload, start }) => taskId === subject.task.id && payload === value && start.atMs <= timeOf(call.end),
-    );
-    if (!isSent || instruction.args.unsent)
-      yield ['signal', `wait ${name} received ${value}, which was not sent to it`];
-    return;
-  }
+  if (call.isCleanUp && !subject.run.isRetry)
+    yield ['clean-up', `${kind} ${name} did not reject after the cancellation`];
+  if (value !== undefined) return yield* checkReceived(call, caller);
   const first = listPassesOfWork(subject, evidence)
     .flatMap(({ calls }) => calls)
     .find((one) => one.name === name);
@@ -134,6 +130,22 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
     yield ['signal', `wait ${name} timed out, although its signal had arrived`];
 }
 
+function* checkReceived(call: ContextCall, caller: Caller): Generator<Finding> {
+  const { name, value, instruction, end } = call;
+  const { subject, evidence } = caller;
+  const sentMs = timeOf(
+    evidence.signals.find(({ taskId, payload }) => taskId === subject.task.id && payload === value)?.start,
+  );
+  const fail = (problem: string): Finding => ['signal', `wait ${name} received ${value}, which was ${problem}`];
+  if (sentMs > timeOf(end) || instruction.args.unsent) return yield fail('not sent to it');
+  const beginMs = findBeginMs(call, caller);
+  const timeoutAtMs = beginMs + (toSignalTimeoutMs(instruction) ?? NEVER);
+  if (sentMs > timeoutAtMs + CLOCK_ERROR_MS && evidence.calm.covers({ from: beginMs, to: sentMs }))
+    yield fail('sent after its timeout');
+  const first = evidence.subjects.find(({ identity }) => identity === subject.identity) ?? subject;
+  if (evidence.calm.isLate(sentMs, first.from)) yield fail('sent before a fresh retry');
+}
+
 function* checkChildResult(
   { name, taskIds = [], value, error, end, instruction }: ContextCall,
   { subject, evidence }: Caller,
@@ -146,6 +158,7 @@ function* checkChildResult(
   );
   if (error?.code === 'task_unknown' && taskIds.some((taskId) => mayLoseJoined(taskId, subject, evidence))) return;
   const values = instruction.op === 'gather' ? (value as unknown[] | undefined) : [value];
+  const failedAt = taskIds.indexOf(String(error?.cause));
   const isRight =
     error === undefined
       ? statuses.every((own, i) =>
@@ -154,7 +167,8 @@ function* checkChildResult(
           ),
         )
       : statuses.every((own) => own.length > 0) &&
-        statuses.flat().some(({ outcome }) => CHILD_ERRORS[outcome] === error.code);
+        statuses[failedAt]?.some(({ outcome }) => CHILD_ERRORS[outcome] === error.code) &&
+        statuses.slice(0, failedAt).every((own) => own.some(({ outcome }) => outcome === 'succeeded'));
   if (!isRight)
     yield [
       'child-result',
@@ -195,8 +209,12 @@ function* checkStepPolicies(subject: Subject, { calm }: Evidence): Generator<Fin
       ];
     else if (hasFailed(last) && last.abort === undefined && instruction.args.permanent)
       yield ['step-policy', `step ${name} was retried after DoNotRetry`];
-    const waitMs = hasFailed(last) ? toBackoffMs(policy, last.step.attempt) / 2 : 0;
-    if (start.atMs < failedMs + waitMs - CLOCK_ERROR_MS)
+    const backoff = hasFailed(last) ? toBackoff(policy, last.step.attempt, last) : { from: 0, to: NEVER };
+    const isSamePass = subject.passes.some(
+      ({ executions }) => executions.includes(last) && executions.includes(execution),
+    );
+    const isLate = isSamePass && calm.isLate(findEndMs(last) + backoff.to, start.atMs);
+    if (isLate || start.atMs < failedMs + backoff.from - CLOCK_ERROR_MS)
       yield ['step-policy', `step ${name} ran again ${formatMs(start.atMs - failedMs)} after its last attempt`];
   }
 }

@@ -44,6 +44,9 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
     yield ['outcome', `saw its cancellation, and ended as ${run.status.outcome}`];
   yield* checkStartDeadline(subject, evidence);
   yield* checkTimeouts(subject, evidence);
+  if (!evidence.calm.covers(subject)) return;
+  yield* checkDeadlineCause(subject, evidence);
+  yield* checkAborts(subject, evidence);
 }
 
 /** Whether the clean-up runs or waits during the window, or needs a start that the limits do not allow. */
@@ -103,6 +106,9 @@ function* checkCleanUp(subject: Subject, evidence: Evidence): Generator<Finding>
   const last = subject.passes.at(-1);
   // An uncaught failure of a step is final. It has dropped the other steps, not the cancellation that came after it.
   if (last?.error?.code === 'step_failed' && timeOf(last.end) < findCancellation(subject, evidence).from) return;
+  const failed = last?.calls.filter(({ error, isCleanUp }) => isCleanUp && error?.code === 'step_failed') ?? [];
+  if (failed.length > 0 && !last?.calls.some(({ name }) => status?.error?.message.includes(`"${name}"`)))
+    yield ['clean-up', `step ${failed[0]?.name} failed, and the error is "${status?.error?.message}"`];
   // A handler that has thrown does not receive the results of the steps that were still running.
   // Only the failure of a clean-up step has to be named. Any other step has completed when it has used up its retries.
   const isRecorded = (name: string, isCleanUp: boolean) => {
@@ -154,6 +160,48 @@ function* checkTimeouts(subject: Subject, { calm }: Evidence): Generator<Finding
       if (abort?.isTimeout && abort.atMs < dueMs - CLOCK_ERROR_MS && calm.covers({ from, to: abort.atMs }))
         yield ['timeout', `${name} timed out ${formatMs(dueMs - abort.atMs)} early`];
       if (calm.isLate(dueMs, Math.min(timeOf(abort), timeOf(end), to))) yield ['timeout', `${name} did not time out`];
+    }
+  }
+}
+
+/** The status names the deadline that passed first, and a move or a manual start restarts both. */
+function* checkDeadlineCause(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const { args, run, to, assignments } = subject;
+  const { startWithinMs = NEVER, deadlineMs = NEVER } = args;
+  const { outcome, cancellation, error } = run.status ?? {};
+  const isOverdue = cancellation?.reason === 'deadline_exceeded';
+  const otherMs = findCancellation({ ...subject, args: { ...args, deadlineMs: 0 } }, evidence).from;
+  if (outcome === 'cancelled' && error?.code !== 'replaced' && otherMs === NEVER && !isOverdue)
+    yield ['deadline-reason', `was cancelled with the reason ${cancellation?.reason}`];
+  if (!isOverdue && outcome !== 'expired') return;
+  const limitMs = isOverdue ? deadlineMs : startWithinMs;
+  if (assignments.length === 0 && limitMs > Math.min(startWithinMs, deadlineMs) + SLACK_MS)
+    yield ['deadline-reason', `ended as ${outcome}, although its other deadline passed first`];
+  const restartedMs = timeOf(run.specs[1]?.commit);
+  if (
+    restartedMs + SLACK_MS < findDueTime(subject, evidence).from + limitMs &&
+    to < restartedMs + limitMs - CLOCK_ERROR_MS
+  )
+    yield ['deadline-early', `missed a deadline ${formatMs(to - restartedMs)} after it was restarted`];
+}
+
+/** User code is aborted only for a reason, and then gets its grace period. */
+function* checkAborts(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const { passes, kind, args } = subject;
+  const forcedMs = findForcedMs(subject, evidence);
+  for (const { executions, calls, start, fence } of passes) {
+    const heldMs = findPeriod({ start, fence }, subject).to;
+    for (const { name, abort, end, instruction, step } of executions) {
+      if (abort === undefined || abort.atMs >= heldMs) continue;
+      const call = calls.find((one) => one.name === name);
+      const isProtected = call?.isCleanUp || instruction.args.shielded;
+      const allowedMs = isProtected ? forcedMs : findCancellation(subject, evidence).from;
+      if (!abort.isTimeout && abort.atMs < allowedMs - CLOCK_ERROR_MS)
+        yield ['aborted', `the signal of ${name} was aborted without a reason`];
+      const graceMs = kind === 'durable' && args.timeoutMs ? GRACE_MS / 2 : GRACE_MS;
+      const leftMs = Math.min(heldMs, timeOf(call?.end));
+      if ((kind === 'plain' || step) && leftMs < Math.min(timeOf(end), abort.atMs + graceMs) - CLOCK_ERROR_MS)
+        yield ['grace', `${name} was abandoned ${formatMs(leftMs - abort.atMs)} after its abort`];
     }
   }
 }

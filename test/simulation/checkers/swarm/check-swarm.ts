@@ -5,9 +5,11 @@ import { checkDeduplication, checkSubmission } from './deduplication.ts';
 import { checkFamily } from './families.ts';
 import { checkOutcome } from './outcomes.ts';
 import { checkReplay } from './replay.ts';
+import { checkRetention } from './retention.ts';
 import { checkStarts } from './starts.ts';
 import { checkStreams } from './streams.ts';
 import type { Evidence } from './subject.ts';
+import { checkSuspensions } from './suspensions.ts';
 
 const CHECKS = [
   checkReplay,
@@ -18,6 +20,8 @@ const CHECKS = [
   checkDeduplication,
   checkFamily,
   checkStreams,
+  checkSuspensions,
+  checkRetention,
 ];
 
 /** Checks the guarantees of docs/reference/guarantees.md for every generated task. */

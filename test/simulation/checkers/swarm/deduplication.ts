@@ -1,6 +1,7 @@
 /* Guarantees 6 and 7: what a submit with a deduplication key may do, and which payloads of a debounce key run. */
 import type { Job, Submission } from '../../swarm/observations.ts';
 import { THROTTLE_MS, toHandlerName, toUnique } from '../../swarm/options.ts';
+import { listWaits } from './due.ts';
 import { type Evidence, type Finding, findCancellation, findDueTime, findReplaced, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, SLACK_MS, timeOf } from './timing.ts';
 
@@ -62,10 +63,11 @@ export function* checkSubmission(
   const isCancelled = (holder: Subject) =>
     (isUndone(holder) && holder.to <= start.atMs) ||
     ((!unique.forMs || isUndone(holder)) &&
-      holder.calls.some(
-        (call) =>
-          call.method === 'cancel' && !call.error && call.start.atMs >= holder.from && timeOf(call.end) <= start.atMs,
-      ));
+      (evidence.calm.isLate(findCancellation(holder, evidence).to, start.atMs) ||
+        holder.calls.some(
+          (call) =>
+            call.method === 'cancel' && !call.error && call.start.atMs >= holder.from && timeOf(call.end) <= start.atMs,
+        )));
   if (holders.every(isCancelled)) yield ['absorbed', `a submit was ${how} because of ${taskId}, which was cancelled`];
   if (unique.then === 'replace' && holders.every((one) => assignedMs(one) > timeOf(end) && !one.run.isRetry))
     yield ['unique', `a submit joined ${taskId} instead of replacing it`];
@@ -81,7 +83,8 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
         ? rival.run.start.position > (subject.task.runs[0]?.start.position ?? 0) && rival.from <= subject.to
         : unique?.then === 'replace' && rival.from <= subject.to && rival.from >= subject.from;
     if (!rivals.some(isReplacedBy)) yield ['replaced', 'was replaced, but no newer task has its key'];
-    if (!job.args.debounceMs && subject.passes.length > 0) yield ['replaced', 'was replaced after it had started'];
+    if ((!job.args.debounceMs || subject.kind === 'durable') && subject.passes.length > 0)
+      yield ['replaced', 'was replaced after it had started'];
   }
   if (job.args.debounceMs) return yield* checkDebounce(subject, rivals, evidence);
   for (const rival of rivals.filter((one) => one.run.start.position < run.start.position)) {
@@ -93,6 +96,8 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
       (unique?.while === 'waiting' && (assignedMs(rival) <= subject.from || rival.run.isRetry || run.isRetry));
     if (!hasLeft && !isLeaving)
       yield ['unique', `is unfinished together with ${rival.task.id}, which has the same key`];
+    if (!unique?.while && !run.isRetry && assignedMs(rival) < subject.from && assignedMs(subject) < rival.to)
+      yield ['unique', `started before ${rival.task.id}, from which it took its key, had finished`];
     const ageMs = (subject.task.spec.submittedAt ?? 0) - (rival.task.spec.submittedAt ?? 0);
     if (
       unique?.forMs &&
@@ -119,6 +124,13 @@ function* checkDebounce(subject: Subject, rivals: readonly Subject[], evidence: 
     );
   if (subject.passes.some((pass) => pass.start.atMs > firstMs && isWork(pass)))
     yield ['debounce-order', 'ran after a newer payload'];
+  const isSuperseded = (atMs: number) =>
+    newer.some(({ from, to }) => evidence.calm.isLate(from, atMs) && atMs + SLACK_MS < to);
+  for (const { cause, to } of subject.kind === 'plain' ? listWaits(subject, evidence) : []) {
+    const hasRun = subject.passes.some(({ start }) => start.atMs >= to);
+    if ((cause === 'backoff' || cause === 'deferral') && hasRun && isSuperseded(to))
+      yield ['debounce-order', `ran after its ${cause}, although a newer payload was waiting`];
+  }
   const [next] = newer;
   const isWaiting = next !== undefined && assignedMs(subject) > next.from && subject.to >= next.from;
   // A task that is already due may keep its place instead.

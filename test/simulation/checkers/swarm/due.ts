@@ -1,12 +1,12 @@
 /* The reference model of time: when a call of a handler can settle, and when a waiting task is due. */
 import { SPEC_DEFAULTS } from '@reeve/tasks/task';
 import { GRACE_MS } from '../../settings.ts';
-import { toSignalName, toSignalTimeoutMs } from '../../swarm/interpreter.ts';
+import { toSignalNames, toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution, Pass } from '../../swarm/observations.ts';
 import type { Instruction } from '../../swarm/program.ts';
 import type { JournalWrite } from '../journals.ts';
 import type { RetryWrite } from '../task.ts';
-import { type Evidence, findCancellation, findDueTime, findPeriod, type Subject } from './subject.ts';
+import { type Evidence, findCancellation, findDueTime, findPeriod, findStartedMs, type Subject } from './subject.ts';
 import { NEVER, type Period, positionOf, timeOf } from './timing.ts';
 
 const REPLAY_PAUSE_MS = 2_000;
@@ -28,13 +28,15 @@ export interface Policy {
 export function toPolicy({ args }: Subject, step?: Instruction): Policy {
   const { retry } = SPEC_DEFAULTS;
   const backoffMs = step?.args.stepBackoffMs ?? args.backoffMs ?? retry.backoffMs;
-  const backoffMaxMs = Math.max(args.backoffMaxMs ?? retry.backoffMaxMs, backoffMs);
+  const backoffMaxMs = step?.args.stepBackoffMaxMs ?? Math.max(args.backoffMaxMs ?? retry.backoffMaxMs, backoffMs);
   return { attempts: step?.args.attempts ?? (args.retries ?? 0) + 1, backoffMs, backoffMaxMs };
 }
 
-/** The longest backoff after this many failures. Jitter takes off up to half. */
-export function toBackoffMs({ backoffMs, backoffMaxMs }: Policy, failures: number): number {
-  return Math.min(backoffMaxMs, backoffMs * 2 ** (failures - 1));
+/** The shortest and longest backoff after this many failures. Jitter takes off up to half, unless the last one names its delay. */
+export function toBackoff({ backoffMs, backoffMaxMs }: Policy, failures: number, last?: Execution): Period {
+  const namedMs = last?.outcome === 'failed' && last.abort === undefined ? last.instruction.args.retryInMs : undefined;
+  const longestMs = Math.min(backoffMaxMs, backoffMs * 2 ** (failures - 1));
+  return { from: namedMs ?? longestMs / 2, to: namedMs ?? longestMs };
 }
 
 export function hasFailed({ outcome, abort }: Execution): boolean {
@@ -115,8 +117,9 @@ function explainWait(
   const started = subject.calls.filter(({ method, end }) => method === 'start' && timeOf(end) > atMs);
   const toDue = (from: number, delayMs: number) => ({
     from: Math.min(from, ...started.map(({ start }) => start.atMs)),
-    to: atMs + delayMs,
+    to: Math.min(atMs + delayMs, findStartedMs(subject, atMs)),
   });
+  const count = (wanted: Wait['cause']) => earlier.filter(({ cause }) => cause === wanted).length + 1;
   // A handler that has thrown has failed, even if a step that was still running defers afterwards.
   const hasThrown = pass?.error !== undefined && pass.error.code !== 'deferred';
   const isFailure = hasThrown && findCancellation(subject, ended.evidence).from > timeOf(pass.end);
@@ -124,13 +127,21 @@ function explainWait(
   const deferred =
     pass?.executions.filter(({ outcome, end }) => outcome === 'deferred' && positionOf(end) < failedAt) ?? [];
   if (deferred.length > 0 && code !== 'timed_out' && code !== 'step_failed') {
-    const delayOf = ({ instruction }: Execution) => instruction.args.deferMs ?? 1;
-    const from = Math.min(...deferred.map((execution) => timeOf(execution.end) + delayOf(execution)));
-    return { cause: 'deferral', due: toDue(from, Math.max(...deferred.map(delayOf))) };
+    const delayOf = ({
+      instruction: {
+        args: { backsOff, deferMs = 1 },
+      },
+    }: Execution) => (backsOff ? toBackoff(toPolicy(subject), count('deferral')) : { from: deferMs, to: deferMs });
+    const from = Math.min(...deferred.map((execution) => timeOf(execution.end) + delayOf(execution).from));
+    return { cause: 'deferral', due: toDue(from, Math.max(...deferred.map((execution) => delayOf(execution).to))) };
   }
-  const backoffMs = toBackoffMs(toPolicy(subject), earlier.filter(({ cause }) => cause === 'backoff').length + 1);
+  const backoff = toBackoff(
+    toPolicy(subject),
+    count('backoff'),
+    pass?.executions.findLast(({ step }) => step === undefined),
+  );
   const failedMs = Math.min(timeOf(pass?.end), timeOf(pass?.abort), atMs);
-  return { cause: 'backoff', due: toDue(failedMs + backoffMs / 2, backoffMs) };
+  return { cause: 'backoff', due: toDue(failedMs + backoff.from, backoff.to) };
 }
 
 function findWakeMs({ subject, evidence, pass, atMs }: Ended): number {
@@ -168,7 +179,7 @@ export function findSettleMs(call: ContextCall, caller: Caller): number {
 }
 
 /** When the wait began at the latest: when it was first recorded. */
-function findBeginMs({ name, start }: ContextCall, { subject, pass }: Caller): number {
+export function findBeginMs({ name, start }: ContextCall, { subject, pass }: Caller): number {
   const { to } = findPeriod(pass, subject);
   const writes = subject.journal.filter(({ entry, commit }) => entry.name === name && commit.atMs <= to);
   const recorded = writes.find(({ commit }) => commit.atMs >= subject.from) ?? writes.at(-1);
@@ -182,7 +193,7 @@ export function findPendingSignalMs({ name, instruction }: ContextCall, { subjec
   const pending = evidence.signals.filter(
     (signal) =>
       signal.taskId === subject.task.id &&
-      signal.name === toSignalName(instruction) &&
+      toSignalNames(instruction).includes(signal.name) &&
       evidence.subjects.some(
         ({ identity, task, from }) =>
           task === subject.task && identity === subject.identity && from <= signal.start.atMs,
@@ -202,5 +213,5 @@ function findStepDueMs({ name, instruction }: ContextCall, { subject, evidence, 
   const policy = toPolicy(subject, instruction);
   const attempt = last.step?.attempt ?? 1;
   if (last.outcome === 'deferred' && !hasFailed(last)) return endMs + (instruction.args.deferMs ?? 1);
-  return hasFailed(last) && attempt < policy.attempts ? endMs + toBackoffMs(policy, attempt) : endMs;
+  return hasFailed(last) && attempt < policy.attempts ? endMs + toBackoff(policy, attempt, last).to : endMs;
 }

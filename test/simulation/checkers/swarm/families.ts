@@ -2,18 +2,25 @@
 import type { HostResults } from '@reeve/sdk';
 import { isDeadlocked } from './deadlocks.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
-import { overlap, type Period, timeOf } from './timing.ts';
+import { formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
 
 export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind === 'fan-out') yield* checkFanOut(subject, evidence);
   if (subject.kind === 'durable' && subject.run.isRetry) yield* checkChildrenRetried(subject, evidence);
+  if (subject.kind === 'fan-out' && !subject.run.isRetry) yield* checkFanOutPace(subject, evidence);
+  if (subject.run.isRetry) yield* checkChildrenRenewed(subject, evidence);
   const { parent, run, task, job, part } = subject;
   if (parent === undefined) return;
   const inherited = job.args.tenant ? `tenant-${job.args.tenant}` : parent.task.spec.fairnessKey;
   if (task.spec.fairnessKey !== inherited)
     yield ['children', `has the tenant ${task.spec.fairnessKey} instead of ${inherited}`];
+  if (parent.task.spec.tags?.customer !== undefined && task.spec.tags?.customer === undefined)
+    yield ['children', 'lacks the tags of its parent'];
+  if (part !== undefined && task.spec.priority !== parent.task.spec.priority)
+    yield ['fan-out', 'has another priority than the whole'];
   const previous = evidence.subjects.findLast((other) => other.task === task && other.from < subject.from);
   if (previous === undefined || !run.isRetry || part !== undefined) return;
+  if (!job.isAttached) yield ['child-revived', 'was retried with its parent, although it is detached'];
   const { outcome, error } = previous.run.status ?? {};
   const isByHandler = previous.calls.some(({ isByParent, end }) => isByParent && timeOf(end) <= previous.to);
   const isAlone =
@@ -81,9 +88,36 @@ function* checkFanOut(whole: Subject, evidence: Evidence): Generator<Finding> {
     yield fail(`ended as ${outcome} with ${failed.length} failed parts: ${error?.message}`);
   if (run.isRetry && failed.some((part) => part.to < whole.from && !needsTakenKey(part, whole, evidence)))
     yield fail('a retry did not run a part that had failed');
+  for (const [host = '', part] of args.eachHost && outcome === 'failed' ? latest : []) {
+    const listed = error?.hosts?.[host]?.outcome;
+    if (!run.isRetry && listed !== part.run.status?.outcome) yield fail(`lists the outcome ${listed} for ${host}`);
+  }
   for (const [name = '', part] of outcome === 'succeeded' ? latest : []) {
     const listed = args.shards ? (result as unknown[])[Number(name)] : (result as HostResults<unknown>)[name];
     const value = args.shards ? listed : (listed as { result?: unknown } | undefined)?.result;
     if (value !== part.run.status?.result) yield fail(`lists "${value}" for part ${name}, which is not its result`);
+  }
+}
+
+/** A fan-out that has a worker submits each part as soon as `parallel` allows, and ends with its last part. */
+function* checkFanOutPace(whole: Subject, evidence: Evidence): Generator<Finding> {
+  const { args, children, assignments, task } = whole;
+  const isBusy = (window: Period) => {
+    const open = children.filter((part) => overlap(part, window)).length;
+    return open >= (children.some(({ from }) => from > window.to) ? (args.parallel ?? NEVER) : 1);
+  };
+  for (const held of task.runs[0] === whole.run ? assignments : []) {
+    const idle = evidence.calm.findWindow(held, SLACK_MS, isBusy);
+    if (idle !== undefined) yield ['fan-out', `neither submitted a part nor ended from ${formatMs(idle.from)} on`];
+  }
+}
+
+/** A fresh retry, and that of a plain task, submits new children. */
+function* checkChildrenRenewed({ passes, identity }: Subject, { submissions, subjects }: Evidence): Generator<Finding> {
+  const firstMs = subjects.find((other) => other.identity === identity)?.from ?? 0;
+  for (const { pass, how, taskId } of submissions) {
+    if (pass === undefined || how !== 'created' || !passes.includes(pass)) continue;
+    if (subjects.some(({ task, from }) => task.id === taskId && from < firstMs))
+      yield ['children', `got ${taskId}, a child of an earlier run`];
   }
 }

@@ -28,6 +28,7 @@ export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<F
   if (kind !== 'fan-out' && failures >= toPolicy(subject).attempts)
     yield ['retry-policy', `was retried after ${failures} failures`];
   yield* checkPasses(subject, evidence);
+  if (kind !== 'fan-out' && evidence.calm.covers(subject)) yield* checkCounters(subject, evidence);
   if (status?.outcome === 'cancelled') yield* checkCancelled(subject, status, evidence);
   if (status?.outcome === 'lost' && (evidence.calm.covers(subject) || (!args.once && run.claims.length < WORKERS_LOST)))
     yield ['outcome', `ended as lost after ${run.claims.length} assignments`];
@@ -49,6 +50,8 @@ function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> 
     );
     const saved = earlier.findLast((one) => one.saved !== undefined)?.fence ?? 0;
     if (pass.shard !== shard) yield ['fan-out', `ran as shard ${pass.shard} instead of ${shard}`];
+    if (pass.shardCount !== (args.shard ? 4 : args.shards))
+      yield ['fan-out', `ran as one of ${pass.shardCount} shards`];
     if (gpus.length !== (args.gpu ?? 0)) yield ['devices', `got ${gpus.length} of ${args.gpu ?? 0} GPUs`];
     if (error !== undefined && !isExpected(pass)) yield ['unexpected-error', `the handler got the error ${error.code}`];
     if (fence <= (previous?.fence ?? 0)) yield ['fence', `started with fence ${fence} after ${previous?.fence}`];
@@ -61,8 +64,33 @@ function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> 
       yield ['checkpoint', `fence ${fence} received the checkpoint of ${restoredFence}; the last saved is ${saved}`];
     if (previous !== undefined && kind === 'plain' && isFinal(previous) && evidence.calm.covers(subject))
       yield ['retry-policy', 'ran again after it had returned or thrown DoNotRetry'];
+    if (
+      previous?.error?.code === 'step_failed' &&
+      pass.start.atMs < findCancellation(subject, evidence).from - CLOCK_ERROR_MS &&
+      !previous.abort &&
+      evidence.calm.covers(subject)
+    )
+      yield ['retry-policy', 'ran again after a step had failed for good'];
     const sharer = gpus.length > 0 ? findDeviceSharer(pass, evidence) : undefined;
     if (sharer !== undefined) yield ['devices', `shared a GPU with ${sharer.task.id}`];
+  }
+}
+
+/** Without faults, the numbers in the context and in the status count the passes and the waits between them. */
+function* checkCounters(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const {
+    passes,
+    run: { status },
+  } = subject;
+  for (const [i, { attempt }] of passes.entries()) {
+    if (attempt !== i + 1) yield ['counters', `pass ${i + 1} had the attempt number ${attempt}`];
+  }
+  if (status?.outcome !== 'succeeded' && status?.outcome !== 'failed') return;
+  const count = (wanted: string) => listWaits(subject, evidence).filter(({ cause }) => cause === wanted).length;
+  const expected = { attempts: passes.length, deferrals: count('deferral'), resumptions: count('suspension') };
+  for (const name of ['attempts', 'deferrals', 'resumptions'] as const) {
+    if ((status[name] ?? 0) !== expected[name])
+      yield ['counters', `had ${expected[name]} ${name}, and its status says ${status[name]}`];
   }
 }
 
@@ -99,6 +127,7 @@ function* checkSuccess({ passes, to, journal }: Subject, { result }: TaskStatus)
   const last = passes.at(-1);
   if (last?.end === undefined || last.error !== undefined || result !== `fence ${last.fence}`)
     return yield ['result', `succeeded with "${result}", which is not the result of its last pass`];
+  if (timeOf(last.abort) < last.end.atMs) yield ['result', 'succeeded although its attempt was aborted'];
   for (const { kind, name, isForked, error, end } of last.calls) {
     if (kind !== 'step' || (end !== undefined && error === undefined)) continue;
     const state = journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= to)?.entry.state;

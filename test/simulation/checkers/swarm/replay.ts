@@ -26,7 +26,9 @@ export function* checkReplay(subject: Subject, evidence: Evidence): Generator<Fi
 function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evidence): Generator<Finding> {
   const executions = listPassesOfWork(subject, evidence).flatMap((pass) => pass.executions);
   const isOfWork = (name: string, value: unknown) =>
-    executions.some((one) => one.name === name && one.value === value && one.outcome === 'succeeded');
+    executions.some(
+      (one) => one.name === name && one.value === value && one.outcome === 'succeeded' && !one.abort?.isTimeout,
+    );
   const recorded = runs
     .flatMap(({ journal }) => journal)
     .filter(({ entry }) => entry.state === 'succeeded' && isOfWork(entry.name, entry.value));

@@ -14,7 +14,10 @@ import {
 } from './blockers.ts';
 import { listWaits, type Wait } from './due.ts';
 import { type Evidence, type Finding, findCancellation, findFirstReplaced, type Subject } from './subject.ts';
-import { CLOCK_ERROR_MS, formatMs, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
+
+/** A process that measures the clock during a fault may be off by half of that round trip. */
+const DISTURBED_CLOCK_ERROR_MS = 2_000;
 
 export function* checkStarts(subject: Subject, evidence: Evidence): Generator<Finding> {
   const cancelled = findCancellation(subject, evidence);
@@ -29,7 +32,9 @@ export function* checkStarts(subject: Subject, evidence: Evidence): Generator<Fi
     if (to - ready.from > SLACK_MS) yield* checkRateStarvation({ subject, wait, ready }, evidence);
     if (to === subject.to) continue;
     // A cancellation may start the clean-up at once.
-    if (to < due.from - CLOCK_ERROR_MS && to < cancelled.from && evidence.calm.covers(wait))
+    const isCounted = evidence.calm.covers({ from: wait.from, to: Math.min(to, wait.from + SLACK_MS) });
+    const errorMs = evidence.calm.covers(wait) ? CLOCK_ERROR_MS : isCounted ? DISTURBED_CLOCK_ERROR_MS : NEVER;
+    if (to < due.from - errorMs && to < cancelled.from)
       yield ['early-start', `started ${formatMs(due.from - to)} before the end of its ${cause} wait`];
     yield* checkLimits(subject, wait, evidence);
     yield* checkSerialOrder(subject, wait, evidence);
@@ -98,9 +103,19 @@ function* checkSerialOrder(subject: Subject, own: Wait, evidence: Evidence): Gen
     const isCancelled = findCancellation(other, evidence).from <= atMs;
     if (wait === undefined || wait.cause === 'suspension')
       yield ['serial-overlap', `started while ${other.task.id} was ${wait ? 'suspended' : 'assigned'} with ${key}`];
+    else if (isKeptDuring(wait, other, key))
+      yield ['serial-overlap', `started while ${other.task.id} kept ${key} during its ${wait.cause}`];
     else if (isEarlier && isReady && !isCancelled && own.cause === 'first' && !other.args.startWithinMs)
       yield ['serial-order', `started ahead of ${other.task.id} with ${key}`];
   }
+}
+
+/** A durable task that backs off keeps its debounce key, and during its clean-up all serial keys. */
+function isKeptDuring({ from, cause }: Wait, { kind, passes }: Subject, key: string): boolean {
+  if (kind !== 'durable' || (cause !== 'backoff' && cause !== 'deferral')) return false;
+  return passes.some(({ calls }) =>
+    calls.some(({ start, isCleanUp }) => start.atMs <= from && (isCleanUp || key.startsWith('debounce'))),
+  );
 }
 
 interface Waiting {

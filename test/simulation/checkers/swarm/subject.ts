@@ -1,7 +1,7 @@
 /* Joins the stored tasks with what their handlers and clients saw. The checkers of generated tasks read only this view. */
 import type { Call, History } from '../../history.ts';
 import type { Job, Observations, Pass } from '../../swarm/observations.ts';
-import { listKeys, type OptionArgs, toHandlerName } from '../../swarm/options.ts';
+import { listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
 import { findRun } from '../attempts.ts';
 import { groupBy } from '../groups.ts';
 import type { JournalWrite } from '../journals.ts';
@@ -47,6 +47,9 @@ export interface Evidence extends Observations {
   /** When a process stood still, so that it could not abort its attempts. */
   readonly processPauses: readonly (Period & { readonly name: string })[];
   readonly slots: number;
+  readonly retainMax: number;
+  /** All tasks, also those that are not generated. */
+  readonly tasks: Ledger['tasks'];
   /** Whether the wall clocks of all processes agree. */
   readonly hasOneClock: boolean;
 }
@@ -121,13 +124,19 @@ export function findDueTime(subject: Subject, evidence: Evidence): Period {
   const started = calls.filter(({ method }) => method === 'start').map(({ start }) => Math.max(from, start.atMs));
   const earlyMs = Math.min(delayMs, SUBMIT_LATENCY_MS);
   const firstReplaced = findFirstReplaced(subject, evidence);
-  const capped = args.maxWaitMs && !run.isRetry ? Math.max(from, firstReplaced.from + args.maxWaitMs) : NEVER;
-  // `replaceWithinMs` shortens the delay of a task that has replaced another.
-  const isShortened = args.unique === 7 && firstReplaced !== subject;
+  // `replaceWithinMs` shortens only the delay of a task that has replaced another.
+  const maxWaitMs = args.unique === 7 && firstReplaced !== subject ? REPLACE_WITHIN_MS : args.maxWaitMs;
+  const capped = maxWaitMs && !run.isRetry ? Math.max(from, firstReplaced.from + maxWaitMs) : NEVER;
+  const restarted = Math.min(rewritten + delayMs, Math.max(rewritten, findStartedMs(subject, from)));
   return {
-    from: Math.min(isShortened || run.isRetry ? from : from + delayMs - earlyMs, capped - earlyMs, ...started),
-    to: run.specs.length > 1 ? rewritten + delayMs : Math.min(from + delayMs, capped),
+    from: Math.min(run.isRetry ? from : from + delayMs - earlyMs, capped - earlyMs, ...started),
+    to: run.specs.length > 1 ? restarted : Math.min(restarted, capped),
   };
+}
+
+/** When a `start()` that began after `afterMs` has succeeded. */
+export function findStartedMs({ calls }: Subject, afterMs: number): number {
+  return timeOf(calls.find(({ method, start, error }) => method === 'start' && !error && start.atMs > afterMs)?.end);
 }
 
 /** The task that this one has replaced before it started, in the transaction that stored this one. */
@@ -165,7 +174,7 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
   };
 }
 
-/** A child is cancelled with its parent, and when its parent ends without success. */
+/** A child is cancelled with its parent. That of a durable parent outlives every other outcome. */
 function findInherited(child: Subject, parent: Subject, evidence: Evidence): Period {
   // The retry of a parent retries its children just before the parent itself.
   const owner = (child.run.isRetry && parent.to < child.from && findNextRun(parent, evidence)) || parent;
@@ -174,7 +183,10 @@ function findInherited(child: Subject, parent: Subject, evidence: Evidence): Per
   if (owner.kind === 'fan-out' && owner.run.status?.outcome === 'cancelled' && !findNextRun(owner, evidence))
     return { from: Math.min(from, owner.to), to: owner.to };
   const isCertain = owner.kind === 'durable' && (owner.to === NEVER || owner.run.status?.outcome === 'cancelled');
-  return { from: Math.min(from, owner.to), to: isCertain ? Math.min(to, owner.to) : NEVER };
+  if (isCertain) return { from: Math.min(from, owner.to), to: Math.min(to, owner.to) };
+  const next = findNextRun(owner, evidence);
+  const laterMs = next === undefined ? NEVER : findInherited(child, next, evidence).from;
+  return { from: Math.min(from, owner.kind === 'durable' ? laterMs : owner.to), to: NEVER };
 }
 
 /** From when a forced cancellation may have reached the task. */

@@ -50,6 +50,7 @@ export interface Call {
   /** The value of `finished()`. */
   status?: TaskStatus;
   readonly isForced?: boolean;
+  readonly isCascading?: boolean;
   readonly isFresh?: boolean;
   /** Whether the handler of the task's parent made the call. */
   readonly isByParent?: boolean;

@@ -140,6 +140,7 @@ class Run {
     const isIdle = () =>
       this.#openSteps.size + ledger.unfinished.size + ledger.transient.size === 0 &&
       ledger.sessions.hasPrimary &&
+      recorder.observations.readings.every(({ end }) => end !== undefined) &&
       world.timeline.nowMs > (history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
     let result = await runUntil(world, isIdle, Math.max(0, ...steps.map(({ atMs }) => atMs)) + RECOVERY_MS);
     const isProgressing = () =>

@@ -20,7 +20,16 @@ const ARGS = Object.values(INSTRUCTIONS).flatMap((args) =>
 const SHARES: Partial<Record<Feature, number>> = {
   ...{ durable: 0.65, step: 0.9, ms: 0.9, failures: 0.6, retention: 0.25, stream: 0.25 },
   ...{ retries: 0.5, backoffMs: 0.7, queue: 0.3, priority: 0.3, serial: 0.25, pair: 0.25, unique: 0.25 },
-  ...{ debounceMs: 0.2, deadlineMs: 0.2, maxWaitMs: 0.6, cost: 0.6, parallel: 0.6, eachHost: 0.08, slow: 0.08 },
+  ...{
+    debounceMs: 0.2,
+    deadlineMs: 0.2,
+    maxWaitMs: 0.6,
+    cost: 0.6,
+    parallel: 0.6,
+    eachHost: 0.08,
+    slow: 0.08,
+    preset: 0.05,
+  },
   ...{ 'cancel-task': 0.5, 'retry-task': 0.45, 'set-limit': 0, sendMs: 0.8, deferMs: 0.8, holds: 0.5, deaf: 0.5 },
 };
 

@@ -1,12 +1,13 @@
 import type { AttemptContext } from '@reeve/sdk';
 // Through '@reeve/sdk', esbuild would initialize this module only when a worker loads it lazily.
-import { durableHandler } from '@reeve/sdk/handlers';
+import { durableHandler, handler } from '@reeve/sdk/handlers';
 import { FALLBACK_HANDLER, NOTICE_HANDLER } from '@reeve/tasks';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import type { Setup } from '../setup.ts';
 import { Interpreter, type InterpreterOptions } from './interpreter.ts';
 import type { Job, Pass } from './observations.ts';
+import { PRESET } from './options.ts';
 import { formatProgram } from './program.ts';
 import { type NodeFinder, SignalSender } from './signal-sender.ts';
 import { StreamReaders } from './streams.ts';
@@ -42,6 +43,7 @@ export class GeneratedHandlers {
     return {
       // Stands in for the console, which delivers webhooks.
       [NOTICE_HANDLER]: () => {},
+      'preset-plain': handler({ run, defaults: PRESET }),
       ...variants[process.name === 'w1' ? fallback : 0],
     };
   }

@@ -43,11 +43,11 @@ export const OPERATOR_ACTIONS = {
 
   /** Cancels the task, or its newest unfinished child. `again` then submits the same job at once. */
   'cancel-task': action(
-    { task: TASK, force: [0, 0, 0, 1], child: [0, 0, 0, 1], again: [0, 0, 1] },
-    ({ client, operator }, { task, force, child, again }) =>
+    { task: TASK, force: [0, 0, 0, 1], child: [0, 0, 0, 1], again: [0, 0, 1], cascade: [0] },
+    ({ client, operator }, { task, force, child, again, cascade }) =>
       operator.withTask(client, task, async (handle, job) => {
         const target = child === 1 ? operator.findChild(client, handle) : handle;
-        if (target !== undefined) await client.call('cancel', target, { force: force === 1 });
+        if (target !== undefined) await client.call('cancel', target, { force: force === 1, cascade: cascade === 1 });
         if (again === 1) await operator.submit(client, { ...job, name: `${job.name}+again` });
       }),
   ),
@@ -63,8 +63,11 @@ export const OPERATOR_ACTIONS = {
       }),
   ),
 
-  'delete-task': action({ task: TASK }, ({ client, operator }, { task }) =>
-    operator.afterFinish(client, task, (handle) => client.change('delete', handle)),
+  /** Deletes the task when it has finished, or tries at once to delete the first task that it has submitted or joined. */
+  'delete-task': action({ task: TASK, child: [0] }, ({ client, operator }, { task, child }) =>
+    child === 1
+      ? operator.withTask(client, task, (handle) => operator.deleteFirstChild(client, handle))
+      : operator.afterFinish(client, task, (handle) => client.change('delete', handle)),
   ),
 
   'move-task': action({ task: TASK, to: [1, 0, 2, 3] }, ({ client, operator }, { task, to }) =>
@@ -141,6 +144,11 @@ export class Operator {
   findChild(client: Client, { taskId }: TaskHandle): TaskHandle | undefined {
     const child = [...this.#recorder.ledger.unfinished].findLast(({ spec }) => spec.parent === taskId);
     return child && client.reeve.task(child.id as TaskId);
+  }
+
+  async deleteFirstChild(client: Client, parent: TaskHandle): Promise<void> {
+    const { taskId } = this.#recorder.observations.submissions.find(({ pass }) => pass?.taskId === parent.taskId) ?? {};
+    if (taskId !== undefined) await client.change('delete', client.reeve.task(taskId));
   }
 
   changeLimit({ subject, limit, key, value }: LimitRequest): Promise<void> {

@@ -4,7 +4,9 @@ import { LIMITS, RATES, TUNED } from '../settings.ts';
 
 export type Args<Name extends string> = { readonly [Key in Name]?: number };
 
-export const THROTTLE_MS = 1_500;
+export const THROTTLE_MS = 2_200;
+/** The defaults of the handler that `preset` selects. */
+export const PRESET = { retries: 2, backoffMs: 400, timeoutMs: 1_200 } as const;
 export const REPLACE_WITHIN_MS = 600;
 
 /** The serial keys from this number on are the same in every lineage, so a family can deadlock over one. */
@@ -14,6 +16,8 @@ const FAMILY_SERIAL = 3;
 export const OPTION_CHOICES = {
   /** Selects a handler that has a rate limit. */
   metered: [1],
+  /** Selects a handler that has defaults. */
+  preset: [1],
   ownId: [1],
   /** An index of `QUEUES`. */
   queue: [1, 2, 3, 4],
@@ -143,7 +147,8 @@ export function listKeys(args: OptionArgs, lineage: Lineage): string[] {
     .slice(0, args.debounceMs ? 3 : 4);
 }
 
-export function toHandlerName({ durable, metered }: OptionArgs): string {
+export function toHandlerName({ durable, metered, preset }: OptionArgs): string {
+  if (preset) return 'preset-plain';
   return `${metered ? 'metered' : 'free'}-${durable ? 'durable' : 'plain'}`;
 }
 
@@ -157,6 +162,7 @@ export function dropConflicts(given: OptionArgs, lineage: Lineage): OptionArgs {
   drop(!args.debounceMs, 'maxWaitMs');
   drop(args.delayMs || lineage !== '', 'runInMs');
   drop(args.durable, 'once');
+  drop(args.durable || args.metered || args.once, 'preset');
   drop(args.once, 'retries', 'backoffMs', 'backoffMaxMs');
   drop(!args.tokens || (args.debounceMs && args.serial && args.pair && args.tuned), 'cost');
   drop(args.shards, 'eachHost');

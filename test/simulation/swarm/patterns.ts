@@ -16,7 +16,7 @@ const LONG_WAIT =
 /** Lets one task run at a time. */
 const EXCLUSIVE = '{pair=3|pair=3|gpu=2|cpu=9 pinned=1}';
 const RATED = '{slow=1|slow=3|tokens=1 cost={7|20}|metered=1|queue=3}';
-const FAN_OUT = '{shards=3|shards=3 parallel={1|2}|eachHost=1}';
+const FAN_OUT = '{shards=3|shards=3 parallel={1|2}|eachHost=1 startWithinMs=9000}';
 const CLEAN_UP =
   '{(step ms=900)|(step defers=1 deferMs=900)|(step failures=1 attempts=2 stepBackoffMs={900|5000})|(child (work ms=900))}';
 const FAILOVER = 'primary {kill|stop} downMs=10';
@@ -89,8 +89,8 @@ const CHILDREN: readonly Pattern[] = [
   },
   {
     plan: `0 submit durable=1 (child leaves=1 (work ms=1500)) (step failures={0|1})
-      0 submit tagged=1 (child (work ms=1500))
-      400 cancel-task
+      0 submit tagged=1 (child {(work ms=1500)|(child (work ms=1500))})
+      400 cancel-task cascade={0|1}
       0 submit retries=1 backoffMs=1 (child {|once=1}) (work failures=2)
       50 retry-task`,
   },
@@ -161,7 +161,8 @@ const DEADLINES: readonly Pattern[] = [
       0 submit retries={1|2} timeoutMs=600 (work {hangs=2|ms=800|ms=400 failures=1} {|deaf=1})
       0 submit retries=1 {|once=1} (work {failures=1 permanent=1|failures=3 retryInMs={50|1500}|failures=3 defers=1} saves=1)
       50 retry-task
-      0 submit backoffMs=600 (work defers=3 backsOff=1)`,
+      0 submit backoffMs=600 (work defers=3 backsOff=1)
+      0 submit preset=1 {|retries=1|timeoutMs=250|backoffMs=1600} (work hangs=1 failures=2)`,
   },
 ];
 
@@ -185,7 +186,7 @@ const DEDUPLICATION: readonly Pattern[] = [
   },
   {
     plan: `clockSkewMs 0
-      0 submit unique=5 count=6 gapMs=450 {|retain=1} (work ms={20|20|2000} failures={0|1})
+      0 submit unique=5 count=6 gapMs=600 {|retain=1} (work ms={20|20|2000} failures={0|1})
       0 submit pair=3 (work ms=700)
       50 submit unique=5 durable=1 pair=3 {startWithinMs=300|startWithinMs=300|deadlineMs=300|} (step ms=900)
       {500|800} cancel-task
@@ -207,6 +208,17 @@ const DEDUPLICATION: readonly Pattern[] = [
 ];
 
 const LIMITS: readonly Pattern[] = [
+  {
+    plan: `0 set-limit ofKey=1 limit=1
+      100 submit pair=3 count=7 (work ms=400)
+      300 submit tuned=1 count=7 (work ms=400)
+      400 submit pair=3 tuned=1 priority=2`,
+  },
+  {
+    plan: `0 submit slow=3 count=7
+      300 submit tokens=2 cost=7 count=7
+      400 submit slow=3 tokens=2 cost=7 priority=2`,
+  },
   {
     shared: EXCLUSIVE,
     plan: `0 submit durable=1 $ {|serial=2|serial=2|debounceMs=30} {(sleep ms=3300)|(signal sendMs=3300)} (step ms=400)
@@ -258,7 +270,7 @@ const LIMITS: readonly Pattern[] = [
 const FAN_OUTS: readonly Pattern[] = [
   {
     plan: `0 submit {shards=3|shards=4 parallel=2} {|tagged=1 tenant=1 priority=1|retain=1|queue=2|delayMs=700|unique=1} (work ms={900|2600} uneven=1)
-      0 submit eachHost=1 {|pinned=1|parallel=1} {|retries=1} (work ms=400 failures={0|1} uneven=1)`,
+      0 submit eachHost=1 startWithinMs=9000 {|pinned=1|parallel=1} {|retries=1} (work ms=400 failures={0|1} uneven=1)`,
   },
   {
     plan: `0 submit ${FAN_OUT} {(work|timeoutMs=250 (work hangs=1|durable=1 (step) (step} failures=1 uneven=1)
@@ -271,6 +283,15 @@ const FAN_OUTS: readonly Pattern[] = [
 ];
 
 const RETENTION: readonly Pattern[] = [
+  {
+    plan: `0 submit durable=1 (child {|once=1}) (sleep ms={20|2600}) (step failures=1)
+      600 delete-task child=1
+      700 retry-task fresh={0|0|1}
+      0 submit durable=1 (child unique=6 (work ms=2500))
+      100 submit durable=1 pair=3 (child unique=6)
+      2900 delete-task child=1
+      200 submit pair=3 (work ms=1500)`,
+  },
   {
     plan: `retainMax {3|5}
       0 submit {durable=1 (child {once=1|durable=1 (child)}) {|(sleep ms=2600)} (step failures=1)|durable=1 (child) (step failures=1)|shards=2 (work failures=1 uneven=1)}
@@ -288,6 +309,11 @@ const RETENTION: readonly Pattern[] = [
 
 /** These disturb the cluster, so they come last in a plan. */
 const RECOVERIES: readonly Pattern[] = [
+  {
+    plan: `workers 2
+      0 submit eachHost=1 startWithinMs=1500 {|parallel=1} {(work ms=1500)|durable=1 (step) (sleep ms=4000)}
+      700 w2 {leave|leave|kill downMs=10}`,
+  },
   {
     plan: `0 submit {slow=2|tokens=2 cost=40} count=3
       0 submit pair=2 (work defers=1 deferMs=6000 holds=1)

@@ -69,7 +69,11 @@ export class Client {
   }
 
   call(method: 'cancel' | 'retry' | 'start', task: TaskHandle, options?: CancelOptions & RetryOptions): Promise<Call> {
-    const flags = { ...(options?.force && { isForced: true }), ...(options?.fresh && { isFresh: true }) };
+    const flags = {
+      ...(options?.cascade && { isCascading: true }),
+      ...(options?.force && { isForced: true }),
+      ...(options?.fresh && { isFresh: true }),
+    };
     return this.#record(method, task, (call) => {
       Object.assign(call, flags);
       return task[method](options);

@@ -234,7 +234,7 @@ function* checkSignalOrder(subject: Subject, { signals }: Evidence): Generator<F
         taskId === subject.task.id &&
         start.atMs >= subject.from &&
         timeOf(accepted) < timeOf(sent?.start) &&
-        !writes.some((write) => write.entry.signal?.payload === other && write.commit.atMs <= commit.atMs + SLACK_MS),
+        !writes.some((write) => write.entry.signal?.payload === other && write.commit.zxid < commit.zxid),
     );
     if (older !== undefined) yield ['signal-order', `wait ${entry.name} received ${payload} ahead of ${older.payload}`];
   }

@@ -5,6 +5,8 @@ import { NEVER, SLACK_MS, timeOf } from './timing.ts';
 
 /** The primary deletes in rounds. */
 const ROUND_MS = 2_500;
+/** After this time, a child may count towards the allowance of its parent. */
+const FAMILY_GRACE_MS = 5_000;
 
 const isFailure = ({ status }: Run) =>
   status?.outcome === 'cancelled'
@@ -45,7 +47,9 @@ export function* checkRetention(subject: Subject, evidence: Evidence): Generator
     runs.filter(
       (other) =>
         timeOf(other.end) <= removedMs &&
-        (spec.parent !== undefined || isFailure(other) || (!isFailure(run) && timeOf(other.removed) >= to)),
+        ((spec.parent !== undefined && timeOf(other.end) + FAMILY_GRACE_MS <= removedMs) ||
+          isFailure(other) ||
+          (!isFailure(run) && timeOf(other.removed) >= to)),
     ),
   );
   if (rivals.length <= retainMax)

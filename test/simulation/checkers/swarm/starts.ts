@@ -19,6 +19,9 @@ import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf
 /** A process that measures the clock during a fault may be off by half of that round trip. */
 const DISTURBED_CLOCK_ERROR_MS = 2_000;
 
+/** A task reserves its limits after it has lost three turns. */
+const TURNS_LOST_MAX = 3;
+
 export function* checkStarts(subject: Subject, evidence: Evidence): Generator<Finding> {
   const cancelled = findCancellation(subject, evidence);
   for (const wait of listWaits(subject, evidence)) {
@@ -30,6 +33,7 @@ export function* checkStarts(subject: Subject, evidence: Evidence): Generator<Fi
       yield ['stalled', `was due after its ${cause} wait, and nothing blocked it from ${formatMs(idle.from)} on`];
     if (to - ready.from > SLACK_MS) yield* checkOvertaking({ subject, wait, ready }, evidence);
     if (to - ready.from > SLACK_MS) yield* checkRateStarvation({ subject, wait, ready }, evidence);
+    if (to - ready.from > SLACK_MS) yield* checkKeyStarvation({ subject, wait, ready }, evidence);
     if (to === subject.to) continue;
     // A cancellation may start the clean-up at once.
     const isCounted = evidence.calm.covers({ from: wait.from, to: Math.min(to, wait.from + SLACK_MS) });
@@ -176,4 +180,26 @@ function* checkRateStarvation({ subject, ready }: Waiting, evidence: Evidence): 
   const window = evidence.calm.findWindow(ready, SLACK_MS + refillMs.reduce((a, b) => a + b, 0), isExcused);
   if (window !== undefined)
     yield ['starvation', `tasks of lower priority kept taking its tokens from ${formatMs(window.from)} on`];
+}
+
+/** Tasks of lower priority do not keep taking, one key at a time, the keys that a task needs together. */
+function* checkKeyStarvation({ subject, ready }: Waiting, evidence: Evidence): Generator<Finding> {
+  const { keys, args } = subject;
+  if (keys.length < 2 || !evidence.calm.covers(ready)) return;
+  if ([...listBlockers(subject, ready, evidence)].some((blocker) => blocker !== 'key-limit' && blocker !== 'slots'))
+    return;
+  const lower = evidence.subjects.filter(
+    (other) => other.parent === undefined && (other.args.priority ?? 0) < (args.priority ?? 0),
+  );
+  const findTakenMs = (key: string, afterMs: number) =>
+    Math.min(
+      ...lower
+        .flatMap((other) => (other.keys.includes(key) ? other.assignments : []))
+        .map(({ from }) => (from > afterMs ? from : NEVER)),
+    );
+  let atMs = ready.from;
+  for (let turn = 0; turn <= TURNS_LOST_MAX; turn += 1)
+    atMs = Math.max(...keys.map((key) => findTakenMs(key, atMs + CLOCK_ERROR_MS)));
+  if (atMs < ready.to)
+    yield ['starvation', `tasks of lower priority kept taking each of its keys until ${formatMs(atMs)}`];
 }

@@ -1,7 +1,7 @@
 /* Joins the stored tasks with what their handlers and clients saw. The checkers of generated tasks read only this view. */
 import type { Call, History } from '../../history.ts';
 import type { Job, Observations, Pass } from '../../swarm/observations.ts';
-import { listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
+import { listKeys, type OptionArgs, PRESET, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
 import { findRun } from '../attempts.ts';
 import { groupBy } from '../groups.ts';
 import type { JournalWrite } from '../journals.ts';
@@ -98,7 +98,7 @@ export function listSubjects(ledger: Ledger, history: History, { passes }: Obser
 function selectArgs(args: OptionArgs, role: 'all' | 'whole' | 'part'): OptionArgs {
   const applies = (name: string) =>
     role === 'all' || OF_BOTH.includes(name) || OF_WHOLE.includes(name) === (role === 'whole');
-  return Object.fromEntries(Object.entries(args).filter(([name]) => applies(name)));
+  return Object.fromEntries(Object.entries({ ...(args.preset && PRESET), ...args }).filter(([name]) => applies(name)));
 }
 
 type Draft = Pick<Subject, 'task' | 'run' | 'job' | 'kind' | 'parent' | 'part' | 'calls'>;
@@ -167,6 +167,7 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
   }
   if (parent !== undefined && (part !== undefined || job.isAttached))
     causes.push(findInherited(subject, parent, evidence));
+  if (parent !== undefined && (parent.kind !== 'durable' || job.isAttached)) causes.push(findRequestedCascade(parent));
   causes.push({ from: Math.min(findCascadeMs(subject, evidence), findDepartureMs(subject, evidence)), to: NEVER });
   return {
     from: Math.min(NEVER, ...causes.map(({ from }) => from)),
@@ -187,6 +188,20 @@ function findInherited(child: Subject, parent: Subject, evidence: Evidence): Per
   const next = findNextRun(owner, evidence);
   const laterMs = next === undefined ? NEVER : findInherited(child, next, evidence).from;
   return { from: Math.min(from, owner.kind === 'durable' ? laterMs : owner.to), to: NEVER };
+}
+
+/** A cancellation with `cascade` also reaches the children of plain handlers, at any depth. */
+function findRequestedCascade({ calls, parent, job, run, task }: Subject): Period {
+  const call = calls.find(({ isCascading }) => isCascading);
+  const isReached = parent !== undefined && (parent.kind !== 'durable' || job.isAttached);
+  const cascade =
+    call === undefined && isReached
+      ? findRequestedCascade(parent)
+      : { from: timeOf(call?.start), to: timeOf(call?.end) };
+  // An earlier cancellation or a retry may have taken its place.
+  const isOnly =
+    task.runs.length === 1 && !job.args.deadlineMs && calls.every((one) => one.method !== 'cancel' || one === call);
+  return isOnly && run.status?.error?.code === 'cancelled' ? cascade : { ...cascade, to: NEVER };
 }
 
 /** From when a forced cancellation may have reached the task. */

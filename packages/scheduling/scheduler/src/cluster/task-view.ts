@@ -39,6 +39,8 @@ export class TaskView {
   pending: PendingTask | undefined = undefined;
   /** Where it is counted. Maintained by the primary's census. */
   counter: Counter | undefined = undefined;
+  /** How often it has finished. Maintained by retention. */
+  finishes = 0;
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;

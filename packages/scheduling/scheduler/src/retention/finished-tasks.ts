@@ -1,7 +1,7 @@
 import { isFailureStatus, type RecordResult, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import { FinishedChildren } from './finished-children.ts';
-import { type RetainedTask, RetainedTasks, type RetentionLimits } from './retained-tasks.ts';
+import { isCurrent, type RetainedTask, RetainedTasks, type RetentionLimits } from './retained-tasks.ts';
 
 /** The retention limits for finished tasks. */
 export interface Retention {
@@ -64,7 +64,8 @@ export class FinishedTasks {
   /** Adds a task that has just finished. */
   add(view: TaskView, now: number): void {
     this.#count += 1;
-    const task: RetainedTask = { view, at: now, bytes: undefined, outcome: 'unread' };
+    view.finishes += 1;
+    const task: RetainedTask = { view, finish: view.finishes, at: now, bytes: undefined, outcome: 'unread' };
     this.#latest.push(task);
     this.#unmeasured.push(task);
   }
@@ -130,22 +131,21 @@ export class FinishedTasks {
 
   /** Takes up to `countMax` candidates for deletion. Read their statuses and pass them to `settle`. */
   take(now: number, retention: Retention, countMax: number): readonly RetainedTask[] {
-    // A task that was retried and finished again appears twice.
-    const taken = new Map<TaskView, RetainedTask>();
+    const taken: RetainedTask[] = [];
     let bytes = 0;
     const takeFrom = (tasks: RetainedTasks, limits: RetentionLimits) => {
-      while (taken.size < countMax && bytes < BYTES_PER_TAKE) {
+      while (taken.length < countMax && bytes < BYTES_PER_TAKE) {
         const task = tasks.takeOverdue(limits, now - LATE_MS_MAX);
         if (task === undefined) return;
-        if (!task.view.finished) continue;
-        taken.set(task.view, task);
+        if (!isCurrent(task)) continue;
+        taken.push(task);
         bytes += task.bytes ?? 0;
       }
     };
     takeFrom(this.#postponed, FAMILY_GRACE);
     takeFrom(this.#latest, latestLimits(retention));
     takeFrom(this.#failures, { ...latestLimits(retention), timeMs: retention.retainFailedMs });
-    return [...taken.values()];
+    return taken;
   }
 
   /** Returns the finished ancestors that `settle` has to know for a candidate with this status. */

@@ -5,6 +5,8 @@ import type { TaskView } from '../cluster/task-view.ts';
 /** A retained finished task. */
 export interface RetainedTask {
   readonly view: TaskView;
+  /** The value of `view.finishes` that it stands for. */
+  readonly finish: number;
   /** A lower bound on its finish time, in milliseconds since the epoch. */
   readonly at: number;
   /** The size of its spec and status. Undefined until measured. */
@@ -98,7 +100,7 @@ export class RetainedTasks {
     if (first?.bytes === undefined) return undefined;
     if (first.at + limits.timeMs > now && this.share(limits) <= 1) return undefined;
     this.#bytes -= first.bytes;
-    if (this.#families.size > 0) this.#countFamily(first.view.taskId, { isCounted: false });
+    if (this.#families.size > 0 && isCurrent(first)) this.#countFamily(first.view.taskId, { isCounted: false });
     return this.#byAge.pop();
   }
 
@@ -108,8 +110,13 @@ export class RetainedTasks {
     this.#bytes = 0;
     this.#left = 0;
     // Unmeasured entries stay until they are measured.
-    for (const task of all.items()) if (task.view.finished || task.bytes === undefined) this.push(task);
+    for (const task of all.items()) if (isCurrent(task) || task.bytes === undefined) this.push(task);
   }
+}
+
+/** An entry is stale once its task is deleted or retried, even if the task has finished again. */
+export function isCurrent({ view, finish }: RetainedTask): boolean {
+  return view.finished && view.finishes === finish;
 }
 
 function isOlder(a: RetainedTask, b: RetainedTask): boolean {

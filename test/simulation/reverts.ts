@@ -67,6 +67,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'durable',
     rules: ['step-repeated'],
   },
+  'timeout-includes-load': {
+    bug: 'a durable task times out while a slow coordinator delays its journal',
+    patches: [{ find: 'if (!isDurable(handler)) attempt.startTimeout();', replace: 'attempt.startTimeout();' }],
+    plan: 'timeout-during-load.plan',
+    rules: ['outcome'],
+  },
   'late-child-escapes': {
     bug: 'a child that is submitted after the cancellation of its parent is not cancelled',
     patches: [remove('this.check(parent);')],

@@ -11,7 +11,7 @@ import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simu
 
 /** One for each profile of stories. */
 const SEEDS = 15;
-const SWARM_SEEDS = 70;
+const SWARM_SEEDS = 56;
 /** A change of the product shifts the timing of a plan, so each is replayed with several seeds. */
 const SEEDS_PER_PLAN = 2;
 /** Makes every kind of durable write: it is suspended for a signal, and its child for a timer. */

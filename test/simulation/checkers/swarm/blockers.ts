@@ -228,11 +228,13 @@ function lacksTokens(
   const { burst, limit, periodMs } = bucket.rate;
   const payments = listPayments(bucket.name, evidence).filter(({ atMs }) => atMs <= window.to);
   // A new primary knows only the stored usage, and assumes the worst for the rest.
-  if (!evidence.calm.covers({ from: window.from - (Math.max(burst, bucket.cost) * periodMs) / limit, to: window.to }))
-    return true;
+  const fillMs = (Math.max(burst, bucket.cost) * periodMs) / limit;
+  const isKnown = (from: number, to = from) => evidence.calm.covers({ from: from - fillMs, to });
+  if (!isKnown(window.from, window.to)) return true;
   let [level, levelAtMs] = [0, 0];
   const refill = (atMs: number) => Math.min(burst, level + (Math.max(0, atMs - levelAtMs) * limit) / periodMs);
-  for (const { atMs, cost } of payments) [level, levelAtMs] = [refill(atMs) - cost, atMs];
+  for (const { atMs, cost } of payments)
+    [level, levelAtMs] = [Math.min(refill(atMs) - cost, isKnown(atMs) ? burst : 0), atMs];
   const lacksAt = (atMs: number) => levelAtMs >= atMs || refill(atMs) < Math.min(burst, bucket.cost);
   if (lacksAt(window.from)) return true;
   const recent = { from: window.from - RECHECK_MS, to: window.to };

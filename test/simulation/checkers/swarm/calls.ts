@@ -6,6 +6,7 @@ import {
   type Caller,
   findBeginMs,
   findEndMs,
+  findJoinPauseMs,
   findPendingSignalMs,
   findReplayPauseMs,
   findSettleMs,
@@ -35,7 +36,7 @@ const CHILD_ERRORS: Readonly<Record<string, string>> = {
 
 export function* checkContextCalls(subject: Subject, evidence: Evidence): Generator<Finding> {
   const cancelled = findCancellation(subject, evidence);
-  const pauseMs = findReplayPauseMs(subject, evidence);
+  const pauseMs = findReplayPauseMs(subject, evidence) + findJoinPauseMs(subject, evidence);
   for (const pass of subject.passes) {
     const caller = { subject, evidence, pass };
     const held = findPeriod(pass, subject);

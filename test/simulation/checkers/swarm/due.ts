@@ -10,6 +10,7 @@ import { type Evidence, findCancellation, findDueTime, findPeriod, findStartedMs
 import { NEVER, type Period, positionOf, timeOf } from './timing.ts';
 
 const REPLAY_PAUSE_MS = 2_000;
+const JOIN_PAUSE_MS = 2_000;
 
 /** A period without an assignment. */
 export interface Wait extends Period {
@@ -70,6 +71,16 @@ export function findReplayPauseMs({ identity, from }: Subject, { subjects, submi
     );
   };
   return earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
+}
+
+/** A joined task that was cancelled with its parent may have an ancestor in common with the joiner, which waits to learn that. */
+export function findJoinPauseMs({ passes, task }: Subject, { subjects }: Evidence): number {
+  const awaited = passes.flatMap(({ calls }) => calls).flatMap(({ taskIds = [] }) => taskIds);
+  const isCancelledWithParent = (other: Subject) =>
+    other.parent !== undefined &&
+    other.parent.task !== task &&
+    other.run.status?.cancellation?.reason?.includes(other.parent.task.id);
+  return subjects.some((other) => awaited.includes(other.task.id) && isCancelledWithParent(other)) ? JOIN_PAUSE_MS : 0;
 }
 
 /** A task without its payload waits for as long as the store has been failing. */

@@ -69,6 +69,10 @@ function* comparePasses(subject: Subject, earlier: Pass, later: Pass): Generator
     ContextCall[],
     ContextCall[],
   ];
+  // The retry of a handler that has thrown at once waits for its child again.
+  const final = before.at(-1);
+  if (final?.kind === 'result' && final.error?.code === 'task_deadlock' && earlier.error?.code === 'task_deadlock')
+    before.pop();
   for (const kind of ['decision', 'call']) {
     const select = (calls: ContextCall[]) =>
       calls.filter((call) => (call.kind === 'decision') === (kind === 'decision'));

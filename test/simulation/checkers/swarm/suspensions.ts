@@ -1,6 +1,6 @@
 /* A task is neither suspended nor resumed without a reason, and events that it has missed reach it in their order. */
 import type { ContextCall } from '../../swarm/observations.ts';
-import { findSettleMs, listWaits } from './due.ts';
+import { findJoinPauseMs, findSettleMs, listWaits } from './due.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, formatMs, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
@@ -24,6 +24,7 @@ export function* checkSuspensions(subject: Subject, evidence: Evidence): Generat
     );
     if (isExact && to < due.to - SLACK_MS)
       yield ['resumed-early', `was resumed at ${formatMs(to)}, when none of its waits had ended`];
+    if (findJoinPauseMs(subject, evidence) > 0) continue;
     const next = passes[passes.indexOf(pass) + 1];
     const timed = open.filter((call) => call.kind === 'sleep' || call.instruction.op === 'child');
     const dueOf = (call: ContextCall) => findSettleMs(call, { subject, evidence, pass });

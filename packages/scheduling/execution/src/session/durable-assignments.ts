@@ -136,7 +136,7 @@ export class DurableAssignments {
     if (task === undefined) return undefined;
     const { cancellation, server } = task;
     // A record that claims keys which no master enforces would let an older debounced payload run after a newer one.
-    const keepsKeys = this.#gate.masters.has('kept_keys') || (result.kind === 'failed' && result.wake !== undefined);
+    const keepsKeys = this.#gate.masters.had('kept_keys') || (result.kind === 'failed' && result.wake !== undefined);
     const mustCleanUp = cancellation !== undefined && cancellation.force !== true && !isWorkflow(active);
     return {
       durable: keepsKeys ? toKind(active) : undefined,

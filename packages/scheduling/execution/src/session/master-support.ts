@@ -9,6 +9,7 @@ export class MasterSupport {
   readonly #layout: Layout;
   /** The cached answer. Undefined until it is read, and after the masters have changed. */
   #known: readonly Feature[] | undefined;
+  #latest: readonly Feature[] = [];
   #reading: Promise<readonly Feature[]> | undefined;
   readonly #listeners = new Set<() => void>();
 
@@ -22,11 +23,17 @@ export class MasterSupport {
     return this.#known?.includes(feature) === true;
   }
 
+  /** Like `has`, but keeps the last answer while the next is being read. It is for callers that cannot wait. */
+  had(feature: Feature): boolean {
+    return this.#latest.includes(feature);
+  }
+
   /** Rejects if the coordinator cannot be reached. */
   read(): Promise<readonly Feature[]> {
     if (this.#reading !== undefined) return this.#reading;
     const reading: Promise<readonly Feature[]> = this.#read().then(
       (features) => {
+        this.#latest = features;
         if (this.#reading === reading) this.#known = features;
         return features;
       },
@@ -54,6 +61,8 @@ export class MasterSupport {
   readonly #invalidate = (): void => {
     this.#known = undefined;
     this.#reading = undefined;
+    // If this fails, the next caller of `read` tries again.
+    this.read().catch(() => {});
     for (const listener of this.#listeners) listener();
   };
 

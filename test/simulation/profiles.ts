@@ -193,7 +193,7 @@ const STORY_PROFILES = {
   },
 } as const satisfies Record<string, Profile>;
 
-/** These generate their tasks. `swarm` uses patterns for half of its seeds, and a theme for a quarter. */
+/** These generate their tasks. `swarm` uses patterns for two of three seeds, and a theme for half of the others. */
 const SWARM_PROFILES = { swarm: undefined, ...THEMES };
 
 export const PROFILES = { ...STORY_PROFILES, ...SWARM_PROFILES, patterns: undefined, blobs: undefined };

@@ -168,8 +168,10 @@ class Run {
     const reconnects = listConnectTimes(this.world)
       .filter((atMs) => atMs > (faults[0]?.from ?? Number.POSITIVE_INFINITY))
       .map((atMs) => ({ from: Math.max(atMs - before, faults[0]?.from ?? 0), to: atMs + after }));
+    const drain = faults.length === 1 ? steps.find(({ action }) => action === 'drain') : undefined;
     return {
       ...observations,
+      drain: drain && { name: drain.target, atMs: this.#readyAtMs + drain.atMs },
       subjects: listSubjects(ledger, history, observations),
       calm: new Calm([...faults, ...reconnects], this.world.timeline.nowMs),
       workers: nodeNames(this.#setup, 'workers'),
@@ -185,6 +187,7 @@ class Run {
       slots: this.#setup.slots,
       retainMax: this.#setup.retainMax,
       tasks: ledger.tasks,
+      calls: history.calls,
       hasOneClock: this.#setup.clockSkewMs === 0,
     };
   }

@@ -49,7 +49,7 @@ interface Depth {
 }
 
 export function generateSwarmPlan(seed: number, theme: readonly Feature[] | undefined): Plan {
-  if (theme === undefined && seed % 2 === 1) return generatePatternPlan(seed);
+  if (theme === undefined && seed % 3 !== 0) return generatePatternPlan(seed);
   const random = new SeededRandom(seed, 'theme');
   return new Generator(seed, theme ?? (random.happens(0.5) ? random.pick(Object.values(THEMES)) : [])).generate();
 }

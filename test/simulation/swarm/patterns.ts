@@ -55,6 +55,13 @@ const STEPS: readonly Pattern[] = [
 
 const WAITS: readonly Pattern[] = [
   {
+    // The events race with the suspension.
+    shared: '{2000|2002|2004|2006|2008|2010|2013}',
+    plan: `0 submit durable=1 count=2 gapMs=50 (signal sendMs=$)
+      0 submit durable=1 {(sleep ms=$)|(gather (child (work ms=$)))}
+      0 submit durable=1 (child (work ms={2010|2015|2020})) (child (work ms=2600))`,
+  },
+  {
     shared:
       '{(sleep ms=2600)|(sleep ms=2600 until=1)|(signal unsent=1 waitMs=2600)|(signal sendMs=2600)|(child (work ms=2600))}',
     plan: `0 submit durable=1 ({all|race} $ ${LONG_WAIT})
@@ -112,6 +119,16 @@ const CHILDREN: readonly Pattern[] = [
 ];
 
 const CANCELLATIONS: readonly Pattern[] = [
+  {
+    shared: 'unique={1|3}',
+    plan: `0 submit durable=1 (step) (finally (sleep ms=900) {(step failures=1 attempts=2 stepBackoffMs=8000)|(child (work ms=4000))})
+      300 cancel-task
+      2800 cancel-task force={0|1|1}
+      0 submit durable=1 $ (step) (finally (sleep ms=900) (step ms=1500))
+      300 cancel-task
+      500 submit durable=1 $ (step)
+      800 cancel-task again=1`,
+  },
   {
     plan: `0 submit durable=1 (step) (finally ${LONG_WAIT} ${CLEAN_UP} (step))
       {400|2600} cancel-task force={0|0|0|1}
@@ -300,7 +317,8 @@ const RETENTION: readonly Pattern[] = [
       400 submit count=7 gapMs={0|200}`,
   },
   {
-    plan: `0 submit retain={1|2|3} count=2 (work failures={0|1})
+    plan: `0 submit metered=1 unique=5 retain=1
+      0 submit retain={1|2|3} count=2 (work failures={0|1})
       {|50 retry-task waitMs=900}
       0 submit durable=1 retain={0|2} (child retain=1) {|(sleep ms=2600)} (step failures=1)
       50 {retry-task waitMs=2500|delete-task}`,

@@ -86,6 +86,7 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
     if ((!job.args.debounceMs || subject.kind === 'durable') && subject.passes.length > 0)
       yield ['replaced', 'was replaced after it had started'];
   }
+  if (subject.kind === 'plain' && part === undefined) yield* checkKeyTaken(subject, rivals, evidence);
   if (job.args.debounceMs) return yield* checkDebounce(subject, rivals, evidence);
   for (const rival of rivals.filter((one) => one.run.start.position < run.start.position)) {
     const isLeaving =
@@ -154,4 +155,13 @@ function* checkDebounce(subject: Subject, rivals: readonly Subject[], evidence: 
     evidence.calm.covers({ from: own.start.atMs, to: swapped.from })
   )
     yield ['debounce-order', `was stored before ${swapped.task.id}, which its client had submitted first`];
+}
+
+/** A retry is refused only while another task holds its key. */
+function* checkKeyTaken({ task }: Subject, rivals: readonly Subject[], { calls }: Evidence): Generator<Finding> {
+  for (const { taskId, error, start, end } of calls) {
+    if (taskId !== task.id || error !== 'key_taken') continue;
+    if (!rivals.some(({ from, to }) => from <= timeOf(end) && (task.spec.unique?.forMs || start.atMs <= to + SLACK_MS)))
+      yield ['unique', 'its retry was refused, although no other task held its key'];
+  }
 }

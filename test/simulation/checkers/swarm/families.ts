@@ -106,6 +106,14 @@ function* checkFanOutPace(whole: Subject, evidence: Evidence): Generator<Finding
     const open = children.filter((part) => overlap(part, window)).length;
     return open >= (children.some(({ from }) => from > window.to) ? (args.parallel ?? NEVER) : 1);
   };
+  const cancelledMs = findCancellation(whole, evidence).to;
+  for (const { from, part } of children.filter(({ run }) => !run.isRetry)) {
+    const earlier = children.filter(
+      (other) => other.to < from && other.run.status?.cancellation?.reason?.includes(task.id),
+    );
+    if (from < whole.to && from > cancelledMs && earlier.length >= (args.parallel ?? NEVER))
+      yield ['fan-out', `submitted part ${part} after its cancellation`];
+  }
   for (const held of task.runs[0] === whole.run ? assignments : []) {
     const idle = evidence.calm.findWindow(held, SLACK_MS, isBusy);
     if (idle !== undefined) yield ['fan-out', `neither submitted a part nor ended from ${formatMs(idle.from)} on`];

@@ -38,6 +38,7 @@ export interface Subject extends Period {
 /** Everything that the checkers of generated tasks know. */
 export interface Evidence extends Observations {
   readonly subjects: readonly Subject[];
+  readonly calls: readonly Call[];
   readonly calm: Calm;
   /** The sessions of masters. */
   readonly masters: Ledger['sessions']['masters'];
@@ -46,6 +47,8 @@ export interface Evidence extends Observations {
   readonly departures: ReadonlyMap<string, number>;
   /** When a process stood still, so that it could not abort its attempts. */
   readonly processPauses: readonly (Period & { readonly name: string })[];
+  /** When a worker began to drain, if nothing else disturbed the run. */
+  readonly drain: { readonly name: string; readonly atMs: number } | undefined;
   readonly slots: number;
   readonly retainMax: number;
   /** All tasks, also those that are not generated. */

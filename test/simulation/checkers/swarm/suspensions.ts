@@ -8,6 +8,7 @@ const IDLE_MS = 2_000;
 
 export function* checkSuspensions(subject: Subject, evidence: Evidence): Generator<Finding> {
   const { kind, run, args, passes } = subject;
+  yield* checkHandOver(subject, evidence);
   // A timeout ends a pass early, and a retry may leave waits of another branch.
   if (kind !== 'durable' || run.isRetry || args.timeoutMs || !evidence.calm.covers(subject)) return;
   const cancelledMs = findCancellation(subject, evidence).from - CLOCK_ERROR_MS;
@@ -38,5 +39,14 @@ export function* checkSuspensions(subject: Subject, evidence: Evidence): Generat
       );
       if (late !== undefined) yield ['wait-order', `${late.kind} ${late.name} overtook ${early.kind} ${early.name}`];
     }
+  }
+}
+
+/** A draining worker starts no further step. */
+function* checkHandOver({ passes }: Subject, { drain }: Evidence): Generator<Finding> {
+  for (const { process, start, executions } of passes) {
+    if (process !== drain?.name || start.atMs > drain.atMs) continue;
+    const late = executions.find((one) => one.step !== undefined && one.start.atMs > drain.atMs + SLACK_MS / 3);
+    if (late !== undefined) yield ['drain', `step ${late.name} started on a draining worker`];
   }
 }

@@ -214,10 +214,11 @@ class Generator {
     return { op, args, body: isBlock ? this.#repeat(2, 3, () => this.#drawDurable(inner)) : [] };
   }
 
-  /** A timer outside steps has no recorded order, so it must neither end a branch nor race with a call about a child. */
+  /** A timer outside steps has no recorded order, so it must neither end a branch nor race with a child or a cancellation. */
   #drawThinkingBranch(depth: Depth): Instruction {
     const step = this.#draw('step', depth);
-    if (this.#listEnabled(['child', 'gather', 'successor']).length > 0) return step;
+    if (this.#listEnabled(['child', 'gather', 'successor', 'cancel-task', 'retry-task', 'deadlineMs']).length > 0)
+      return step;
     return { op: 'seq', args: {}, body: [{ op: 'think', args: {}, body: [] }, step] };
   }
 

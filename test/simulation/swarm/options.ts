@@ -4,7 +4,7 @@ import { LIMITS, RATES, TUNED } from '../settings.ts';
 
 export type Args<Name extends string> = { readonly [Key in Name]?: number };
 
-export const THROTTLE_MS = 2_200;
+export const THROTTLE_MS = 2_900;
 /** The defaults of the handler that `preset` selects. */
 export const PRESET = { retries: 2, backoffMs: 400, timeoutMs: 1_200 } as const;
 export const REPLACE_WITHIN_MS = 600;

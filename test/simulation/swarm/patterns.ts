@@ -203,7 +203,7 @@ const DEDUPLICATION: readonly Pattern[] = [
   },
   {
     plan: `clockSkewMs 0
-      0 submit unique=5 count=6 gapMs=600 {|retain=1} (work ms={20|20|2000} failures={0|1})
+      0 submit unique=5 count=6 gapMs=800 {|retain=1} (work ms={20|20|2000} failures={0|1})
       0 submit pair=3 (work ms=700)
       50 submit unique=5 durable=1 pair=3 {startWithinMs=300|startWithinMs=300|deadlineMs=300|} (step ms=900)
       {500|800} cancel-task

@@ -23,7 +23,7 @@ export function* checkSuspensions(subject: Subject, evidence: Evidence): Generat
     const isExact = open.every(
       (call) => call.kind !== 'step' && (call.instruction.op !== 'gather' || open.length === 1),
     );
-    if (isExact && to < due.to - SLACK_MS)
+    if (isExact && !mayPoll(subject) && to < due.to - SLACK_MS)
       yield ['resumed-early', `was resumed at ${formatMs(to)}, when none of its waits had ended`];
     if (findJoinPauseMs(subject, evidence) > 0) continue;
     const next = passes[passes.indexOf(pass) + 1];
@@ -49,4 +49,12 @@ function* checkHandOver({ passes }: Subject, { drain }: Evidence): Generator<Fin
     const late = executions.find((one) => one.step !== undefined && one.start.atMs > drain.atMs + SLACK_MS / 3);
     if (late !== undefined) yield ['drain', `step ${late.name} started on a draining worker`];
   }
+}
+
+/** A task whose child needs a serial key of an ancestor resumes from time to time, to look for a deadlock. */
+function mayPoll({ parent, children }: Subject): boolean {
+  const needed = children.flatMap(({ keys }) => keys.filter((key) => key.startsWith('serial:')));
+  const holds = (ancestor?: Subject): boolean =>
+    ancestor !== undefined && (ancestor.keys.some((key) => needed.includes(key)) || holds(ancestor.parent));
+  return holds(parent);
 }

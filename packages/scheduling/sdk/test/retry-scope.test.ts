@@ -76,6 +76,14 @@ describe('RetryScope', () => {
     expect(await leftOut()).toEqual({ [original]: 'rerun' });
   });
 
+  test('leaves out the child of a deleted task that a rerun has replaced', async () => {
+    const original = await finished('import');
+    const child = await finished('row', { parent: original });
+    await reeve.submit('import', 'corrected', { retryOf: original });
+    expect(await reeve.tasks.delete({ handler: 'import' })).toMatchObject({ done: 1 });
+    expect(await leftOut()).toEqual({ [child]: 'rerun' });
+  });
+
   test('leaves out the child of an earlier run', async () => {
     const parent = await finished('parent');
     const child = await finished('child', { parent });

@@ -90,7 +90,11 @@ export class RetryScope {
   }
 
   #isReplaced(taskId: TaskId): boolean {
-    return this.#originals.has(taskId) || [...this.#ancestors(taskId)].some(([one]) => this.#originals.has(one));
+    const line = [taskId, ...Array.from(this.#ancestors(taskId), ([one]) => one)];
+    // The topmost parent may be deleted, and still named by its rerun.
+    return line.some(
+      (one) => this.#originals.has(one) || this.#originals.has(this.#members.get(one)?.spec.parent ?? one),
+    );
   }
 
   /** Retention deletes a successful rerun or child sooner than its failed original or parent. */

@@ -14,6 +14,8 @@ export interface Moment {
 }
 
 export interface Commit extends Moment {
+  /** The time in its znodes. It is long before the commit if the coordinator froze in between. */
+  readonly stampedMs: number;
   readonly zxid: number;
   readonly session: string;
   readonly changes: readonly Change[];

@@ -5,6 +5,7 @@ import { BlobLedger } from './blobs/blob-ledger.ts';
 import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
 import type { Change, History, Moment, Violation } from './history.ts';
+import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
 
 /** The folders of one run: 1,800 creates that no checker reads. */
@@ -46,7 +47,7 @@ export class Recorder {
     this.violations.push(violation);
   }
 
-  commit({ zxid, logged: { txn, session } }: CommittedTxn): void {
+  commit({ zxid, logged: { txn, session, timeMs } }: CommittedTxn): void {
     const changes: Change[] = [];
     for (const part of txn.kind === 'multi' ? txn.parts : [txn]) {
       if (!('path' in part) || part.kind === 'set_acl' || BUCKET_FOLDER.test(part.path)) continue;
@@ -56,6 +57,7 @@ export class Recorder {
     }
     const commit = {
       ...this.now(),
+      stampedMs: timeMs - EPOCH_MS,
       zxid,
       session,
       changes,

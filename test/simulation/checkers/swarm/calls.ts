@@ -69,7 +69,7 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
 }
 
 function* checkSettled(call: ContextCall, caller: Caller): Generator<Finding> {
-  const { kind, name, error, instruction, isCleanUp } = call;
+  const { kind, name, error, instruction } = call;
   const { subject, evidence, pass } = caller;
   if (error?.code === 'aborted') {
     const isAbandoned = subject.kind === 'plain' && pass.abort !== undefined;
@@ -79,6 +79,10 @@ function* checkSettled(call: ContextCall, caller: Caller): Generator<Finding> {
       !isReplaced(subject)
     )
       yield ['aborted', `${kind} ${name} was aborted without a cancellation`];
+    // A replay delivers recorded outcomes at once, so it may make the same call after it has seen the cancellation.
+    const { isCleanUp } =
+      subject.passes.flatMap(({ calls }) => calls).find((one) => one.name === name && one.error?.code === 'aborted') ??
+      call;
     if (kind === 'step' && (isCleanUp || instruction.args.shielded))
       yield ['clean-up', `step ${name} was aborted, although a cancellation must not interrupt it`];
   } else if (kind === 'result') yield* checkChildResult(call, caller);

@@ -16,10 +16,11 @@ const jest = (...args: readonly string[]): readonly string[] => ['npm', 'run', '
 
 /** Returns the stages in the order in which they run. */
 export function listStages({ seed, runs, releases }: StageOptions): readonly Stage[] {
-  const simulate = (simulator: string, count = runs): readonly string[] => [
+  const simulate = (simulator: string, count = runs, first = seed): readonly string[] => [
     ...['npm', 'run', '-s', 'sim', '--', simulator],
-    ...['--seed', `${seed}`, '--runs', `${count}`],
+    ...['--seed', `${first}`, '--runs', `${count}`],
   ];
+  const half = Math.ceil(runs / 2);
   return [
     {
       name: 'properties',
@@ -31,7 +32,8 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
       description: 'Random runs of the coordinator simulator and the task simulator',
       commands: [
         simulate('coordinator'),
-        simulate('tasks'),
+        simulate('tasks', half),
+        [...simulate('tasks', half, seed + half), '--few-buckets'],
         [...simulate('tasks', Math.ceil(runs / 10)), '--profile', 'blobs'],
       ],
     },

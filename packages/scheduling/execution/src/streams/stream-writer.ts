@@ -9,6 +9,9 @@ import { TaskStream } from './task-stream.ts';
 
 /** The minimum time between the starts of two transactions. */
 const INTERVAL_MS = 10;
+/** Each task of a transaction costs a write, events and a read, so a transaction of many tasks gathers more chunks. */
+const INTERVAL_MS_PER_TASK = 0.2;
+const INTERVAL_MS_MAX = 40;
 const MULTI_BYTES_TARGET = 256 * 1024;
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 /** About ten seconds. The poll of an HTTP worker waits for its writes, and has to end well within its lease. */
@@ -117,7 +120,7 @@ export class StreamWriter {
       const { parts, shares } = this.#plan();
       if (shares.length === 0) continue;
       try {
-        const interval = sleep(INTERVAL_MS);
+        const interval = sleep(Math.min(INTERVAL_MS_MAX, Math.max(INTERVAL_MS, shares.length * INTERVAL_MS_PER_TASK)));
         await this.#options.client.multi(parts);
         failures = 0;
         for (const { stream } of shares) stream.commit();

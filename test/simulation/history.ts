@@ -15,7 +15,7 @@ export interface Moment {
 
 export interface Commit extends Moment {
   /** The time in its znodes. It is long before the commit if the coordinator froze in between. */
-  readonly stampedMs: number;
+  readonly stampedMs?: number;
   readonly zxid: number;
   readonly session: string;
   readonly changes: readonly Change[];

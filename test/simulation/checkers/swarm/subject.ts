@@ -131,7 +131,7 @@ export function findDueTime(subject: Subject, evidence: Evidence): Period {
   const maxWaitMs = args.unique === 7 && firstReplaced !== subject ? REPLACE_WITHIN_MS : args.maxWaitMs;
   const capped = maxWaitMs && !run.isRetry ? Math.max(from, firstReplaced.from + maxWaitMs) : NEVER;
   const restarted = Math.min(rewritten + delayMs, Math.max(rewritten, findStartedMs(subject, from)));
-  const stamped = Math.min(from, run.start.stampedMs);
+  const stamped = Math.min(from, run.start.stampedMs ?? from);
   return {
     from: Math.min(run.isRetry ? stamped : stamped + delayMs - earlyMs, capped - earlyMs, ...started),
     to: run.specs.length > 1 ? restarted : Math.min(restarted, capped),

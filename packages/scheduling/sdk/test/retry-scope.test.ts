@@ -117,6 +117,8 @@ describe('RetryScope', () => {
     await finished('charge', { parent: unpaid, once: true });
     expect(await leftOut()).toEqual({ [unpaid]: 'once' });
     expect(await leftOut({ fresh: true })).toEqual({ [paid]: 'once', [unpaid]: 'once' });
+    expect(await reeve.tasks.delete({ parent: unpaid })).toMatchObject({ done: 1 });
+    expect(await leftOut()).toEqual({ [unpaid]: 'once' });
   });
 });
 

@@ -11,6 +11,7 @@ import {
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { JoinStore } from './join-store.ts';
+import { OnceStore } from './once-store.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -81,6 +82,8 @@ export async function markIncompleteParents(
       ? []
       : [{ taskId, spec, parent: spec.parent, czxid: znode.stat.czxid }],
   );
+  const ofOnce = deleted.flatMap(({ spec }) => (spec?.repeat === 'once' ? (spec.parent ?? []) : []));
+  for (const parent of new Set(ofOnce)) await new OnceStore(client, layout).markAncestors(parent, 'deletion', options);
   const records = await readAll(
     client,
     children.flatMap(({ taskId }) => [layout.status(taskId), layout.stepsOf(taskId)]),

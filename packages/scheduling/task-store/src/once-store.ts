@@ -21,8 +21,8 @@ export class OnceStore {
     this.#layout = layout;
   }
 
-  /** Marks the parent of an at-most-once task, and its ancestors. Idempotent. A refusal is no error, because the task is submitted. */
-  async markAncestors(parent: TaskId, options?: RequestOptions): Promise<void> {
+  /** Marks the parent of an at-most-once task, and its ancestors. Idempotent. A refusal is no error: a full coordinator must still delete tasks. */
+  async markAncestors(parent: TaskId, occasion: 'submit' | 'deletion', options?: RequestOptions): Promise<void> {
     const layout = this.#layout;
     const unmarked: TaskId[] = [];
     let next: TaskId | undefined = parent;
@@ -30,8 +30,8 @@ export class OnceStore {
       const [task, marker] = await readAll(this.#client, [layout.task(next), this.#toPath(next)], options);
       const spec = toSpecResult(task);
       if (spec.kind !== 'found' || marker?.ok === true) break;
-      // A workflow keeps its own steps, so they show whether a retry would repeat them.
-      if (unmarked.length > 0 || !isWorkflow(spec.value)) unmarked.unshift(next);
+      // Until a workflow's own step is deleted, its outcome shows whether a retry would repeat it.
+      if (occasion === 'deletion' || unmarked.length > 0 || !isWorkflow(spec.value)) unmarked.unshift(next);
       next = spec.value.parent;
     }
     // From the top, so that the ancestors of a marked task are always marked.

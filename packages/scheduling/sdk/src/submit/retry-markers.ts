@@ -45,7 +45,7 @@ export class RetryMarkers {
     const marking =
       this.#marking.get(parent) ??
       this.#connection
-        .run((client, request) => new OnceStore(client, this.#layout).markAncestors(parent, request), {})
+        .run((client, request) => new OnceStore(client, this.#layout).markAncestors(parent, 'submit', request), {})
         .finally(() => this.#marking.delete(parent));
     this.#marking.set(parent, marking);
     return marking;

@@ -31,7 +31,12 @@ describe('primary', () => {
     const second = await fleet.worker('second');
     await first.leave();
     await second.has(taskId);
-    expect(await second.assignment(taskId)).toEqual({ attempt: 2, workersLost: 1, repeat: 'repeatable' });
+    expect(await second.assignment(taskId)).toEqual({
+      attempt: 2,
+      left: 'nothing',
+      workersLost: 1,
+      repeat: 'repeatable',
+    });
     await fleet.isGone(fleet.layout.assignmentsOf('first'));
     await second.end(taskId);
     await fleet.stands(taskId, 'succeeded');

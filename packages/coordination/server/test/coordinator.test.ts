@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { createServer as createNetServer } from 'node:net';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { eventually, fourLetterWord, RawClient, temporaryDirectory } from '@reeve/testkit';
@@ -56,10 +56,18 @@ describe('a coordinator', () => {
     const changes = { snapshotEntries: 20, snapshotsKept: 2 };
     const client = await connected(await started(directory, changes));
     for (let i = 0; i < 100; i += 1) expect((await client.create(`/n${i}`, `${i}`)).error).toBe('ok');
+    // The first snapshot may outlast all those writes, and only a write starts the next.
+    let lastZxid = 101;
+    const isLate = (name: unknown) => Number(`0x${/snapshot\.([\da-f]+)$/.exec(`${name}`)?.[1]}`) > 40;
+    const hasLateSnapshot = async () => {
+      await client.create(`/n${++lastZxid}`, '');
+      return readdirSync(directory, { recursive: true }).some(isLate);
+    };
+    await eventually(hasLateSnapshot, { what: 'a later snapshot is written' });
     await running.splice(0)[0]?.stop();
     const second = await started(directory, changes);
     expect(second.recovered.snapshotZxid).toBeGreaterThan(40);
-    expect(second.recovered.lastZxid).toBe(101);
+    expect(second.recovered.lastZxid).toBe(lastZxid);
     const again = await connected(second);
     for (let i = 0; i < 100; i += 1) expect(await again.data(`/n${i}`)).toBe(`${i}`);
   });

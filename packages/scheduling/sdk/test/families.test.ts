@@ -101,6 +101,16 @@ describe('the retry of a durable task', () => {
     expect((await reeve.task(child).describe()).retried).toMatchObject({ freshRun: 1 });
   });
 
+  test('is refused without a change while another task holds its key', async () => {
+    const unique = newKey();
+    const parent = await addJournal((await reeve.submit('order', null, { unique })).taskId);
+    const child = await addChild(parent, FAILED);
+    await stage.finish([parent], FAILED);
+    await reeve.submit('order', null, { unique });
+    await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'key_taken' });
+    expect(await stateOf(child)).toBe('failed');
+  });
+
   test('is possible after a failed plain child was deleted', async () => {
     const parent = await addDurable();
     const child = await addChild(parent, FAILED);

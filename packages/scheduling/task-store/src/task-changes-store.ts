@@ -115,8 +115,6 @@ export class TaskChangesStore {
   async redrive(taskId: TaskId, { retried, fresh, ...options }: RedriveOptions = {}): Promise<void> {
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
-      if ((await this.#dropLater([run], options)).length === 0)
-        throw new TaskStoreError({ code: 'task_not_finished', taskId });
       const { data, stat } = run.znode;
       if (fresh !== true) await requireResumable({ client: this.#client, layout: this.#layout }, taskId, options);
       const freshRun = fresh === true ? runNumber(stat.version, run.spec) + 1 : decodeRetried(data)?.freshRun;
@@ -130,18 +128,28 @@ export class TaskChangesStore {
     if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });
   }
 
+  /** Throws what `redrive` would throw for the task's state or its deduplication key, and writes nothing. */
+  async checkRedrive(taskId: TaskId, options: FinishedRunOptions): Promise<void> {
+    const plan: RunChange['plan'] = async ([run]) => {
+      if (run !== undefined) await this.#planRedrive(run, undefined, options);
+      return [];
+    };
+    await this.#change([taskId], { plan, isDone: isRunOver }, options);
+  }
+
   async #readFinishedZxid(taskId: TaskId, options: RequestOptions): Promise<Pick<Retried, 'finishedZxid'>> {
     const [isRestored] = await existAll(this.#client, [this.#layout.restored], options);
     const status = isRestored ? await this.#client.exists(this.#layout.status(taskId), options) : undefined;
     return status ? { finishedZxid: status.czxid } : {};
   }
 
-  async #planRedrive(run: TaskRun, retried: Retried | undefined, options: RequestOptions): Promise<RunWrite> {
+  async #planRedrive(run: TaskRun, retried: Retried | undefined, options: FinishedRunOptions): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
     const layout = this.#layout;
     const existing = await this.#findExisting([run], ['status', 'task', 'notice', ...LEFTOVERS], options);
     if (!existing.has(layout.task(taskId))) throw new TaskStoreError({ code: 'task_unknown', taskId });
-    if (!existing.has(layout.status(taskId))) throw new TaskStoreError({ code: 'task_not_finished', taskId });
+    if (!existing.has(layout.status(taskId)) || (await this.#dropLater([run], options)).length === 0)
+      throw new TaskStoreError({ code: 'task_not_finished', taskId });
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });

@@ -61,9 +61,16 @@ export class TaskRetrier {
     this.#layout = layout;
   }
 
-  /** @throws ReeveError `task_not_resumable`, before any task is retried */
+  /** @throws ReeveError `task_not_resumable` or `key_taken`, before any task is retried */
   async retry(taskId: TaskId, { retried, fresh = false, finishedUntil, ...options }: RetryRequest): Promise<void> {
     const generations = fresh ? [] : await this.#findFailedDescendants(taskId, options);
+    if (generations.length > 0) {
+      await this.#connection.run(
+        (client, request) =>
+          new TaskChangesStore(client, this.#layout).checkRedrive(taskId, { ...request, finishedUntil }),
+        options,
+      );
+    }
     const { at, by } = retried;
     // Children first, or the parent would see their old statuses.
     for (const children of generations.toReversed()) {

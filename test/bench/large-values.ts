@@ -8,6 +8,7 @@ import { connect, type Reeve } from '@reeve/sdk';
 import { Fleet } from './fleet.ts';
 
 const SLOTS = 8;
+const FILE_PAIRS_MAX = 300;
 /** About 1 MB, in records like those of an API response. */
 const DOCUMENT = Array.from({ length: 5_000 }, (_, id) => ({
   id,
@@ -20,7 +21,8 @@ export async function benchLargeValues(
   { large, waiting }: { readonly large: number; readonly waiting: number },
   say: (line: string) => void,
 ): Promise<void> {
-  say(`write, sync, read and parse two files: ${(large / timeFiles(2 * large)).toFixed(1)}/s`);
+  const pairs = Math.min(large, FILE_PAIRS_MAX);
+  say(`write, sync, read and parse two files: ${(pairs / timeFiles(2 * pairs)).toFixed(1)}/s`);
   await withCluster(async (fleet, reeve) => {
     await fleet.addWorker();
     const run = (payload: unknown) =>

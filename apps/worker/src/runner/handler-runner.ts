@@ -92,7 +92,7 @@ export abstract class HandlerRunner {
     const attempt: RunningAttempt = new RunningAttempt(message, {
       graceMs: settings.graceMs,
       isIsolated: settings.isShared !== true,
-      send: (request) => (request.kind === 'stream' ? reporter.sendSoon(request) : reporter.sendNow(request)),
+      send: (request) => reporter.sendNow(request),
       writeWorkerLog: (record) => reporter.sendNow({ kind: 'log', record }),
       onStepLimits: (limits) => reporter.sendNow({ kind: 'step_limits', n: message.n, limits }),
       onAbandon: (step) => {

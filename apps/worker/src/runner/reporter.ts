@@ -42,21 +42,10 @@ export class Reporter {
     writeAll(this.#descriptor, `${JSON.stringify(message)}\n`);
   }
 
-  /** Like `sendNow` for the first message of a turn of the event loop, and batches the rest. */
-  sendSoon(message: FromRunner): void {
-    if (this.#scheduled) return this.#queue(`${JSON.stringify(message)}\n`);
-    this.sendNow(message);
-    this.#schedule();
-  }
-
   #add(line: string): void {
-    this.#unlogged += line;
-    this.#queue(line);
-  }
-
-  #queue(line: string): void {
     if (this.#count === 0) this.#pendingSince = performance.now();
     this.#pending += line;
+    this.#unlogged += line;
     this.#count += 1;
     if (this.#count >= COUNT_MAX || performance.now() - this.#pendingSince > WAIT_MS) this.flush();
     else this.#schedule();

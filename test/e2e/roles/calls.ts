@@ -29,7 +29,8 @@ const HOURLY = { everyMs: 3_600_000, task: { argv: ['true'] } };
 const NOBODY = { queue: 'nobody' };
 const CANCELLED = { ...NOBODY, state: 'cancelled' } as const;
 const REQUESTS = [{ argv: ['true'], ...NOBODY }];
-const AN_HOUR_AGO = () => ({ from: Date.now() - 3_600_000, until: Date.now() });
+/** Before the schedule existed. A backfill skips a tick that has run, and then needs no role. */
+const PAST_HOUR = { from: '2026-01-01T00:00:00Z', until: '2026-01-01T01:00:00Z' };
 
 /**
  * The roles that may make each call, by initial: viewer, submitter, worker, master, operator. Roles run in that order,
@@ -95,7 +96,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'schedules.get': ['vswmo', ({ session }) => session.schedules.get('hourly')],
   'schedules.next': ['vswmo', ({ session }) => session.schedules.next('hourly')],
   'schedules.run': ['mo', ({ session }) => session.schedules.run('hourly')],
-  'schedules.backfill': ['mo', ({ session }) => session.schedules.backfill('hourly', AN_HOUR_AGO())],
+  'schedules.backfill': ['mo', ({ session }) => session.schedules.backfill('hourly', PAST_HOUR)],
   'schedules.pause': ['mo', ({ session, role }) => session.schedules.pause('hourly', { reason: role })],
   'schedules.resume': ['mo', ({ session }) => session.schedules.resume('hourly')],
   'schedules.delete': ['o', ({ session }) => session.schedules.delete('hourly')],

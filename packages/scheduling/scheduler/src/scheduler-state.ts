@@ -292,7 +292,9 @@ export class SchedulerState implements ClusterStateListener {
     const view = retry === undefined ? undefined : this.#cluster.task(task.taskId);
     if (view !== undefined) this.#gates.concurrency.update(view);
     if (view !== undefined && awaitsCancellation(view)) task.notBefore = 0;
-    const suspended = retry?.kind === 'found' && !task.retryUnread ? toTaskProgress(retry.value).wake : undefined;
+    const current = retry?.kind === 'found' && !task.retryUnread ? retry.value : undefined;
+    if (view !== undefined && current !== undefined) this.census.offerRetry(view, current, this.#now);
+    const suspended = current && toTaskProgress(current).wake;
     if (suspended === undefined) this.#enter(task);
     else {
       this.#backlog.leave(task);
@@ -429,6 +431,10 @@ export class SchedulerState implements ClusterStateListener {
     this.cancellations.taskChanged(view);
     for (const successor of this.#successors.takeReleased(view)) this.#onWaiting(successor);
     this.#updateConcurrency(view);
+  }
+
+  taskSucceeded(view: TaskView): void {
+    if (!this.expiringTasks.needsStatus(view)) this.census.offerSuccess(view);
   }
 
   #onPhaseChange(view: TaskView, before: Phase): void {

@@ -70,3 +70,27 @@ test('TaskCensus discards the outcome of a task that ran again during the read',
   expect(complete(tree, round, 'lost')).toMatchObject({ default: { lost: 1 } });
   expect(count(tree)).toEqual(COUNTS);
 });
+
+test.each([
+  ['in the marked transaction', { mark: 7, zxid: 7, spec: {} }, 'succeeded'],
+  ['in another transaction', { mark: 7, zxid: 8, spec: {} }, 'failed'],
+  ['on a server without zxids', { mark: -1, zxid: -1, spec: {} }, 'failed'],
+  ['of a task with a retention time', { mark: 7, zxid: 7, spec: { retainMs: { succeeded: 0 } } }, 'failed'],
+])('TaskCensus reads a status unless a success mark says enough: %s', (_, { mark, zxid, spec }, state) => {
+  const tree = new FakeTree();
+  tree.worker('w');
+  tree.submit(idOf(1), spec);
+  tree.read();
+  tree.assign(idOf(1), 'w');
+  tree.cluster.apply({ type: 'data_changed', path: tree.layout.assignmentsOf('w'), zxid: mark });
+  tree.cluster.apply({ type: 'created', path: tree.layout.status(idOf(1)), zxid });
+  expect(count(tree)).toEqual({ default: { [state]: 1 } });
+});
+
+test('TaskCensus does not read the retry records that the scheduler has read', () => {
+  const tree = setUp();
+  tree.read();
+  const round = tree.state.census.beginRound(0);
+  expect(round.uncounted.map(({ view }) => view.taskId)).toEqual([idOf(5)]);
+  expect(complete(tree, round)).toEqual(COUNTS);
+});

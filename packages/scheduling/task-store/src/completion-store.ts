@@ -14,6 +14,9 @@ import {
 } from '@reeve/tasks';
 import { failedMultiPart, writeMulti } from './multi-write.ts';
 
+/** For fewer statuses, the success mark costs more than the reads that it saves. */
+const MARKED_STATUSES_MIN = 4;
+
 /** A completion, and the worker whose assignment it deletes. */
 export interface OwnedCompletion {
   readonly completion: Completion;
@@ -25,11 +28,20 @@ export interface CompletionWrite {
   readonly layout: Layout;
   readonly completions: readonly OwnedCompletion[];
   readonly prefix?: readonly TransactionPart[];
+  /** Added to a multi whose statuses are all plain successes. The primary then counts them without reading them. */
+  readonly successMark?: TransactionPart | undefined;
+}
+
+/** The record of a completion. */
+interface Encoded {
+  readonly data: Buffer;
+  /** Whether it is the status of a success without a retention time of its own. */
+  readonly isPlainSuccess: boolean;
 }
 
 type Target = CompletionWrite & { readonly client: Coordination; readonly options: RequestOptions | undefined };
 type RetryForm = 'create' | 'setData';
-type Item = OwnedCompletion & { readonly form: RetryForm };
+type Item = OwnedCompletion & { readonly form: RetryForm; readonly record: Encoded };
 type Refusals = readonly (Refusal | undefined)[];
 
 /** The coordinator rejected a completion for a reason other than being too late. */
@@ -58,7 +70,12 @@ export async function writeCompletions(
 ): Promise<Refusals> {
   const target = { client, options, ...batch };
   const items = batch.completions.map(
-    ({ completion, workerId }): Item => ({ completion, workerId, form: expectedForm(completion) }),
+    ({ completion, workerId }): Item => ({
+      completion,
+      workerId,
+      form: expectedForm(completion),
+      record: encode(completion),
+    }),
   );
   const refusals = await writeItems(target, items);
   if (!refusals.some((refusal) => refusal !== undefined)) return refusals;
@@ -114,7 +131,8 @@ function groupByBatch(items: readonly Item[]): readonly (readonly number[])[] {
  * by an earlier try and says nothing about the current owner.
  */
 async function writeGroup(target: Target, items: readonly Item[]): Promise<Refusals> {
-  const { client, layout, prefix = [], options } = target;
+  const { client, layout, options } = target;
+  const prefix = buildPrefix(target, items);
   const [first] = items;
   if (first?.completion.batch !== undefined && first.form === 'create') {
     const check = { op: 'check', path: layout.batch(first.workerId, first.completion.batch) } as const;
@@ -134,16 +152,27 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
   return writeMulti(client, { items, toParts, prefix }, options);
 }
 
-function outcomePart(layout: Layout, { completion, form }: Item): TransactionPart {
+function buildPrefix({ prefix = [], successMark }: Target, items: readonly Item[]): readonly TransactionPart[] {
+  const statuses = items.filter(({ completion }) => completion.kind === 'final');
+  const isMarked = statuses.length >= MARKED_STATUSES_MIN && statuses.every(({ record }) => record.isPlainSuccess);
+  return isMarked && successMark !== undefined ? [...prefix, successMark] : prefix;
+}
+
+function outcomePart(layout: Layout, { completion: { kind, taskId }, form, record }: Item): TransactionPart {
+  return { op: form, path: kind === 'final' ? layout.status(taskId) : layout.retry(taskId), data: record.data };
+}
+
+function encode(completion: Completion): Encoded {
   return completion.kind === 'final'
-    ? { op: 'create', path: layout.status(completion.taskId), data: checkedStatus(completion.status) }
-    : { op: form, path: layout.retry(completion.taskId), data: encodeRetry(completion.record) };
+    ? checkedStatus(completion.status)
+    : { data: encodeRetry(completion.record), isPlainSuccess: false };
 }
 
 /** An oversized result fails its task. Dropping the write would leave the task running forever. */
-function checkedStatus(status: TaskStatus): Buffer {
+function checkedStatus(status: TaskStatus): Encoded {
   const data = encodeStatus(status);
-  if (data.length <= RECORD_BYTES_MAX) return data;
+  const isPlainSuccess = status.outcome === 'succeeded' && status.retainMs === undefined;
+  if (data.length <= RECORD_BYTES_MAX) return { data, isPlainSuccess };
   // Drop the history and log first, to make room for the result.
   if ((status.history ?? status.log ?? status.logSegments) !== undefined) {
     const { history: _history, log: _log, logSegments: _segments, ...others } = status;
@@ -151,7 +180,8 @@ function checkedStatus(status: TaskStatus): Buffer {
   }
   const { result: _result, ...rest } = status;
   const message = `the result takes ${data.length} bytes, at most ${RECORD_BYTES_MAX}. ${BLOB_STORE_ADVICE}`;
-  return encodeStatus({ ...rest, outcome: 'failed', error: { code: 'result_invalid', message } });
+  const failure = encodeStatus({ ...rest, outcome: 'failed', error: { code: 'result_invalid', message } });
+  return { data: failure, isPlainSuccess: false };
 }
 
 /**

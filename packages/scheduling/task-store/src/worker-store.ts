@@ -30,7 +30,7 @@ import {
 import { toCancellation } from './cancel-requests.ts';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
 import { writeHolds } from './hold-store.ts';
-import { writeMulti } from './multi-write.ts';
+import { failedMultiPart, writeMulti } from './multi-write.ts';
 import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 import { markSuperseded } from './superseded-tasks.ts';
@@ -99,11 +99,14 @@ export class WorkerStore {
   readonly #layout: Layout;
   readonly workerId: string;
   #lastUpdate: { readonly data: Buffer; readonly written: Promise<unknown> } | undefined;
+  /** Dropped when the worker drains, because it would overwrite the record of the stop. */
+  #successMark: TransactionPart | undefined;
 
   constructor(client: Coordination, workerId: string, layout: Layout = new Layout()) {
     this.#client = client;
     this.#layout = layout;
     this.workerId = workerId;
+    this.#successMark = { op: 'setData', path: this.assignmentsPath, data: null };
   }
 
   /** The folder of this worker's assignments. Watch it recursively before `register`. */
@@ -156,6 +159,7 @@ export class WorkerStore {
    * matters when a parent frees and retakes its slot for each of its children.
    */
   async update(record: WorkerRecord, options?: RequestOptions): Promise<void> {
+    if (record.phase === 'draining') this.#successMark = undefined;
     const data = encodeWorker(record);
     const update = this.#lastUpdate?.data.equals(data)
       ? this.#lastUpdate
@@ -356,12 +360,16 @@ export class WorkerStore {
   async finish(completions: readonly Completion[], options?: RequestOptions): Promise<readonly CompletionResult[]> {
     if (completions.some(({ holds }) => holds !== undefined))
       await writeHolds(this.#client, { layout: this.#layout, completions }, options);
-    const refusals = await writeCompletions(
-      this.#client,
-      { layout: this.#layout, completions: completions.map((completion) => ({ completion, workerId: this.workerId })) },
-      options,
-    );
-    return completions.map((completion, i) => this.#toResult(completion, refusals[i]));
+    const owned = completions.map((completion) => ({ completion, workerId: this.workerId }));
+    const write = { layout: this.#layout, completions: owned, successMark: this.#successMark };
+    try {
+      const refusals = await writeCompletions(this.#client, write, options);
+      return completions.map((completion, i) => this.#toResult(completion, refusals[i]));
+    } catch (error) {
+      // A role change by version 1.0 forbids the mark. The repeated write must succeed.
+      if (failedMultiPart(error)?.failedPart === 0) this.#successMark = undefined;
+      throw error;
+    }
   }
 
   /** Whether each attempt still awaits its completion. Only this worker completes it, so the answer stays true. */

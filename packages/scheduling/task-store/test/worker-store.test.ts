@@ -11,6 +11,7 @@ class Names {
   readonly all = new Set<string>();
   /** Paths that may not be written. */
   readonly forbidden = new Set<string>();
+  readonly written: string[] = [];
   readonly client = {
     multi: (parts: readonly TransactionPart[]) => this.#multi(parts),
   } as unknown as Coordination;
@@ -23,6 +24,7 @@ class Names {
       if (part.op === 'create') after.add(part.path);
       if (part.op === 'delete') after.delete(part.path);
     }
+    this.written.push(...parts.map(({ path }) => path));
     this.all.clear();
     for (const path of after) this.all.add(path);
     return [];
@@ -49,10 +51,11 @@ const retry = (taskId: TaskId, attempts: number): Completion => ({
   record: { attempts, workersLost: 0, notBefore: 0 },
 });
 
-/** Creates a worker that is running `a` and `b`. */
-function busyWorker() {
+/** Creates a worker that is running these tasks. */
+function busyWorker(taskIds = [a, b]) {
   const names = new Names();
-  for (const taskId of [a, b]) {
+  names.all.add(layout.assignmentsOf('w'));
+  for (const taskId of taskIds) {
     for (const path of [layout.status(taskId), layout.retry(taskId)]) names.all.add(folderOf(path));
     names.all.add(layout.assignment('w', taskId));
   }
@@ -142,4 +145,33 @@ test('update() skips a repeated record, unless its write failed', async () => {
   isConnected = true;
   await store.update(workerOf({ slots: 3 }));
   expect(written).toEqual([1, 2, 1, 3]);
+});
+
+describe('the success mark', () => {
+  const others = [2, 3, 4, 5].map((n) => idOf(n));
+  const mark = layout.assignmentsOf('w');
+  const withStatus = (different: object): Completion => ({
+    kind: 'final',
+    taskId: a,
+    status: { outcome: 'succeeded', attempts: 1, finishedAt: 5, ...different },
+  });
+
+  test.each([
+    ['a success', true, final(a)],
+    ['a retry', true, retry(a, 1)],
+    ['a failure', false, withStatus({ outcome: 'failed' })],
+    ['a retention time', false, withStatus({ retainMs: 0 })],
+    ['an oversized result', false, withStatus({ result: 'x'.repeat(1_000_000) })],
+  ])('with %s among the successes is written: %s', async (_, isMarked, completion) => {
+    const { names, worker } = busyWorker([a, ...others]);
+    await worker.finish([completion, ...others.map(final)]);
+    expect(names.written.includes(mark)).toBe(isMarked);
+  });
+
+  test('is left out after it was refused', async () => {
+    const { names, worker } = busyWorker(others);
+    names.forbidden.add(mark);
+    await expect(worker.finish(others.map(final))).rejects.toMatchObject({ code: 'no_auth' });
+    expect(await worker.finish(others.map(final))).toEqual(others.map(() => 'written'));
+  });
 });

@@ -8,6 +8,8 @@ import { WorkerView } from './worker-view.ts';
 /** Receives changes synchronously and in order. */
 export interface ClusterStateListener {
   taskChanged(view: TaskView, before: Phase): void;
+  /** Follows `taskChanged` if the new status is known to be a success without a retention time of its own. */
+  taskSucceeded?(view: TaskView): void;
   /** A task's spec was rewritten. */
   specWritten?(view: TaskView): void;
   /** A task's retry record was written. */
@@ -65,6 +67,8 @@ export class ClusterState {
   readonly batches = new OpenBatches();
   /** The state of the primary or the standby. */
   listener: ClusterStateListener = noListener;
+  /** The last transaction in which a worker wrote its assignment folder, which marks all its statuses as successes. */
+  #successZxid: number | undefined;
 
   constructor(layout: Layout) {
     this.#layout = layout;
@@ -106,18 +110,21 @@ export class ClusterState {
   }
 
   /** Applies one watch event. */
-  apply({ type, path }: Pick<WatchedEvent, 'type' | 'path'>): void {
+  apply({ type, path, zxid = -1 }: Pick<WatchedEvent, 'type' | 'path'> & { readonly zxid?: number }): void {
     const location = this.#layout.locate(path);
     if (location === undefined) return this.#applyToJournal({ type, path });
     switch (type) {
       case 'created':
         this.#created(location);
         if (location.kind === 'retry') this.#written(location);
+        if (location.kind === 'status' && zxid === this.#successZxid) this.#succeeded(location.taskId);
         return this.#endBatched(location);
       case 'deleted':
         return this.#deleted(location);
       case 'data_changed':
         if (location.kind === 'task') this.#specWritten(location.taskId);
+        // ZooKeeper sends no zxid before 3.9.
+        if (location.kind === 'assignments' && zxid > 0) this.#successZxid = zxid;
         return this.#written(location);
       default:
         return;
@@ -253,6 +260,11 @@ export class ClusterState {
   #specWritten(taskId: TaskId): void {
     const view = this.task(taskId);
     if (view !== undefined) this.listener.specWritten?.(view);
+  }
+
+  #succeeded(taskId: TaskId): void {
+    const view = this.task(taskId);
+    if (view !== undefined) this.listener.taskSucceeded?.(view);
   }
 
   #setFlag(taskId: TaskId, flag: Flag, now: 'there' | 'gone'): void {

@@ -58,6 +58,11 @@ export class ExpiringTasks {
     this.#policies.set(view, { ...(retainMs && { retainMs }), joinedUntil, isWorkflow });
   }
 
+  /** Whether the task's spec has a retention time, which counts from its status. */
+  needsStatus(view: TaskView): boolean {
+    return this.#policies.get(view)?.retainMs !== undefined;
+  }
+
   /** Takes a task's current records. @param keepUntil the earliest time to delete it */
   learn(view: TaskView, { spec, status }: CensusRecords, keepUntil: number): void {
     if (spec?.kind === 'found') this.learnSpec(view, spec.value);

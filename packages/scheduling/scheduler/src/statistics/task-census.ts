@@ -89,6 +89,17 @@ export class TaskCensus {
     else this.#invalidate(view, spec.queue);
   }
 
+  /** Likewise takes the current retry record of a waiting task. */
+  offerRetry(view: TaskView, retry: RetryRecord, now: number): void {
+    if (view.counter !== undefined && !this.#isStopped)
+      this.#count(view, view.counter.queue, classifyWaiting({ retry }, now));
+  }
+
+  /** Counts a task that has just succeeded, without reading its status. */
+  offerSuccess(view: TaskView): void {
+    if (view.counter !== undefined && view.hasSpec) this.#count(view, view.counter.queue, { state: 'succeeded' });
+  }
+
   /** Begins a round. The previous one must be complete. */
   beginRound(now: number): CensusRound {
     for (const view of this.#inherited) if (view.counter === undefined) this.#invalidate(view, undefined);

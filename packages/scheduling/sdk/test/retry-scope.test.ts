@@ -66,6 +66,14 @@ describe('RetryScope', () => {
     expect(await leftOut()).toEqual({ [original]: 'rerun', [child]: 'rerun' });
   });
 
+  test('leaves out a task whose cancelled rerun was rerun in turn', async () => {
+    const original = await finished('import');
+    const mistake = await reeve.submit('import', 'mistake', { retryOf: original });
+    await stage.finish([mistake.taskId], { outcome: 'cancelled' });
+    await reeve.submit('import', 'corrected', { retryOf: mistake.taskId });
+    expect(await leftOut()).toEqual({ [original]: 'rerun' });
+  });
+
   test('leaves out a task whose rerun has been deleted, even if a later rerun was cancelled', async () => {
     const original = await finished('import');
     const rerun = await reeve.submit('import', 'corrected', { retryOf: original });

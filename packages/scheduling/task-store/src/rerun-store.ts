@@ -9,6 +9,9 @@ const MARKER_PREFIX = '~rerun-';
 /** A task with this many reruns counts as replaced, whatever their outcomes. */
 const MARKERS_MAX = 16;
 
+/** So does one with a longer chain of cancelled reruns. */
+const CHAIN_MAX = 8;
+
 export interface Rerun {
   readonly taskId: TaskId;
   readonly original: TaskId;
@@ -44,8 +47,9 @@ export class RerunStore {
     await addPlainFolders(this.#client, [...new Set(paths)]).catch(ignoreCodes('no_auth', 'quota_exceeded', 'no_node'));
   }
 
-  /** Returns the tasks that have a rerun which is not known to be cancelled. */
-  async findReplaced(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly TaskId[]> {
+  /** Returns the tasks that have a rerun which is not known to be cancelled, or is itself replaced. */
+  async findReplaced(taskIds: readonly TaskId[], options?: RequestOptions, depth = 0): Promise<readonly TaskId[]> {
+    if (taskIds.length === 0 || depth > CHAIN_MAX) return taskIds;
     const marked = await this.#listReruns(taskIds, options);
     const reruns = [...marked.values()].flat();
     const paths = reruns.map((taskId) => this.#layout.status(taskId));
@@ -56,6 +60,7 @@ export class RerunStore {
         return status.kind === 'found' && status.value.outcome === 'cancelled';
       }),
     );
+    for (const taskId of await this.findReplaced([...cancelled], options, depth + 1)) cancelled.delete(taskId);
     return [...marked]
       .filter(([, own]) => own.length >= MARKERS_MAX || own.some((taskId) => !cancelled.has(taskId)))
       .map(([original]) => original);

@@ -35,6 +35,8 @@ export interface CheckedWaits {
 interface Member {
   readonly taskId: TaskId;
   readonly keys: readonly string[];
+  /** Whether a task can take its deduplication key, and then starts after it. */
+  readonly isUnique: boolean;
   /** The tasks for which it is suspended. */
   readonly awaited: readonly TaskId[];
 }
@@ -67,6 +69,7 @@ export class WaitChecker {
   async check(waiter: TaskId, awaited: readonly TaskId[], cleared?: ReadonlySet<TaskId>): Promise<CheckedWaits> {
     const lineage = await this.#readLineage(waiter, ANCESTORS_MAX);
     const mayDeadlock = await this.hasSerialKey(waiter);
+    if (!mayDeadlock && !lineage.some(({ isUnique }) => isUnique)) return { deadlocks: new Map(), mayDeadlock };
     const markers = mayDeadlock ? await this.#readMarkers(awaited) : [];
     const suspects = awaited.filter((taskId, at) => !cleared?.has(taskId) || markers[at]?.length);
     const unfinished = await this.#readUnfinished([...suspects, ...markers.flat()]);
@@ -102,7 +105,8 @@ export class WaitChecker {
     if (spec.kind !== 'found' || status?.ok === true) return [];
     const retry = toRecordResult('retry', record, decodeRetry);
     const { anyOf = [], allOf = [] } = (retry.kind === 'found' && retry.value.suspended) || {};
-    const member = { taskId, keys: spec.value.keys ?? [], awaited: [...anyOf, ...allOf] };
+    const { keys = [], unique } = spec.value;
+    const member = { taskId, keys, isUnique: unique !== undefined, awaited: [...anyOf, ...allOf] };
     const lineage = [member, ...(await this.#readLineage(spec.value.parent, depth - 1))];
     this.#lineages.set(taskId, lineage);
     return lineage;

@@ -35,10 +35,7 @@ export class BacklogController implements Controller {
     return this.#isCheckPending && this.#phase === 'idle' ? this.#checkAt : undefined;
   }
 
-  changed(): void {
-    // A backlog also changes when specs are read, so every pass of the scheduler counts as a change.
-  }
-
+  /** A backlog also changes when specs are read, so every pass of the scheduler counts as a change. */
   work(): (() => Promise<void>) | undefined {
     if (this.#phase === 'never read') return this.#whileBusy(() => this.#load());
     const maxima = this.#options.getMaxBacklogs();

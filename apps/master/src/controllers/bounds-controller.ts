@@ -19,6 +19,7 @@ export interface BoundsControllerOptions {
 
 /** Publishes to submitters when a namespace reaches its task or byte bound. Idle in an unbounded namespace. */
 export class BoundsController implements Controller {
+  readonly followsTasks = true;
   readonly #options: BoundsControllerOptions;
   #bounds: NamespaceBounds = {};
   /** The state last published; `unknown` until it is written in this term. */

@@ -14,6 +14,8 @@ const QUEUES_PER_MS = 5;
 /** While the scheduler has more unread tasks, a round would only repeat its reads. */
 const UNREAD_MAX = 2_000;
 const TASKS_PER_READ = 240;
+/** A round of several reads waits this much longer, because the scheduler is usually about to read the same records. */
+const BURST_DELAY_MS = 800;
 
 export interface CountsControllerOptions {
   readonly client: Coordination;
@@ -27,6 +29,7 @@ export interface CountsControllerOptions {
 
 /** Runs the rounds of the census, and publishes their counts. Idle while no task changes. */
 export class CountsController implements Controller {
+  readonly followsTasks = true;
   readonly #options: CountsControllerOptions;
   readonly #folders: readonly string[];
   /** The znode that was last created or deleted in those folders, unless a round has covered it. */
@@ -34,6 +37,7 @@ export class CountsController implements Controller {
   #zxid: number | undefined;
   #beginAt: number | undefined;
   #delayMs = DELAY_MS;
+  #postponedMs = 0;
   #isBusy = false;
   #hasWarned = false;
   #isStopped = false;
@@ -58,7 +62,9 @@ export class CountsController implements Controller {
     if (this.#lastChanged !== undefined || (state.census.outdatedAt ?? Infinity) <= now)
       this.#beginAt ??= now + this.#delayMs;
     if (this.#beginAt === undefined || now < this.#beginAt) return undefined;
-    this.#isBusy = state.counts.unread <= UNREAD_MAX;
+    const isBurst = state.census.uncounted > TASKS_PER_READ && this.#postponedMs < BURST_DELAY_MS;
+    this.#isBusy = !isBurst && state.counts.unread <= UNREAD_MAX;
+    this.#postponedMs = this.#isBusy ? 0 : this.#postponedMs + this.#delayMs;
     this.#beginAt = this.#isBusy ? undefined : now + this.#delayMs;
     return this.#isBusy ? () => this.#runRound() : undefined;
   }

@@ -28,10 +28,6 @@ export class ExpiryController implements Controller {
     return this.#isBusy || dueAt === undefined ? undefined : dueAt + LINGER_MS;
   }
 
-  changed(): void {
-    // The scheduler state follows the changes.
-  }
-
   stop(): void {
     this.#isStopped = true;
   }

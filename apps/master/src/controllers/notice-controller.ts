@@ -33,6 +33,7 @@ export interface NoticeControllerOptions {
  * finished the task.
  */
 export class NoticeController implements Controller {
+  readonly followsTasks = true;
   readonly dueAt = undefined;
   readonly #options: NoticeControllerOptions;
   readonly #folder: string;

@@ -26,6 +26,7 @@ import {
   Layout,
   MASTER_FEATURES,
   namespaceAt,
+  type PathKind,
   type PrimaryRecord,
   type TaskId,
 } from '@reeve/tasks';
@@ -144,10 +145,10 @@ export class MasterSession {
     this.#layout = new Layout(settings.root);
     this.#cluster = new ClusterState(this.#layout);
     const masters = `${this.#layout.masters}/`;
-    const onEvent = (path: string, type: EventType) => {
+    const onEvent = (path: string, type: EventType, kind?: PathKind['kind']) => {
       if (path === this.#layout.root) onRootChanged?.();
       if (path.startsWith(masters)) this.#rebalancer.check();
-      this.#term?.changed(path, type);
+      this.#term?.changed(path, type, kind);
     };
     this.#specs = new SpecCache(this.#layout);
     this.#watcher = new ClusterWatcher({

@@ -2,7 +2,7 @@ import { chunk, eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, Watch } from '@reeve/client';
 import type { ClusterState, Folder, JournalFolder } from '@reeve/scheduler';
 import type { SpecCache } from '@reeve/task-store';
-import { BUCKET_FOLDERS, buckets, JOURNAL_FOLDERS, type Layout, namespacesFolder } from '@reeve/tasks';
+import { BUCKET_FOLDERS, buckets, JOURNAL_FOLDERS, type Layout, namespacesFolder, type PathKind } from '@reeve/tasks';
 import type { EventType } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
 import type { ServerKind } from './retention-limits.ts';
@@ -19,7 +19,7 @@ export interface ClusterWatcherOptions {
   readonly cluster: ClusterState;
   readonly specs: SpecCache;
   /** Called after each event has been applied to the cluster state. */
-  readonly onEvent: (path: string, what: EventType) => void;
+  readonly onEvent: (path: string, what: EventType, kind?: PathKind['kind']) => void;
 }
 
 type Listing = { readonly folder: Folder | JournalFolder; readonly path: string };
@@ -71,9 +71,10 @@ export class ClusterWatcher {
     this.#watch ??= await client.watch(layout.root, 'persistent_recursive', (event) => {
       if (event.content !== undefined) this.#server = 'reeve';
       if (event.path.startsWith(others)) return;
-      cluster.apply(event);
+      const location = layout.locate(event.path);
+      cluster.apply(event, location);
       specs.apply(event);
-      onEvent(event.path, event.type);
+      onEvent(event.path, event.type, location?.kind);
     });
     // stop() may have run before the watch existed.
     if (this.#isStopped) return this.stop();

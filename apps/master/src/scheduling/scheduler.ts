@@ -12,7 +12,7 @@ import type {
 } from '@reeve/scheduler';
 import { SubmitLinger, surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
-import { countSlots, type RecordResult, type WorkerRecord } from '@reeve/tasks';
+import { countSlots, type PathKind, type RecordResult, type WorkerRecord } from '@reeve/tasks';
 import type { Controller, EventType } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
@@ -79,6 +79,7 @@ export class Scheduler {
   readonly #assigner: Assigner;
   readonly #specs: SpecCache;
   readonly #controllers: readonly Controller[];
+  readonly #taskFollowers: readonly Controller[];
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #lookahead: number;
@@ -102,6 +103,7 @@ export class Scheduler {
     this.#assigner = assigner;
     this.#specs = specs;
     this.#controllers = controllers;
+    this.#taskFollowers = controllers.filter(({ followsTasks }) => followsTasks);
     this.#clock = clock;
     this.#logger = logger;
     this.#lookahead = lookahead;
@@ -144,8 +146,9 @@ export class Scheduler {
   }
 
   /** Handles a change below the root. */
-  changed(path: string, type: EventType): void {
-    for (const controller of this.#controllers) controller.changed(path, type);
+  changed(path: string, type: EventType, kind?: PathKind['kind']): void {
+    const controllers = kind === 'task' || kind === 'status' ? this.#taskFollowers : this.#controllers;
+    for (const controller of controllers) controller.changed?.(path, type);
     this.wake();
   }
 

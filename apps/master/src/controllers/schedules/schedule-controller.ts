@@ -73,6 +73,7 @@ export interface ScheduleControllerOptions {
  * creates the task if the definition is unchanged. So no crash or second primary can lose or repeat a tick.
  */
 export class ScheduleController implements Controller {
+  readonly followsTasks = true;
   readonly #options: ScheduleControllerOptions;
   readonly #paths: SchedulePaths;
   readonly #queue = new ScheduleQueue();

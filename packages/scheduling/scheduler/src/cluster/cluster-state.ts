@@ -110,8 +110,10 @@ export class ClusterState {
   }
 
   /** Applies one watch event. */
-  apply({ type, path, zxid = -1 }: Pick<WatchedEvent, 'type' | 'path'> & { readonly zxid?: number }): void {
-    const location = this.#layout.locate(path);
+  apply(
+    { type, path, zxid = -1 }: Pick<WatchedEvent, 'type' | 'path'> & { readonly zxid?: number },
+    location: PathKind | undefined = this.#layout.locate(path),
+  ): void {
     if (location === undefined) return this.#applyToJournal({ type, path });
     switch (type) {
       case 'created':

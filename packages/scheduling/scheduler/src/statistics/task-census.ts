@@ -60,6 +60,11 @@ export class TaskCensus {
     return this.#hasChanged ? 0 : this.#timers.dueAt;
   }
 
+  /** The number of changed tasks that the next round would read. */
+  get uncounted(): number {
+    return this.#unread.size;
+  }
+
   /** Ignores the reads that are still in flight. */
   stop(): void {
     this.#isStopped = true;

@@ -61,6 +61,8 @@ const NOTIFICATION_BYTES_MAX = 256 * 1024 * 1024;
 
 /** An event carries the znode's content only if neither the data nor the connection's output this turn exceeds this. */
 const EVENT_CONTENT_BYTES_MAX = 4096;
+/** The output limit for the update of a znode that has a persistent watch of its own, whose owner would read it next. */
+const FOLLOWED_OUTPUT_BYTES_MAX = 256 * 1024;
 
 /** Writes replies and notifications into each connection's output buffer. */
 export class ReplyWriter {
@@ -239,7 +241,9 @@ export class ReplyWriter {
    */
   #contentFor(connection: Connection, type: ChangeType, path: string): Znode | undefined {
     if (type !== 'created' && type !== 'data_changed') return undefined;
-    if (this.#parts.outbox.writer(connection.id).length > EVENT_CONTENT_BYTES_MAX) return undefined;
+    const isFollowed = type === 'data_changed' && this.#parts.watches.has(connection.id, path, 'data');
+    const outputMax = isFollowed ? FOLLOWED_OUTPUT_BYTES_MAX : EVENT_CONTENT_BYTES_MAX;
+    if (this.#parts.outbox.writer(connection.id).length > outputMax) return undefined;
     const znode = this.#parts.tree.get(path);
     return znode !== undefined && znode.dataLength <= EVENT_CONTENT_BYTES_MAX ? znode : undefined;
   }

@@ -1,5 +1,5 @@
 import { deferred } from '@reeve/base';
-import type { Coordination, ReadResult } from '@reeve/client';
+import type { Coordination, ReadResult, Znode } from '@reeve/client';
 import { decodeStatusEvent, readAll, StreamStore, toSpecResult } from '@reeve/task-store';
 import {
   findFanOutKind,
@@ -43,7 +43,7 @@ interface Snapshot {
   readonly status?: TaskStatus | undefined;
 }
 
-/** Reads the events of one task. It reads only when its consumer asks, and its watch only marks what has changed. */
+/** Reads the events of one task. It reads only when its consumer asks, and its watch keeps at most one head. */
 export class StreamReader {
   readonly #source: StreamSource;
   readonly #options: TaskEventOptions;
@@ -52,6 +52,8 @@ export class StreamReader {
   readonly #stale = new Set<'head' | 'state' | 'task'>(['task']);
   #cursor: StreamCursor;
   #watch: ArmedWatch | undefined;
+  /** The head that came with the last event, until it is used. */
+  #carried: Znode | undefined;
   #wake = deferred();
   #submittedAt: number | undefined;
   #stateJson: string | undefined;
@@ -123,7 +125,7 @@ export class StreamReader {
     const stored = store.toHead(snapshot.head);
     const own = stored?.head.submittedAt === this.#submittedAt ? stored : undefined;
     const sealed =
-      own && (await store.readPages(client, own, { ...call.request, fromPage: toCursorPage(this.#cursor) }));
+      own && (await store.readPages(client, own, { ...call.request, fromPage: toCursorPage(this.#cursor, own.head) }));
     if (own !== undefined && sealed === undefined) return this.#readAgain([]);
     const listed = listStreamEvents(own && sealed ? [...sealed, own.head] : [], this.#cursor);
     this.#cursor = listed?.cursor ?? STREAM_START;
@@ -151,11 +153,13 @@ export class StreamReader {
     const { headPath, statePath } = this.#store;
     if (this.#watch?.hasEnded() !== false) await this.#arm(client, call);
     const [needsTask, needsState] = [this.#stale.has('task'), this.#stale.has('state')];
+    const carried = this.#carried && { ok: true as const, data: this.#carried.data, stat: this.#carried.stat };
+    this.#carried = undefined;
     this.#stale.clear();
     if (needsTask) return this.#readWithTask(client, call);
     const [head, state] = needsState
       ? await readAll(client, [headPath, statePath], call.request)
-      : [await call.until(readBatched(client, headPath))];
+      : [carried ?? (await call.until(readBatched(client, headPath)))];
     return head?.ok === true && this.#submittedAt !== undefined ? { head, state } : undefined;
   }
 
@@ -166,7 +170,10 @@ export class StreamReader {
     this.#watch = await armWatch(client, {
       path: headPath,
       request: call.request,
-      onEvent: ({ path }) => this.#mark(path === statePath ? 'state' : 'head'),
+      onEvent: ({ path, content }) => {
+        if (path === headPath) this.#carried = content;
+        this.#mark(path === statePath ? 'state' : 'head');
+      },
       onGap: () => this.#mark('task'),
       onEnd: () => this.#mark('task'),
     });

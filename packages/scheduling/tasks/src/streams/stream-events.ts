@@ -1,4 +1,10 @@
-import { locateSegments, POSITIONS_PER_PAGE, type StreamPage, type StreamSegment } from './stream-records.ts';
+import {
+  locateSegments,
+  POSITIONS_PER_PAGE,
+  type StreamCursor,
+  type StreamPage,
+  type StreamSegment,
+} from './stream-records.ts';
 
 /** A value that a handler has written to a stream. */
 export interface ChunkEvent<Value = unknown> {
@@ -19,12 +25,6 @@ export interface ResetEvent {
   readonly step?: string;
 }
 
-/** The last entry that a reader has passed. Two logs that have it in common are equal up to it. */
-export interface StreamCursor {
-  readonly fence: number;
-  readonly position: number;
-}
-
 export const STREAM_START: StreamCursor = { fence: 0, position: -1 };
 
 /** Ends the id of a task's last event. */
@@ -43,8 +43,12 @@ export function parseEventId(text: string): StreamCursor | undefined {
 }
 
 /** The first page that `listStreamEvents` needs. */
-export function toCursorPage({ position }: StreamCursor): number {
-  return Math.floor(position / POSITIONS_PER_PAGE);
+export function toCursorPage(cursor: StreamCursor, head: StreamPage): number {
+  return isNext(head, cursor) ? head.page : Math.floor(cursor.position / POSITIONS_PER_PAGE);
+}
+
+function isNext(page: StreamPage | undefined, { fence, position }: StreamCursor): boolean {
+  return page?.follows?.fence === fence && page.follows.position === position;
 }
 
 /**
@@ -61,7 +65,7 @@ export function listStreamEvents(
   const resets = new Map<string, number>();
   for (const { segment, start } of located) if (segment.voids !== undefined) resets.set(toSourceKey(segment), start);
   const events: (ChunkEvent | ResetEvent)[] = [];
-  let hasCursor = after.position < 0;
+  let hasCursor = after.position < 0 || isNext(pages[0], after);
   let cursor = after;
   for (const { segment, start } of located) {
     const { fence, stream, step, values, voids } = segment;

@@ -116,6 +116,7 @@ export class StreamLog {
     // Page numbers continue, so that no id is used twice.
     this.#turnPage();
     head.firstPage = head.page;
+    head.follows = undefined;
     head.bytes = 0;
     this.#firstChunks.clear();
     change.sealed = [];
@@ -161,6 +162,9 @@ export class StreamLog {
   }
 
   #turnPage(): void {
+    const last = this.#head.segments.at(-1);
+    const position = this.#head.page * POSITIONS_PER_PAGE + this.#headEntries - 1;
+    this.#head.follows = last && { fence: last.fence, position };
     this.#head.page += 1;
     this.#head.segments = [];
     this.#headBytes = 0;

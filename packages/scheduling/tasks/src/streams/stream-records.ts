@@ -12,10 +12,18 @@ export interface StreamSegment {
   readonly voids?: number;
 }
 
+/** The last entry that a reader has passed. Two logs that have it in common are equal up to it. */
+export interface StreamCursor {
+  readonly fence: number;
+  readonly position: number;
+}
+
 /** A part of the log that holds all streams of a task. */
 export interface StreamPage {
   readonly page: number;
   readonly segments: StreamSegment[];
+  /** In a head, the last entry of the previous page. A reader that has passed it needs no sealed page. */
+  readonly follows?: StreamCursor | undefined;
 }
 
 /** The last page of a log, which is the only one that changes. */

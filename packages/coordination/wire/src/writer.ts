@@ -10,7 +10,7 @@ const LOOP_WORDS_BYTES_MAX = 512;
 /**
  * Writes jute's big-endian primitives and frames into a growing buffer.
  *
- * `take()` hands over the contents and starts a new buffer, so that all frames of a turn go out in one socket write.
+ * `take()` hands over the contents, so that all frames of a turn go out in one socket write.
  */
 export class Writer {
   #bytes: Buffer;
@@ -127,9 +127,14 @@ export class Writer {
     this.#position = position;
   }
 
-  /** Hands the written bytes to the caller and starts a new buffer. */
+  /** Hands the written bytes to the caller and resets the writer. */
   take(): Buffer {
     const taken = this.#bytes.subarray(0, this.#position);
+    // A small copy comes from Node's pool, which is much cheaper than a new buffer.
+    if (taken.length < this.#capacity / 4 && this.#bytes.length === this.#capacity) {
+      this.#position = 0;
+      return Buffer.from(taken);
+    }
     this.#bytes = Buffer.allocUnsafe(this.#capacity);
     this.#words = toDataView(this.#bytes);
     this.#position = 0;

@@ -98,8 +98,8 @@ describe('Reader', () => {
 });
 
 describe('Writer', () => {
-  test('take() returns the bytes and starts a new buffer', () => {
-    const writer = new Writer(2);
+  test.each([2, 64])('take() returns bytes that later writes leave alone, at a capacity of %i', (capacity) => {
+    const writer = new Writer(capacity);
     writer.int(1);
     const first = writer.take();
     writer.int(2);

@@ -1,10 +1,13 @@
 import { AggregatorRegistry, type Metric, type MetricObject, type Registry } from 'prom-client';
 import { ReeveRegistry } from './reeve-registry.ts';
 
+/** A sum visits all earlier counters, so those of stopped workers are summed in groups. */
+const UNSUMMED_WORKERS_MAX = 50;
+
 /** The registries of the running workers in this process. */
 const live = new Set<Registry>();
 /** The counters of stopped workers, which are kept because counters must not decrease. */
-let retired: readonly MetricObject[] = [];
+let retired: readonly (readonly MetricObject[])[] = [];
 
 export function registerWorkerMetrics(registry: Registry): void {
   live.add(registry);
@@ -15,7 +18,8 @@ export async function retireWorkerMetrics(registry: Registry): Promise<void> {
   const metrics = await registry.getMetricsAsJSON();
   if (!live.delete(registry)) return;
   const counted = metrics.filter(({ type }) => String(type) !== 'gauge');
-  retired = AggregatorRegistry.aggregate([retired, counted]).getMetricsAsArray();
+  const all = [...retired, counted];
+  retired = all.length > UNSUMMED_WORKERS_MAX ? [AggregatorRegistry.aggregate(all).getMetricsAsArray()] : all;
 }
 
 /** The metrics of all workers in this process, summed, in Prometheus text format. */
@@ -24,7 +28,7 @@ export async function processMetrics(): Promise<string> {
   const before = retired;
   const metrics = await Promise.all([...live].map((registry) => registry.getMetricsAsJSON()));
   const merged = new ReeveRegistry();
-  for (const metric of AggregatorRegistry.aggregate([before, ...metrics]).getMetricsAsArray())
+  for (const metric of AggregatorRegistry.aggregate([...before, ...metrics]).getMetricsAsArray())
     merged.registerMetric(metric as unknown as Metric);
   return merged.metrics();
 }

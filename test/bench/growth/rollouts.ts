@@ -1,3 +1,5 @@
+import { readdirSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cluster, type Dimension, range, timeMs } from './cluster.ts';
 
@@ -23,6 +25,12 @@ async function runLoad(cluster: Cluster, workers: number, signal: AbortSignal): 
     await sleep(TICK_MS);
   }
   return (await Promise.all(ticks)).sort((a, b) => a - b);
+}
+
+/** A real fleet has its own machines, and takes no CPU time from the servers. On Linux, each thread has a priority. */
+function yieldToServers(pid: number | undefined): void {
+  for (const thread of readdirSync(`/proc/${pid}/task`))
+    setPriority(Number(thread), constants.priority.PRIORITY_BELOW_NORMAL);
 }
 
 /** The dimensions in which workers come and go. */
@@ -56,6 +64,7 @@ export const ROLLOUTS: Readonly<Record<string, Dimension>> = {
       const next = await cluster.startWorkers({ count: 0 });
       await cluster.startWorkers({ queues: ['other'] });
       await cluster.settle();
+      for (const { pid } of [old, next]) yieldToServers(pid);
       const done = new AbortController();
       const load = runLoad(cluster, count, done.signal);
       const startedMs = performance.now();

@@ -80,6 +80,8 @@ describe('SuspensionGate', () => {
     const { gate, layout } = await openGate(MASTER_FEATURES);
     const child = idOf(2);
     const unique = { key: 'a', hash: '0'.repeat(40), follows: sleeping.taskId };
+    const parent = specOf({ unique: { key: unique.key, hash: unique.hash } });
+    await client.setData(layout.task(sleeping.taskId), encodeSpec(parent));
     await client.create(layout.task(child), encodeSpec(specOf({ unique })));
     const suspension = { ...sleeping, wake: { anyOf: [child] }, isCleaningUp: true };
     expect(await gate.check(suspension, NEVER)).toMatchObject({ kind: 'deadlock' });

@@ -14,7 +14,7 @@ import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { findCanceller } from '@reeve/tasks/canceller';
 import { AWAITED_TASKS_MAX } from '@reeve/tasks/journal';
 import type { CallLimits } from '../handler/call-limits.ts';
-import type { ChildSubmitter, SubmittedHandler } from '../handler/child-submitter.ts';
+import type { ChildSubmitter, Submission, SubmittedHandler } from '../handler/child-submitter.ts';
 import { ChildTask } from '../handler/child-task.ts';
 import { RESERVED_PREFIX } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
@@ -22,6 +22,7 @@ import type { Call } from './call.ts';
 import { ChildOutcomes, type Fetched } from './child-outcomes.ts';
 import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
+import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
 
 /** How long a parent waits to learn of its own cancellation, after that cancellation has ended one of its children. */
@@ -78,8 +79,14 @@ export class DurableChildren {
     return this.#parent.outcomes;
   }
 
-  async submit(call: Call, { handler, payload, options }: SubmitRequest): Promise<DurableChild> {
-    const { replay, submitter, outcomes } = this.#parent;
+  /**
+   * A parent may have tens of thousands of these calls open. Each `async` function on their path would add about a
+   * kilobyte to every one.
+   *
+   * @throws MisuseError
+   */
+  submit(call: Call, { handler, payload, options }: SubmitRequest): Promise<DurableChild> {
+    const { replay, outcomes } = this.#parent;
     const { detach = false, ...given } = options ?? ({} as DurableChildOptions);
     const key = this.#claim(given.childKey, typeof handler === 'string' ? handler : handler?.name);
     if (typeof detach !== 'boolean') {
@@ -89,22 +96,25 @@ export class DurableChildren {
       );
     }
     if (replay.over.aborted) return replay.interruption.hold(call);
+    const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
+    const fetch = () => request(replay, () => this.#place(key, submission));
+    return outcomes
+      .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch })
+      .then((placement) => new DurableChild(this.#parent, key, placement));
+  }
+
+  async #place(key: string, submission: Submission): Promise<Fetched<ChildPlacement>> {
+    const { replay, submitter } = this.#parent;
     const name = `${RESERVED_PREFIX}join ${key}`;
-    const place = async () =>
-      submitter.place({ handler, payload, options: given, attached: !detach && call.isCancellable });
-    const send = async () => {
-      const recorded = replay.entries.find(name)?.value as ChildPlacement | undefined;
-      const placed = recorded ?? (await place().catch((error: unknown) => this.#findSubmitted(key, error)));
-      if (recorded === undefined && placed.how === 'joined')
-        await recordValue(replay, { name, state: 'succeeded', value: placed });
-      return { value: placed };
-    };
-    const fetch = () => request(replay, send);
-    return new DurableChild(
-      this.#parent,
-      key,
-      await outcomes.settle(call, { subject: `submit ${key}`, kind: 'submit', fetch }),
-    );
+    let value = replay.entries.find(name)?.value as ChildPlacement | undefined;
+    if (value !== undefined) return { value };
+    try {
+      value = await submitter.place(submission);
+    } catch (error) {
+      value = await this.#findSubmitted(key, error);
+    }
+    if (value.how === 'joined') await recordValue(replay, { name, state: 'succeeded', value });
+    return { value };
   }
 
   async all(items: readonly unknown[]): Promise<unknown[]> {
@@ -114,7 +124,7 @@ export class DurableChildren {
       throw misuse('step_invalid', 'all() requires a list of child tasks or steps, as in all([first, second]).');
     }
     const isCancellable = !replay.interruption.delivered.aborted;
-    const settled = await Promise.allSettled(items.map((item) => replay.expose(checkItem(item))));
+    const settled = await replay.expose(settleItems(items, checkItem));
     const children = settled.flatMap((item) =>
       item.status === 'fulfilled' && item.value instanceof DurableChild ? [item.value] : [],
     );
@@ -307,8 +317,7 @@ function ignoreFinished(error: unknown): void {
 }
 
 /** Rejects items that `all()` would otherwise return without waiting for anything. @throws MisuseError */
-async function checkItem(item: unknown): Promise<unknown> {
-  const value = await item;
+function checkItem(value: unknown): void {
   if (typeof value === 'function') {
     throw misuse(
       'step_invalid',
@@ -316,7 +325,7 @@ async function checkItem(item: unknown): Promise<unknown> {
     );
   }
   const { taskId, result } = (value ?? {}) as { readonly taskId?: unknown; readonly result?: unknown };
-  if (typeof result !== 'function' || value instanceof DurableChild) return value;
+  if (typeof result !== 'function' || value instanceof DurableChild) return;
   throw misuse('step_invalid', `all() cannot wait for task ${quoteValue(taskId)}. Submit it with context.submit().`);
 }
 

@@ -121,14 +121,14 @@ export class OutcomeOrder {
   }
 
   /** Reserves a turn once the recorded outcomes are delivered. Resolves to undefined if the arrival is withdrawn. */
-  async arrive(arrival: Arrival): Promise<Admission | undefined> {
+  arrive(arrival: Arrival): Promise<Admission | undefined> {
     const { withdraw } = arrival;
-    if (withdraw?.aborted === true) return undefined;
+    if (withdraw?.aborted === true) return Promise.resolve(undefined);
     const admitted = deferred<Admission | undefined>();
     this.#arrivals.set(arrival, admitted);
     const unsubscribe = withdraw && onAbort(withdraw, () => this.#admit(arrival, undefined));
     this.notify();
-    return admitted.promise.finally(unsubscribe);
+    return unsubscribe === undefined ? admitted.promise : admitted.promise.finally(unsubscribe);
   }
 
   /** Runs a request that may reveal an earlier outcome. No arrival takes its place meanwhile. */

@@ -25,7 +25,7 @@ export interface SubmittingAttempt {
 
 export type SubmittedHandler = Parameters<typeof checkedName>[0] | string;
 
-interface Submission {
+export interface Submission {
   readonly handler: SubmittedHandler;
   readonly payload: unknown;
   readonly options: ChildOptions;

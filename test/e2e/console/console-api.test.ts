@@ -297,7 +297,9 @@ describe('a backfill', () => {
 
   beforeAll(async () => {
     const task = { handler: 'add', payload: { a: 1, b: 2 } };
-    await it.ask('/schedules/hourly', { cron: '0 * * * *', timeZone: 'Europe/Berlin', overlap: 'allow', task }, 'PUT');
+    // A backfill ignores the start, which keeps real ticks out of the task lists of later tests.
+    const rule = { cron: '0 * * * *', timeZone: 'Europe/Berlin', from: '2090-01-01' };
+    await it.ask('/schedules/hourly', { ...rule, overlap: 'allow', task }, 'PUT');
   });
 
   test('can be previewed, is idempotent, and is audited', async () => {

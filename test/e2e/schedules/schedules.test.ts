@@ -133,7 +133,8 @@ describe('schedules', () => {
       await startMaster('backfill');
       const go = join(temporaryDirectory(), 'go');
       const task = { argv: ['/bin/sh', '-c', `until [ -e ${go} ]; do sleep 0.05; done`] };
-      await reeve.schedules.put('daily', { cron: '@daily', ...policy, task });
+      // A backfill ignores the start, which prevents a real tick at midnight.
+      await reeve.schedules.put('daily', { cron: '@daily', from: '2090-01-01', ...policy, task });
       const week = { from: '2026-01-05', until: '2026-01-10', ...how };
       const ticks = await reeve.schedules.backfill('daily', week);
       const states = async () => {

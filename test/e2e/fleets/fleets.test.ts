@@ -10,7 +10,8 @@ const TEST_MS = 90_000;
 let stage: FleetStage;
 
 beforeAll(async () => {
-  stage = await FleetStage.open(['h1', 'h2']);
+  // The stage's tick alone would limit the workers' sessions to four seconds, and a lost lease repeats a task.
+  stage = await FleetStage.open(['h1', 'h2'], ['maxSessionTimeout=10000']);
 }, TEST_MS);
 
 test(

@@ -13,9 +13,10 @@ describe('schedules', () => {
   let place: readonly string[];
 
   beforeAll(async () => {
-    coordinator = await startReeveCoordinator({ tickMs: 100 });
+    // The short tick alone would limit every session to two seconds, which only the masters need.
+    coordinator = await startReeveCoordinator({ tickMs: 100, config: ['maxSessionTimeout=10000'] });
     place = ['--connect', coordinator.address, '--session-timeout', '2s'];
-    const worker = new Member('worker', 'w', [...place, '--commands', '--slots', '4']);
+    const worker = new Member('worker', 'w', ['--connect', coordinator.address, '--commands', '--slots', '4']);
     worker.start();
     atTestEnd(() => worker.stop());
     await worker.ready();

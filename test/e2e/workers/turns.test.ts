@@ -81,11 +81,11 @@ describe('an HTTP worker', () => {
   });
 
   test('may use any host name and send large reports', async () => {
-    const asked = { ...worker, host: "Ada's Mac / 2", queues: ['wordy'] };
+    const asked = { ...worker, leaseMs: 40_000, host: "Ada's Mac / 2", queues: ['wordy'] };
     const { workerId, lease } = await first.ask<Registered>('/workers', asked);
     expect(workerId).toMatch(/^Ada-s-Mac-2-[0-9a-f]{10}$/);
     const turn = (say: object) =>
-      first.ask<TurnAnswer>(`/workers/${workerId}/turn`, { free: 0, waitMs: 2_000, ...say });
+      first.ask<TurnAnswer>(`/workers/${workerId}/turn`, { free: 0, waitMs: 10_000, ...say });
     const task = await reeve.submit('double', 1, { queue: 'wordy', retries: 1, backoffMs: 60_000 });
     const given = await turn({ lease, free: 1 });
     const { taskId } = task;

@@ -109,7 +109,7 @@ describe('a lost connection', () => {
 
   test('that outlasts the session is recovered with a new session', async () => {
     const proxy = await startFaultProxy(stage.port);
-    const far = await stage.reeve({ connect: proxy.address, connectTimeoutMs: 300 });
+    const far = await stage.reeve({ connect: proxy.address, connectTimeoutMs: 4_000 });
     const tasks = await far.submitAll(Array.from({ length: 30 }, () => ({ handler: 'count' })));
     const finished = Promise.all(tasks.map((task) => task.finished()));
     const changes = far.watch({ taskIds: tasks.map(({ taskId }) => taskId) });

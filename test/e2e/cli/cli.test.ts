@@ -189,10 +189,12 @@ describe('reeve up', () => {
   });
 
   test('watches a task until it finishes', async () => {
-    const { stdout: id } = await ask('submit', 'add', '--payload', '{"a":1,"b":2}', '--delay', '5s');
-    const { code, stdout } = await ask('tasks', 'watch', id.trim());
-    expect(code).toBe(0);
-    expect(stdout).toMatch(/waiting[\s\S]* assigned {2}to worker-1-\S+[\s\S]* succeeded/);
+    const { stdout: id } = await ask('submit', 'add', '--payload', '{"a":1,"b":2}', '--delay', '1h');
+    const env = { REEVE_CONNECT: cluster.connect, NO_COLOR: '1' };
+    const watching = await startProcess(reeve('tasks', 'watch', id.trim()), { env, ready: /waiting/ });
+    expect(await ask('tasks', 'start', id.trim())).toMatchObject({ code: 0 });
+    expect((await watching.exited).code).toBe(0);
+    expect(watching.stdout).toMatch(/waiting[\s\S]* assigned {2}to worker-1-\S+[\s\S]* succeeded/);
   });
 
   test('submits a file of tasks, and submits nothing if one line is invalid', async () => {

@@ -78,13 +78,21 @@ test(
 test(
   'a fleet file means the same in any encoding, and Ctrl-C stops watching but not the deployment',
   async () => {
-    const release = goodRelease(1);
+    // The worker loads only after Ctrl-C, so that the command cannot finish first.
+    const go = join(temporaryDirectory(), 'go');
+    const code = [
+      "import { existsSync } from 'node:fs';",
+      `while (!existsSync(${JSON.stringify(go)})) await new Promise((resolve) => setTimeout(resolve, 20));`,
+      'export const work = () => 1;',
+    ].join('\n');
+    const release = releaseOf({ version: 1, code });
     const fleet = { fleet: 'saved', handlers: 'handlers.mjs', release, roll: QUICK };
     const followed = stage.apply(fleet);
     await followed.line(/0 of 1 healthy/);
     followed.kill('SIGINT');
     expect(await followed.exited).toMatchObject({ code: 130 });
     expect(followed.stderr).toContain('reeve fleet list');
+    writeFileSync(go, '');
     await stage.until('saved', 'its worker is healthy', ([worker]) => worker?.phase === 'healthy');
     const yaml = `fleet: saved\nhandlers: [handlers.mjs]\nrelease: ${release}\nroll: {healthyMs: 200, deadlineMs: 20s}\n`;
     const file = join(temporaryDirectory(), 'größe.yaml');

@@ -6,7 +6,8 @@ import { setInterval } from '@reeve/base/timers';
 import { atTestEnd } from '@reeve/testkit';
 import { limitRequestTime } from '../src/http/request-timeout.ts';
 
-const MS_MAX = 1_000;
+/** Also the idle timeout of the stream, so it must outlast a pause of this process. */
+const MS_MAX = 5_000;
 
 /** Sends a body more slowly than the timeout allows, and returns the outcome. */
 async function sendSlowly(contentType: string): Promise<'answered' | 'cut off'> {
@@ -40,6 +41,6 @@ async function sendSlowly(contentType: string): Promise<'answered' | 'cut off'> 
 }
 
 test('limitRequestTime() closes a slow request, but not a slow stream of JSON lines', async () => {
-  expect(await sendSlowly('application/json')).toBe('cut off');
-  expect(await sendSlowly('application/x-ndjson')).toBe('answered');
+  const outcomes = await Promise.all([sendSlowly('application/json'), sendSlowly('application/x-ndjson')]);
+  expect(outcomes).toEqual(['cut off', 'answered']);
 });

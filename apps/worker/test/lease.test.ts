@@ -34,7 +34,8 @@ describe('lease', () => {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, stillMs);
       return hrtime(...previous);
     };
-    const sessionEndMs = monotonicMs() + client.sessionDeadline - monotonicClock.now();
+    // In this order, a pause between the two clock reads cannot shrink the margin.
+    const sessionEndMs = client.sessionDeadline - monotonicClock.now() + monotonicMs();
     const spy = jest.spyOn(process, 'hrtime').mockImplementationOnce(standStill as typeof hrtime);
     const { endMs } = computeLease(client, 5_000);
     spy.mockRestore();

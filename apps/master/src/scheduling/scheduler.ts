@@ -92,6 +92,7 @@ export class Scheduler {
   #reads = 0;
   #nextPass: NodeJS.Immediate | undefined;
   #timer: NodeJS.Timeout | undefined;
+  #timerDueAt = NEVER;
   #isStopped = false;
   readonly #onFailure: (reason: unknown) => void;
   readonly #onCount: (count: PrimaryCount) => void;
@@ -189,8 +190,9 @@ export class Scheduler {
     this.#loadWorkers();
     this.#runRepairs();
     this.#runControllers();
-    const dueTimes = this.#controllers.map((controller) => controller.dueAt ?? NEVER);
-    this.#wakeAt(Math.min(this.#state.dueAt ?? NEVER, ...dueTimes));
+    let dueAt = this.#state.dueAt ?? NEVER;
+    for (const controller of this.#controllers) dueAt = Math.min(dueAt, controller.dueAt ?? NEVER);
+    this.#wakeAt(dueAt);
   }
 
   /** Reads the specs of tasks assigned in an earlier term, to count them towards concurrency limits. */
@@ -292,9 +294,15 @@ export class Scheduler {
   }
 
   #wakeAt(dueAt: number): void {
+    if (dueAt === this.#timerDueAt) return;
+    this.#timerDueAt = dueAt;
     clearTimeout(this.#timer);
     if (dueAt === NEVER) return;
-    this.#timer = setTimeout(() => this.wake(), Math.min(SWEEP_MS, Math.max(1, dueAt - this.#clock.now())));
+    const onDue = () => {
+      this.#timerDueAt = NEVER;
+      this.wake();
+    };
+    this.#timer = setTimeout(onDue, Math.min(SWEEP_MS, Math.max(1, dueAt - this.#clock.now())));
   }
 
   #sweep(): void {

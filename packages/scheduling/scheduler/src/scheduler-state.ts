@@ -167,7 +167,10 @@ export class SchedulerState implements ClusterStateListener {
   get dueAt(): number | undefined {
     if (this.#isPlanUnfinished) return this.#now;
     const dueAt = Math.min(
-      ...[this.#backlog, this.#gates, this.#suspended, this.#deadlines].map(({ dueAt }) => dueAt ?? Infinity),
+      this.#backlog.dueAt ?? Infinity,
+      this.#gates.dueAt ?? Infinity,
+      this.#suspended.dueAt ?? Infinity,
+      this.#deadlines.dueAt ?? Infinity,
     );
     return dueAt === Infinity ? undefined : dueAt;
   }

@@ -140,6 +140,30 @@ test('a missing or corrupt payload fails its task without a retry, and verifyBlo
   expect(await verifyBlobs(reeve, {})).toMatchObject({ failed: 2 });
 });
 
+test('a replay that misses the result of a child fails its task without a retry', async () => {
+  let childId = '';
+  const parent = durableHandler({
+    async run(_: unknown, { submit, waitForSignal, step }) {
+      const child = await submit('echo', LARGE, { childKey: 'a', queue: 'default' });
+      await child.result().catch(() => {});
+      await step('child', () => {
+        childId = child.taskId;
+      });
+      await waitForSignal('go');
+    },
+  });
+  const start = () => runWorker({ connect: address, handlers: { parent }, signals: [], logger: silent });
+  const first = await start();
+  const task = await reeve.submit('parent', null, { retries: 3, backoffMs: 1 });
+  await eventually(async () => (await task.describe()).reason?.code === 'awaiting_signal', { what: 'it waits' });
+  await first.drain();
+  rmSync(join(directory, 'blobs/default', `${(await reeve.task(childId).describe()).status?.resultBlob?.id}`));
+  const second = await start();
+  atTestEnd(() => second.stop());
+  await task.sendSignal('go');
+  expect(await task.finished()).toMatchObject({ outcome: 'failed', error: { code: 'blob_missing' } });
+});
+
 test('blobs count towards the byte quota of a namespace', async () => {
   await reeve.namespaces.create('small');
   await reeve.namespaces.limit('small', { bytes: 250_000 });

@@ -2,6 +2,7 @@ import { ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
+import { misuse } from './misuse-error.ts';
 import { toHash } from './order-log.ts';
 import type { Turn } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
@@ -97,7 +98,8 @@ export class ChildOutcomes {
   /** A call that an earlier pass has got past must not send a replay into a `catch` block. It fails the attempt instead. */
   #refuseNewError(stored: Stored): void {
     if (!('facts' in stored) || FIRST_CALL_ERRORS.has(stored.facts.code)) return;
-    this.#replay.fail(new ReeveError(stored.facts, stored.message));
+    const { facts, message } = stored;
+    this.#replay.fail(facts.code === 'blob_missing' ? misuse(facts.code, message) : new ReeveError(facts, message));
   }
 
   /** Returns undefined if the cancellation comes first. */

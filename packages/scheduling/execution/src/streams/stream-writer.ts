@@ -183,6 +183,8 @@ export class StreamWriter {
 }
 
 function toRefusal(error: unknown): StreamFailure {
-  const advice = 'Check the quotas, the roles and "reeve coordinator status".';
+  const cause =
+    codeOf(error) === 'throttled_op' ? 'The coordinator is full or overloaded.' : 'Check the quotas and the roles.';
+  const advice = `${cause} See "reeve coordinator status".`;
   return { code: 'stream_refused', message: `The task's streams cannot be stored: ${messageOf(error)}. ${advice}` };
 }

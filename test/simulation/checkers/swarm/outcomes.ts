@@ -118,9 +118,15 @@ function findDeviceSharer(pass: Pass, { subjects, calm }: Evidence): Subject | u
     subject.passes.some((other) => {
       const { from, to } = findPeriod(other, subject);
       const shares = other.process === pass.process && other.gpus.some((gpu) => pass.gpus.includes(gpu));
-      return other.start.position < pass.start.position && shares && atMs < to && calm.covers({ from, to: atMs });
+      const isRunning = atMs < Math.min(to, findDeferralEnd(other));
+      return other.start.position < pass.start.position && shares && isRunning && calm.covers({ from, to: atMs });
     }),
   );
+}
+
+/** A step that defers its task abandons the handler, so the pass has no end of its own. It ends with its last step. */
+function findDeferralEnd({ executions }: Pass): number {
+  return executions.at(-1)?.outcome === 'deferred' ? Math.max(...executions.map(({ end }) => timeOf(end))) : NEVER;
 }
 
 function* checkSuccess({ passes, to, journal }: Subject, { result }: TaskStatus): Generator<Finding> {

@@ -118,6 +118,7 @@ export class ExclusionWorkload extends Workload {
   }
 
   async #use(context: RunContext, held: Held): Promise<void> {
+    if (held.share === 'shared') this.#store.read(held.fence);
     const written = this.#store.written;
     for (let uses = 1 + Math.floor(context.random() * 3); uses > 0 && held.holds(); uses -= 1) {
       this.#write(context, held);
@@ -146,9 +147,7 @@ export class ExclusionWorkload extends Workload {
   #write({ name }: RunContext, held: Held): void {
     if (this.#facts.store === 'none' || held.share === 'shared' || !held.holds()) return;
     if (this.#store.write({ writer: name, fence: held.fence }) === 'written') return;
-    this.recordViolation(
-      `${name} reports holding fence ${held.fence}, but another client has written with a higher one`,
-    );
+    this.recordViolation(`${name} reports holding fence ${held.fence}, but another client has used a higher one`);
   }
 }
 

@@ -4,7 +4,7 @@ export interface FencedWrite {
   readonly fence: number;
 }
 
-/** `late` means that the store has already accepted a higher fencing token. */
+/** `late` means that the store has already seen a higher fencing token. */
 export type WriteAnswer = 'written' | 'late';
 
 /**
@@ -32,6 +32,11 @@ export class CheckedStore {
     this.#highest = fence;
     this.#written += 1;
     return 'written';
+  }
+
+  /** A reader presents its token too, or a writer that lost the lock to it could still write. */
+  read(fence: number): void {
+    this.#highest = Math.max(this.#highest, fence);
   }
 
   /** The number of accepted writes. */

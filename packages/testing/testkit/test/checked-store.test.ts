@@ -11,6 +11,13 @@ describe('CheckedStore', () => {
     expect([store.written, store.late, store.violations]).toEqual([3, 1, []]);
   });
 
+  test('rejects a writer that is older than a reader', () => {
+    const store = new CheckedStore();
+    store.read(7);
+    store.read(4);
+    expect([5, 8].map((fence) => store.write({ writer: 'a', fence }))).toEqual(['late', 'written']);
+  });
+
   test('reports a token used by two writers, and an invalid token', () => {
     const store = new CheckedStore();
     for (const [writer, fence] of [

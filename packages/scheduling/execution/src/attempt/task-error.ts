@@ -195,7 +195,7 @@ function findInternalPaths(moduleUrl: string | undefined): readonly string[] {
 function withoutCallerFrames(stack: string): string {
   const isInternal = (line: string) => INTERNAL_PATHS.some((path) => line.includes(path));
   const all = stack.split('\n');
-  const entry = all.findIndex((line) => isInternal(line) && line.includes('runHandler'));
+  const entry = all.findIndex((line) => line.includes('runHandler') && isInternal(line));
   const lines = entry === -1 ? all : all.slice(0, entry + 1);
   // Internal frames above the handler's own are calls that it made, and stay.
   const last = lines.findLastIndex((line) => !isInternal(line) && !/[( ]node:/.test(line));

@@ -31,6 +31,11 @@ type Host = Pick<ExecutorHost, 'requests' | 'handlers' | 'finished' | 'waitChang
 const currentAttempt = new AsyncLocalStorage<RunningAttempt>();
 trackCurrentAttempt(currentAttempt);
 
+/** Whether the calling attempt has been aborted. Cheaper than reading its signal, which is created on first use. */
+export function isCallerAborted(): boolean {
+  return currentAttempt.getStore()?.isAborted === true;
+}
+
 /**
  * Runs handlers concurrently in the application's process. Code cannot be killed here: an attempt that ignores its abort
  * signal is reported as finished after the grace period, and only its fencing token guards against what it does later.

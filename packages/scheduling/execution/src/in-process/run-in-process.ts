@@ -9,6 +9,7 @@ import { WorkerMetrics } from '../metrics/worker-metrics.ts';
 import type { ProgramWorker, RunningWorker } from '../worker/running-worker.ts';
 import { startWorker } from '../worker/worker.ts';
 import { completeSettings, WorkerOptionsError, type WorkerSettings } from '../worker/worker-options.ts';
+import { isCallerAborted } from './in-process-executor.ts';
 import { createInProcessPool } from './in-process-pool.ts';
 import type { ProgramWorkerOptions, WorkerRunSettings } from './program-worker-options.ts';
 import { ShutdownSignals } from './shutdown-signals.ts';
@@ -138,8 +139,7 @@ function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnEr
 }
 
 function isAbortedByShutdown(context: AttemptContext): boolean {
-  const { aborted, reason } = context.signal;
-  return aborted && messageOf(reason) === abortError('draining').message;
+  return isCallerAborted() && messageOf(context.signal.reason) === abortError('draining').message;
 }
 
 /** Wraps a logger so that `onError` receives its warnings and errors, except for those of handlers. */

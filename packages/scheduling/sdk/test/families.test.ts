@@ -65,6 +65,18 @@ test('a deletion skips what an unfinished task would run again or has joined, un
   expect((await Promise.all(needed.map(remove))).flat()).toEqual(needed);
 });
 
+test('a succeeded child cannot be retried until its durable parent has finished', async () => {
+  const [durable, plain] = [await addDurable(), (await submit()).taskId];
+  const child = reeve.task(await addChild(durable, {}));
+  await expect(child.retry()).rejects.toMatchObject({ code: 'task_not_finished' });
+  await expect(child.retry({ fresh: true })).rejects.toThrow(durable);
+  await reeve.task(await addChild(durable, FAILED)).retry();
+  await reeve.task(await addChild(plain, {})).retry();
+  await stage.finish([durable]);
+  await child.retry();
+  expect(await stateOf(child.taskId)).toBe('waiting');
+});
+
 describe('the retry of a durable task', () => {
   test('reruns the children that failed or were cancelled with it, and no others', async () => {
     const parent = await addDurable();

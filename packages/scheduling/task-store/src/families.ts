@@ -1,4 +1,4 @@
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
   bucketOf,
   decodeStatus,
@@ -33,6 +33,27 @@ export async function requireResumable(
     options,
   );
   if (isIncomplete && isFinished) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
+}
+
+/** @throws TaskStoreError `task_not_finished` if the task's success is part of the past of an unfinished durable parent */
+export async function requireUnneededResult(
+  { client, layout }: Target,
+  { taskId, spec, znode }: TaskRun,
+  options?: RequestOptions,
+): Promise<void> {
+  if (spec?.parent === undefined || !isReplayed(taskId, spec)) return;
+  const { parent } = spec;
+  const paths = [layout.status(taskId), layout.task(parent), layout.stepsOf(parent), layout.status(parent)];
+  const [end, task, journal, parentEnd] = await readAll(client, paths, options);
+  const [status, parentSpec] = [toRecordResult('status', end, decodeStatus), toSpecResult(task)];
+  if (status.kind !== 'found' || status.value.outcome !== 'succeeded' || parentEnd?.ok === true) return;
+  if (parentSpec.kind === 'found' && !isWorkflow(parentSpec.value) && isJournalOf(journal, znode.stat.czxid))
+    throw new TaskStoreError({ code: 'task_not_finished', taskId, parent });
+}
+
+/** An older child belongs to a journal that a fresh retry has discarded. */
+function isJournalOf(journal: ReadResult | undefined, childZxid: number): boolean {
+  return journal !== undefined && 'stat' in journal && journal.stat.czxid < childZxid;
 }
 
 /**
@@ -113,9 +134,7 @@ async function mark(
   const [task, journal, end] = await readAll(client, paths, options);
   const spec = toSpecResult(task);
   if (spec.kind !== 'found') return;
-  // An older child belongs to a journal that a fresh retry has discarded.
-  const hasJournal = journal !== undefined && 'stat' in journal && journal.stat.czxid < childZxid;
-  if (!hasJournal && !isWorkflow(spec.value)) return;
+  if (!isJournalOf(journal, childZxid) && !isWorkflow(spec.value)) return;
   const bucket = `${layout.signals}/${bucketOf(taskId)}`;
   await addPlainFolders(client, [layout.signals, bucket, layout.signalsOf(taskId), layout.incomplete(taskId)]);
   // A nested workflow is not retried itself: the retry of the outer one submits a successor that reuses its steps.

@@ -17,7 +17,7 @@ import {
   withRetried,
 } from '@reeve/tasks';
 import { planCancelRequest } from './cancel-requests.ts';
-import { dropNeeded, markIncompleteParents, requireResumable } from './families.ts';
+import { dropNeeded, markIncompleteParents, requireResumable, requireUnneededResult } from './families.ts';
 import { keepJoiners } from './join-store.ts';
 import { planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
@@ -150,6 +150,7 @@ export class TaskChangesStore {
     if (!existing.has(layout.task(taskId))) throw new TaskStoreError({ code: 'task_unknown', taskId });
     if (!existing.has(layout.status(taskId)) || (await this.#dropLater([run], options)).length === 0)
       throw new TaskStoreError({ code: 'task_not_finished', taskId });
+    await requireUnneededResult({ client: this.#client, layout }, run, options);
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });

@@ -331,6 +331,18 @@ describe('a cancellation', () => {
     expect(ended.steps).toMatchObject([{ name: 'undo', value: 'aborted' }]);
   });
 
+  test.each([
+    [
+      'an error outside steps',
+      () => new Error('no config'),
+      'The task was cancelled, and its handler threw: no config',
+    ],
+    ['no rethrown interruption', (error: unknown) => error, 'The task was cancelled'],
+  ])('quotes %s', async (_, toError, message) => {
+    const flow: Flow = ({ sleep }) => sleep('long', '1d').catch((error: unknown) => Promise.reject(toError(error)));
+    expect(await run(flow, { cancelAfter: '1h' })).toMatchObject({ outcome: 'cancelled', error: { message } });
+  });
+
   test('rejects every later wait, so a loop that catches errors ends', async () => {
     const flow: Flow = async ({ sleep }) => {
       await sleep('first', '1d').catch(noop);

@@ -8,7 +8,7 @@ import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
-import type { WaitRequest } from './durable-waits.ts';
+import { ABORTED, type WaitRequest } from './durable-waits.ts';
 import type { Journal, LoadedJournal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
@@ -186,10 +186,20 @@ function toCancelledError(end: ReplayEnd, { interruption }: Replay): AttemptErro
   const { code, message } = abortError('cancelled');
   const error = 'error' in end && interruption.delivered.aborted ? end.error : undefined;
   if (!(error instanceof StepFailedError || error instanceof MisuseError)) {
-    return new AttemptError(toFailure({ code, message }));
+    const thrown =
+      end.kind === 'threw' && !isInterruption(end.error)
+        ? `, and its handler threw: ${toErrorDetail(end.error).message}`
+        : '';
+    return new AttemptError(toFailure({ code, message: message + thrown }));
   }
   const cause = toErrorDetail(error);
   return new AttemptError(
     toFailure({ code, message: `${message}, and its clean-up did not complete. ${toTaskError(error).message}`, cause }),
   );
+}
+
+/** Whether the handler has only passed on its cancellation, or was abandoned because of it. */
+function isInterruption(error: unknown): boolean {
+  const { name, code } = toErrorDetail(error);
+  return error instanceof AttemptError || code === ABORTED.code || name === 'AbortError';
 }

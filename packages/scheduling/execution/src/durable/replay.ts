@@ -77,6 +77,7 @@ export class Replay {
   readonly #overOrCancelled = new AbortController();
   readonly #handlerAbort = new AbortController();
   readonly #closed = new AbortController();
+  #handlerEnd: ReplayEnd | undefined;
   #stuckStep: Promise<void> | undefined;
   #output: ReplayPosition = { outcome: 0, write: 0 };
   #calls = 0;
@@ -302,6 +303,7 @@ export class Replay {
 
   /** Ends the pass of a cancelled task whose handler hangs outside its steps. */
   abandonHandler(): void {
+    if (this.#handlerEnd !== undefined) return this.#finish(this.#handlerEnd);
     this.host.onAbandon();
     this.#finish({ kind: 'threw', error: new AttemptError(toFailure(abortError('cancelled'))) });
   }
@@ -328,6 +330,7 @@ export class Replay {
   /** Lets the branches that the handler has not awaited finish their work, or their clean-up. */
   async #onHandlerEnd(end: ReplayEnd): Promise<void> {
     const { journal, order } = this;
+    this.#handlerEnd = end;
     if (end.kind === 'threw' && !journal.cancellation.aborted) return this.#finish(end);
     this.#requiresWaits = !this.#hasRaced;
     const isDone = () => (journal.cancellation.aborted ? this.#openCalls : this.#requiredCalls) === 0;

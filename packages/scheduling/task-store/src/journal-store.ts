@@ -120,6 +120,13 @@ export class JournalStore {
     return this.#record(entry, []);
   }
 
+  /** When the oldest pending signal with one of these names was sent. */
+  async findSignalTime(names: readonly string[]): Promise<number | undefined> {
+    const { taskId, submittedAt } = this.#owner;
+    const pending = await this.#signals.readPending(taskId, { names });
+    return pending.find(({ record }) => record?.submittedAt === submittedAt)?.sentAt;
+  }
+
   /**
    * Decides a signal wait: records the oldest matching signal that was sent before the timeout, and deletes that signal
    * in the same transaction. Records the timeout if it has passed. Returns undefined if the task is still waiting.

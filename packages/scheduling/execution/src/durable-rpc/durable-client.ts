@@ -61,6 +61,10 @@ export class DurableClient implements Journal {
     return (await this.#call({ do: 'receive', entry })) as JournalEntry | undefined;
   }
 
+  async findSignalTime(signals: readonly string[]): Promise<number | undefined> {
+    return (await this.#call({ do: 'find_signal', signals })) as number | undefined;
+  }
+
   async wait(conditions: WakeConditions, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted === true) return;
     this.#waits += 1;

@@ -7,6 +7,7 @@ export type DurableRequest =
   /** Reads the coordinators' clock, and needs no journal. */
   | { readonly do: 'now' }
   | { readonly do: 'record' | 'receive'; readonly entry: JournalEntry }
+  | { readonly do: 'find_signal'; readonly signals: readonly string[] }
   /** `id` numbers the waits of the attempt. */
   | { readonly do: 'wait'; readonly id: number; readonly conditions: WakeConditions }
   | { readonly do: 'stop_wait'; readonly id: number }

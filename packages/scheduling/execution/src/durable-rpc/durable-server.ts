@@ -65,7 +65,7 @@ export class DurableServer {
 
   /** Never rejects. */
   async answer(request: DurableRequest): Promise<DurableAnswer> {
-    const { clock } = this.#options;
+    const { clock, store } = this.#options;
     switch (request.do) {
       case 'load':
         // An attempt whose process has crashed starts again, and must see what that process has sent.
@@ -77,6 +77,8 @@ export class DurableServer {
         return this.#record(request.entry);
       case 'receive':
         return this.#receive(request.entry);
+      case 'find_signal':
+        return this.#withRetries(async () => ({ kind: 'done', value: await store.findSignalTime(request.signals) }));
       case 'wait':
         return this.#wait(request.id, request.conditions);
       case 'stop_wait':

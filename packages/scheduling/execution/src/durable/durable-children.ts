@@ -38,8 +38,8 @@ export interface DurableChildrenOptions {
 
 interface Parent extends DurableChildrenOptions {
   readonly outcomes: ChildOutcomes;
-  /** Whether a timer ran out while the task was not running. A child that finished earlier still wins against it. */
-  readonly hasOverdueTimer: boolean;
+  /** Whether a timer or signal wait may have ended while the task was not running. A child that finished earlier still wins against it. */
+  readonly hasOverdueWait: boolean;
 }
 
 /** The arguments of `context.submit()`. */
@@ -69,10 +69,11 @@ export class DurableChildren {
   constructor(options: DurableChildrenOptions) {
     const { replay } = options;
     const now = replay.journal.now();
-    const hasOverdueTimer = replay.entries.all.some(
-      ({ kind, state, wakeAt = Number.POSITIVE_INFINITY }) => kind !== 'step' && state === 'pending' && wakeAt <= now,
+    const hasOverdueWait = replay.entries.all.some(
+      ({ kind, state, wakeAt = Number.POSITIVE_INFINITY }) =>
+        state === 'pending' && (kind === 'signal' || (kind === 'sleep' && wakeAt <= now)),
     );
-    this.#parent = { ...options, outcomes: new ChildOutcomes(replay), hasOverdueTimer };
+    this.#parent = { ...options, outcomes: new ChildOutcomes(replay), hasOverdueWait };
   }
 
   get outcomes(): ChildOutcomes {
@@ -258,11 +259,11 @@ class DurableChild extends ChildTask<unknown> {
   }
 
   async #fetchStatus({ call, isRecorded, group }: StatusRequest): Promise<TaskStatus | undefined> {
-    const { replay, hasOverdueTimer } = this.#parent;
+    const { replay, hasOverdueWait } = this.#parent;
     const { journal, suspender } = replay;
     const stop = call.isCancellable ? replay.overOrCancelled : replay.over;
     // The replay of a cancelled parent must get past the children that had finished before.
-    const isUrgent = stop.aborted || (hasOverdueTimer && !isRecorded);
+    const isUrgent = stop.aborted || (hasOverdueWait && !isRecorded);
     let status = isUrgent ? await request(replay, async () => (await this.describe()).status) : undefined;
     if (status === undefined && !stop.aborted) {
       status = await this.#wait(group, stop);

@@ -60,9 +60,11 @@ export class DurableWaits {
       ...(signals !== undefined && { signals }),
     };
     let isRecorded = recorded !== undefined && String(recorded.signals) === String(signals);
+    let sentAt = isRecorded && signals !== undefined && !stop.aborted ? await this.#findSignalTime(signals) : undefined;
     while (!stop.aborted) {
-      const decided = await this.#decide(entry);
+      const decided = await this.#decide(entry, sentAt);
       if (decided !== undefined) return decided;
+      sentAt = undefined;
       if (!isRecorded) await suspender.work(() => entries.record(entry));
       isRecorded = true;
       await this.idle({ until: entry.wakeAt, signals }, stop);
@@ -81,13 +83,20 @@ export class DurableWaits {
     if (!stop.aborted) await suspender.wait(conditions, journal.wait(conditions, stop));
   }
 
+  /** A signal that was sent while the task was not running takes its place among the other events of that time. */
+  async #findSignalTime(signals: readonly string[]): Promise<number | undefined> {
+    const { journal, suspender, order } = this.#options;
+    return order && suspender.work(() => order.request(async () => journal.findSignalTime?.(signals)));
+  }
+
   /** Records the end of the wait and waits for its turn. Returns undefined if the wait continues. */
-  async #decide(entry: JournalEntry): Promise<JournalEntry | undefined> {
+  async #decide(entry: JournalEntry, sentAt: number | undefined): Promise<JournalEntry | undefined> {
     const { journal, entries, suspender, order } = this.#options;
     const { kind, wakeAt = Number.POSITIVE_INFINITY } = entry;
-    const isDue = journal.now() >= wakeAt;
+    const isDue = sentAt !== undefined || journal.now() >= wakeAt;
+    const at = Math.min(sentAt ?? wakeAt, wakeAt);
     if (!isDue && kind === 'sleep') return undefined;
-    const turn = isDue && order !== undefined ? (await order.arrive({ at: wakeAt }))?.turn : order?.reserve();
+    const turn = isDue && order !== undefined ? (await order.arrive({ at }))?.turn : order?.reserve();
     const placed = turn === undefined ? entry : { ...entry, order: turn.order };
     const decided = await suspender.work(() =>
       kind === 'signal'

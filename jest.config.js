@@ -24,8 +24,11 @@ const project = {
 
 const SOAK = '\\.soak\\.test\\.ts$';
 
-/** The end-to-end pass of `npm test`: the CLI submits tasks, real workers run them, and the cluster survives `kill -9`. */
-const SMOKE = ['test/e2e/cli/cli.test.ts', 'test/e2e/tasks/crash.test.ts'];
+/** The end-to-end pass of `npm test`: real workers run tasks, and the cluster survives `kill -9`. */
+const SMOKE = ['test/e2e/tasks/crash.test.ts'];
+
+/** Most tests of these apps start a coordinator or child processes. */
+const SERVICES = ['history', 'library', 'master', 'worker'].map((app) => `apps/${app}/test/`);
 
 const COORDINATOR_SIMULATOR = 'packages/testing/simulator/test/';
 
@@ -47,18 +50,24 @@ const DETAILS = Object.entries({
   'e2e/cli': ['live-settings', 'shell-completion', 'windows'],
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
-    ...['console-tabs', 'detail-pages', 'run-page'],
+    ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
   ],
   'e2e/coordinator': ['membership', 'restore-ensemble'],
-  'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'three-machines'],
+  'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'process-metrics', 'three-machines'],
   'e2e/fleets': ['fleet-hosts', 'fleet-releases', 'fleet-scaling'],
-  'e2e/recipes': ['shell-config', 'shell-locks', 'shell-services', 'shell-znodes'],
+  'e2e/history': ['history-process'],
+  'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
+  'e2e/roles': ['namespaces'],
   'e2e/schedules': ['shell-schedules'],
-  'e2e/tasks': ['children', 'demands', 'drained-hosts', 'limited-keys', 'long-tasks', 'parents', 'paused-queues'],
+  'e2e/tasks': [
+    ...['changed-tasks', 'children', 'demands', 'drained-hosts', 'limited-keys', 'long-tasks', 'parents'],
+    ...['paused-handlers', 'paused-queues'],
+  ],
   'e2e/workers': ['ordinary-project', 'stopping', 'worker'],
   interop: [
     ...['client-session', 'collections', 'counter-contention', 'discovery', 'ensemble-admin', 'history'],
-    ...['languages-roles', 'membership', 'mirrors', 'partitioner', 'tls'],
+    ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
+    ...['partitioner', 'tls'],
   ],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 
@@ -74,6 +83,8 @@ export default {
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
   // Node does not free the ES modules of finished test files.
   workerIdleMemoryLimit: '1GB',
+  // A worker with a large heap needs more than the default of 500 ms to exit.
+  workerGracefulExitTimeout: 5_000,
   globalSetup: '<rootDir>/test/jest/print-seed.js',
   testSequencer: '<rootDir>/test/jest/sequencer.js',
   projects: [
@@ -86,11 +97,15 @@ export default {
         'tools/test/**/*.test.ts',
         'test/{bench,upgrade}/**/*.test.ts',
       ],
-      [SOAK, COORDINATOR_SIMULATOR],
+      [SOAK, COORDINATOR_SIMULATOR, ...SERVICES],
     ),
     defineProject('smoke', SMOKE),
     // .ci/run adds
     defineProject('simulation', ['test/simulation/**/*.test.ts', `${COORDINATOR_SIMULATOR}*.test.ts`], [SOAK, REVERTS]),
+    defineProject(
+      'services',
+      SERVICES.map((directory) => `${directory}**/*.test.ts`),
+    ),
     defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE, ...DETAILS]),
     defineProject('promises', ['test/promises/**/*.test.ts']),
     defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY, ...DETAILS]),

@@ -25,22 +25,18 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
     {
       name: 'properties',
       description: 'The unit tests that use the seed, with five times as many cases for each property',
-      commands: [jest('--filter', './test/jest/seeded-files.cjs', '--selectProjects', 'unit')],
+      commands: [jest('--filter', './test/jest/seeded-files.cjs', '--selectProjects', 'unit', 'services')],
     },
     {
       name: 'simulators',
-      description: 'Random runs of the coordinator simulator and the task simulator',
+      description: 'Random runs of both simulators, and the search for each past bug with its fix reverted',
       commands: [
         simulate('coordinator'),
         simulate('tasks', half),
         [...simulate('tasks', half, seed + half), '--few-buckets'],
         [...simulate('tasks', Math.ceil(runs / 10)), '--profile', 'blobs'],
+        jest('--selectProjects', 'reverts'),
       ],
-    },
-    {
-      name: 'reverts',
-      description: 'The task simulator finds each past bug when its fix is reverted',
-      commands: [jest('--selectProjects', 'reverts')],
     },
     {
       name: 'details',
@@ -54,19 +50,13 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
     },
     {
       name: 'installers',
-      description: 'Installation with pnpm and from a git URL',
-      commands: [jest('--selectProjects', 'installers')],
-    },
-    {
-      name: 'node-lts',
-      description: 'The installed package on the newest LTS release of Node.js',
-      commands: [['bash', '.ci/test-node-lts']],
+      description: 'Installation with pnpm, from a git URL, and on the newest LTS release of Node.js',
+      commands: [jest('--selectProjects', 'installers'), ['bash', '.ci/test-node-lts']],
     },
     {
       name: 'soak',
       description: 'Fuzzing, chaos and operating procedures with real processes',
-      // These tests depend on leases, and each starts a cluster.
-      commands: [jest('--maxWorkers=100%', '--selectProjects', 'soak')],
+      commands: [jest('--selectProjects', 'soak')],
     },
     {
       name: 'upgrade',

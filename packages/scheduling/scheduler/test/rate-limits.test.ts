@@ -122,6 +122,18 @@ describe('the rate limit of a key', () => {
     expect(stage.run(10)).toEqual([0, undefined, 5]);
   });
 
+  test.each([
+    ['paused', (stage: Stage) => stage.state.limitQueues(new Map([['mail', 0]]))],
+    ['left without a worker', (stage: Stage) => stage.worker('w', { slots: 100, queues: ['default'] })],
+  ])('lets cheap tasks pass an expensive one that is %s', (_, stop) => {
+    const keys = ['llm:a'];
+    const stage = new Stage([['key', 'llm', rateOf('10/d', 10)]]).add(2, { keys, cost: { llm: 8 }, queue: 'mail' });
+    expect(stage.add(1, { keys }).run(2_500)).toEqual([0, undefined, undefined]);
+    stop(stage);
+    stage.run(3_500);
+    expect(stage.add(1, { keys }).run(9_000)).toEqual([0, undefined, 3_000, 3_500]);
+  });
+
   test('is shared fairly between tenants, whatever their costs', () => {
     const keys = ['llm:shared'];
     const stage = new Stage([['key', 'llm', rateOf('10/s', 10)]]).add(5, { keys, cost: { llm: 10 }, fairnessKey: 'a' });

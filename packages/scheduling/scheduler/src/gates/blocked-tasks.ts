@@ -2,8 +2,8 @@ import { MultiMap } from '../backlog/multi-map.ts';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { TimerHeap } from '../backlog/timer-heap.ts';
-import { type Allowance, type Gate, type KeyBlock, NONE } from './gate.ts';
-import { KeyLine } from './key-line.ts';
+import { type Allowance, type Gate, type KeyBlock, NONE, RECHECK_MS } from './gate.ts';
+import { type IsRunnable, KeyLine } from './key-line.ts';
 
 /**
  * All that waits for a limit: whole ready queues for that of a queue or handler, and single tasks for that of a key. Each
@@ -18,7 +18,12 @@ export class BlockedTasks {
   readonly #lines = new Map<string, readonly KeyLine[]>();
   readonly #lineTimers = new TimerHeap<KeyLine>((line, at) => line.dueAt === at);
   readonly #opened = new Set<KeyLine>();
+  readonly #isRunnable: IsRunnable;
   #now = 0;
+
+  constructor(isRunnable: IsRunnable) {
+    this.#isRunnable = isRunnable;
+  }
 
   /** When the next timer fires; infinite if there is none. */
   get dueAt(): number {
@@ -52,7 +57,7 @@ export class BlockedTasks {
 
   /** Parks a task that was taken from its ready queue. */
   add(task: PendingTask, readyQueue: ReadyQueue, { gate, allowance }: KeyBlock): void {
-    const line = this.findLine(gate, allowance.name) ?? this.#addLine(new KeyLine(gate, allowance));
+    const line = this.findLine(gate, allowance.name) ?? this.#addLine(new KeyLine(gate, allowance, this.#isRunnable));
     // A task that returns to its line shows that the key is full again, so the line needs no check.
     if (task.line === line) line.remove(task);
     else this.remove(task);
@@ -109,8 +114,10 @@ export class BlockedTasks {
 
   #wait(line: KeyLine, { code, waitMs = Infinity }: Allowance): void {
     line.code = code;
-    if (line.dueAt <= this.#now + waitMs) return;
-    line.dueAt = this.#now + waitMs;
+    const isRechecked = code === 'key_rate_limited' && waitMs > RECHECK_MS && line.hasUnequalCosts;
+    const dueAt = this.#now + (isRechecked ? RECHECK_MS : waitMs);
+    if (line.dueAt <= dueAt) return;
+    line.dueAt = dueAt;
     this.#lineTimers.push(line, line.dueAt);
   }
 

@@ -41,6 +41,9 @@ export interface KeyBlock {
   readonly allowance: Allowance;
 }
 
+/** Room that is kept for a task is checked at this interval, because no event reports that it has been paused or has lost its workers. */
+export const RECHECK_MS = 1_000;
+
 /** Shared, so that a task without limits allocates nothing. */
 export const NONE: readonly never[] = [];
 

@@ -26,8 +26,8 @@ export interface GatesOptions {
 
 /** The admission path: a task starts only if no gate blocks it, and then takes its room from all of them at once. */
 export class Gates {
-  readonly blocked = new BlockedTasks();
-  readonly pauses = new PauseGate(this.blocked);
+  readonly blocked: BlockedTasks;
+  readonly pauses: PauseGate;
   readonly serial: SerialGate;
   readonly concurrency: ConcurrencyGate;
   readonly rates: RateGate;
@@ -36,18 +36,20 @@ export class Gates {
   readonly #all: readonly Gate[];
 
   constructor({ now, findView, isServed, mayWaitForParents, listAncestors }: GatesOptions) {
-    const { blocked, pauses } = this;
+    const isRunnable = (task: PendingTask): boolean => isServed(task) && this.pauses.ofQueue(task).length === 0;
+    const blocked = new BlockedTasks(isRunnable);
+    this.blocked = blocked;
+    this.pauses = new PauseGate(blocked);
     const reservations = new Reservations({
       blocked,
       dependsOn: (task, other) => listAncestors(other.taskId).some((id) => this.concurrency.holdsBack(id, task)),
-      canStart: (task) =>
-        DUE_STAGES.has(task.stage) && isServed(task) && !mayWaitForParents(task) && pauses.ofQueue(task).length === 0,
+      canStart: (task) => DUE_STAGES.has(task.stage) && isRunnable(task) && !mayWaitForParents(task),
     });
     this.reservations = reservations;
     this.concurrency = new ConcurrencyGate({ blocked, reservations, findView });
     this.serial = new SerialGate(blocked, this.concurrency);
     this.rates = new RateGate({ blocked, reservations, now });
-    this.#all = [pauses, this.serial, this.concurrency, this.rates];
+    this.#all = [this.pauses, this.serial, this.concurrency, this.rates];
   }
 
   /** When a blocked task may be able to start. */

@@ -1,10 +1,13 @@
-import type { TaskRequirements } from '@reeve/tasks';
+import { costOfKey, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { Contenders } from '../fairness/contenders.ts';
 import { FairQueue } from '../fairness/fair-queue.ts';
 import { precedes } from '../fairness/start-order.ts';
 import { type Allowance, type Gate, isBlocking, NONE } from './gate.ts';
+
+/** Whether a task has a worker and is not paused. Only then do others wait for it. */
+export type IsRunnable = (task: PendingTask) => boolean;
 
 /** The tasks of a line that come from one ready queue, and so need the same workers. */
 class Section extends FairQueue {
@@ -37,8 +40,10 @@ export class KeyLine {
   /** The reason why it was last found blocked. */
   code: Allowance['code'];
   readonly #sections = new Map<TaskRequirements, Section>();
+  readonly #isRunnable: IsRunnable;
 
-  constructor(gate: Gate, { name, code }: Allowance) {
+  constructor(gate: Gate, { name, code }: Allowance, isRunnable: IsRunnable) {
+    this.#isRunnable = isRunnable;
     this.gate = gate;
     this.key = name;
     this.code = code;
@@ -53,9 +58,17 @@ export class KeyLine {
     let first: PendingTask | undefined;
     for (const section of this.#sections.values()) {
       const head = section.peek() as PendingTask;
-      if (section.needsRelease && (first === undefined || precedes(head, first))) first = head;
+      if (section.needsRelease && (first === undefined || precedes(head, first)) && this.#isRunnable(head))
+        first = head;
     }
     return first;
+  }
+
+  /** Whether a task may be waiting only because a costlier one from another ready queue is ahead of it. */
+  get hasUnequalCosts(): boolean {
+    if (this.#sections.size < 2) return false;
+    const costs = [...this.#sections.values()].map((section) => costOfKey(section.peek()?.cost, this.key));
+    return costs.some((cost) => cost !== costs[0]);
   }
 
   has({ stage, line }: PendingTask): boolean {
@@ -105,22 +118,27 @@ export class KeyLine {
     // The room is promised already if tasks from an earlier call have yet to start.
     let promised = sections.some(({ released }) => released !== undefined) ? Infinity : 0;
     const contenders = new Contenders(sections);
+    let passedBlock: Allowance | undefined;
     for (let section = contenders.first; section !== undefined; section = contenders.first) {
       const task = section.peek() as PendingTask;
       const allowance = this.gate.ofKey?.(task, this.key);
-      if (allowance !== undefined && isBlocking(allowance, promised) && !section.needsRelease) {
-        contenders.remove(section);
+      if (allowance === undefined || !isBlocking(allowance, section.needsRelease ? 0 : promised)) {
+        promised += allowance?.cost ?? 0;
+        this.#release(task, section);
         continue;
       }
-      if (allowance !== undefined && isBlocking(allowance)) {
-        // Reservations go by age and the line by fairness, so a task may stand behind one that waits for it.
-        for (const earlier of allowance.reservedFor ?? NONE) this.#releaseOnly(earlier);
-        return allowance;
-      }
-      promised += allowance?.cost ?? 0;
-      this.#release(task, section);
+      contenders.remove(section);
+      if (!section.needsRelease) continue;
+      if (allowance.reservedFor !== undefined || this.#isRunnable(task)) return this.#stopAt(allowance);
+      passedBlock = allowance;
     }
-    return undefined;
+    return passedBlock;
+  }
+
+  /** Reservations go by age and the line by fairness, so a task may stand behind one that waits for it. */
+  #stopAt(block: Allowance): Allowance {
+    for (const earlier of block.reservedFor ?? NONE) this.#releaseOnly(earlier);
+    return block;
   }
 
   #releaseOnly(task: PendingTask | undefined): Allowance | undefined {

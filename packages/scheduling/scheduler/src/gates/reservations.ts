@@ -2,7 +2,7 @@ import { costOfKey, isSerialKey, type RateBucket, type RateTarget, toBucketId } 
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';
-import { type Allowance, type Gate, NONE } from './gate.ts';
+import { type Allowance, type Gate, NONE, RECHECK_MS } from './gate.ts';
 
 /** Two setbacks only show that a task has several limits. The third shows that it has lost a turn that it had. */
 const SETBACKS_MIN = 3;
@@ -13,8 +13,6 @@ const SETBACKS_MIN = 3;
 const SPAN_MS = 60_000;
 /** Bounds the work per decision. Later tasks get their reservations once these have started. */
 const PER_LIMIT_MAX = 16;
-/** Reserved room is checked at this interval, because no event reports that its task has been paused or has lost its workers. */
-const RECHECK_MS = 1_000;
 
 /** What keeps a task from starting. */
 export interface Setback {

@@ -38,7 +38,7 @@ export interface DurableChildrenOptions {
 
 interface Parent extends DurableChildrenOptions {
   readonly outcomes: ChildOutcomes;
-  /** Whether a timer or signal wait may have ended while the task was not running. A child that finished earlier still wins against it. */
+  /** Whether a timer, backoff or signal wait may have ended while the task was not running. A child that finished earlier still wins against it. */
   readonly hasOverdueWait: boolean;
 }
 
@@ -71,7 +71,7 @@ export class DurableChildren {
     const now = replay.journal.now();
     const hasOverdueWait = replay.entries.all.some(
       ({ kind, state, wakeAt = Number.POSITIVE_INFINITY }) =>
-        state === 'pending' && (kind === 'signal' || (kind === 'sleep' && wakeAt <= now)),
+        state === 'pending' && (kind === 'signal' || wakeAt <= now),
     );
     this.#parent = { ...options, outcomes: new ChildOutcomes(replay), hasOverdueWait };
   }

@@ -95,6 +95,8 @@ export class DurableSteps {
     const replay = this.#replay;
     const { journal, suspender } = replay;
     const stop = step.isCancellable ? replay.overOrCancelled : replay.over;
+    // A quick retry would otherwise overtake what occurred during its backoff.
+    if (first.wakeAt !== undefined) await replay.order.catchUp();
     let tried: Tried = { entry: first };
     while (tried.entry.state === 'pending' && !stop.aborted) {
       const { entry } = tried;

@@ -148,6 +148,11 @@ export class OutcomeOrder {
     return new Promise((resolve) => this.#conditions.set(holds, resolve));
   }
 
+  /** Resolves when the outcomes that occurred while the task was not running have their places. */
+  catchUp(): Promise<void> {
+    return this.until(() => this.#requests === 0);
+  }
+
   notify(): void {
     if (this.#isScheduled || this.#isClosed) return;
     this.#isScheduled = true;

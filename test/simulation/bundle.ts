@@ -26,12 +26,44 @@ export interface Patch {
   readonly replace: string;
 }
 
-/** Spreads tasks over 4 buckets instead of 256. A short run otherwise spends much of its time on empty folders. */
+/** The primary works in pages of two tasks, so that it acts on partial knowledge, as it does with a large backlog. */
+const SMALL_PAGES: readonly Patch[] = [
+  {
+    find: 'const READS_IN_FLIGHT = 4; const TASKS_PER_READ = 500;',
+    replace: 'const READS_IN_FLIGHT = 2; const TASKS_PER_READ = 2;',
+  },
+  {
+    find: 'const READS_IN_FLIGHT = 4; export interface ConcurrencyGateOptions',
+    replace: 'const READS_IN_FLIGHT = 1; export interface ConcurrencyGateOptions',
+  },
+  { find: 'const TASKS_PER_RUN = 500;', replace: 'const TASKS_PER_RUN = 2;' },
+];
+
+/** A new primary may learn late of the waiting tasks that it inherits, or of the running ones, as if many others came first. */
+const SLOW_TAKEOVER: readonly Patch[] = [
+  {
+    find: '#assigns = 0;',
+    replace: `#assigns = 0;
+      #slowKind = ['waiting', 'waiting', 'running', 'none'][Math.floor(Math.random() * 4)];
+      #slowUntil = performance.now() + 150;
+      async #readLate(kind, tasks) {
+        const delayMs = this.epoch > 1 && kind === this.#slowKind ? this.#slowUntil - performance.now() : 0;
+        if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
+        return this.#store.readTasks(tasks);
+      }`,
+  },
+  { find: 'found = await this.#store.readTasks(tasks);', replace: "found = await this.#readLate('running', tasks);" },
+  { find: '(tasks, await this.#store.readTasks(tasks))', replace: "(tasks, await this.#readLate('waiting', tasks))" },
+];
+
+/** Spreads tasks over 4 buckets instead of 256, with pages to match. A short run otherwise spends much of its time on empty folders. */
 export const FEW_BUCKETS: readonly Patch[] = [
   { find: 'export const BUCKETS = 256;', replace: 'export const BUCKETS = 4;' },
   { find: 'return taskId.slice(-2);', replace: 'return buckets[Number.parseInt(taskId.slice(-2), 16) % BUCKETS];' },
   { find: '{hash.slice(-2)}/', replace: '{bucketOf(hash)}/' },
   { find: '(hash32(name, 0) & 0xff)', replace: '(hash32(name, 0) & 3)' },
+  ...SMALL_PAGES,
+  ...SLOW_TAKEOVER,
 ];
 
 /** Bundles a simulator from source into `outfile`, which must end in `.mjs`. */

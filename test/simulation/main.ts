@@ -23,7 +23,7 @@ Run the real masters, workers and SDK in virtual time, inject faults, and check 
   --revert NAME   Undo a bug fix first; see test/simulation/reverts.ts
   --rule NAME     Report only violations of this rule; repeatable
   --all-pairs     Fail if two features never acted on the same task
-  --few-buckets   Store tasks in 4 buckets instead of 256, which is faster
+  --few-buckets   Store tasks in 4 buckets instead of 256, which is faster, and read them in pages of 2
   --bail          Stop at the first failing seed
   --shrink FILE   Shrink the first failing run and write its plan to FILE
   --trace         Print every step, call, attempt, log line and commit

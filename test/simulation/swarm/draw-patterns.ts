@@ -27,7 +27,8 @@ export function drawPatterns(random: SeededRandom, setup: Setup): Plan {
   return parsePlan(lines.join('\n'));
 }
 
-function choose(random: SeededRandom, text: string): string {
+/** Replaces each `{a|b}` with one of its alternatives. */
+export function choose(random: SeededRandom, text: string): string {
   const chosen = text.replace(INNERMOST_CHOICE, (_, choices: string) => random.pick(choices.split('|')));
   return chosen === text ? text : choose(random, chosen);
 }

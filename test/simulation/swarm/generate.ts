@@ -8,9 +8,12 @@ import { OPERATOR_ACTIONS, type OperatorActionName } from './operator.ts';
 import { dropConflicts, OPTION_CHOICES, type OptionName } from './options.ts';
 import { type ArgName, INSTRUCTIONS, type Instruction, type Op, type Program } from './program.ts';
 import { type Feature, THEMES } from './themes.ts';
+import { twistPlan } from './twists.ts';
 
 const FAULTS = Object.keys(FAULT_ACTIONS) as FaultName[];
-const OPERATIONS = Object.keys(OPERATOR_ACTIONS).filter((name) => name !== 'submit') as OperatorActionName[];
+const OPERATIONS = Object.keys(OPERATOR_ACTIONS).filter(
+  (name) => name !== 'submit' && name !== 'stray-signal',
+) as OperatorActionName[];
 const OPTIONS = Object.keys(OPTION_CHOICES) as OptionName[];
 const ARGS = Object.values(INSTRUCTIONS).flatMap((args) =>
   Object.entries(args).flatMap(([name, values]) => (values.length > 0 ? [name] : [])),
@@ -49,13 +52,14 @@ interface Depth {
 }
 
 export function generateSwarmPlan(seed: number, theme: readonly Feature[] | undefined): Plan {
-  if (theme === undefined && seed % 3 !== 0) return generatePatternPlan(seed);
+  if (theme !== undefined) return new Generator(seed, theme).generate();
+  if (seed % 3 !== 0) return generatePatternPlan(seed);
   const random = new SeededRandom(seed, 'theme');
-  return new Generator(seed, theme ?? (random.happens(0.5) ? random.pick(Object.values(THEMES)) : [])).generate();
+  return twistPlan(new Generator(seed, random.happens(0.5) ? random.pick(Object.values(THEMES)) : []).generate());
 }
 
 export function generatePatternPlan(seed: number): Plan {
-  return new Generator(seed, []).generateFromPatterns();
+  return twistPlan(new Generator(seed, []).generateFromPatterns());
 }
 
 class Generator {

@@ -12,6 +12,7 @@ import type { Client } from '../workloads/client.ts';
 import type { Job, LimitChange } from './observations.ts';
 import { buildOptions, dropConflicts, OPTION_CHOICES, QUEUES, toHandlerName } from './options.ts';
 import type { Program } from './program.ts';
+import { isTaskOver } from './signal-sender.ts';
 import { recordSubmission } from './submissions.ts';
 
 export interface OperatorContext {
@@ -76,6 +77,18 @@ export const OPERATOR_ACTIONS = {
 
   'start-task': action({ task: TASK }, ({ client, operator }, { task }) =>
     operator.withTask(client, task, (handle) => client.call('start', handle)),
+  ),
+
+  /** Sends a signal that no wait accepts. Its name sorts before the awaited ones (0), or begins with one of them (1). */
+  'stray-signal': action({ task: TASK, name: FLAG }, ({ client, operator }, { task, name }) =>
+    operator.withTask(client, task, (handle) =>
+      client.reeve
+        .task(handle.taskId)
+        .sendSignal(name === 0 ? 'afar' : 'gone', 0)
+        .catch((error: unknown) => {
+          if (!isTaskOver(error)) throw error;
+        }),
+    ),
   ),
 
   /** Pauses the queue `default` (0) or `other` (3), or the plain (1) or durable (2) handler. */

@@ -352,7 +352,31 @@ const RECOVERIES: readonly Pattern[] = [
       0 submit pinned=1 durable=1 (step) (finally (step ms=900 failures=2 attempts=3 stepBackoffMs=10) (step ms=900) (step))
       {|300 cancel-task}
       {|0 submit shards=3 parallel=1 (work ms=400)}
-      700 ${WORKER_EXIT}`,
+      700 ${WORKER_EXIT}
+      {||1400 ${WORKER_EXIT}}`,
+  },
+  {
+    // A new primary inherits more running tasks than it reads at once.
+    shared: '(work ms=3300)',
+    plan: `0 submit {pair=1|queue=2} count=3 $
+      0 submit {pair=2|gpu=1 pinned=1} count=3 $
+      0 submit pair=3 count=2 $
+      0 submit serial=1 count=2 $
+      0 submit {deadlineMs=7000 (work ms=8000)|unique=2 count=2 gapMs=200 $}
+      {400|2400} primary stop downMs=10`,
+  },
+  {
+    // The events occur while there is no primary, unless the cluster has a standby.
+    shared: '(child {delayMs=8000|delayMs=8000|(work ms=8000)|durable=1 (child delayMs=8000)})',
+    plan: `0 submit durable=1 (signal sendMs=2600)
+      150 stray-signal
+      0 submit durable=1 {({gather|race} (child (work ms={20|2600})) (child (work ms={2600|8000})))|(race (signal unsent=1 waitMs=8000) (sleep ms=2600))}
+      {0|1000|1000} submit durable=1 (finally $ {|(step)|(step ms=4500)})
+      2600 cancel-task force={0|0|0|1}
+      {0|1000} submit {$|shards=2 (work ms=8000)|durable=1 (step) (finally (sleep ms=8000) (step))}
+      2600 cancel-task {cascade=1|force=1}
+      0 submit {startWithinMs|deadlineMs}=300 delayMs=2400
+      2300 primary stop downMs=700`,
   },
 ];
 

@@ -9,6 +9,9 @@ export const SIGNAL_NAMES = ['go', 'also'] as const;
 
 export const toSignalName = (payload: number): string => SIGNAL_NAMES[payload % 3 === 0 ? 1 : 0];
 
+export const isTaskOver = (error: unknown): boolean =>
+  codeOf(error) === 'task_finished' || codeOf(error) === 'task_unknown';
+
 /** Finds a simulated process by name. */
 export interface NodeFinder {
   find(name: string): { readonly process: SimProcess; readonly client?: { readonly reeve: Reeve } } | undefined;
@@ -46,7 +49,7 @@ export class SignalSender {
       signal.accepted = recorder.now();
       await send();
     } catch (error) {
-      if (codeOf(error) !== 'task_finished' && codeOf(error) !== 'task_unknown')
+      if (!isTaskOver(error))
         recorder.report({ rule: 'call-failed', taskId, message: `sendSignal(): ${inspect(error)}` });
     }
   }

@@ -206,17 +206,26 @@ function* listWorkerBlockers({ subject, others, window }: Competition, evidence:
   if (!blockers.includes(undefined)) yield* blockers as Blocker[];
 }
 
+interface Payment extends Bucket {
+  readonly payer: Subject;
+  readonly atMs: number;
+}
+
+const paymentsByEvidence = new WeakMap<Evidence, readonly Payment[]>();
+
 /** The starts that took tokens from a bucket, in order. */
-export function listPayments(name: string, { subjects }: Evidence) {
+export function listPayments(name: string, evidence: Evidence): Payment[] {
+  const payments = paymentsByEvidence.get(evidence) ?? listAllPayments(evidence);
+  paymentsByEvidence.set(evidence, payments);
+  return payments.filter((payment) => payment.name === name);
+}
+
+function listAllPayments({ subjects }: Evidence): Payment[] {
   return subjects
     .flatMap((payer) =>
       payer.run.claims
         .filter(({ fences }) => fences.length === 1)
-        .flatMap(({ from: { atMs } }) =>
-          listBuckets(payer, atMs).flatMap((bucket) =>
-            bucket.name === name ? [{ payer, atMs, cost: bucket.cost }] : [],
-          ),
-        ),
+        .flatMap(({ from: { atMs } }) => listBuckets(payer, atMs).map((bucket) => ({ ...bucket, payer, atMs }))),
     )
     .sort((a, b) => a.atMs - b.atMs);
 }

@@ -123,6 +123,20 @@ describe('the retry of a durable task', () => {
     expect(await stateOf(child)).toBe('failed');
   });
 
+  test.each([false, true])('waits for the clean-up of a cancelled grandchild, with fresh: %s', async (fresh) => {
+    const parent = await addDurable();
+    const child = await addJournal(await addChild(parent));
+    const grandchild = await addChild(child);
+    await stage.finish([child, parent], { outcome: 'cancelled' });
+    await expect(reeve.task(parent).retry({ fresh, timeoutMs: 500 })).rejects.toMatchObject({
+      code: 'deadline_exceeded',
+    });
+    expect(await stateOf(parent)).toBe('cancelled');
+    await stage.finish([grandchild], { outcome: 'cancelled' });
+    await reeve.task(parent).retry({ fresh });
+    expect(await Promise.all([parent, child].map(stateOf))).toEqual(['waiting', fresh ? 'cancelled' : 'waiting']);
+  });
+
   test('is possible after a failed plain child was deleted', async () => {
     const parent = await addDurable();
     const child = await addChild(parent, FAILED);

@@ -74,9 +74,9 @@ function formatMessage(facts: TaskStoreFacts): string {
     case 'spec_invalid':
       return `Task ${facts.taskId} cannot be stored: ${facts.reason}`;
     case 'uniques_missing':
-      return `Unique tasks need ${facts.root}/uniques, which does not exist. Restart a master of this release or newer.`;
+      return `Unique tasks need ${facts.root}/uniques, which does not exist. Start a master of this release or newer.`;
     case 'notices_missing':
-      return `"notify" needs ${facts.root}/notices, which does not exist. Restart a master of this release or newer.`;
+      return `"notify" needs ${facts.root}/notices, which does not exist. Start a master of this release or newer.`;
     case 'key_taken':
       return `The unique key ${JSON.stringify(facts.key)} is held by unfinished task ${facts.taskId}.`;
     case 'stream_unreadable':

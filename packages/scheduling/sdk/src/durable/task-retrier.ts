@@ -63,6 +63,7 @@ export class TaskRetrier {
 
   /** @throws ReeveError `task_not_resumable` or `key_taken`, before any task is retried */
   async retry(taskId: TaskId, { retried, fresh = false, finishedUntil, ...options }: RetryRequest): Promise<void> {
+    if (fresh) await this.#awaitCancelledDescendants(taskId, options);
     const generations = fresh ? [] : await this.#findFailedDescendants(taskId, options);
     if (generations.length > 0) {
       await this.#connection.run(
@@ -89,6 +90,17 @@ export class TaskRetrier {
     );
   }
 
+  /** Their clean-ups would otherwise undo the work of the new children. */
+  async #awaitCancelledDescendants(taskId: TaskId, options: CallOptions): Promise<void> {
+    for (let parents = [taskId]; parents.length > 0; ) {
+      const children: (readonly TaskId[])[] = [];
+      await eachLimited(parents, RETRIES_IN_FLIGHT, async (parent) => {
+        children.push(await this.#findFailedChildren(parent, options));
+      });
+      parents = children.flat();
+    }
+  }
+
   /** Returns the children to retry, then the grandchildren, and so on. */
   async #findFailedDescendants(taskId: TaskId, options: CallOptions): Promise<readonly (readonly TaskId[])[]> {
     const layout = this.#layout;
@@ -110,6 +122,7 @@ export class TaskRetrier {
     }
   }
 
+  /** Waits for those that are being cancelled with the parent. */
   async #findFailedChildren(parent: TaskId, options: CallOptions): Promise<readonly TaskId[]> {
     const layout = this.#layout;
     const ended = await this.#connection.run((client, request) => this.#readParent(client, parent, request), options);

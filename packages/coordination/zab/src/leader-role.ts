@@ -96,8 +96,11 @@ export class LeaderRole implements Role {
     member.notify(from, this.#election, 'leading');
     if (this.#phase === 'established' || round <= this.#election.round || this.#learners.of(from) !== undefined) return;
     this.#inLaterRound.add(from);
-    if (!member.quorum.reached((id) => !this.#inLaterRound.has(id)))
-      this.#resign('too many members started a new election');
+    // A member that has not dialled in time may be down, and waiting for it would keep the others from a new election.
+    const awaitsDials = member.nowMs - this.#startedMs < member.dialTimeoutMs;
+    const mayJoin = (id: MemberId) =>
+      id === member.id || this.#learners.of(id) !== undefined || (awaitsDials && !this.#inLaterRound.has(id));
+    if (!member.quorum.reached(mayJoin)) this.#resign('too many members started a new election');
   }
 
   opened({ link, peer, origin }: OpenedLink): void {

@@ -63,13 +63,12 @@ export class LearnerRole implements Role {
 
   /** The time until the current phase times out. Joining gets more, because the leader waits for its disk then. */
   get #leftMs(): number {
-    const { nowMs, awakeMs, failures, options } = this.#member;
-    const { initTimeoutMs, syncTimeoutMs, leaderTimeoutMs, resendMsMax } = options;
+    const { nowMs, awakeMs, options } = this.#member;
+    const { initTimeoutMs, syncTimeoutMs, leaderTimeoutMs } = options;
     const silentMs = awakeMs - this.#heardMs;
     switch (this.#phase.kind) {
       case 'dialling':
-        // An unreachable leader may have died during the election, so give up early.
-        return Math.min(initTimeoutMs, failures === 0 ? resendMsMax / 2 : resendMsMax) - silentMs;
+        return this.#member.dialTimeoutMs - silentMs;
       case 'joining':
         return this.#startedMs + initTimeoutMs - nowMs;
       case 'catching_up':

@@ -270,6 +270,12 @@ export class Member {
     return { leader: this.id, epoch: this.epochs.currentEpoch, zxid: this.history.last };
   }
 
+  /** How long it may take to reach an elected leader. It is short, because that leader may have died during the election. */
+  get dialTimeoutMs(): number {
+    const { initTimeoutMs, resendMsMax } = this.options;
+    return Math.min(initTimeoutMs, this.failures === 0 ? resendMsMax / 2 : resendMsMax);
+  }
+
   /** Closes links that others opened in the expectation that this member would lead. */
   closeEarlyLinks(links: Iterable<EarlyLink>): void {
     for (const { link } of links) this.close(link);

@@ -23,6 +23,21 @@ describe('ElectionRole', () => {
     expect((member.zab as Zab).wakeInMs).toBe(60);
   });
 
+  test('begins again on an elected member whose only voter has moved on, once the third has had time to dial', () => {
+    const network = new TestNetwork({ version: 0, members }, { electionSettleMs: 30, resendMsMax: 400 });
+    const member = network.member(2);
+    member.disk.epochs = { acceptedEpoch: 1, currentEpoch: 1 };
+    network.start(member);
+    const roleAfterVote = (nowMs: number, round: number) => {
+      network.nowMs = nowMs;
+      const notification = { ...voteOf(1, 2), vote: { leader: 2, epoch: 1, zxid: 0 }, round };
+      network.step(member, { kind: 'notified', notification });
+      return (member.zab as Zab).status(nowMs).role;
+    };
+    const roles = [roleAfterVote(0, 1), roleAfterVote(30, 1), roleAfterVote(229, 2), roleAfterVote(230, 2)];
+    expect(roles).toEqual(['looking', 'leading', 'leading', 'looking']);
+  });
+
   test('closes early links when its disk fails', () => {
     const network = new TestNetwork({ version: 0, members });
     network.deaf.add(3);

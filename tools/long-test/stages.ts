@@ -20,7 +20,7 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
     ...['npm', 'run', '-s', 'sim', '--', simulator],
     ...['--seed', `${first}`, '--runs', `${count}`],
   ];
-  const half = Math.ceil(runs / 2);
+  const quarter = Math.ceil(runs / 4);
   return [
     {
       name: 'properties',
@@ -32,8 +32,8 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
       description: 'Random runs of both simulators, and the search for each past bug with its fix reverted',
       commands: [
         simulate('coordinator'),
-        simulate('tasks', half),
-        [...simulate('tasks', half, seed + half), '--few-buckets'],
+        simulate('tasks', quarter),
+        [...simulate('tasks', 3 * quarter, seed + quarter), '--profile', 'swarm', '--few-buckets'],
         [...simulate('tasks', Math.ceil(runs / 10)), '--profile', 'blobs'],
         jest('--selectProjects', 'reverts'),
       ],

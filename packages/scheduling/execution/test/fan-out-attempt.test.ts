@@ -2,13 +2,13 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { childId } from '@reeve/sdk/child-tasks';
 import type { BroadcastHosts, ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { buildSpec } from '@reeve/sdk/requests';
-import { parseFanOutKind, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { parseFanOutKind, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
 import { parseFanOutRun } from '@reeve/workflows';
 import { FanOutAttempt } from '../src/workflows/fan-out-attempt.ts';
 
 const WORKFLOW_ID = '01900000-0000-7000-8000-000000000000' as TaskId;
 type Submit = Extract<ChildRequest, { do: 'submit_step' }>;
-type Fate = Pick<TaskStatus, 'outcome' | 'result' | 'error'> | 'hangs';
+type Fate = Pick<TaskStatus, 'outcome' | 'result' | 'error' | 'cancellation'> | 'hangs';
 
 /** A fake cluster that keeps its tasks and the checkpoint across attempts. */
 class Cluster {
@@ -191,6 +191,21 @@ describe('the retry of a FanOutAttempt', () => {
     }
     expect(counts).toEqual([1, 1, 2]);
   });
+});
+
+test('FanOutAttempt starts no further shard after its own cancellation has ended one', async () => {
+  jest.useFakeTimers();
+  try {
+    const cluster = new Cluster();
+    cluster.fate = () => ({ outcome: 'cancelled', cancellation: { reason: toCascadeReason(WORKFLOW_ID) } });
+    const { attempt, result } = cluster.start({ handler: 'bill', shards: 3, parallel: 1 });
+    await jest.advanceTimersByTimeAsync(100);
+    attempt.cancel();
+    expect(await result).toMatchObject({ error: { code: 'cancelled' } });
+    expect(cluster.submitted).toHaveLength(1);
+  } finally {
+    jest.useRealTimers();
+  }
 });
 
 test('FanOutAttempt cancels the part of a host that has left for longer than its start deadline', async () => {

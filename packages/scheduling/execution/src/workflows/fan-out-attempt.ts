@@ -1,3 +1,4 @@
+import { sleep } from '@reeve/base/timers';
 import type { BroadcastHosts, ChildRequest } from '@reeve/sdk/in-handler';
 import {
   FAN_OUT_ITEMS_MAX,
@@ -5,6 +6,7 @@ import {
   RECORD_BYTES_MAX,
   type Shard,
   type TaskError,
+  toCascadeReason,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
@@ -40,6 +42,8 @@ interface Part {
 
 /** A host that is gone or busy must not keep a broadcast open for ever. */
 const HOST_START_WITHIN_MS = 5 * 60_000;
+/** How long it waits to learn of its own cancellation, after that cancellation has ended one of its parts. */
+const CANCELLATION_NOTICE_MS = 2_000;
 
 /**
  * Runs a task once per shard or per host. Every part runs, even if others fail. A later attempt requests the same task ids
@@ -52,6 +56,7 @@ export class FanOutAttempt {
   readonly #tasks: StepTasks;
   /** The names of the parts that have been requested and are unfinished. */
   readonly #busy = new Set<string>();
+  readonly #cancelled = new AbortController();
   #cancelCause: TaskError | undefined;
 
   constructor(options: FanOutAttemptOptions) {
@@ -74,6 +79,7 @@ export class FanOutAttempt {
   /** Cancels the unfinished parts, starts no others, and then fails with `cause`. */
   cancel(cause: TaskError = abortError('cancelled')): void {
     this.#cancelCause ??= cause;
+    this.#cancelled.abort();
     this.#tasks.cancelAll();
   }
 
@@ -138,11 +144,19 @@ export class FanOutAttempt {
         build: () => ({ ...part.task, tags: { step: this.#step, item: part.name } }),
         shard: part.shard,
       });
+      if (status.cancellation?.reason === toCascadeReason(this.#options.owner.taskId)) await this.#awaitCancellation();
       return { outcome: status.outcome, taskId, result: status.result, message: status.error?.message };
     } catch (error) {
       this.#options.signal.throwIfAborted();
       return { outcome: 'failed', message: describeThrown(error) };
     }
+  }
+
+  /** The primary may cancel the parts before the worker learns of it. No further part must take their place. */
+  async #awaitCancellation(): Promise<void> {
+    const { signal } = this.#options;
+    await sleep(CANCELLATION_NOTICE_MS, { signal: AbortSignal.any([signal, this.#cancelled.signal]) }).catch(() => {});
+    signal.throwIfAborted();
   }
 
   #lookup({ name }: Pick<Part, 'name'>): { readonly key: string; readonly sinceRun: number } {

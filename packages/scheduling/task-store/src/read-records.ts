@@ -85,7 +85,8 @@ const TRANSIT_MS_MAX = 100;
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
   const found = correctClockSkew(toRecordResult('spec', result, decodeSpec));
   if (found.kind !== 'found' || !hasDeadline(found.value) || result === undefined || !('data' in result)) return found;
-  return { ...found, value: { ...found.value, notBefore: Math.max(found.value.notBefore, result.stat.mtime) } };
+  const { mtime } = result.stat;
+  return found.value.notBefore > mtime ? found : { ...found, value: { ...found.value, notBefore: mtime }, isDue: true };
 }
 
 /** Decodes the spec embedded in an assignment. Returns undefined if it must be read separately. */

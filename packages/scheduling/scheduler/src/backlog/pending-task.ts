@@ -76,6 +76,8 @@ const UNTRIED: AttemptHistory = {
 export interface StoredSpec {
   readonly value: TaskSpec;
   readonly czxid: number;
+  /** Whether `notBefore` only starts its deadlines. Waiting for it on a lagging clock would let later serial tasks pass. */
+  readonly isDue?: boolean | undefined;
   /** Set if the payload was dropped, on which a workflow's requirements depend. */
   readonly requirements?: TaskRequirements;
 }
@@ -135,10 +137,10 @@ export class PendingTask {
     return task.#details;
   }
 
-  learnSpec({ value: spec, czxid }: StoredSpec, requirements: TaskRequirements): void {
+  learnSpec({ value: spec, czxid, isDue }: StoredSpec, requirements: TaskRequirements): void {
     this.requirements = requirements;
     this.priority = spec.priority;
-    this.notBefore = Math.max(this.notBefore, spec.notBefore);
+    if (isDue !== true) this.notBefore = Math.max(this.notBefore, spec.notBefore);
     this.unstarted = spec.unique?.hash;
     if (spec.unique !== undefined) {
       const { follows, since = spec.submittedAt } = spec.unique;

@@ -9,6 +9,8 @@ export type RecordResult<T> =
       /** When the znode was created, in milliseconds since the epoch on the coordinators' clock. */
       readonly ctime: number;
       readonly version: number;
+      /** Set for a spec that was due when it was written, whatever the reader's clock says. */
+      readonly isDue?: boolean;
     }
   | { readonly kind: 'missing' }
   | { readonly kind: 'unreadable'; readonly error: RecordError };

@@ -332,11 +332,7 @@ describe('a cancellation', () => {
   });
 
   test.each([
-    [
-      'an error outside steps',
-      () => new Error('no config'),
-      'The task was cancelled, and its handler threw: no config',
-    ],
+    ['an error outside steps', () => new Error('no config'), 'The task was cancelled (its handler threw: no config)'],
     ['no rethrown interruption', (error: unknown) => error, 'The task was cancelled'],
   ])('quotes %s', async (_, toError, message) => {
     const flow: Flow = ({ sleep }) => sleep('long', '1d').catch((error: unknown) => Promise.reject(toError(error)));

@@ -188,7 +188,7 @@ function toCancelledError(end: ReplayEnd, { interruption }: Replay): AttemptErro
   if (!(error instanceof StepFailedError || error instanceof MisuseError)) {
     const thrown =
       end.kind === 'threw' && !isInterruption(end.error)
-        ? `, and its handler threw: ${toErrorDetail(end.error).message}`
+        ? ` (its handler threw: ${toErrorDetail(end.error).message})`
         : '';
     return new AttemptError(toFailure({ code, message: message + thrown }));
   }

@@ -95,6 +95,7 @@ export class DurableSteps {
     const replay = this.#replay;
     const { journal, suspender } = replay;
     const stop = step.isCancellable ? replay.overOrCancelled : replay.over;
+    if (!step.isCancellable) replay.protectedSteps.add(first.name);
     // A quick retry would otherwise overtake what occurred during its backoff.
     if (first.wakeAt !== undefined) await replay.order.catchUp();
     let tried: Tried = { entry: first };
@@ -104,6 +105,7 @@ export class DurableSteps {
       else if (!replay.isHandingOver) tried = await suspender.work(() => this.#try(step, entry));
       else await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop, resolve)));
     }
+    replay.protectedSteps.delete(first.name);
     return tried;
   }
 

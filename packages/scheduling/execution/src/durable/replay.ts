@@ -69,6 +69,8 @@ export class Replay {
   readonly waits: DurableWaits;
   readonly interruption: Interruption = new Interruption(this);
   readonly runningSteps = new Set<StepExecution>();
+  /** The names of the steps that a cancellation does not interrupt, while they run or wait for a retry. */
+  readonly protectedSteps = new Set<string>();
   readonly #options: ReplayOptions;
   readonly #names = new Set<string>();
   readonly #rejections = new Rejections();
@@ -165,8 +167,7 @@ export class Replay {
       (error: unknown) => this.#onHandlerEnd({ kind: 'threw', error }),
     );
     const end = await this.#end.promise;
-    const leavesProtectedStep =
-      end.kind === 'threw' && !cancellation.aborted && [...this.runningSteps].some((step) => !step.isCancellable);
+    const leavesProtectedStep = end.kind === 'threw' && !cancellation.aborted && this.protectedSteps.size > 0;
     // The writes of an attempt that has lost its task never finish, so an aborted one waits only for its steps.
     await Promise.race([this.suspender.close(), aborted.promise]);
     for (const unsubscribe of subscriptions) unsubscribe();

@@ -156,8 +156,8 @@ export class RateGate implements Gate {
   /** Returns the cost for which an earlier task is saving up, and which cheaper tasks would postpone for ever. */
   #findCostAhead(task: PendingTask, { kind, name }: RateBucket): number {
     const line = kind === 'key' ? this.#options.blocked.findLine(this, name) : undefined;
-    // The tasks of the line get their turns in order.
-    const first = task.line === line ? undefined : line?.first;
+    // Parked tasks get their turns in order. A released one may since have waited for another limit.
+    const first = line?.has(task) === true ? undefined : line?.first;
     return first === undefined || precedes(task, first) ? 0 : costOfKey(first.cost, name);
   }
 

@@ -49,6 +49,8 @@ export class Cluster {
   readonly stoppedWorkers = new Map<string, string>();
   /** When each host left for good. */
   readonly departures = new Map<string, number>();
+  /** When each process was down. */
+  readonly outages: { readonly name: string; readonly from: number; readonly to: number }[] = [];
   readonly #generated: GeneratedHandlers;
   readonly #setup: Setup;
   readonly #recorder: Recorder;
@@ -145,6 +147,8 @@ export class Cluster {
     node.process.kill();
     node.shutdown = undefined;
     this.handlers.processKilled(node.process);
+    const from = this.world.timeline.nowMs;
+    this.outages.push({ name: node.name, from, to: from + downMs });
     this.world.timeline.after(downMs, () => {
       if (this.departures.has(node.name)) return;
       node.process = this.#spawn(node.name);

@@ -177,6 +177,7 @@ class Run {
       workers: nodeNames(this.#setup, 'workers'),
       masters: ledger.sessions.masters,
       departures: this.#cluster.departures,
+      outages: this.#cluster.outages,
       processPauses: steps
         .filter(({ action }) => action === 'pause')
         .map(({ target, atMs, params: { ms = 0 } }) => ({

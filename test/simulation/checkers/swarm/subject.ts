@@ -45,6 +45,8 @@ export interface Evidence extends Observations {
   readonly workers: readonly string[];
   /** When each worker left for good. */
   readonly departures: ReadonlyMap<string, number>;
+  /** When each process was down. */
+  readonly outages: readonly (Period & { readonly name: string })[];
   /** When a process stood still, so that it could not abort its attempts. */
   readonly processPauses: readonly (Period & { readonly name: string })[];
   /** When a worker began to drain, if nothing else disturbed the run. */
@@ -228,9 +230,13 @@ function findCascadeMs(subject: Subject, evidence: Evidence): number {
   return Math.min(NEVER, ...times);
 }
 
-/** A broadcast forces the cancellation of a part whose host has left. */
-function findDepartureMs({ args, part }: Subject, { departures }: Evidence): number {
-  return args.eachHost && part !== undefined ? (departures.get(part) ?? NEVER) : NEVER;
+/** A broadcast forces the cancellation of a part whose host has left, or has been down for longer than `startWithin`. */
+function findDepartureMs(subject: Subject, { departures, outages }: Evidence): number {
+  const { args, part, task } = subject;
+  if (!args.eachHost || part === undefined) return NEVER;
+  const { startWithinMs = NEVER } = task.spec;
+  const long = outages.filter(({ name, from, to }) => name === part && to > subject.from && to - from > startWithinMs);
+  return Math.min(departures.get(part) ?? NEVER, ...long.map(({ from }) => from));
 }
 
 function listParentRuns({ parent }: Subject, { subjects }: Evidence): Subject[] {

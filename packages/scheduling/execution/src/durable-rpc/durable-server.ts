@@ -19,6 +19,7 @@ import {
   type TaskId,
   type WakeConditions,
 } from '@reeve/tasks';
+import { ENDED } from '../attempt/ended.ts';
 import type { CleanUpStep } from '../durable/journal.ts';
 import type { JournalValues } from '../values/journal-values.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
@@ -107,7 +108,7 @@ export class DurableServer {
 
   /** Stops the attempt's waits and retries. */
   close(): void {
-    this.#closed.abort();
+    this.#closed.abort(ENDED);
     for (const wait of this.#waits.values()) wait.abort();
   }
 

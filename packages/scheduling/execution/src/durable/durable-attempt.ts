@@ -16,10 +16,7 @@ import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { StepExecution } from './step-execution.ts';
 
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
-type DurableMembers = Pick<
-  DurableHandlerContext,
-  'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'signal'
->;
+type DurableMembers = Pick<DurableHandlerContext, 'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all'>;
 
 /** Lets `reeve/testing` replace the journal and observe the handler. */
 export interface ReplayHooks {
@@ -111,7 +108,8 @@ export class DurableAttempt {
         return children;
       },
     });
-    Object.defineProperties(attempt.context, Object.getOwnPropertyDescriptors(members));
+    Object.assign(attempt.context, members);
+    Object.defineProperty(attempt.context, 'signal', { value: replay.handlerSignal, writable: true });
     this.#replay = replay;
     attempt.setPass(replay);
     const end = await replay.run(handler);
@@ -156,7 +154,7 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
     });
     return signal && { name: signal.name, payload: signal.payload };
   };
-  const members: Record<Exclude<keyof DurableMembers, 'signal'>, (...args: never[]) => Promise<unknown>> = {
+  const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
     step: (name, run, options) =>
       replay.expose(replay.track('work', (call) => steps.run(call, { name, run, options }))),
     submit: (handler, payload, options) =>
@@ -170,7 +168,7 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
     },
     waitForSignal: (name, options: SignalWaitOptions = {}) => replay.expose(waitForSignal(name, options)),
   };
-  return { ...members, signal: replay.handlerSignal } as DurableMembers;
+  return members as DurableMembers;
 }
 
 function createPace(journal: Journal): Pace {

@@ -4,6 +4,7 @@ import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
+import { ENDED } from '../attempt/ended.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
@@ -144,7 +145,7 @@ export class Replay {
     const { cancellation } = this.journal;
     if (attemptSignal.aborted) return { kind: 'suspended', conditions: {} };
     const onCancel = () => {
-      this.#overOrCancelled.abort();
+      this.#overOrCancelled.abort(ENDED);
       this.interruption.begin();
     };
     if (cancellation.aborted || this.interruption.isRecorded) onCancel();
@@ -345,8 +346,8 @@ export class Replay {
 
   #finish(end: ReplayEnd): void {
     this.#end.resolve(end);
-    this.#over.abort();
-    this.#overOrCancelled.abort();
+    this.#over.abort(ENDED);
+    this.#overOrCancelled.abort(ENDED);
     this.order.close();
   }
 }

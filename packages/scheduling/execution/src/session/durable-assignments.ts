@@ -12,6 +12,7 @@ import {
 } from '@reeve/tasks';
 import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import { ENDED } from '../attempt/ended.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import { DurableServer } from '../durable-rpc/durable-server.ts';
 import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.ts';
@@ -158,7 +159,7 @@ export class DurableAssignments {
     const task = this.#tasks.get(active);
     if (task === undefined) return;
     this.#tasks.delete(active);
-    task.released.abort();
+    task.released.abort(ENDED);
     task.suspending?.abort();
     task.server?.close();
   }

@@ -146,7 +146,9 @@ export class DurableSteps {
     const { run } = step;
     const { name, failures = 0 } = entry;
     const context: StepContext = {
-      idempotencyKey: createHash('sha256').update(`${taskId} ${firstRun} step ${name}`).digest('hex').slice(0, 32),
+      get idempotencyKey() {
+        return createHash('sha256').update(`${taskId} ${firstRun} step ${name}`).digest('hex').slice(0, 32);
+      },
       attempt: failures + 1,
       get signal() {
         return execution.signal;

@@ -12,7 +12,6 @@ import {
 } from '@reeve/tasks';
 import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import { ENDED } from '../attempt/ended.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import { DurableServer } from '../durable-rpc/durable-server.ts';
 import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.ts';
@@ -37,7 +36,9 @@ export interface DurableAssignmentsOptions extends Pick<WakeWaiterOptions, 'awai
 
 /** The state of a durable handler or workflow, from its first request or its cancellation until its result is written. */
 interface DurableTask {
-  readonly released: AbortController;
+  isReleased: boolean;
+  /** Ends the wait of a cancelled task for a forced cancellation. */
+  forceWait?: AbortController;
   server: DurableServer | undefined;
   cancellation: Cancellation | undefined;
   /** Whether the attempt knew of the cancellation from its start. */
@@ -96,10 +97,11 @@ export class DurableAssignments {
     task.cancellation = cancellation;
     task.beganCancelled = task.server === undefined && task.suspending === undefined;
     if (cancellation.force === true) return this.#force(active, task);
+    task.forceWait = new AbortController();
     if (isWorkflow(active)) pool.abort(spec, 'cancelled');
     task.server?.cancel();
     task.suspending?.abort();
-    this.#waiter.waitForForce(active.taskId, task.released.signal).then(
+    this.#waiter.waitForForce(active.taskId, task.forceWait.signal).then(
       () => this.#force(active, task),
       () => {},
     );
@@ -122,8 +124,7 @@ export class DurableAssignments {
     // The attempt may have chosen its conditions before it knew of the cancellation.
     if (this.#isDraining || (cancellation !== undefined && !suspension.isCleaningUp)) suspending.abort();
     void this.#gate.check(suspension, suspending.signal).then((verdict) => {
-      if (!task.released.signal.aborted)
-        this.#options.finish(active, applyVerdict(result, verdict, this.#options.clock.now()));
+      if (!task.isReleased) this.#options.finish(active, applyVerdict(result, verdict, this.#options.clock.now()));
     });
     return undefined;
   }
@@ -159,7 +160,8 @@ export class DurableAssignments {
     const task = this.#tasks.get(active);
     if (task === undefined) return;
     this.#tasks.delete(active);
-    task.released.abort(ENDED);
+    task.isReleased = true;
+    task.forceWait?.abort();
     task.suspending?.abort();
     task.server?.close();
   }
@@ -185,8 +187,13 @@ export class DurableAssignments {
   #ensureTask(active: ActiveAssignment): DurableTask {
     let task = this.#tasks.get(active);
     if (task === undefined) {
-      const released = new AbortController();
-      task = { released, server: undefined, cancellation: undefined, beganCancelled: false, suspending: undefined };
+      task = {
+        isReleased: false,
+        server: undefined,
+        cancellation: undefined,
+        beganCancelled: false,
+        suspending: undefined,
+      };
       this.#tasks.set(active, task);
     }
     return task;
@@ -203,7 +210,7 @@ export class DurableAssignments {
       submittedAt,
       run: attemptSpec?.redriven ?? 0,
       batch: () => active.batch,
-      isActive: () => task.server === server && !task.released.signal.aborted,
+      isActive: () => task.server === server && !task.isReleased,
     });
     const server: DurableServer = new DurableServer({
       taskId,
@@ -216,7 +223,7 @@ export class DurableAssignments {
       logger,
       readCancellation: async () => {
         const request = await readCancellation(client, { layout, taskId });
-        if (request === undefined || task.released.signal.aborted) return request;
+        if (request === undefined || task.isReleased) return request;
         active.assignment = withCancellation(active.assignment, request);
         this.cancel(active, request);
         return request;

@@ -24,6 +24,7 @@ export class JournalValues {
     for (const entry of stored) this.#count(entry.name, measure(entry));
     const entries = [...stored];
     const large = [...stored.entries()].filter(([, entry]) => entry.valueBlob ?? entry.signal?.payloadBlob);
+    if (large.length === 0) return entries;
     const options = { signal, isCached: true };
     await eachLimited(large, DOWNLOADS_IN_FLIGHT, async ([at, { valueBlob, ...entry }]) => {
       if (valueBlob !== undefined) entries[at] = { ...entry, value: await this.#blobs.load(valueBlob, options) };

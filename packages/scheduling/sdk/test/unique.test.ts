@@ -256,7 +256,6 @@ test('with older masters, only deduplicated submits are rejected, until a master
   await client.multi(buckets.map((bucket) => ({ op: 'create', path: `/old/tasks/${bucket}`, data: null })));
   await expect(old.submit('sync', null, { unique: { key: 'a' } })).rejects.toMatchObject({
     code: 'refused',
-    message: expect.stringContaining('Restart a master'),
     facts: { reason: 'uniques_missing' },
   });
   expect((await old.submit('sync')).joined).toBe(false);

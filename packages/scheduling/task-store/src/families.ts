@@ -35,7 +35,7 @@ export async function requireResumable(
   if (isIncomplete && isFinished) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
 }
 
-/** @throws TaskStoreError `task_not_finished` if the task's success is part of the past of an unfinished durable parent */
+/** @throws TaskStoreError `task_not_finished` if the task has succeeded and an unfinished durable parent replays its result */
 export async function requireUnneededResult(
   { client, layout }: Target,
   { taskId, spec, znode }: TaskRun,

@@ -1,2 +1,2 @@
-/** The reason of the internal signals that every durable attempt aborts. The default reason captures a stack each time. */
+/** A shared abort reason for internal signals, because `abort()` without one captures a stack each time. */
 export const ENDED = new DOMException('This operation was aborted', 'AbortError');

@@ -37,7 +37,7 @@ export interface Journal {
    * or else records the timeout. Returns the recorded entry, or undefined if the task is still waiting. Records nothing then.
    */
   receive(entry: JournalEntry): Promise<JournalEntry | undefined>;
-  /** When the oldest pending signal with one of these names was sent. A journal whose task never resumes late needs none. */
+  /** When the oldest pending signal with one of these names was sent. Absent in virtual time, where no task resumes late. */
   findSignalTime?(signals: readonly string[]): Promise<number | undefined>;
   /** Resolves when one of the conditions may hold, or when `signal` is aborted. Writes nothing. */
   wait(conditions: WakeConditions, signal?: AbortSignal): Promise<void>;

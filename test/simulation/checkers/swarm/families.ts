@@ -38,7 +38,8 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
   const previous = earlier.findLast(({ task }) => task === subject.task);
   if (previous?.identity !== subject.identity) return;
   for (const child of previous.children.filter(({ job, from }) => job.isAttached && from <= previous.to)) {
-    if (child.run.removed || earlier.findLast(({ task }) => task === child.task) !== child) continue;
+    const isGone = child.task.isDeleted || timeOf(child.run.removed) < subject.from;
+    if (isGone || earlier.findLast(({ task }) => task === child.task) !== child) continue;
     const { outcome = '', cancellation } = child.run.status ?? {};
     const isWithParent =
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);

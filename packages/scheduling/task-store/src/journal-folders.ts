@@ -20,7 +20,8 @@ export async function listFolders(
   return (await readParts(client, { parts, perRequest: FOLDERS_PER_READ }, options)).map(toChildren);
 }
 
-function toChildren(result: ReadResult): readonly string[] | undefined {
+/** Returns undefined for a missing folder. @throws RecordError */
+export function toChildren(result: ReadResult): readonly string[] | undefined {
   if ('children' in result) return result.children;
   const issue = result.ok ? 'no answer' : result.code;
   if (issue === 'no_node') return undefined;

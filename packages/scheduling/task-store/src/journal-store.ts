@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodeJournal,
   decodeStep,
@@ -11,8 +11,8 @@ import {
   type Refusal,
   type TaskId,
 } from '@reeve/tasks';
-import { addBucket, listFolders } from './journal-folders.ts';
-import { writeMulti } from './multi-write.ts';
+import { addBucket, toChildren } from './journal-folders.ts';
+import { writeOne } from './multi-write.ts';
 import { readAll, toRecordResult } from './read-records.ts';
 import { SignalStore } from './signal-store.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -31,10 +31,9 @@ export async function readJournal(
   options?: RequestOptions,
 ): Promise<StoredJournal | undefined> {
   const folder = layout.stepsOf(taskId);
-  const [[stored], [children = []]] = await Promise.all([
-    readAll(client, [folder], options),
-    listFolders(client, [folder], options),
-  ]);
+  const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
+  const [stored, listing] = await client.multiRead(parts, options);
+  const children = toChildren(listing as ReadResult) ?? [];
   const record = toRecordResult('journal', stored, decodeJournal);
   if (record.kind === 'missing') return undefined;
   if (record.kind === 'unreadable') throw record.error;
@@ -185,8 +184,7 @@ export class JournalStore {
     // The primary may have replaced the batch with single assignments.
     for (const path of batch === undefined ? [assignment] : [this.#layout.batch(workerId, batch), assignment]) {
       if (!this.#owner.isActive()) break;
-      const toParts = (): TransactionPart[] => [{ op: 'check', path }, ...parts];
-      const [refusal] = await writeMulti(this.#client, { items: [path], toParts });
+      const refusal = await writeOne(this.#client, [{ op: 'check', path }, ...parts]);
       if (refusal?.part !== 0) return refusal;
     }
     return 'taken';

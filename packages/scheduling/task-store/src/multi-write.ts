@@ -49,6 +49,22 @@ export async function writeMulti<T>(
   return refusals;
 }
 
+/** Like `writeMulti`, for one item. */
+export function writeOne(
+  client: Coordination,
+  parts: readonly TransactionPart[],
+  options?: RequestOptions,
+): Promise<Refusal | undefined> {
+  return client.multi(parts, options).then(
+    () => undefined,
+    (error: unknown) => {
+      const facts = failedMultiPart(error);
+      if (facts === undefined || !refusalCodes.has(facts.code)) throw error;
+      return { code: facts.code, part: facts.failedPart };
+    },
+  );
+}
+
 type Target = {
   readonly client: Coordination;
   readonly prefix: readonly TransactionPart[];

@@ -18,7 +18,7 @@ import {
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { addBucket, listFolders } from './journal-folders.ts';
-import { writeMulti } from './multi-write.ts';
+import { writeOne } from './multi-write.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
@@ -123,7 +123,7 @@ export class SignalStore {
       { op: 'create', path: `${folder}/${signal.name}${receipt}`, data: encodeSignal({ ...signal, submittedAt }) },
       { op: 'create', path: `${inboxPath}/s-`, data: auditRequest, mode: 'persistent_sequential' },
     ];
-    const [refusal] = await writeMulti(this.#client, { items: [parts], toParts: (item) => item }, options);
+    const refusal = await writeOne(this.#client, parts, options);
     if (refusal === undefined) return 'sent';
     if (refusal.part === 0 && refusal.code === 'no_node') await addBucket(this.#client, layout.signals, taskId);
     return undefined;

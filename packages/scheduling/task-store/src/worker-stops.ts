@@ -1,7 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Layout } from '@reeve/tasks';
-import { writeMulti } from './multi-write.ts';
+import { writeOne } from './multi-write.ts';
 import { readAll } from './read-records.ts';
 
 /**
@@ -24,7 +24,7 @@ export async function recordWorkerStop(
     { op: 'check', path: layout.worker(workerId) },
     { op: 'setData', path: layout.assignmentsOf(workerId), data: Buffer.from(JSON.stringify({ v: 1, stop })) },
   ];
-  await writeMulti(client, { items: [parts], toParts: (item) => item }, options);
+  await writeOne(client, parts, options);
 }
 
 /** Returns those of the departed workers that were stopped gracefully. */

@@ -30,7 +30,7 @@ import {
 import { toCancellation } from './cancel-requests.ts';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
 import { writeHolds } from './hold-store.ts';
-import { failedMultiPart, writeMulti } from './multi-write.ts';
+import { failedMultiPart, writeMulti, writeOne } from './multi-write.ts';
 import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 import { markSuperseded } from './superseded-tasks.ts';
@@ -326,7 +326,7 @@ export class WorkerStore {
     // A concurrent save may create the checkpoint between the first two tries.
     for (const op of ['setData', 'create', 'setData'] as const) {
       if (!isActive()) return 'taken';
-      const [refusal] = await writeMulti(this.#client, { items: [op], toParts }, options);
+      const refusal = await writeOne(this.#client, toParts(op), options);
       if (refusal === undefined) return 'saved';
       if (refusal.part === 0) break;
     }
@@ -337,10 +337,9 @@ export class WorkerStore {
   /** Publishes the progress of this worker's tasks in an ephemeral znode. */
   async tellProgress(record: ProgressRecord, options?: RequestOptions): Promise<void> {
     const write = { path: this.#layout.progressOf(this.workerId), data: encodeProgress(record) };
-    const toParts = (part: TransactionPart) => [part];
-    const [refusal] = await writeMulti(this.#client, { items: [{ op: 'setData', ...write }], toParts }, options);
+    const refusal = await writeOne(this.#client, [{ op: 'setData', ...write }], options);
     if (refusal === undefined) return;
-    await writeMulti(this.#client, { items: [{ op: 'create', mode: 'ephemeral', ...write }], toParts }, options);
+    await writeOne(this.#client, [{ op: 'create', mode: 'ephemeral', ...write }], options);
   }
 
   /** Reads only the assignments, for example to see `cancel` after a `data_changed` event. */
@@ -434,11 +433,7 @@ export class WorkerStore {
 
   /** Deregisters the worker. The primary reassigns any tasks that it still has. */
   async unregister(options?: RequestOptions): Promise<void> {
-    await writeMulti(
-      this.#client,
-      { items: [this.#layout.worker(this.workerId)], toParts: (path) => [{ op: 'delete', path }] },
-      options,
-    );
+    await writeOne(this.#client, [{ op: 'delete', path: this.#layout.worker(this.workerId) }], options);
   }
 }
 

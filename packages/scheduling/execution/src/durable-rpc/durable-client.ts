@@ -53,8 +53,8 @@ export class DurableClient implements Journal {
     await this.#call({ do: 'clean_up', step });
   }
 
-  async record(entry: JournalEntry): Promise<void> {
-    await this.#call({ do: 'record', entry });
+  record(entry: JournalEntry): Promise<void> {
+    return this.#call({ do: 'record', entry }) as Promise<void>;
   }
 
   async receive(entry: JournalEntry): Promise<JournalEntry | undefined> {
@@ -79,8 +79,11 @@ export class DurableClient implements Journal {
     this.#options.onSuspend(conditions);
   }
 
-  async #call(request: DurableRequest): Promise<unknown> {
-    const answer = await this.#options.ask(request);
+  #call(request: DurableRequest): Promise<unknown> {
+    return this.#options.ask(request).then((answer) => this.#unwrap(request, answer));
+  }
+
+  #unwrap(request: DurableRequest, answer: DurableAnswer): unknown {
     if (answer.kind === 'unreadable') throw new JournalError({ code: 'journal_unreadable' }, answer.message);
     if (answer.kind === 'refused')
       throw misuse(

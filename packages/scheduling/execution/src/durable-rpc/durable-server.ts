@@ -19,7 +19,7 @@ import {
   type TaskId,
   type WakeConditions,
 } from '@reeve/tasks';
-import { ENDED } from '../attempt/ended.ts';
+import { LazyAbort } from '../attempt/lazy-abort.ts';
 import type { CleanUpStep } from '../durable/journal.ts';
 import type { JournalValues } from '../values/journal-values.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
@@ -27,6 +27,7 @@ import type { WakeWaiter } from './wake-waiter.ts';
 
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
+const DONE: DurableAnswer = { kind: 'done' };
 const TAKEN: DurableAnswer = { kind: 'taken' };
 /** How long a task is suspended if it cannot download its journal. */
 const OUTAGE_DELAY_MS = 3_000;
@@ -52,8 +53,8 @@ export class DurableServer {
   /** Whether the handler has received its cancellation, or has been replayed with it. */
   isCleaningUp = false;
   readonly #options: DurableServerOptions;
-  readonly #closed = new AbortController();
-  readonly #cancelled = deferred<void>();
+  readonly #closed = new LazyAbort();
+  readonly #cancelled = deferred<DurableAnswer>();
   readonly #waits = new Map<number, AbortController>();
   readonly #writes = new Set<Promise<DurableAnswer>>();
   readonly #incompleteSteps = new Map<string, CleanUpStep>();
@@ -65,15 +66,14 @@ export class DurableServer {
   }
 
   /** Never rejects. */
-  async answer(request: DurableRequest): Promise<DurableAnswer> {
+  answer(request: DurableRequest): Promise<DurableAnswer> {
     const { clock, store } = this.#options;
     switch (request.do) {
       case 'load':
         // An attempt whose process has crashed starts again, and must see what that process has sent.
-        await Promise.all(this.#writes);
-        return this.#withRetries(() => this.#load());
+        return Promise.all(this.#writes).then(() => this.#withRetries(() => this.#load()));
       case 'now':
-        return { kind: 'done', value: clock.now() };
+        return Promise.resolve({ kind: 'done', value: clock.now() });
       case 'record':
         return this.#record(request.entry);
       case 'receive':
@@ -84,13 +84,12 @@ export class DurableServer {
         return this.#wait(request.id, request.conditions);
       case 'stop_wait':
         this.#waits.get(request.id)?.abort();
-        return { kind: 'done' };
+        return Promise.resolve(DONE);
       case 'clean_up':
         this.#onCleanUp(request.step);
-        return { kind: 'done' };
+        return Promise.resolve(DONE);
       case 'await_cancel':
-        await this.#cancelled.promise;
-        return { kind: 'done' };
+        return this.#cancelled.promise;
       default:
         return unreachable(request);
     }
@@ -103,12 +102,12 @@ export class DurableServer {
 
   /** Notifies the attempt that its task is cancelled. */
   cancel(): void {
-    this.#cancelled.resolve();
+    this.#cancelled.resolve(DONE);
   }
 
   /** Stops the attempt's waits and retries. */
   close(): void {
-    this.#closed.abort(ENDED);
+    this.#closed.abort();
     for (const wait of this.#waits.values()) wait.abort();
   }
 
@@ -117,7 +116,7 @@ export class DurableServer {
     let stored = this.#delayed === undefined && values.isInline(entry) ? entry : undefined;
     const write = async (): Promise<DurableAnswer> => {
       stored ??= await values.store(entry, this.#closed.signal);
-      return (await store.record(values.admit(stored))) === 'taken' ? TAKEN : { kind: 'done' };
+      return (await store.record(values.admit(stored))) === 'taken' ? TAKEN : DONE;
     };
     return this.#write(write, { mayUpload: stored === undefined });
   }
@@ -172,42 +171,37 @@ export class DurableServer {
     this.#waits.set(id, wait);
     await this.#options.waiter.wait(this.#options.taskId, conditions, wait.signal);
     if (this.#waits.get(id) === wait) this.#waits.delete(id);
-    return this.#closed.signal.aborted ? TAKEN : { kind: 'done' };
+    return this.#closed.aborted ? TAKEN : DONE;
   }
 
-  async #write(
-    write: () => Promise<DurableAnswer>,
-    { mayUpload }: { readonly mayUpload: boolean },
-  ): Promise<DurableAnswer> {
+  #write(write: () => Promise<DurableAnswer>, { mayUpload }: { readonly mayUpload: boolean }): Promise<DurableAnswer> {
     const writing = this.#delayed?.then(() => this.#withRetries(write)) ?? this.#withRetries(write);
     if (mayUpload || this.#delayed !== undefined) this.#delayed = writing;
     this.#writes.add(writing);
-    const answer = await writing;
-    this.#writes.delete(writing);
-    if (this.#delayed === writing) this.#delayed = undefined;
-    return answer;
+    return writing.then((answer) => {
+      this.#writes.delete(writing);
+      if (this.#delayed === writing) this.#delayed = undefined;
+      return answer;
+    });
   }
 
-  async #withRetries(request: () => Promise<DurableAnswer>): Promise<DurableAnswer> {
+  #withRetries(request: () => Promise<DurableAnswer>): Promise<DurableAnswer> {
     const { taskId, logger } = this.#options;
-    try {
-      return await retry(request, {
-        backoff: retryBackoff,
-        signal: this.#closed.signal,
-        onError: (error, { waitMs }) => {
-          if (error instanceof RecordError || isFinalBlobError(error)) throw error;
-          const facts = { taskId, code: codeOf(error), reason: messageOf(error), waitMs };
-          logger.warn({ event: 'journal_unavailable', ...facts }, "cannot access a task's journal; retrying");
-        },
-      });
-    } catch (error) {
-      if (isFinalBlobError(error))
-        return {
-          kind: 'refused',
-          code: error.code === 'blob_missing' ? error.code : 'step_limit',
-          message: error.message,
-        };
-      return error instanceof RecordError ? { kind: 'unreadable', message: error.message } : TAKEN;
-    }
+    return retry(request, {
+      backoff: retryBackoff,
+      signal: this.#closed.signal,
+      onError: (error, { waitMs }) => {
+        if (error instanceof RecordError || isFinalBlobError(error)) throw error;
+        const facts = { taskId, code: codeOf(error), reason: messageOf(error), waitMs };
+        logger.warn({ event: 'journal_unavailable', ...facts }, "cannot access a task's journal; retrying");
+      },
+    }).catch(toFailureAnswer);
   }
+}
+
+function toFailureAnswer(error: unknown): DurableAnswer {
+  if (isFinalBlobError(error)) {
+    return { kind: 'refused', code: error.code === 'blob_missing' ? error.code : 'step_limit', message: error.message };
+  }
+  return error instanceof RecordError ? { kind: 'unreadable', message: error.message } : TAKEN;
 }

@@ -143,14 +143,14 @@ function toMs(name: string, option: string, value: unknown): number {
 }
 
 function checkOptions(name: string, options: unknown, known: readonly string[]): void {
-  const advice = `The options are ${known.join(', ')}.`;
+  const advise = () => `The options are ${known.join(', ')}.`;
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    throw invalid(name, `options ${describe(options)}`, `Pass an object. ${advice}`);
+    throw invalid(name, `options ${describe(options)}`, `Pass an object. ${advise()}`);
   }
   const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown === undefined) return;
   const meant = nearest(unknown.slice(0, 200), known);
-  throw invalid(name, `option ${quoteValue(unknown)}`, meant === undefined ? advice : `Did you mean "${meant}"?`);
+  throw invalid(name, `option ${quoteValue(unknown)}`, meant === undefined ? advise() : `Did you mean "${meant}"?`);
 }
 
 function invalid(name: string, what: string, advice: string): MisuseError {

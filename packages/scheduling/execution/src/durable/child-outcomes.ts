@@ -114,7 +114,7 @@ export class ChildOutcomes {
       at: at ?? journal.now(),
       isAlone: () => replay.openCalls === 1,
       mustBeInferred: isInterruptible && interruption.isRecorded,
-      withdraw: isInterruptible ? interruption.delivered : undefined,
+      withdraw: isInterruptible ? interruption.delivered.signal : undefined,
     });
     if (admission === undefined) return undefined;
     const { turn, isInferred } = admission;

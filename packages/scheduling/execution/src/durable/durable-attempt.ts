@@ -15,6 +15,8 @@ import { MisuseError } from './misuse-error.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { StepExecution } from './step-execution.ts';
 
+const RESOLVED = Promise.resolve();
+
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
 type DurableMembers = Pick<DurableHandlerContext, 'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all'>;
 
@@ -109,7 +111,6 @@ export class DurableAttempt {
       },
     });
     Object.assign(attempt.context, members);
-    Object.defineProperty(attempt.context, 'signal', { value: replay.handlerSignal, writable: true });
     this.#replay = replay;
     attempt.setPass(replay);
     const end = await replay.run(handler);
@@ -140,7 +141,7 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
       checkName(name, example);
       const request = toRequest(replay.entries.find(name));
       replay.claim(name);
-      const entry = await replay.waits.run(request, replay.overOrCancelled);
+      const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
       return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
     });
   const sleep = async (name: string, example: string, toRequest: () => WaitRequest) => {
@@ -174,7 +175,7 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
 function createPace(journal: Journal): Pace {
   return {
     // Node.js runs a tick that a microtask has queued only after all other microtasks.
-    afterMicrotasks: (callback) => void Promise.resolve().then(() => process.nextTick(callback)),
+    afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
     pause: (ms, signal) => journal.wait({ until: journal.now() + ms }, signal),
   };
 }

@@ -261,7 +261,7 @@ class DurableChild extends ChildTask<unknown> {
   async #fetchStatus({ call, isRecorded, group }: StatusRequest): Promise<TaskStatus | undefined> {
     const { replay, hasOverdueWait } = this.#parent;
     const { journal, suspender } = replay;
-    const stop = call.isCancellable ? replay.overOrCancelled : replay.over;
+    const { signal: stop } = call.isCancellable ? replay.overOrCancelled : replay.over;
     // The replay of a cancelled parent must get past the children that had finished before.
     const isUrgent = stop.aborted || (hasOverdueWait && !isRecorded);
     let status = isUrgent ? await request(replay, async () => (await this.describe()).status) : undefined;

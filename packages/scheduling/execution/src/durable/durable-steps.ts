@@ -101,9 +101,10 @@ export class DurableSteps {
     let tried: Tried = { entry: first };
     while (tried.entry.state === 'pending' && !stop.aborted) {
       const { entry } = tried;
-      if ((entry.wakeAt ?? 0) > journal.now()) await replay.waits.idle({ until: entry.wakeAt }, stop);
+      if ((entry.wakeAt ?? 0) > journal.now()) await replay.waits.idle({ until: entry.wakeAt }, stop.signal);
       else if (!replay.isHandingOver) tried = await suspender.work(() => this.#try(step, entry));
-      else await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop, resolve)));
+      else
+        await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop.signal, resolve)));
     }
     replay.protectedSteps.delete(first.name);
     return tried;
@@ -157,9 +158,9 @@ export class DurableSteps {
     return this.#replay.runStep(execution, () => run(context));
   }
 
-  async #recordFinal(final: JournalEntry): Promise<Tried> {
+  #recordFinal(final: JournalEntry): Promise<Tried> {
     const turn = this.#replay.order.reserve();
-    return { entry: await this.#replay.entries.record({ ...final, order: turn.order }), turn };
+    return this.#replay.entries.record({ order: turn.order, ...final }).then((entry) => ({ entry, turn }));
   }
 
   async #recordFailure(entry: JournalEntry, thrown: unknown, policy: RetryPolicy): Promise<Tried> {

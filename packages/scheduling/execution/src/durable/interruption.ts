@@ -3,6 +3,7 @@ import { ReeveError } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskError } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import { abortError } from '../attempt/attempt-result.ts';
+import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
 import { ABORTED, toInterrupted } from './durable-waits.ts';
@@ -20,8 +21,8 @@ export interface InterruptedPass {
   readonly suspender: Suspender;
   readonly host: AttemptHost;
   readonly runningSteps: ReadonlySet<StepExecution>;
-  readonly over: AbortSignal;
-  readonly handlerSignal: AbortSignal;
+  readonly over: LazySignal;
+  readonly handlerSignal: LazySignal;
   readonly calls: number;
   readonly openCalls: number;
   pause(signal: AbortSignal, minMs: number): Promise<void>;
@@ -42,7 +43,7 @@ const INTERRUPTION = `${ORDER_PREFIX}of the interruption`;
  */
 export class Interruption {
   readonly #replay: InterruptedPass;
-  readonly #delivered = new AbortController();
+  readonly #delivered = new LazyAbort();
   /** Resolves to the number of the interruption in the order of outcomes. */
   readonly #order = deferred<number>();
   #held = 0;
@@ -52,8 +53,8 @@ export class Interruption {
     this.#replay = replay;
   }
 
-  get delivered(): AbortSignal {
-    return this.#delivered.signal;
+  get delivered(): LazySignal {
+    return this.#delivered;
   }
 
   /** Whether an earlier pass has delivered it. */
@@ -135,7 +136,7 @@ export class Interruption {
       await replay.order.until(() => replay.openCalls === 0);
       const { calls } = replay;
       const isAborted = replay.handlerSignal.aborted;
-      await replay.pause(replay.over, isAborted ? replay.host.graceMs : 0);
+      await replay.pause(replay.over.signal, isAborted ? replay.host.graceMs : 0);
       if (replay.calls > calls || replay.over.aborted) continue;
       if (isAborted) return replay.abandonHandler();
       await this.#abortSignal();

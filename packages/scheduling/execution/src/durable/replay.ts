@@ -4,7 +4,7 @@ import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
-import { ENDED } from '../attempt/ended.ts';
+import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
@@ -76,10 +76,10 @@ export class Replay {
   readonly #names = new Set<string>();
   readonly #rejections = new Rejections();
   readonly #end = deferred<ReplayEnd>();
-  readonly #over = new AbortController();
-  readonly #overOrCancelled = new AbortController();
-  readonly #handlerAbort = new AbortController();
-  readonly #closed = new AbortController();
+  readonly #over = new LazyAbort();
+  readonly #overOrCancelled = new LazyAbort();
+  readonly #handlerAbort = new LazyAbort();
+  readonly #closed = new LazyAbort();
   #handlerEnd: ReplayEnd | undefined;
   #stuckStep: Promise<void> | undefined;
   #output: ReplayPosition = { outcome: 0, write: 0 };
@@ -113,17 +113,17 @@ export class Replay {
   }
 
   /** Aborted when the pass has ended. */
-  get over(): AbortSignal {
-    return this.#over.signal;
+  get over(): LazySignal {
+    return this.#over;
   }
 
-  get overOrCancelled(): AbortSignal {
-    return this.#overOrCancelled.signal;
+  get overOrCancelled(): LazySignal {
+    return this.#overOrCancelled;
   }
 
   /** `context.signal`. A cancellation aborts it at the same point of every replay. */
-  get handlerSignal(): AbortSignal {
-    return this.#handlerAbort.signal;
+  get handlerSignal(): LazySignal {
+    return this.#handlerAbort;
   }
 
   get calls(): number {
@@ -145,7 +145,7 @@ export class Replay {
     const { cancellation } = this.journal;
     if (attemptSignal.aborted) return { kind: 'suspended', conditions: {} };
     const onCancel = () => {
-      this.#overOrCancelled.abort(ENDED);
+      this.#overOrCancelled.abort();
       this.interruption.begin();
     };
     if (cancellation.aborted || this.interruption.isRecorded) onCancel();
@@ -264,7 +264,7 @@ export class Replay {
 
   /** Claims a name for the rest of the pass. @throws MisuseError */
   claim(name: string): void {
-    this.refuseInsideStep(`Step ${quoteValue(name)}`);
+    if (StepExecution.findCaller(this) !== undefined) this.refuseInsideStep(`Step ${quoteValue(name)}`);
     if (this.#names.has(name)) {
       throw misuse(
         'step_duplicate',
@@ -346,8 +346,8 @@ export class Replay {
 
   #finish(end: ReplayEnd): void {
     this.#end.resolve(end);
-    this.#over.abort(ENDED);
-    this.#overOrCancelled.abort(ENDED);
+    this.#over.abort();
+    this.#overOrCancelled.abort();
     this.order.close();
   }
 }

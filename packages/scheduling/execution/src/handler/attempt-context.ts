@@ -3,8 +3,9 @@ import type { RunMessage } from '../attempt/messages.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
 
 /** The attempt behind a context. */
-interface ContextSource extends Pick<RunContext, 'handler' | 'signal' | 'logger' | 'save' | 'progress' | 'log'> {
+interface ContextSource extends Pick<RunContext, 'handler' | 'logger' | 'save' | 'progress' | 'log'> {
   readonly message: RunMessage;
+  readonly handlerSignal: AbortSignal;
   readonly payload: unknown;
   readonly children: { readonly submit: SubmitChild };
   openStreams(): AttemptStreams;
@@ -16,10 +17,10 @@ interface ContextSource extends Pick<RunContext, 'handler' | 'signal' | 'logger'
  */
 export class AttemptContext implements MiddlewareContext, RunContext {
   // These two are created on first use, because each takes microseconds and most handlers need neither.
-  static readonly #SIGNAL = lazyProperty(function (this: AttemptContext) {
-    return this.#attempt.signal;
+  static readonly #SIGNAL = lazyProperty('signal', function (this: AttemptContext) {
+    return this.#attempt.handlerSignal;
   });
-  static readonly #LOGGER = lazyProperty(function (this: AttemptContext) {
+  static readonly #LOGGER = lazyProperty('logger', function (this: AttemptContext) {
     return this.#attempt.logger;
   });
 
@@ -72,6 +73,13 @@ export class AttemptContext implements MiddlewareContext, RunContext {
   }
 }
 
-function lazyProperty(get: () => unknown): PropertyDescriptor {
-  return { get, enumerable: true, configurable: true };
+function lazyProperty(name: string, get: () => unknown): PropertyDescriptor {
+  return {
+    get,
+    set(value: unknown) {
+      Object.defineProperty(this, name, { value, writable: true });
+    },
+    enumerable: true,
+    configurable: true,
+  };
 }

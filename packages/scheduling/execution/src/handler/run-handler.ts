@@ -17,6 +17,9 @@ export interface HostedHandler extends Handler {
 
 const NO_MIDDLEWARE: readonly Middleware[] = [];
 
+/** Loaded on first use, because runner processes must start fast. Kept, because each `import()` resolves its path again. */
+let durableModule: typeof import('../durable/durable-attempt.ts') | undefined;
+
 /** Calls the attempt's handler, and ends the attempt with its result. */
 export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string, HostedHandler>): void {
   const { work } = attempt.message;
@@ -80,9 +83,8 @@ async function runValidated(handler: Handler, payload: unknown, attempt: Running
 }
 
 async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Promise<unknown> {
-  // Loaded lazily: runner processes must start fast, and many have no durable handler.
-  const { DurableAttempt } = await import('../durable/durable-attempt.ts');
-  const durable = await DurableAttempt.load(attempt, handler.replayHooks);
+  durableModule ??= await import('../durable/durable-attempt.ts');
+  const durable = await durableModule.DurableAttempt.load(attempt, handler.replayHooks);
   const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, attempt.context, async () => {
     const payload = await parsePayload(handler, attempt.payload);
     const value = await durable.replay(() => handler.run(payload, attempt.context));

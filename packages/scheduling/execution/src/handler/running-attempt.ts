@@ -14,6 +14,7 @@ import {
   toHandlerFailure,
   toSuspension,
 } from '../attempt/attempt-result.ts';
+import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
 import type { Journal } from '../durable/journal.ts';
 import { DurableChannel } from '../durable-rpc/durable-channel.ts';
@@ -55,6 +56,7 @@ export interface StepLimits {
 
 /** The running pass of a durable handler, which ends the attempt in its own way. */
 export interface DurablePass {
+  readonly handlerSignal: LazySignal;
   /** Returns false if the attempt has to fail with the timeout. */
   timeOut(error: TaskError): boolean;
   handOver(): void;
@@ -85,6 +87,7 @@ export class RunningAttempt {
   streams: AttemptStreams | undefined;
   readonly #send: (message: HandlerMessage) => void;
   #pass: DurablePass | undefined;
+  #passSignal: LazySignal | undefined;
   #isDraining = false;
   #logger: TaskLogger | undefined;
   #thrown: { readonly value: unknown } | undefined;
@@ -131,6 +134,11 @@ export class RunningAttempt {
     this.#controller ??= new AbortController();
     if (this.#abortError !== undefined) this.#controller.abort(toAbortReason(this.#abortError));
     return this.#controller.signal;
+  }
+
+  /** `context.signal`. That of a durable handler belongs to its latest pass. */
+  get handlerSignal(): AbortSignal {
+    return (this.#passSignal ?? this).signal;
   }
 
   save(state: unknown): Promise<void> {
@@ -208,6 +216,7 @@ export class RunningAttempt {
   /** Sets the pass that is running, if any. */
   setPass(pass: DurablePass | undefined): void {
     this.#pass = pass;
+    this.#passSignal = pass?.handlerSignal ?? this.#passSignal;
     if (this.#isDraining) pass?.handOver();
   }
 

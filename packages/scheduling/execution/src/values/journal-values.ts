@@ -36,7 +36,11 @@ export class JournalValues {
   }
 
   isInline(entry: JournalEntry): boolean {
-    return entry.value === undefined || !isStepEntry(entry) || this.#blobs.isInline(entry.value, this.#findRoom(entry));
+    if (entry.value === undefined || !isStepEntry(entry)) return true;
+    // The first test spares most entries from being measured.
+    return (
+      this.#blobs.isInline(entry.value, INLINE_BYTES_MIN) || this.#blobs.isInline(entry.value, this.#findRoom(entry))
+    );
   }
 
   /** Returns the entry to write. @throws BlobError */

@@ -19,7 +19,7 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import { readKeys } from '../key-holders.ts';
-import { writeMulti } from '../multi-write.ts';
+import { writeOne } from '../multi-write.ts';
 import { existAll, readAll } from '../read-records.ts';
 
 /** The limits of one transaction. */
@@ -118,7 +118,7 @@ export class ScheduleStore {
   }
 
   async #try(parts: Parameters<Coordination['multi']>[0]): Promise<WriteResult> {
-    const [refusal] = await writeMulti(this.#client, { items: [parts], toParts: (own) => own }, this.#request);
+    const refusal = await writeOne(this.#client, parts, this.#request);
     if (refusal === undefined) return 'written';
     const isFolderMissing = refusal.code === 'no_node' && parts[refusal.part]?.op === 'create';
     return isFolderMissing ? 'not_initialised' : 'changed_meanwhile';

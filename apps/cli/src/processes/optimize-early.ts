@@ -4,6 +4,8 @@ import { setFlagsFromString } from 'node:v8';
 const V8_WITHOUT_MID_TIER = '11.';
 /** A third of the default. Lower values gain little more, and slow down the first burst of tasks. */
 const INTERRUPT_BUDGET = '--interrupt-budget=20000';
+/** A ninth of the default. */
+const INLINING_BUDGET = '--max-inlined-bytecode-size-cumulative=100';
 
 /**
  * Makes V8 optimize functions after fewer calls. With one task in flight, most code runs once per task, and would stay
@@ -11,4 +13,12 @@ const INTERRUPT_BUDGET = '--interrupt-budget=20000';
  */
 export function optimizeEarly(v8Version: string = process.versions.v8, setFlags = setFlagsFromString): void {
   if (v8Version.startsWith(V8_WITHOUT_MID_TIER)) setFlags(INTERRUPT_BUDGET);
+}
+
+/**
+ * Makes V8 inline less, so that its compiler leaves more CPU to a master's first burst of tasks. The coordinator does not
+ * use it, because its small codec functions gain from inlining.
+ */
+export function limitInlining(v8Version: string = process.versions.v8, setFlags = setFlagsFromString): void {
+  if (v8Version.startsWith(V8_WITHOUT_MID_TIER)) setFlags(INLINING_BUDGET);
 }

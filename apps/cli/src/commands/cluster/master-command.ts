@@ -14,7 +14,7 @@ import { createLogger } from '../../logger.ts';
 import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
 import { CrashWatch } from '../../processes/crash-watch.ts';
-import { optimizeEarly } from '../../processes/optimize-early.ts';
+import { limitInlining, optimizeEarly } from '../../processes/optimize-early.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { withSettings } from '../../settings.ts';
@@ -118,6 +118,7 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
     watch.stop();
   };
   optimizeEarly();
+  limitInlining();
   return serve(context, { facts, message, stop, stopMsMax: STOP_MS_MAX });
 }
 

@@ -20,13 +20,11 @@ import { RESERVED_PREFIX } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
 import { ChildOutcomes, type Fetched } from './child-outcomes.ts';
+import { CANCELLATION_NOTICE_MS } from './durable-waits.ts';
 import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
-
-/** How long a parent waits to learn of its own cancellation, after that cancellation has ended one of its children. */
-const CANCELLATION_NOTICE_MS = 2_000;
 
 export interface DurableChildrenOptions {
   readonly replay: Replay;

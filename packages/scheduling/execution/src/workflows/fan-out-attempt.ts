@@ -13,6 +13,7 @@ import { type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
 import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
 import type { SaveAnswer } from '../attempt/messages.ts';
 import { describeThrown } from '../attempt/task-error.ts';
+import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
 import { fanOut } from './fan-out.ts';
 import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
 import { watchHosts } from './host-watch.ts';
@@ -42,8 +43,6 @@ interface Part {
 
 /** A host that is gone or busy must not keep a broadcast open for ever. */
 const HOST_START_WITHIN_MS = 5 * 60_000;
-/** How long it waits to learn of its own cancellation, after that cancellation has ended one of its parts. */
-const CANCELLATION_NOTICE_MS = 2_000;
 
 /**
  * Runs a task once per shard or per host. Every part runs, even if others fail. A later attempt requests the same task ids

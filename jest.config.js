@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 const project = {
   // Jest would otherwise list all of node_modules at every start.
   roots: ['apps', 'packages', 'test', 'tools'].map((directory) => `<rootDir>/${directory}`),
+  modulePathIgnorePatterns: ['<rootDir>/(apps/[^/]+|packages/[^/]+/[^/]+|test|tools)/dist/'],
   testEnvironment: '<rootDir>/test/jest/environment.js',
   extensionsToTreatAsEsm: ['.ts'],
   moduleFileExtensions: ['ts', 'js', 'mjs', 'cjs', 'json', 'node'],

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
@@ -9,6 +10,14 @@ const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];
 /** These projects download packages, so their processes may need the machine's extra certificates. */
 const ONLINE_PROJECTS = ['package', 'installers', 'soak'];
 const { NODE_EXTRA_CA_CERTS } = process.env;
+
+/** On Node 20, every storage that was ever used slows down each later promise, and Jest creates one for each test file. */
+const usedStorages = new Set();
+const { run } = AsyncLocalStorage.prototype;
+AsyncLocalStorage.prototype.run = function (...args) {
+  usedStorages.add(this);
+  return run.apply(this, args);
+};
 
 /**
  * A replacement for `jest-environment-node` with an ordinary global object.
@@ -41,6 +50,8 @@ export default class PlainGlobalEnvironment {
   async setup() {}
 
   async teardown() {
+    for (const storage of usedStorages) storage.disable();
+    usedStorages.clear();
     this.fakeTimersModern?.dispose();
     this.fakeTimersModern = null;
     this.context = null;

@@ -22,6 +22,12 @@ test('pnpm installs a packed release', async () => {
   expect(await sayHello(user)).toContain('hello');
 });
 
+test('the demo runs from a packed release', async () => {
+  const user = new Installation();
+  await user.succeed(...npm, pack(temporaryDirectory()));
+  expect(await user.succeed('npx', 'reeve', 'demo')).toContain('No task was lost, and none finished twice.');
+});
+
 /** Returns a git URL for the checkout's HEAD. */
 async function repository(): Promise<string> {
   const head = await new Installation().succeed('git', '-C', ROOT, 'rev-parse', 'HEAD');

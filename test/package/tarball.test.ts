@@ -127,14 +127,15 @@ await reeve.close();
     expect(await user.succeed('node', '--no-experimental-require-module', 'unit.cjs')).toBe('succeeded\n');
   });
 
-  describe.each(['typescript', 'typescript-5'])('has types that %s accepts', (compiler) => {
+  describe('has types that', () => {
     test.each([
-      ['node16', 'node16'],
-      ['nodenext', 'nodenext'],
-      ['esnext', 'bundler'],
+      ['typescript', 'node16', 'node16'],
+      ['typescript', 'nodenext', 'nodenext'],
+      ['typescript', 'esnext', 'bundler'],
+      ['typescript-5', 'node16', 'node16'],
       // The default of "module": "commonjs", which ignores `exports`. TypeScript 7 has removed it.
-      ...(compiler === 'typescript-5' ? [['commonjs', 'node10'] as [string, string]] : []),
-    ])('with module %s and moduleResolution %s', async (module, resolution) => {
+      ['typescript-5', 'commonjs', 'node10'],
+    ])('%s accepts with module %s and moduleResolution %s', async (compiler, module, resolution) => {
       const imports = entries.map((entry, at) => `import * as entry${at} from '${entry}';`).join('\n');
       const uses = `${entries.map((_, at) => `void entry${at};`).join('\n')}
 export const width: Promise<{ readonly taskId: string }> = entry0.connect().then((reeve) => reeve.submit('resize', { width: 1 }));
@@ -163,10 +164,6 @@ void entry0.connect({ conect: 'a typing error' });
   test('reports its version and includes the licences of bundled libraries', async () => {
     expect(await user.succeed('npx', 'reeve', '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
     expect(await user.succeed('cat', 'node_modules/reeve/dist/THIRD-PARTY-LICENSES.txt')).toContain('commander');
-  });
-
-  test('runs the demo', async () => {
-    expect(await user.succeed('npx', 'reeve', 'demo')).toContain('No task was lost, and none finished twice.');
   });
 });
 

@@ -868,6 +868,9 @@ importers:
       uuid:
         specifier: 14.0.3
         version: 14.0.3
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
     devDependencies:
       '@reeve/server':
         specifier: workspace:*
@@ -875,9 +878,6 @@ importers:
       '@reeve/testkit':
         specifier: workspace:*
         version: link:../../testing/testkit
-      zod:
-        specifier: 4.6.7
-        version: 4.6.7
 
   packages/scheduling/task-index:
     dependencies:

@@ -35,6 +35,22 @@ const ZOD_IN_ENGLISH: Plugin = {
   },
 };
 
+/** Loading string-width compiles Unicode patterns, which takes a sixth of a command's time. ASCII text does not need them. */
+const LAZY_STRING_WIDTH: Plugin = {
+  name: 'lazy-string-width',
+  setup({ onResolve, onLoad }) {
+    const namespace = 'lazy';
+    onResolve({ filter: /^string-width$/, namespace: 'file' }, ({ path, resolveDir, kind }) =>
+      kind === 'import-statement' ? { path, namespace, pluginData: resolveDir } : undefined,
+    );
+    onLoad({ filter: /^string-width$/, namespace }, ({ pluginData }) => ({
+      contents:
+        "export default (text) => (/^[ -~]*$/.test(text) ? text.length : require('string-width').default(text));",
+      resolveDir: pluginData as string,
+    }));
+  },
+};
+
 /** Nest injects by class, so `reeve/nestjs` must use the same `Reeve` as the application. CommonJS has no shared chunks. */
 const SHARED_MAIN_ENTRY: Plugin = {
   name: 'shared-main-entry',
@@ -67,7 +83,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
       ...modules,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
-      plugins: [...common.plugins, SQLITE_WASM],
+      plugins: [...common.plugins, SQLITE_WASM, LAZY_STRING_WIDTH],
       define: { $chunkDirectory: 'import.meta.dirname' },
       chunkNames: 'chunks/[name]-[hash]',
     }),

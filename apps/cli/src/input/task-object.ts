@@ -1,6 +1,7 @@
 import { CodedError, DURATION_MS_MAX, messageOf, nearest } from '@reeve/base';
 import type { ReeveFacts, SubmitOptions, TaskRequest } from '@reeve/sdk';
-import { buildOptionSchemas, OPTION_ALIASES } from '@reeve/sdk/options';
+import { optionSchemas } from '@reeve/sdk/option-schemas';
+import { OPTION_ALIASES } from '@reeve/sdk/options';
 import { resolveOptions, warnOnce } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { quote } from '../cli-error.ts';
@@ -28,14 +29,13 @@ function amountField(number: z.ZodInt, parse: (text: string) => number) {
   });
 }
 
-const settings = buildOptionSchemas(z);
-const handlerLine = z.strictObject({ handler: z.string().min(1), payload: z.unknown().optional(), ...settings });
+const handlerLine = z.strictObject({ handler: z.string().min(1), payload: z.unknown().optional(), ...optionSchemas });
 const commandLine = z.strictObject({
   argv: z.array(z.string()).optional(),
   shell: z.string().optional(),
   cwd: z.string().optional(),
   env: z.record(z.string(), z.string()).optional(),
-  ...settings,
+  ...optionSchemas,
 });
 /** All fields of a task in a file. */
 export const TASK_FIELDS: Readonly<Record<string, unknown>> = { ...handlerLine.shape, ...commandLine.shape };

@@ -1,5 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import { familySettings, platformSchemas, queueSettings, resolveWorkerSettings, workerSettings } from '@reeve/tasks';
+import {
+  buildPlatformSchemas,
+  familySettings,
+  queueSettings,
+  resolveWorkerSettings,
+  workerSettings,
+} from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -141,7 +147,7 @@ describe('live settings', () => {
   });
 
   test('are exported as JSON Schemas', () => {
-    expect(platformSchemas.queues).toMatchObject({
+    expect(buildPlatformSchemas().queues).toMatchObject({
       type: 'object',
       additionalProperties: { additionalProperties: false },
     });

@@ -8,9 +8,9 @@ import { examples } from '../action.ts';
 
 /** Builds the options for the configuration classes: path, author and the schemas of Reeve's own keys. */
 export async function configOptions({ settings }: Context, author?: string): Promise<ConfigOptions> {
-  const { platformSchemas } = await import('@reeve/tasks');
+  const { buildPlatformSchemas } = await import('@reeve/tasks');
   const path = configPath(settings);
-  return { path, schemas: platformSchemas, ...(author !== undefined && { author }) };
+  return { path, schemas: buildPlatformSchemas(), ...(author !== undefined && { author }) };
 }
 
 /** The root znode of the configuration. */

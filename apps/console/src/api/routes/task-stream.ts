@@ -1,6 +1,6 @@
 import { onAbort } from '@reeve/base/signals';
 import { isStreamName, parseEventId, STREAM_NAME_RULE } from '@reeve/tasks';
-import { z } from 'zod';
+import * as z from 'zod';
 import { type ApiRoute, route } from '../route.ts';
 import { readRequestedTask } from '../tasks/requested-task.ts';
 

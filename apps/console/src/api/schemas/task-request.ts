@@ -1,7 +1,7 @@
-import { buildOptionSchemas } from '@reeve/sdk/options';
+import { optionSchemas } from '@reeve/sdk/option-schemas';
 import * as z from 'zod';
 
-export const taskOptions = buildOptionSchemas(z);
+export const taskOptions = optionSchemas;
 
 const handlerTask = z
   .strictObject({

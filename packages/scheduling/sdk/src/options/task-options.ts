@@ -6,7 +6,10 @@ import { toGivenResources } from '@reeve/tasks/memory-unit';
 import type * as zod from 'zod';
 import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptionAliases, TaskOptions } from './submit-options.ts';
 
-type Zod = typeof zod;
+type Zod = Pick<
+  typeof zod,
+  'array' | 'boolean' | 'enum' | 'int' | 'number' | 'record' | 'strictObject' | 'string' | 'union'
+>;
 
 /** How an alias is converted to the canonical option. */
 export type AliasKind = 'duration' | 'memory' | 'once';

@@ -101,19 +101,21 @@ export type SettingsSchema = Readonly<Record<string, JsonValue>>;
 type JsonValue = string | number | boolean | null | JsonValue[] | { [key: string]: JsonValue };
 
 /** The JSON Schemas of Reeve's own configuration, by subtree. */
-export const platformSchemas: Readonly<Record<string, SettingsSchema>> = {
-  queues: toJsonSchema(queues),
-  // `properties` does not constrain values that are not objects.
-  limits: { additionalProperties: { properties: toJsonSchema(family).properties ?? {} } },
-  workers: toJsonSchema(workers),
-  // Objects belong to applications.
-  weights: {
-    additionalProperties: {
-      if: { type: 'object' },
-      else: { type: 'number', minimum: WEIGHT_MIN, maximum: WEIGHT_MAX },
+export function buildPlatformSchemas(): Readonly<Record<string, SettingsSchema>> {
+  return {
+    queues: toJsonSchema(queues),
+    // `properties` does not constrain values that are not objects.
+    limits: { additionalProperties: { properties: toJsonSchema(family).properties ?? {} } },
+    workers: toJsonSchema(workers),
+    // Objects belong to applications.
+    weights: {
+      additionalProperties: {
+        if: { type: 'object' },
+        else: { type: 'number', minimum: WEIGHT_MIN, maximum: WEIGHT_MAX },
+      },
     },
-  },
-};
+  };
+}
 
 /**
  * Merges a worker's settings. Those under its own name override those of its fleet.

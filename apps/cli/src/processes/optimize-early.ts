@@ -17,7 +17,7 @@ export function optimizeEarly(v8Version: string = process.versions.v8, setFlags 
 
 /**
  * Makes V8 inline less, so that its compiler leaves more CPU to a master's first burst of tasks. The coordinator does not
- * use it, because its small codec functions gain from inlining.
+ * use it, because it used more CPU with this limit once it was warm.
  */
 export function limitInlining(v8Version: string = process.versions.v8, setFlags = setFlagsFromString): void {
   if (v8Version.startsWith(V8_WITHOUT_MID_TIER)) setFlags(INLINING_BUDGET);

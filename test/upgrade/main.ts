@@ -44,4 +44,6 @@ try {
   process.exitCode = 1;
 } finally {
   await endTest();
+  // After an error, the load and its clients are still running.
+  process.exit();
 }

@@ -33,6 +33,15 @@ test('a copy of a durable context keeps its members, and submittedAt is the same
   expect(await runHandler(work, null, { crashTest: true })).toMatchObject({ result: ['number', true, true] });
 });
 
+test.each(['signal', 'logger'] as const)('context.%s can be replaced, as middleware does', async (name) => {
+  const replacement = {};
+  const work = (_: null, context: RunContext) => {
+    Object.assign(context, { [name]: replacement });
+    return [context[name] === replacement, { ...context }[name] === replacement];
+  };
+  expect((await runHandler(work, null)).result).toEqual([true, true]);
+});
+
 test('retriesLeft counts down to 0', async () => {
   const work = handler({
     run: (_, { retriesLeft, submittedAt, log }) => {

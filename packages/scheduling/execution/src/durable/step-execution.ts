@@ -3,6 +3,7 @@ import { deferred } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { TaskError } from '@reeve/tasks';
 import { toAbortReason } from '../attempt/attempt-result.ts';
+import { LazyAbort } from '../attempt/lazy-abort.ts';
 
 /** How the function of a step ended. */
 export type StepEnd =
@@ -32,8 +33,8 @@ export class StepExecution {
   hasEnded = false;
   readonly #options: StepExecutionOptions;
   readonly #end = deferred<StepEnd>();
+  readonly #abort = new LazyAbort();
   #stopError: TaskError | undefined;
-  #controller: AbortController | undefined;
   #graceTimer: NodeJS.Timeout | undefined;
   #abandonAtMs = Number.POSITIVE_INFINITY;
 
@@ -50,11 +51,8 @@ export class StepExecution {
     this.dueMs = options.timeoutMs > 0 ? performance.now() + options.timeoutMs : Number.POSITIVE_INFINITY;
   }
 
-  /** Created on first use, because many steps ignore it. */
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
-    if (this.#stopError !== undefined) this.#controller.abort(toAbortReason(this.#stopError));
-    return this.#controller.signal;
+    return this.#abort.signal;
   }
 
   /** Resolves when its function has ended or is abandoned. */
@@ -95,7 +93,7 @@ export class StepExecution {
       this.#graceTimer = setTimeout(() => this.#end.resolve({ kind: 'abandoned' }), graceMs);
     }
     this.#stopError ??= error;
-    this.#controller?.abort(toAbortReason(this.#stopError));
+    this.#abort.abort(toAbortReason(this.#stopError));
   }
 
   /** Ends the step without waiting for its function. */

@@ -14,7 +14,7 @@ import {
   toHandlerFailure,
   toSuspension,
 } from '../attempt/attempt-result.ts';
-import type { LazySignal } from '../attempt/lazy-abort.ts';
+import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
 import type { Journal } from '../durable/journal.ts';
 import { DurableChannel } from '../durable-rpc/durable-channel.ts';
@@ -93,7 +93,7 @@ export class RunningAttempt {
   #thrown: { readonly value: unknown } | undefined;
   readonly #startedMs = performance.now();
   #timeoutTimer: NodeJS.Timeout | undefined;
-  #controller: AbortController | undefined;
+  readonly #controller = new LazyAbort();
   #saver: StateSaver | undefined;
   #children: ChildSubmitter | undefined;
   #journal: DurableChannel | undefined;
@@ -131,8 +131,6 @@ export class RunningAttempt {
   }
 
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
-    if (this.#abortError !== undefined) this.#controller.abort(toAbortReason(this.#abortError));
     return this.#controller.signal;
   }
 
@@ -322,7 +320,7 @@ export class RunningAttempt {
     if (this.ended || this.#abortError !== undefined) return;
     this.#abortError = error;
     this.onAbort?.(error);
-    this.#controller?.abort(toAbortReason(error));
+    this.#controller.abort(toAbortReason(error));
     // Reported at once, because a handler that ignores its timeout is killed together with its process.
     this.reportFailure(toFailure(error));
   }

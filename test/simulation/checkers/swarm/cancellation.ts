@@ -12,7 +12,7 @@ import {
   listPassesOfWork,
   type Subject,
 } from './subject.ts';
-import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 export function* checkCancellation(subject: Subject, evidence: Evidence): Generator<Finding> {
   const { run, kind, passes, calls } = subject;
@@ -31,7 +31,7 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
   const stuck = evidence.calm.findWindow(
     { from: cancelledMs, to: subject.to },
     SLACK_MS + findReplayPauseMs(subject, evidence),
-    (window) => isInGrace(window) || isCleaningUp(window),
+    (window) => isInGrace(window) || isBetweenCalls(subject, window) || isCleaningUp(window),
   );
   if (stuck !== undefined)
     yield [
@@ -47,6 +47,19 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
   if (!evidence.calm.covers(subject)) return;
   yield* checkDeadlineCause(subject, evidence);
   yield* checkAborts(subject, evidence);
+}
+
+/** Code that has received an outcome beside other open calls has the grace period to make its next call. */
+function isBetweenCalls({ passes }: Subject, window: Period): boolean {
+  return passes.some(({ calls, end: handlerEnd }) =>
+    calls.some(({ end, error }) => {
+      if (end === undefined || error?.code === 'aborted') return false;
+      const others = calls.filter((other) => positionOf(other.end) > end.position);
+      const later = others.filter(({ start }) => start.position > end.position);
+      const to = Math.min(end.atMs + GRACE_MS, timeOf(handlerEnd), ...later.map(({ start }) => start.atMs));
+      return others.length > later.length && to > end.atMs && overlap({ from: end.atMs, to }, window);
+    }),
+  );
 }
 
 /** Whether the clean-up runs or waits during the window, or needs a start that the limits do not allow. */

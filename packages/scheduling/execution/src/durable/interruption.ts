@@ -1,4 +1,5 @@
 import { deferred } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
 import { ReeveError } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskError } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
@@ -25,6 +26,8 @@ export interface InterruptedPass {
   readonly handlerSignal: LazySignal;
   readonly calls: number;
   readonly openCalls: number;
+  readonly betweenCallsSince: number | undefined;
+  readonly pace: { pause(ms: number, signal: AbortSignal): Promise<void> };
   pause(signal: AbortSignal, minMs: number): Promise<void>;
   reportLimits(): void;
   abortHandler(error: TaskError): void;
@@ -34,7 +37,7 @@ export interface InterruptedPass {
 
 /** The entry that places the abort of `context.signal`, if that preceded the interruption. */
 const ABORT = `${ORDER_PREFIX}of the abort`;
-/** The entry that places the interruption. */
+/** The entry that places the interruption. Its value is the number of calls that the handler had made. */
 const INTERRUPTION = `${ORDER_PREFIX}of the interruption`;
 
 /**
@@ -107,7 +110,9 @@ export class Interruption {
     const { order } = this.#replay;
     const { isRecorded } = this;
     // A child that has finished since the recorded interruption has arrived, and is interrupted all the same.
-    await order.until(() => this.#isBlocked && this.#held + (isRecorded ? order.arrived : 0) > 0);
+    const isHeld = () => this.#isBlocked && this.#held + (isRecorded ? order.arrived : 0) > 0;
+    await order.until(isHeld);
+    while (this.#mayCallAgain && (await this.#awaitProgress())) await order.until(isHeld);
     const number = await this.#takeTurn(INTERRUPTION);
     void this.#replay.journal.reportCleanUp?.();
     this.#delivered.abort();
@@ -116,14 +121,40 @@ export class Interruption {
     this.#order.resolve(number);
   }
 
+  /** The held calls may all have lost a race, while the winner's branch awaits something outside steps. */
+  get #mayCallAgain(): boolean {
+    const { entries, calls, betweenCallsSince } = this.#replay;
+    const recorded = entries.find(INTERRUPTION);
+    return betweenCallsSince !== undefined && (recorded === undefined || calls < Number(recorded.value ?? 0));
+  }
+
+  /** Resolves to false if the handler makes no call in time, so that the branch has probably ended. */
+  async #awaitProgress(): Promise<boolean> {
+    const replay = this.#replay;
+    const { betweenCallsSince: since = 0, calls, suspender, host, journal, order, pace, over } = replay;
+    const limitMs = Math.min(suspender.idleMs, host.graceMs);
+    const hasProgressed = () => replay.calls > calls || replay.betweenCallsSince !== since;
+    const pause = new AbortController();
+    const unsubscribe = onAbort(over.signal, () => pause.abort());
+    let isOverdue = false;
+    void pace.pause(Math.max(0, Math.min(limitMs, since + limitMs - journal.now())), pause.signal).then(() => {
+      isOverdue = true;
+      order.notify();
+    });
+    await order.until(() => isOverdue || hasProgressed());
+    unsubscribe();
+    pause.abort();
+    return hasProgressed();
+  }
+
   /** The entry is `failed`, so that a manual retry deletes it. */
   async #takeTurn(name: string): Promise<number> {
-    const { entries, order, suspender, journal } = this.#replay;
+    const { entries, order, suspender, journal, calls } = this.#replay;
     const recorded = entries.find(name)?.order;
     const turn = recorded === undefined ? order.reserve() : order.claim(recorded);
     if (recorded === undefined) {
       const entry = { name, kind: 'step', state: 'pending', order: turn.order, startedAt: journal.now() } as const;
-      await suspender.work(() => entries.record(toInterrupted(entry, entry.startedAt)));
+      await suspender.work(() => entries.record(toInterrupted({ ...entry, value: calls }, entry.startedAt)));
     }
     await turn.wait();
     return turn.order;

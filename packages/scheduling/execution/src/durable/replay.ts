@@ -89,6 +89,7 @@ export class Replay {
   #requiredCalls = 0;
   /** Whether a call has ended while another was open. Until then, no branch can have lost a race. */
   #hasRaced = false;
+  #betweenCallsSince: number | undefined;
   #requiresWaits = false;
   #isHandingOver = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
@@ -132,6 +133,11 @@ export class Replay {
 
   get openCalls(): number {
     return this.#openCalls;
+  }
+
+  /** When the handler received its last outcome, if other calls are open and it has neither made a new one nor ended. */
+  get betweenCallsSince(): number | undefined {
+    return this.#handlerEnd === undefined ? this.#betweenCallsSince : undefined;
   }
 
   /** Whether the worker is draining, so that no further step may start here. */
@@ -188,12 +194,14 @@ export class Replay {
     this.#calls += 1;
     this.#openCalls += 1;
     this.#requiredCalls += required;
+    this.#betweenCallsSince = undefined;
     try {
       return await run({ index: this.#calls, isCancellable: !this.interruption.delivered.aborted });
     } finally {
       this.#openCalls -= 1;
       this.#requiredCalls -= required;
       this.#hasRaced ||= this.#openCalls > 0;
+      this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
       this.order.notify();
     }
   }

@@ -168,7 +168,7 @@ export class SchedulerState implements ClusterStateListener {
     if (this.#isPlanUnfinished) return this.#now;
     const dueAt = Math.min(
       this.#backlog.dueAt ?? Infinity,
-      this.#gates.dueAt ?? Infinity,
+      this.#gates.dueAt,
       this.#suspended.dueAt ?? Infinity,
       this.#deadlines.dueAt ?? Infinity,
     );

@@ -1,5 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import type { TaskView } from '../cluster/task-view.ts';
+import { isUnfinished, type TaskView } from '../cluster/task-view.ts';
 import type { PendingTask } from './pending-task.ts';
 
 const NONE: readonly never[] = [];
@@ -27,8 +27,4 @@ export class Successors {
     this.#byPredecessor.delete(view.taskId);
     return [...successors].flatMap((taskId) => this.#find(taskId) ?? []).filter(({ phase }) => phase === 'waiting');
   }
-}
-
-function isUnfinished(view: TaskView | undefined): boolean {
-  return view?.phase === 'waiting' || view?.phase === 'assigned';
 }

@@ -119,3 +119,8 @@ export function awaitsCancellation({ cancelRequested, pending }: TaskView): bool
 export function hasOrphanedJournal({ hasSpec, finished, hasJournal, hasSignals, hasStreams }: TaskView): boolean {
   return !hasSpec && !finished && (hasJournal || hasSignals || hasStreams);
 }
+
+export function isUnfinished(view: TaskView | undefined): boolean {
+  const phase = view?.phase;
+  return phase === 'waiting' || phase === 'assigned';
+}

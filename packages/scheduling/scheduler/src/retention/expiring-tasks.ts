@@ -1,6 +1,6 @@
 import { findRetainMs, parseWorkflowName, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { TimerHeap } from '../backlog/timer-heap.ts';
-import type { Phase, TaskView } from '../cluster/task-view.ts';
+import { isUnfinished, type Phase, type TaskView } from '../cluster/task-view.ts';
 import type { CensusRecords } from '../statistics/task-census.ts';
 
 /** The interval between checks of a task that waits for history, or for the census to read its parent. */
@@ -131,8 +131,4 @@ export class ExpiringTasks {
       ? parent.hasJournal || this.#policies.get(parent)?.isWorkflow === true
       : isUnfinished(parent);
   }
-}
-
-function isUnfinished({ phase }: TaskView): boolean {
-  return phase === 'waiting' || phase === 'assigned';
 }

@@ -2,7 +2,6 @@ import { deferred } from '@reeve/base';
 import type { Coordination, ReadResult, Znode } from '@reeve/client';
 import { decodeStatusEvent, readAll, StreamStore, toSpecResult } from '@reeve/task-store';
 import {
-  findFanOutKind,
   isStreamName,
   isWorkflow,
   LAST_EVENT_SUFFIX,
@@ -23,7 +22,7 @@ import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { quoteValue } from '../submit/argument-checks.ts';
+import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { readBatched } from './read-batcher.ts';
 import type { TaskEvent, TaskEventOptions } from './stream-types.ts';
 
@@ -206,25 +205,22 @@ function toCursor(after: unknown): StreamCursor {
   const cursor = typeof after === 'string' ? parseEventId(after) : undefined;
   if (cursor !== undefined) return cursor;
   const message = `Invalid event id ${quoteValue(after)}: expected the id of an earlier event, such as "4294967310-17".`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(message);
 }
 
 function checkNames(names: readonly unknown[]): void {
   if (!Array.isArray(names)) {
-    throw new ReeveError(
-      { code: 'invalid_argument' },
-      `\`streams\` must be an array of names; got ${quoteValue(names)}.`,
-    );
+    throw invalidArgument(`\`streams\` must be an array of names; got ${quoteValue(names)}.`);
   }
   for (const name of names) {
     const message = `Invalid stream name ${quoteValue(name)}: expected ${STREAM_NAME_RULE}.`;
-    if (!isStreamName(name)) throw new ReeveError({ code: 'invalid_argument' }, message);
+    if (!isStreamName(name)) throw invalidArgument(message);
   }
 }
 
 function requireHandler(taskId: TaskId, spec: TaskSpec): void {
   const isCommand = spec.work.kind === 'command';
-  if (!isCommand && !isWorkflow(spec) && findFanOutKind(spec.work) === undefined) return;
+  if (!isCommand && !isWorkflow(spec)) return;
   const [kind, advice] = isCommand
     ? ['a command', `Follow its output with "reeve tasks logs ${taskId} --follow".`]
     : ['a workflow, a sharded task or a broadcast', `Read those of its parts: "reeve tasks list --parent ${taskId}".`];

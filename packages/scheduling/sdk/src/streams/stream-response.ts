@@ -3,6 +3,7 @@ import { onAbort } from '@reeve/base/signals';
 import { setTimeout } from '@reeve/base/timers';
 import { LAST_EVENT_SUFFIX } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
+import { invalidArgument } from '../submit/argument-checks.ts';
 import { StreamReader, type StreamSource } from './stream-reader.ts';
 import type { StreamRequest, TaskEvent, TaskEventOptions } from './stream-types.ts';
 
@@ -44,7 +45,7 @@ function readLastEventId(request: StreamRequest): string | undefined {
   const headers = request?.headers;
   if (typeof headers !== 'object' || headers === null) {
     const message = 'streamResponse() requires the HTTP request, with its headers. In Hono, pass c.req.raw.';
-    throw new ReeveError({ code: 'invalid_argument' }, message);
+    throw invalidArgument(message);
   }
   const name = 'last-event-id';
   return (typeof headers.get === 'function' ? headers.get(name) : Reflect.get(headers, name))?.toString();

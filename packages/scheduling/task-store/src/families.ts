@@ -1,6 +1,5 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
-  bucketOf,
   decodeStatus,
   isSettledChild,
   isWorkflow,
@@ -11,6 +10,7 @@ import {
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { JoinStore } from './join-store.ts';
+import { toMarkerFolders } from './journal-folders.ts';
 import { OnceStore } from './once-store.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
@@ -135,8 +135,7 @@ async function mark(
   const spec = toSpecResult(task);
   if (spec.kind !== 'found') return;
   if (!isJournalOf(journal, childZxid) && !isWorkflow(spec.value)) return;
-  const bucket = `${layout.signals}/${bucketOf(taskId)}`;
-  await addPlainFolders(client, [layout.signals, bucket, layout.signalsOf(taskId), layout.incomplete(taskId)]);
+  await addPlainFolders(client, [...toMarkerFolders(layout, taskId), layout.incomplete(taskId)]);
   // A nested workflow is not retried itself: the retry of the outer one submits a successor that reuses its steps.
   const status = toRecordResult('status', end, decodeStatus);
   const { parent } = spec.value;

@@ -1,7 +1,8 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { bucketOf, isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
+import { isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
+import { toMarkerFolders } from './journal-folders.ts';
 import { existAll, readAll, toSpecResult } from './read-records.ts';
 
 const MARKER = '~once';
@@ -35,10 +36,7 @@ export class OnceStore {
       next = spec.value.parent;
     }
     // From the top, so that the ancestors of a marked task are always marked.
-    const paths = unmarked.flatMap((taskId) => [
-      ...[layout.signals, `${layout.signals}/${bucketOf(taskId)}`],
-      ...[layout.signalsOf(taskId), this.#toPath(taskId)],
-    ]);
+    const paths = unmarked.flatMap((taskId) => [...toMarkerFolders(layout, taskId), this.#toPath(taskId)]);
     await addPlainFolders(this.#client, [...new Set(paths)]).catch(ignoreCodes('no_auth', 'quota_exceeded', 'no_node'));
   }
 

@@ -1,8 +1,8 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { bucketOf, decodeStatus, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
+import { decodeStatus, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
-import { listFolders } from './journal-folders.ts';
+import { listFolders, toMarkerFolders } from './journal-folders.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 
 const MARKER_PREFIX = '~rerun-';
@@ -41,8 +41,7 @@ export class RerunStore {
     const paths = reruns.flatMap(({ taskId, original }) => {
       const known = marked.get(original);
       if (known === undefined || known.push(taskId) > MARKERS_MAX) return [];
-      const folder = layout.signalsOf(original);
-      return [layout.signals, `${layout.signals}/${bucketOf(original)}`, folder, `${folder}/${MARKER_PREFIX}${taskId}`];
+      return [...toMarkerFolders(layout, original), `${layout.signalsOf(original)}/${MARKER_PREFIX}${taskId}`];
     });
     await addPlainFolders(this.#client, [...new Set(paths)]).catch(ignoreCodes('no_auth', 'quota_exceeded', 'no_node'));
   }

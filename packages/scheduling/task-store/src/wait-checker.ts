@@ -5,9 +5,9 @@
  * suspended ancestors upwards, and leaves a marker on the last one. A running parent finds that marker when it checks its own
  * wait, and continues from there. A family that shares no key writes nothing.
  */
+
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
-  bucketOf,
   decodeRetry,
   findKeyDeadlock,
   isSerialKey,
@@ -18,6 +18,7 @@ import {
   type TaskSpec,
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
+import { toMarkerFolders } from './journal-folders.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
 
 const ANCESTORS_MAX = 100;
@@ -140,9 +141,8 @@ export class WaitChecker {
 
   async #mark(taskId: TaskId, needed: readonly Unfinished[]): Promise<void> {
     const layout = this.#layout;
-    const folders = [layout.signals, `${layout.signals}/${bucketOf(taskId)}`, layout.signalsOf(taskId)];
     const markers = needed.map((task) => layout.blockedBy(taskId) + task.taskId);
     // A refused write must not fail the wait. The next check repeats it.
-    await addPlainFolders(this.#client, [...folders, ...markers]).catch(() => {});
+    await addPlainFolders(this.#client, [...toMarkerFolders(layout, taskId), ...markers]).catch(() => {});
   }
 }

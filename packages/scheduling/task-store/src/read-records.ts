@@ -113,3 +113,9 @@ function refused(record: RecordName, result: ReadResult | undefined): RecordResu
   if (issue === 'no_node') return { kind: 'missing' };
   return { kind: 'unreadable', error: new RecordError({ code: 'record_refused', record, issue }) };
 }
+
+/** Returns undefined for a missing record. @throws RecordError */
+export function unwrapRecord<T>(found: RecordResult<T>): T | undefined {
+  if (found.kind === 'unreadable') throw found.error;
+  return found.kind === 'found' ? found.value : undefined;
+}

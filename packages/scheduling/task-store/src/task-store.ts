@@ -27,7 +27,7 @@ import {
 } from '@reeve/tasks';
 import { findBatched } from './batch-store.ts';
 import { writeMulti } from './multi-write.ts';
-import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
 import { specBytes } from './spec-bytes.ts';
 import { StreamStore } from './stream-store.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -115,9 +115,9 @@ export class TaskStore {
     const streams = new StreamStore(layout, taskId);
     const streamPaths = [streams.headPath, streams.statePath];
     const [task, status, retry, cancel, ...streamed] = await readAll(this.#client, [...paths, ...streamPaths], options);
-    const spec = value(toSpecResult(task));
+    const spec = unwrapRecord(toSpecResult(task));
     if (spec === undefined) return undefined;
-    const record = value(toRecordResult('retry', retry, decodeRetry));
+    const record = unwrapRecord(toRecordResult('retry', retry, decodeRetry));
     const retried = task !== undefined && 'data' in task ? decodeRetried(task.data) : undefined;
     const known = {
       taskId,
@@ -126,7 +126,7 @@ export class TaskStore {
       ...(retried && { retried }),
       attempts: pastAttempts({ retry: record }),
     };
-    const first = value(toRecordResult('status', status, decodeStatus));
+    const first = unwrapRecord(toRecordResult('status', status, decodeStatus));
     const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
     // The task may have finished between the two reads.
     const final = first ?? (assignment === undefined ? await this.#readStatus(taskId, options) : undefined);
@@ -191,7 +191,7 @@ export class TaskStore {
 
   async #readStatus(taskId: TaskId, options?: RequestOptions): Promise<TaskStatus | undefined> {
     const [found] = await this.readStatuses([taskId], options);
-    return found === undefined ? undefined : value(found);
+    return found === undefined ? undefined : unwrapRecord(found);
   }
 
   #checkFolders(refusals: readonly (Refusal | undefined)[]): void {
@@ -229,11 +229,6 @@ function toEncodedTask(task: NewTask | EncodedTask): EncodedTask {
   const { taskId, spec } = task;
   if (!isTaskId(taskId)) throw new TaskStoreError({ code: 'task_id_invalid', taskId });
   return 'data' in task ? task : { taskId, spec, data: specBytes(taskId, spec) };
-}
-
-function value<T>(found: RecordResult<T>): T | undefined {
-  if (found.kind === 'unreadable') throw found.error;
-  return found.kind === 'found' ? found.value : undefined;
 }
 
 /** Decodes a final status delivered in a watch event. Returns undefined if it must be read. */

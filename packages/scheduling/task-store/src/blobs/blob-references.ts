@@ -6,11 +6,10 @@ import {
   findPayloadBlob,
   type Layout,
   RecordError,
-  type RecordResult,
   type TaskId,
 } from '@reeve/tasks';
 import { readJournal } from '../journal-store.ts';
-import { readAll, toRecordResult, toSpecResult } from '../read-records.ts';
+import { readAll, toRecordResult, toSpecResult, unwrapRecord } from '../read-records.ts';
 import { SignalStore } from '../signal-store.ts';
 
 /** Returns all references of each task that is in the tree. `unreadable`: the task may refer to any blob. */
@@ -32,7 +31,7 @@ export async function readBlobReferences(
   for (const [at, taskId] of taskIds.entries()) {
     const [task, status, checkpoint, ...folders] = results.slice(5 * at, 5 * at + 5);
     try {
-      const spec = unwrap(toSpecResult(task));
+      const spec = unwrapRecord(toSpecResult(task));
       if (spec === undefined) continue;
       const isDurable = folders.some((folder) => folder.ok || folder.code !== 'no_node');
       // Signals first, because a reference moves from there into the journal.
@@ -40,8 +39,8 @@ export async function readBlobReferences(
       const journal = isDurable ? await readJournal(client, { layout, taskId }) : undefined;
       const references = [
         findPayloadBlob(spec.work),
-        unwrap(toRecordResult('status', status, decodeStatus))?.resultBlob,
-        unwrap(toRecordResult('checkpoint', checkpoint, decodeCheckpoint))?.stateBlob,
+        unwrapRecord(toRecordResult('status', status, decodeStatus))?.resultBlob,
+        unwrapRecord(toRecordResult('checkpoint', checkpoint, decodeCheckpoint))?.stateBlob,
         ...signals.map(({ record }) => record?.payloadBlob),
         ...(journal?.entries ?? []).map(({ valueBlob, signal }) => valueBlob ?? signal?.payloadBlob),
       ].filter((blob) => blob !== undefined);
@@ -52,9 +51,4 @@ export async function readBlobReferences(
     }
   }
   return found;
-}
-
-function unwrap<T>(result: RecordResult<T>): T | undefined {
-  if (result.kind === 'unreadable') throw result.error;
-  return result.kind === 'found' ? result.value : undefined;
 }

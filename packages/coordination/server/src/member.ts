@@ -1,5 +1,6 @@
 import type { Logger } from '@reeve/base';
-import { setInterval, setTimeout } from '@reeve/base/timers';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
+import { setInterval } from '@reeve/base/timers';
 import type { AuditNote, ConnectionId, QuotaNote, Replica, ReplicaEvent, SessionNote } from '@reeve/replica';
 import type { LogFault, LogListener, Storage } from '@reeve/storage';
 import { ByteBudget } from './byte-budget.ts';
@@ -245,13 +246,13 @@ export class Member implements LogListener, ConnectionHost {
     this.#ensembleIo?.stop();
     for (const connection of this.#connections.values()) connection.pause();
     this.#turn();
-    const isClosed = await withDeadline(storage?.close(), STOP_MS_MAX);
+    const isClosed = (await withTimeout(Promise.resolve(storage?.close()), STOP_MS_MAX)) !== TIMED_OUT;
     this.#turn();
     this.#storage = undefined;
-    await withDeadline(this.#ensembleIo?.close(), STOP_MS_MAX);
+    await withTimeout(Promise.resolve(this.#ensembleIo?.close()), STOP_MS_MAX);
     const open = [...this.#connections.values()];
     for (const connection of open) connection.end();
-    await withDeadline(Promise.all(open.map(({ gone }) => gone)), DRAIN_MS_MAX);
+    await withTimeout(Promise.all(open.map(({ gone }) => gone)), DRAIN_MS_MAX);
     for (const connection of open) connection.destroy();
     if (storage !== undefined && isClosed && isSettled) await this.#snapshotAtStop(storage);
   }
@@ -259,9 +260,9 @@ export class Member implements LogListener, ConnectionHost {
   async #snapshotAtStop(storage: Storage): Promise<void> {
     const late = new AbortController();
     const written = storage.snapshotAtStop(this.#replica.snapshot(), this.#replica.snapshotBytes, late.signal);
-    await withDeadline(written, STOP_MS_MAX);
+    await withTimeout(written, STOP_MS_MAX);
     late.abort();
-    await withDeadline(written, DRAIN_MS_MAX);
+    await withTimeout(written, DRAIN_MS_MAX);
   }
 
   #step(event: ReplicaEvent, nowMs = Date.now()): void {
@@ -354,15 +355,4 @@ export class Member implements LogListener, ConnectionHost {
       connection.destroy();
     }
   }
-}
-
-/** Waits for `promise`, but at most `deadlineMs`. Returns whether it resolved in time. */
-async function withDeadline(promise: Promise<unknown> | undefined, deadlineMs: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const deadline = new Promise<'late'>((resolve) => {
-    timer = setTimeout(() => resolve('late'), deadlineMs);
-  });
-  const outcome = await Promise.race([promise, deadline]);
-  clearTimeout(timer);
-  return outcome !== 'late';
 }

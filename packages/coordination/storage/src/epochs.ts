@@ -92,6 +92,6 @@ function parse(file: string, text: string): Epochs {
   return { acceptedEpoch: Number(acceptedEpoch), currentEpoch: Number(currentEpoch) };
 }
 
-function checksum(body: string): string {
+export function checksum(body: string): string {
   return crc32(body).toString(16).padStart(8, '0');
 }

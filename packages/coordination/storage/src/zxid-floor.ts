@@ -1,13 +1,12 @@
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
-import { nodeEpochDisk } from './epochs.ts';
+import { checksum, nodeEpochDisk } from './epochs.ts';
 import { ZXID_FLOOR_FILE } from './file-names.ts';
 import { StorageError } from './storage-error.ts';
 
 /** Returns the content of the file in which a restore stores the zxid that all new writes must exceed. */
 export function formatZxidFloor(zxid: number): string {
   const body = `reeve zxid floor 1\nzxid=${zxid}\n`;
-  return `${body}crc32=${crc32(body).toString(16).padStart(8, '0')}\n`;
+  return `${body}crc32=${checksum(body)}\n`;
 }
 
 /**

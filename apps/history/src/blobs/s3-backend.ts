@@ -1,4 +1,4 @@
-import { type Backoff, CodedError, codeOf, messageOf } from '@reeve/base';
+import { type Backoff, CodedError, codeOf, ignoreCodes, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { timeoutSignal } from '@reeve/base/timers';
 import { hashBlob } from '@reeve/task-store';
@@ -107,9 +107,7 @@ export class S3Backend implements BlobBackend {
 }
 
 /** Any other 404, such as `NoSuchBucket`, says nothing about the blob. */
-function ignoreMissingKey(error: unknown): undefined {
-  if (codeOf(error) !== 'NoSuchKey') throw error;
-}
+const ignoreMissingKey = ignoreCodes('NoSuchKey');
 
 function readElement(xml: string, name: string): string {
   const [, text = ''] = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml) ?? [];

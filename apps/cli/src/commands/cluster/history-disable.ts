@@ -1,6 +1,6 @@
 import { HistoryStore, NamespaceStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks';
-import { CliError } from '../../cli-error.ts';
+import { refusal } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 
@@ -12,7 +12,7 @@ export async function disableHistory(context: Context, { forget }: { readonly fo
       const store = new HistoryStore(client, namespaceRoot({ root, namespace }));
       if ((await store.disable()) === 'running') {
         const advice = 'Stop every history process first. "reeve history status" lists them.';
-        throw new CliError({ code: 'refused', exitCode: EXIT_CODES.refused, advice }, 'A history process is running');
+        throw refusal('A history process is running', advice);
       }
       if (forget) await store.forget();
     }

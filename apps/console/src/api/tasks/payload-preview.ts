@@ -1,3 +1,4 @@
+import { isRecord } from '@reeve/base';
 import { isWorkflow, type Work } from '@reeve/tasks';
 
 const PREVIEW_MAX = 160;
@@ -7,15 +8,11 @@ export function previewWork(work: Work): string {
   if (work.kind === 'command') return truncate(work.shell ?? work.argv.join(' '));
   if (work.payloadBlob !== undefined) return `${work.payloadBlob.preview}…`;
   const { payload } = work;
-  const input = isWorkflow({ work }) && isObject(payload) ? payload.input : payload;
+  const input = isWorkflow({ work }) && isRecord(payload) ? payload.input : payload;
   if (input === undefined || input === null) return '';
-  if (!isObject(input)) return truncate(JSON.stringify(input));
+  if (!isRecord(input)) return truncate(JSON.stringify(input));
   const fields = Object.entries(input).slice(0, PREVIEW_MAX);
   return truncate(fields.map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(', '));
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function truncate(text: string): string {

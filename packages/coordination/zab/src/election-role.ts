@@ -19,7 +19,6 @@ export class ElectionRole implements Role {
   readonly #votes = new Map<MemberId, Vote>();
   /** The notifications of members that lead or follow, from any round. */
   readonly #settled = new Map<MemberId, Notification>();
-  /** The members that may have forgotten their promises. */
   /** The last zxid of each recovering member. */
   readonly #recovering = new Map<MemberId, number>();
   /** The members of another cluster. */

@@ -19,7 +19,7 @@ export class HeldLease implements Lease {
   #revocation: Lease['revocation'];
   #released: Promise<void> | undefined;
 
-  /** @param giveBack releases the lease. Defaults to deleting the contender's znode. */
+  /** @param releaseLock releases the lease. Defaults to deleting the contender's znode. */
   constructor(contender: Contender, releaseLock: () => Promise<void> = () => contender.leave()) {
     this.#contender = contender;
     this.path = contender.path as string;

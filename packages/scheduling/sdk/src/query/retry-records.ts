@@ -1,21 +1,18 @@
 import type { Coordination } from '@reeve/client';
-import { buckets, decodeRetry, type RetryRecord, type TaskId } from '@reeve/tasks';
-import { bulkRead } from '../connection/bulk-read.ts';
+import { TaskStore } from '@reeve/task-store';
+import { buckets, type RetryRecord, type TaskId } from '@reeve/tasks';
 import { listFolders, type ScanOptions } from './task-scan.ts';
 
-const RECORDS_PER_READ = 50;
-
-/** Reads the retry records of those of the tasks that have one. */
+/** Reads the retry records of those of the tasks that have a readable one. */
 export async function readRetries(
   client: Coordination,
   { layout, request }: ScanOptions,
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, RetryRecord>> {
-  const parts = taskIds.map((taskId) => ({ op: 'getData', path: layout.retry(taskId) }) as const);
-  const results = await bulkRead(client, { parts, perRequest: RECORDS_PER_READ, request });
+  const results = await new TaskStore(client, layout).readRetries(taskIds, request);
   const found = new Map<TaskId, RetryRecord>();
   for (const [at, result] of results.entries()) {
-    if ('data' in result) found.set(taskIds[at] as TaskId, decodeRetry(result.data));
+    if (result.kind === 'found') found.set(taskIds[at] as TaskId, result.value);
   }
   return found;
 }

@@ -96,7 +96,7 @@ export class History {
   append(head: EntryHead, payload: Reader): void {
     const held = this.#disk !== 'open' || this.#gates.length > 0;
     this.recent.append(head, payload);
-    if (!held) this.#storage(this.recent.entryAt(this.recent.end - 1));
+    if (!held) this.#write(this.recent.entryAt(this.recent.end - 1));
   }
 
   /** Sends an entry to the storage without keeping it in memory. */
@@ -115,7 +115,7 @@ export class History {
   release(begun: (epoch: number) => void): void {
     while (this.#disk === 'open') {
       const gate = this.#gates[0];
-      this.#storageUpTo(gate?.after ?? this.last);
+      this.#writeUpTo(gate?.after ?? this.last);
       if (gate === undefined || this.#persisted < gate.after) return;
       this.#gates.shift();
       begun(gate.epoch);
@@ -220,15 +220,15 @@ export class History {
     else if (event === 'persisted' || this.#silentSinceMs === undefined) this.#silentSinceMs = nowMs;
   }
 
-  #storageUpTo(zxid: number): void {
+  #writeUpTo(zxid: number): void {
     const { recent } = this;
     for (let index = recent.indexAfter(this.#written); index < recent.end; index += 1) {
       if (recent.zxidAt(index) > zxid) return;
-      this.#storage(recent.entryAt(index));
+      this.#write(recent.entryAt(index));
     }
   }
 
-  #storage(entry: Entry): void {
+  #write(entry: Entry): void {
     this.#outbox.entries.push(entry);
     this.#written = entry.zxid;
   }

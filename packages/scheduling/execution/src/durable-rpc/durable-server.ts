@@ -1,13 +1,4 @@
-import {
-  type Backoff,
-  type Clock,
-  codeOf,
-  deferred,
-  ignoreCodes,
-  type Logger,
-  messageOf,
-  unreachable,
-} from '@reeve/base';
+import { type Clock, codeOf, deferred, ignoreCodes, type Logger, messageOf, unreachable } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { isFinalBlobError, type JournalStore } from '@reeve/task-store';
 import {
@@ -21,11 +12,10 @@ import {
 } from '@reeve/tasks';
 import { LazyAbort } from '../attempt/lazy-abort.ts';
 import type { CleanUpStep } from '../durable/journal.ts';
+import { retryBackoff } from '../retry-backoff.ts';
 import type { JournalValues } from '../values/journal-values.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
 import type { WakeWaiter } from './wake-waiter.ts';
-
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 const DONE: DurableAnswer = { kind: 'done' };
 const TAKEN: DurableAnswer = { kind: 'taken' };

@@ -1,13 +1,12 @@
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '@reeve/base';
-import { type Backoff, deferred } from '@reeve/base';
+import { deferred } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { readCancellation, SignalStore } from '@reeve/task-store';
 import type { Layout, TaskId, WakeConditions } from '@reeve/tasks';
-
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
+import { retryBackoff } from '../retry-backoff.ts';
 
 export interface WakeWaiterOptions {
   readonly client: Coordination;

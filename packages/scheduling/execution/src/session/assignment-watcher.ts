@@ -1,8 +1,9 @@
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
+import { backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination, Watch, WatchedEvent, Znode } from '@reeve/client';
 import type { AssignedNames, AssignedTask, WorkerStore } from '@reeve/task-store';
 import type { Assignment, RecordResult, TaskId } from '@reeve/tasks';
+import { retryBackoff } from '../retry-backoff.ts';
 import type { ActiveAssignment } from './active-assignment.ts';
 
 /** Events that arrive while this many reads are in flight join the next read. */
@@ -10,8 +11,6 @@ const READS_IN_FLIGHT_MAX = 3;
 
 /** Maximum ids per read. Small replies get through a poor connection. */
 const BATCH_MAX = 250;
-
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 interface AssignmentEvents {
   /** An assignment exists. It may have been reported before. */

@@ -1,7 +1,8 @@
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
+import { backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { AttemptIdentity, CompletionResult, WorkerStore } from '@reeve/task-store';
 import type { Completion, TaskId } from '@reeve/tasks';
+import { retryBackoff } from '../retry-backoff.ts';
 
 /** Completions that arrive while this many writes are in flight join the next write. */
 const WRITES_IN_FLIGHT_MAX = 3;
@@ -11,8 +12,6 @@ const WRITES_IN_FLIGHT_MAX = 3;
  * extra request to detect, and a poor connection may not last for several.
  */
 const BATCH_MAX = 500;
-
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 export interface CompletionWriterOptions {
   readonly store: WorkerStore;

@@ -1,4 +1,4 @@
-import type { Backoff, Logger } from '@reeve/base';
+import type { Logger } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { WaitChecker } from '@reeve/task-store';
@@ -11,9 +11,8 @@ import {
   type WakeConditions,
 } from '@reeve/tasks';
 import type { WakeWaiter } from '../durable-rpc/wake-waiter.ts';
+import { retryBackoff } from '../retry-backoff.ts';
 import { MasterSupport } from './master-support.ts';
-
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 export interface SuspensionGateOptions {
   readonly client: Coordination;

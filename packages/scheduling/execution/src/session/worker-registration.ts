@@ -1,16 +1,16 @@
-import { type Backoff, type Clock, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
+import { type Clock, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 import { monotonicClock } from '@reeve/client';
 import type { WorkerStore } from '@reeve/task-store';
 import { coordinatorClock, type WorkerRecord } from '@reeve/tasks';
+import { retryBackoff } from '../retry-backoff.ts';
 
 /** A reading of the coordinators' clock that takes longer is repeated. */
 const CLOCK_LAG_MS_MAX = 100;
 const CLOCK_TRIES_MAX = 3;
 /** Changes within this time are published together. */
 const PUBLISH_DELAY_MS = 20;
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 export interface WorkerRegistrationOptions {
   readonly store: WorkerStore;

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { type Backoff, CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
+import { CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
@@ -38,6 +38,7 @@ import { monotonicMs } from '../attempt/monotonic-clock.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import type { StartAnswer } from '../pool/start-gate.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
+import { retryBackoff } from '../retry-backoff.ts';
 import { StreamWriter } from '../streams/stream-writer.ts';
 import { AttemptValues } from '../values/attempt-values.ts';
 import type { WorkerSettings } from '../worker/worker-options.ts';
@@ -77,7 +78,6 @@ const TICKS_PER_SESSION_IDLE = 4;
 const ASSIGNMENTS_MAX = 20_000;
 
 const RESTARTED = { code: 'handler_exited', message: "The handler's process ended before the attempt finished" };
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 export interface WorkerSessionOptions {
   readonly client: Coordination;

@@ -1,8 +1,9 @@
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
+import { backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import { addBucket, failedMultiPart, measureParts } from '@reeve/task-store';
 import { type Layout, STREAM_TAKEN, type StreamFailure, type StreamWrite } from '@reeve/tasks';
+import { retryBackoff } from '../retry-backoff.ts';
 import type { ActiveAssignment } from '../session/active-assignment.ts';
 import { MasterSupport } from '../session/master-support.ts';
 import { TaskStream } from './task-stream.ts';
@@ -13,7 +14,6 @@ const INTERVAL_MS = 10;
 const INTERVAL_MS_PER_TASK = 0.2;
 const INTERVAL_MS_MAX = 40;
 const MULTI_BYTES_TARGET = 256 * 1024;
-const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 /** About ten seconds. The poll of an HTTP worker waits for its writes, and has to end well within its lease. */
 const REFUSALS_MAX = { local: 10, remote: 5 };
 const FINAL_CODES: ReadonlySet<string | undefined> = new Set(['no_auth', 'stream_unreadable', 'not_initialisable']);

@@ -17,7 +17,9 @@ export async function initialise(client: Coordination, layout: Layout, options?:
 /** Lists the folders of a new root, parents first. */
 export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
-  const plain = [layout.masters, ...ofWorkers];
+  // A submitter may not create these, and can send a signal as soon as it can submit.
+  const ofSignals = [layout.signals, ...layout.signalAuditFolders];
+  const plain = [layout.masters, ...ofWorkers, ...ofSignals];
   const filled = [
     ...BUCKET_FOLDERS.map((name) => layout[name]),
     layout.uniques,

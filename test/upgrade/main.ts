@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { messageOf } from '@reeve/base';
 import { buildOfCommit, endTest, thisBuild } from '@reeve/testkit';
-import { reportOf } from './report.ts';
+import { formatReport } from './report.ts';
 import { upgrade } from './upgrade.ts';
 
 /** The released commits, newest first. */
@@ -12,8 +12,8 @@ const BASIC_RELEASES = ['2065e32', '2649407'];
 const USAGE = `npm run test:upgrade [-- --from COMMIT]
 
 Upgrades a cluster under load from each release (${RELEASES.join(', ')}) to the current build and back, one process at a
-time. Then kills each process of a cluster that runs both builds. Exits with 0 if no task was lost or run twice and no
-step delayed tasks for longer than a failover, and with 1 otherwise.`;
+time. Then kills each process of a cluster that runs both builds. Prints how long each step delayed tasks. Exits with 0
+if no task was lost, stalled or run twice, and with 1 otherwise.`;
 
 const say = (line: string) => void process.stdout.write(`${line}\n`);
 
@@ -28,10 +28,8 @@ async function main(): Promise<void> {
     say(`Building ${commit}, unless it is cached`);
     const released = await buildOfCommit(commit);
     const features = BASIC_RELEASES.includes(released.name) ? 'basic' : 'durable';
-    // The long test runs all releases at once.
-    const sayStep = (line: string) => say(`${released.name}: ${line}`);
-    const report = reportOf(await upgrade({ released, today: thisBuild, features, say: sayStep }));
-    say(`\nFrom ${released.name}:\n${report.text}`);
+    const report = await upgrade({ released, today: thisBuild, features, say });
+    say(`\nFrom ${released.name}:\n${formatReport(report)}`);
     if (report.faults.length > 0) process.exitCode = 1;
     await endTest();
   }

@@ -3,9 +3,6 @@ import { longestGapMs, timesCutShort } from './verdict.ts';
 
 /** An action on the cluster, and its time range. */
 export interface Step {
-  /** A graceful replacement, a kill that measures the failover baseline, or a kill in a mixed-version cluster. */
-  readonly kind: 'replace' | 'fail over' | 'kill';
-  readonly role: 'coordinator' | 'master' | 'worker' | 'history';
   readonly what: string;
   readonly fromMs: number;
   readonly toMs: number;
@@ -29,45 +26,21 @@ interface MeasuredStep extends Step {
   readonly gapMs: number;
 }
 
-/** A loaded machine can delay any process this long. */
-const NOISE_MS = 2_000;
-
-/** Formats the report. Its faults include steps that delayed tasks for longer than a failover. */
-export function reportOf({ steps, tasks, cutShort, faults }: UpgradeReport): {
-  text: string;
-  faults: readonly string[];
-} {
-  const felt = feltBy(tasks, steps);
-  const all = [...faults, ...felt.flatMap((step) => tooLong(step, felt))];
+/** Formats the report. The gaps are for the reader: they depend on the machine, so they fail no test. */
+export function formatReport({ steps, tasks, cutShort, faults }: UpgradeReport): string {
   const again = tasks.reduce((sum, task) => sum + timesCutShort(task, cutShort), 0);
   const ends = `${tasks.length} tasks; ${again} attempts begun again after a drain`;
-  const outcome = all.length === 0 ? 'nothing went wrong' : `${all.length} faults:`;
-  return { text: [tableOf(felt), '', ends, outcome, ...all].join('\n'), faults: all };
+  const outcome = faults.length === 0 ? 'nothing went wrong' : `${faults.length} faults:`;
+  return [tableOf(measureSteps(tasks, steps)), '', ends, outcome, ...faults].join('\n');
 }
 
-function feltBy(tasks: readonly Finished[], steps: readonly Step[]): readonly MeasuredStep[] {
+function measureSteps(tasks: readonly Finished[], steps: readonly Step[]): readonly MeasuredStep[] {
   const prompt = tasks.filter(({ ends }) => ends === 'soon');
   const timesMs = prompt.map(({ finishedMs }) => finishedMs).sort((a, b) => a - b);
   return steps.map((step) => {
     const finished = tasks.filter(({ finishedMs }) => finishedMs >= step.fromMs && finishedMs < step.toMs).length;
     return { ...step, finished, gapMs: longestGapMs(timesMs, step) };
   });
-}
-
-/**
- * Replacing a coordinator or master may cost as much as a failover of its leader. Replacing another process may cost no
- * more than either. A step during which a master exited may cost a master failover.
- */
-function tooLong(
-  { kind, role, what, gapMs, mastersGone }: MeasuredStep,
-  all: readonly MeasuredStep[],
-): readonly string[] {
-  const felt = mastersGone.length > 0 ? 'master' : role;
-  const isElected = felt === 'coordinator' || felt === 'master';
-  const failOvers = all.filter((step) => step.kind === 'fail over' && (!isElected || step.role === felt));
-  const failOverMs = Math.min(...failOvers.map((step) => step.gapMs));
-  if (kind !== 'replace' || gapMs <= failOverMs + NOISE_MS) return [];
-  return [`${what}: nothing was finished for ${seconds(gapMs)}, and a fail-over takes ${seconds(failOverMs)}`];
 }
 
 function tableOf(steps: readonly MeasuredStep[]): string {

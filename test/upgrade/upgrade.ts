@@ -133,28 +133,22 @@ class Upgrade {
     this.#faults.push(...faults, ...tasks.flatMap(judge));
   }
 
-  /** Measures the failover baseline that every step is compared with. */
+  /** Shows what a failover of the release costs, for comparison with the other steps. */
   async #failOver(): Promise<void> {
     const { cluster, released } = this.#context;
     const leader = await cluster.ensemble.leader();
-    await this.#step(
-      { kind: 'fail over', role: 'coordinator', what: `kill -9 of ${leader.name}, which leads` },
-      async () => {
-        await leader.kill();
-        await sleep(REST_MS);
-        await leader.start();
-      },
-    );
+    await this.#step(`kill -9 of ${leader.name}, which leads`, async () => {
+      await leader.kill();
+      await sleep(REST_MS);
+      await leader.start();
+    });
     const primary = await cluster.primary();
-    await this.#step(
-      { kind: 'fail over', role: 'master', what: `kill -9 of ${primary.name}, the primary` },
-      async () => {
-        await primary.kill();
-        await cluster.primary(primary);
-        primary.start(released);
-        await primary.ready();
-      },
-    );
+    await this.#step(`kill -9 of ${primary.name}, the primary`, async () => {
+      await primary.kill();
+      await cluster.primary(primary);
+      primary.start(released);
+      await primary.ready();
+    });
   }
 
   async #replaceMembers(members: readonly Member[], build: ReeveBuild): Promise<void> {
@@ -164,9 +158,7 @@ class Upgrade {
   async #replaceHistory(build: ReeveBuild): Promise<void> {
     const history = this.#history;
     if (history === undefined) return;
-    await this.#step({ kind: 'replace', role: 'history', what: `history becomes ${build.name}` }, () =>
-      history.start(build),
-    );
+    await this.#step(`history becomes ${build.name}`, () => history.start(build));
   }
 
   async #replaceCoordinators(build: ReeveBuild): Promise<void> {
@@ -191,15 +183,13 @@ class Upgrade {
   }
 
   #replaceCoordinator(member: EnsembleMember, build: ReeveBuild, meanwhile?: () => Promise<void>): Promise<void> {
-    return this.#step({ kind: 'replace', role: 'coordinator', what: `${member.name} becomes ${build.name}` }, () =>
+    return this.#step(`${member.name} becomes ${build.name}`, () =>
       this.#context.cluster.replaceCoordinator(member, build, meanwhile),
     );
   }
 
   #replaceMember(member: Member, build: ReeveBuild): Promise<void> {
-    return this.#step({ kind: 'replace', role: member.role, what: `${member.name} becomes ${build.name}` }, () =>
-      this.#context.cluster.replaceMember(member, build),
-    );
+    return this.#step(`${member.name} becomes ${build.name}`, () => this.#context.cluster.replaceMember(member, build));
   }
 
   /** Kills each process in turn, in a cluster with one current coordinator, master and worker among released ones. */
@@ -212,14 +202,14 @@ class Upgrade {
     await this.#replaceMember(master as Member, today);
     await this.#replaceMember(worker as Member, today);
     for (const member of cluster.ensemble.members) {
-      await this.#step({ kind: 'kill', role: 'coordinator', what: `kill -9 of ${member.name}` }, async () => {
+      await this.#step(`kill -9 of ${member.name}`, async () => {
         await member.kill();
         await member.start();
       });
     }
     for (const member of [...cluster.masters, ...cluster.workers]) {
       const build = member === master || member === worker ? today : released;
-      await this.#step({ kind: 'kill', role: member.role, what: `kill -9 of ${member.name}` }, async () => {
+      await this.#step(`kill -9 of ${member.name}`, async () => {
         this.#killed.add(member.incarnation);
         await member.kill();
         member.start(build);
@@ -229,8 +219,8 @@ class Upgrade {
   }
 
   /** Runs a step. The step includes the idle time after it. */
-  async #step(step: Pick<Step, 'kind' | 'role' | 'what'>, act: () => Promise<void>): Promise<void> {
-    this.#context.say(step.what);
+  async #step(what: string, act: () => Promise<void>): Promise<void> {
+    this.#context.say(what);
     const { masters } = this.#context.cluster;
     const before = masters.map(({ givenUp }) => givenUp);
     const fromMs = Date.now();
@@ -238,7 +228,7 @@ class Upgrade {
     await this.#untilHealthy();
     await sleep(REST_MS);
     const mastersGone = masters.filter(({ givenUp }, at) => givenUp !== before[at]).map(({ name }) => name);
-    this.#steps.push({ ...step, fromMs, toMs: Date.now(), mastersGone });
+    this.#steps.push({ what, fromMs, toMs: Date.now(), mastersGone });
   }
 
   /** Waits until the ensemble is healthy, as an operator would, using either build's command. */

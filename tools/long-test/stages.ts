@@ -61,7 +61,8 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
     {
       name: 'upgrade',
       description: 'Upgrade and rollback of a loaded cluster from each release',
-      commands: releases.map((commit) => ['node', 'test/dist/upgrade/main.js', '--from', commit]),
+      // One after another, because three clusters and their builds overload two cores.
+      commands: [['node', 'test/dist/upgrade/main.js', ...releases.flatMap((commit) => ['--from', commit])]],
     },
   ];
 }

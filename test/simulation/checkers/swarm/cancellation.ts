@@ -28,10 +28,11 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
     passes.some(({ executions }) =>
       executions.some((one) => one.abort && overlap({ from: one.abort.atMs, to: findEndMs(one) }, window)),
     );
+  const isBetweenCalls = (window: Period) => listGaps(subject, evidence).some((gap) => overlap(gap, window));
   const stuck = evidence.calm.findWindow(
     { from: cancelledMs, to: subject.to },
     SLACK_MS + findReplayPauseMs(subject, evidence),
-    (window) => isInGrace(window) || isBetweenCalls(subject, window) || isCleaningUp(window),
+    (window) => isInGrace(window) || isCleaningUp(window) || isBetweenCalls(window),
   );
   if (stuck !== undefined)
     yield [
@@ -50,16 +51,20 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
 }
 
 /** Code that has received an outcome beside other open calls has the grace period to make its next call. */
-function isBetweenCalls({ passes }: Subject, window: Period): boolean {
-  return passes.some(({ calls, end: handlerEnd }) =>
-    calls.some(({ end, error }) => {
-      if (end === undefined || error?.code === 'aborted') return false;
+function listGaps({ passes }: Subject, { submissions }: Evidence): readonly Period[] {
+  return passes.flatMap((pass) => {
+    const submits = submissions
+      .filter((submission) => submission.pass === pass)
+      .map(({ start, end, rejected }) => ({ start, end: end ?? rejected, error: undefined }));
+    const calls = [...pass.calls, ...submits];
+    return calls.flatMap(({ end, error }) => {
+      if (end === undefined || error?.code === 'aborted') return [];
       const others = calls.filter((other) => positionOf(other.end) > end.position);
       const later = others.filter(({ start }) => start.position > end.position);
-      const to = Math.min(end.atMs + GRACE_MS, timeOf(handlerEnd), ...later.map(({ start }) => start.atMs));
-      return others.length > later.length && to > end.atMs && overlap({ from: end.atMs, to }, window);
-    }),
-  );
+      const to = Math.min(end.atMs + GRACE_MS, timeOf(pass.end), ...later.map(({ start }) => start.atMs));
+      return others.length > later.length && to > end.atMs ? [{ from: end.atMs, to }] : [];
+    });
+  });
 }
 
 /** Whether the clean-up runs or waits during the window, or needs a start that the limits do not allow. */

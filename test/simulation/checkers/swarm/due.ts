@@ -7,7 +7,7 @@ import type { Instruction } from '../../swarm/program.ts';
 import type { JournalWrite } from '../journals.ts';
 import type { RetryWrite } from '../task.ts';
 import { type Evidence, findCancellation, findDueTime, findPeriod, findStartedMs, type Subject } from './subject.ts';
-import { NEVER, type Period, positionOf, timeOf } from './timing.ts';
+import { NEVER, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 const REPLAY_PAUSE_MS = 2_000;
 const JOIN_PAUSE_MS = 2_000;
@@ -135,8 +135,12 @@ function explainWait(
   const hasThrown = pass?.error !== undefined && pass.error.code !== 'deferred';
   const isFailure = hasThrown && findCancellation(subject, ended.evidence).from > timeOf(pass.end);
   const failedAt = isFailure ? positionOf(pass.end) : NEVER;
-  const deferred =
-    pass?.executions.filter(({ outcome, end }) => outcome === 'deferred' && positionOf(end) < failedAt) ?? [];
+  // A step ends only when its chunks are stored, and the handler can throw meanwhile.
+  const isOvertaken = ({ instruction, end }: Execution) =>
+    isFailure && code === 'handler_failed' && instruction.args.chunks && timeOf(pass.end) - timeOf(end) < SLACK_MS;
+  const deferred = (pass?.executions ?? []).filter(
+    (one) => one.outcome === 'deferred' && positionOf(one.end) < failedAt && !isOvertaken(one),
+  );
   if (deferred.length > 0 && code !== 'timed_out' && code !== 'step_failed') {
     const delayOf = ({
       instruction: {

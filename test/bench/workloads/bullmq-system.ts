@@ -94,7 +94,8 @@ export class BullMqSystem implements System {
     const options = {
       connection: this.#toConnection(address),
       concurrency,
-      removeOnComplete: { count: FINISHED_TASKS_KEPT },
+      // On PostgreSQL, this limit scans all finished jobs after each one. No workload reaches it.
+      ...(this.#backend === 'redis' && { removeOnComplete: { count: FINISHED_TASKS_KEPT } }),
     };
     return () => new Worker(QUEUE, run, options).on('error', () => {}).waitUntilReady();
   }

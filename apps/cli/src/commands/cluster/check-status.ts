@@ -1,6 +1,8 @@
-import { codeOf, messageOf } from '@reeve/base';
+import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
 import { type EnsembleView, queryEnsemble } from '@reeve/console/ensemble';
-import type { Overview } from '@reeve/sdk';
+import type { Overview, Reeve } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { type HistoryState, HistoryStore } from '@reeve/task-store';
 import type { PrimaryFailure } from '@reeve/tasks';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -43,19 +45,30 @@ export async function checkStatus(context: Context, level: CheckLevel): Promise<
   const { output, signal } = context;
   const [found, ensemble] = await Promise.all([overviewOrFailure(context), ensembleOrNothing(context)]);
   signal.throwIfAborted();
-  const verdict = 'failure' in found ? checkFailure(found.failure, ensemble) : checkOverview(found.overview, ensemble);
-  await output.show({ ...verdict, ...('overview' in found ? found : {}), ensemble }, () =>
-    monitorLine(verdict, 'overview' in found ? found.overview : undefined),
-  );
+  const verdict =
+    'failure' in found ? checkFailure(found.failure, ensemble) : checkOverview(found.overview, ensemble, found.history);
+  const overview = 'overview' in found ? found.overview : undefined;
+  await output.show({ ...verdict, overview, ensemble }, () => monitorLine(verdict, overview));
   return verdict.status === 'warning' && level === 'critical' ? EXIT_CODES.ok : STATUS_EXIT_CODES[verdict.status];
 }
 
 async function overviewOrFailure(
   context: Context,
-): Promise<{ readonly overview: Overview } | { readonly failure: unknown }> {
+): Promise<
+  { readonly overview: Overview; readonly history: HistoryState | undefined } | { readonly failure: unknown }
+> {
   const ask = { signal: context.signal, timeoutMs: QUERY_MS_MAX };
+  const read = (reeve: Reeve) => {
+    const { connection, layout } = getSession(reeve);
+    const history = connection.run(
+      (client, request) => new HistoryStore(client, layout.root).read(request).catch(ignoreCodes('no_auth')),
+      ask,
+    );
+    return Promise.all([reeve.status(ask), history]);
+  };
   try {
-    return { overview: await withReeve(context, (reeve) => reeve.status(ask), { connectTimeoutMs: CONNECT_MS_MAX }) };
+    const [overview, history] = await withReeve(context, read, { connectTimeoutMs: CONNECT_MS_MAX });
+    return { overview, history };
   } catch (failure) {
     return { failure };
   }
@@ -79,11 +92,12 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 
 /**
  * `critical` if no task can run or a coordinator is full; `warning` if a coordinator is missing or unhealthy, a worker
- * is lost, or some tasks have no suitable worker.
+ * is lost, history is down, or some tasks have no suitable worker.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [] }: Overview,
   ensemble?: EnsembleView,
+  history?: Pick<HistoryState, 'servers' | 'problem'>,
 ): CheckResult {
   const critical = [
     listFullCoordinators(ensemble),
@@ -96,10 +110,16 @@ export function checkOverview(
     ...(ensemble === undefined ? [] : listCoordinatorProblems(ensemble)),
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
+    ...(history === undefined ? [] : listHistoryProblems(history)),
   ];
   const problems = [...new Set([...critical, ...warnings])];
   if (critical.length > 0) return { status: 'critical', problems };
   return { status: problems.length === 0 ? 'ok' : 'warning', problems };
+}
+
+function listHistoryProblems({ servers, problem }: Pick<HistoryState, 'servers' | 'problem'>): readonly string[] {
+  if (servers.length === 0) return ['no history process is running'];
+  return problem === undefined ? [] : [`history is not archiving: ${problem}`];
 }
 
 function listFullCoordinators(ensemble: EnsembleView | undefined): readonly string[] {

@@ -47,10 +47,10 @@ export class ArchiveGuard {
     if (stored === undefined || stored === (await this.#read(namespace)).record?.guard) return;
     const cluster = (await this.#read(NAMESPACE_DEFAULT)).record?.tree;
     if (cluster !== undefined && cluster === this.#options.confirmedCluster) return;
-    const fix = `Restore them, or check the roles and restart history with --confirm-cluster ${cluster}`;
+    const fix = `Restore a later backup, or check the roles and restart history with --confirm-cluster ${cluster}`;
     throw new HistoryError(
       { code: 'database_conflict' },
-      `the coordinators have lost the roles that protected the archive. ${fix}`,
+      `roles protected the archive, and the coordinators have since started empty or from an older backup. ${fix}`,
     );
   }
 

@@ -147,7 +147,8 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const { state, status, retry } = await this.#describe(options);
     if (status !== undefined) throw finished(this.taskId, status, 'To run it again, use "reeve tasks retry".');
     if (state === 'running') return;
-    if (retry?.suspended !== undefined && retry.notBefore > Date.now()) {
+    if (retry?.suspended !== undefined) {
+      if (retry.notBefore <= Date.now()) return;
       const advice = 'Send it the signal that it waits for, or cancel it.';
       const message = `Task ${this.taskId} is suspended, and its recorded waits cannot be skipped.`;
       throw new ReeveError({ code: 'invalid_argument', taskId: this.taskId, advice }, message);

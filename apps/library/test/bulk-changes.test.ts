@@ -67,3 +67,26 @@ test.each(['child', 'shard'])(
     expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { rerun: 1 } });
   },
 );
+
+test("a retry that is refused for one child's key reruns no other child", async () => {
+  const child = () => Promise.reject(new Error('down'));
+  const children: string[] = [];
+  const parent = durableHandler({
+    run: async (_, { submit }) => {
+      const plain = await submit('child', null, { childKey: 'plain' });
+      const keyed = await submit('child', null, { childKey: 'keyed', unique: 'key' });
+      children.push(plain.taskId);
+      await Promise.allSettled([plain.result(), keyed.result()]);
+      throw new Error('incomplete');
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { parent, child } });
+  atTestEnd(stop);
+  const task = await reeve.submit('parent');
+  await task.finished();
+  const plain = reeve.task(children[0] ?? '');
+  const before = await plain.finished();
+  await reeve.submit('child', null, { unique: 'key', delay: '1h' });
+  await expect(task.retry()).rejects.toMatchObject({ code: 'key_taken' });
+  expect(await plain.finished()).toEqual(before);
+});

@@ -18,20 +18,14 @@ import {
   type Retried,
   type TaskId,
   type TaskSpec,
-  taskIdTime,
 } from '@reeve/tasks';
-import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { listFolders } from '../query/task-scan.ts';
+import { ChildListings, type Folder } from './child-listings.ts';
 
 const RETRIES_IN_FLIGHT = 16;
 const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
-
-type Folder = 'tasks' | 'statuses';
-
-/** Task ids by the time in them. */
-type Listing = ReadonlyMap<number, readonly TaskId[]>;
 
 interface FinishedParent {
   readonly taskId: TaskId;
@@ -54,24 +48,22 @@ export interface RetryRequest extends CallOptions {
 export class TaskRetrier {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
-  readonly #listings: Partial<Record<Folder, Promise<Listing>>> = {};
+  readonly #listings = new ChildListings();
+  /** The children found so far that have a deduplication key. */
+  readonly #keyed = new Set<TaskId>();
 
   constructor({ connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout }) {
     this.#connection = connection;
     this.#layout = layout;
   }
 
-  /** @throws ReeveError `task_not_resumable` or `key_taken`, before any task is retried */
+  /** @throws ReeveError `task_not_resumable` or `key_taken`, before any task is retried unless two of them share a key */
   async retry(taskId: TaskId, { retried, fresh = false, finishedUntil, ...options }: RetryRequest): Promise<void> {
     if (fresh) await this.#awaitCancelledDescendants(taskId, options);
     const generations = fresh ? [] : await this.#findFailedDescendants(taskId, options);
-    if (generations.length > 0) {
-      await this.#connection.run(
-        (client, request) =>
-          new TaskChangesStore(client, this.#layout).checkRedrive(taskId, { ...request, finishedUntil }),
-        options,
-      );
-    }
+    if (generations.length > 0) await this.#check(taskId, { ...options, finishedUntil });
+    const keyed = generations.flat().filter((child) => this.#keyed.has(child));
+    await eachLimited(keyed, RETRIES_IN_FLIGHT, (child) => this.#check(child, options).catch(ignoreChanged));
     const { at, by } = retried;
     // Children first, or the parent would see their old statuses.
     for (const children of generations.toReversed()) {
@@ -80,6 +72,14 @@ export class TaskRetrier {
       );
     }
     await this.#redrive(taskId, { ...options, retried, fresh, finishedUntil });
+  }
+
+  #check(taskId: TaskId, { finishedUntil, ...options }: Omit<RetryRequest, 'retried'>): Promise<void> {
+    return this.#connection.run(
+      (client, request) =>
+        new TaskChangesStore(client, this.#layout).checkRedrive(taskId, { ...request, finishedUntil }),
+      options,
+    );
   }
 
   #redrive(taskId: TaskId, { retried, fresh = false, finishedUntil, ...options }: RetryRequest): Promise<void> {
@@ -128,8 +128,7 @@ export class TaskRetrier {
     const ended = await this.#connection.run((client, request) => this.#readParent(client, parent, request), options);
     if (ended === undefined) return [];
     const folder = ended.cancelledZxid === undefined ? 'statuses' : 'tasks';
-    this.#listings[folder] ??= this.#connection.run((client, request) => this.#list(client, folder, request), options);
-    const candidates = (await this.#listings[folder]).get(childTime(parent)) ?? [];
+    const candidates = await this.#listings.find(parent, folder, (name) => this.#list(name, options));
     await this.#awaitStopped(ended, candidates, options);
     return this.#connection.run(async (client, request) => {
       const store = new TaskStore(client, layout);
@@ -138,6 +137,8 @@ export class TaskRetrier {
         (_, at) => statuses[at]?.kind === 'found' && !isSettledChild(statuses[at].value),
       );
       const specs = await store.readSpecs(failed, request);
+      for (const [at, spec] of specs.entries())
+        if (spec.kind === 'found' && spec.value.unique !== undefined) this.#keyed.add(failed[at] as TaskId);
       return failed.filter((_, at) => isChildOf(ended, specs[at]));
     }, options);
   }
@@ -191,16 +192,9 @@ export class TaskRetrier {
     return { taskId, journalZxid: journal.czxid, cancelledZxid: isCancelled ? status.czxid : undefined };
   }
 
-  async #list(client: Coordination, folder: Folder, request: RequestOptions): Promise<Listing> {
+  async #list(folder: Folder, options: CallOptions): Promise<readonly TaskId[]> {
     const folders = buckets.map((bucket) => `${this.#layout[folder]}/${bucket}`);
-    const byTime = new Map<number, TaskId[]>();
-    for (const taskId of (await listFolders(client, folders, request)).flat()) {
-      const time = taskIdTime(taskId);
-      const known = byTime.get(time);
-      if (known === undefined) byTime.set(time, [taskId]);
-      else known.push(taskId);
-    }
-    return byTime;
+    return (await this.#connection.run((client, request) => listFolders(client, folders, request), options)).flat();
   }
 }
 

@@ -2,7 +2,7 @@
 import { findKeyRate, LIMITS, OFFER, OWN_LIMIT, RATES, type Rate, TUNED } from '../../settings.ts';
 import { listWaits } from './due.ts';
 import { type Evidence, findCancellation, type Subject } from './subject.ts';
-import { NEVER, overlap, type Period, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, NEVER, overlap, type Period, timeOf } from './timing.ts';
 
 export type Blocker = 'pause' | 'queue-limit' | 'key-limit' | 'serial' | 'hold' | 'resources' | 'slots' | 'rate';
 
@@ -25,7 +25,7 @@ export function findQueue({ run }: Subject, atMs: number): string {
 /** A task that is moved just as it is assigned counts towards either queue until that attempt ends. */
 export function listQueues(subject: Subject, atMs: number): string[] {
   const assignedMs = subject.assignments.find(({ from, to }) => from <= atMs && atMs <= to)?.from ?? atMs;
-  return [findQueue(subject, assignedMs), findQueue(subject, atMs)];
+  return [findQueue(subject, assignedMs - CLOCK_ERROR_MS), findQueue(subject, assignedMs), findQueue(subject, atMs)];
 }
 
 /** Debounced tasks of one key run in order, as if they had a serial key. */

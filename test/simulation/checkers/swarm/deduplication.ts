@@ -88,10 +88,10 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
   }
   if (subject.kind === 'plain' && part === undefined) yield* checkKeyTaken(subject, rivals, evidence);
   if (job.args.debounceMs) return yield* checkDebounce(subject, rivals, evidence);
+  const isEnding = (rival: Subject) =>
+    Math.min(findCancellation(rival, evidence).from, findExpiryMs(rival, evidence)) <= subject.from + CLOCK_ERROR_MS;
   for (const rival of rivals.filter((one) => one.run.start.position < run.start.position)) {
-    const isLeaving =
-      Math.min(findCancellation(rival, evidence).from, findExpiryMs(rival, evidence)) <=
-        subject.from + CLOCK_ERROR_MS || rival.task === subject.parent?.task;
+    const isLeaving = isEnding(rival) || rival.task === subject.parent?.task;
     const hasLeft =
       rival.to <= subject.from ||
       (unique?.while === 'waiting' && (assignedMs(rival) <= subject.from || rival.run.isRetry || run.isRetry));
@@ -104,8 +104,9 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
       unique?.forMs &&
       !run.isRetry &&
       !isLeaving &&
-      // The throttle follows the latest run of its task.
+      // The throttle follows the latest run of its task. A retried task takes it over, and may end it.
       rival === rivals.findLast(({ task, from }) => task === rival.task && from <= subject.from) &&
+      !rivals.some((one) => one.run.isRetry && one.from > rival.from && one.from <= subject.from && isEnding(one)) &&
       ageMs >= 0 &&
       ageMs < THROTTLE_MS - SLACK_MS &&
       evidence.calm.covers({ from: rival.from, to: subject.from })

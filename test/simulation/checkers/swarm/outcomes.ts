@@ -20,12 +20,23 @@ const EXPECTED_ERRORS = [
   'task_lost',
 ];
 
+/** A clean-up whose attempt times out continues, this many times beyond the task's retries. */
+const CLEAN_UP_RETRIES = 3;
+
+function countCleanUpRetries(subject: Subject, evidence: Evidence): number {
+  const timeouts = subject.run.retryWrites.filter(
+    ({ lastError, suspended, commit }) =>
+      lastError?.code === 'timed_out' && !suspended && commit.atMs > findCancellation(subject, evidence).from,
+  );
+  return subject.kind === 'durable' ? Math.min(CLEAN_UP_RETRIES, timeouts.length) : 0;
+}
+
 export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<Finding> {
   const { run, args, passes, kind } = subject;
   const { status } = run;
   const failures = listWaits(subject, evidence).filter(({ cause }) => cause === 'backoff').length;
   if (args.once && passes.length > 1) yield ['at-most-once', `started ${passes.length} times in one run`];
-  if (kind !== 'fan-out' && failures >= toPolicy(subject).attempts)
+  if (kind !== 'fan-out' && failures >= toPolicy(subject).attempts + countCleanUpRetries(subject, evidence))
     yield ['retry-policy', `was retried after ${failures} failures`];
   yield* checkPasses(subject, evidence);
   if (kind !== 'fan-out' && evidence.calm.covers(subject)) yield* checkCounters(subject, evidence);

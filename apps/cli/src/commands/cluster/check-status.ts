@@ -1,8 +1,7 @@
-import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
+import { codeOf, messageOf } from '@reeve/base';
 import { type EnsembleView, queryEnsemble } from '@reeve/console/ensemble';
 import type { Overview, Reeve } from '@reeve/sdk';
-import { getSession } from '@reeve/sdk/following';
-import { type HistoryState, HistoryStore } from '@reeve/task-store';
+import type { HistoryState } from '@reeve/task-store';
 import type { PrimaryFailure } from '@reeve/tasks';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -58,14 +57,8 @@ async function overviewOrFailure(
   { readonly overview: Overview; readonly history: HistoryState | undefined } | { readonly failure: unknown }
 > {
   const ask = { signal: context.signal, timeoutMs: QUERY_MS_MAX };
-  const read = (reeve: Reeve) => {
-    const { connection, layout } = getSession(reeve);
-    const history = connection.run(
-      (client, request) => new HistoryStore(client, layout.root).read(request).catch(ignoreCodes('no_auth')),
-      ask,
-    );
-    return Promise.all([reeve.status(ask), history]);
-  };
+  const { readHistoryState } = await import('./read-history-state.ts');
+  const read = (reeve: Reeve) => Promise.all([reeve.status(ask), readHistoryState(reeve, ask)]);
   try {
     const [overview, history] = await withReeve(context, read, { connectTimeoutMs: CONNECT_MS_MAX });
     return { overview, history };

@@ -1,0 +1,13 @@
+import { ignoreCodes } from '@reeve/base';
+import type { CallOptions, Reeve } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { type HistoryState, HistoryStore } from '@reeve/task-store';
+
+/** Returns undefined if history is not enabled, or hidden from the caller. */
+export function readHistoryState(reeve: Reeve, options: CallOptions): Promise<HistoryState | undefined> {
+  const { connection, layout } = getSession(reeve);
+  return connection.run(
+    (client, request) => new HistoryStore(client, layout.root).read(request).catch(ignoreCodes('no_auth')),
+    options,
+  );
+}

@@ -207,6 +207,7 @@ export class Cluster {
     const recorder = this.#recorder;
     const log = (facts: object, message: string) => {
       if (recorder.isTracing) recorder.trace(name, `log: ${message} ${JSON.stringify(facts)}`);
+      if ('reason' in facts && facts.reason === 'recovered') recorder.recoveryTimes.push(recorder.now().atMs);
       if (Object.values(facts).some((fact) => BUG.test(String(fact)))) {
         recorder.report({ rule: 'crash', message: `${name} logged "${message}": ${JSON.stringify(facts)}` });
       }

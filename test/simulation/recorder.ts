@@ -15,6 +15,8 @@ const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
 export class Recorder {
   readonly history: History = { commits: [], attempts: [], calls: [] };
   readonly observations: Observations = { passes: [], submissions: [], signals: [], limitChanges: [], readings: [] };
+  /** When a primary that had failed repeatedly began a new term to withdraw that report. */
+  readonly recoveryTimes: number[] = [];
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

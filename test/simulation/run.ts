@@ -168,12 +168,13 @@ class Run {
     const reconnects = listConnectTimes(this.world)
       .filter((atMs) => atMs > (faults[0]?.from ?? Number.POSITIVE_INFINITY))
       .map((atMs) => ({ from: Math.max(atMs - before, faults[0]?.from ?? 0), to: atMs + after }));
+    const recoveries = this.recorder.recoveryTimes.map((atMs) => ({ from: atMs, to: atMs }));
     const drain = faults.length === 1 ? steps.find(({ action }) => action === 'drain') : undefined;
     return {
       ...observations,
       drain: drain && { name: drain.target, atMs: this.#readyAtMs + drain.atMs },
       subjects: listSubjects(ledger, history, observations),
-      calm: new Calm([...faults, ...reconnects], this.world.timeline.nowMs),
+      calm: new Calm([...faults, ...reconnects, ...recoveries], this.world.timeline.nowMs),
       workers: nodeNames(this.#setup, 'workers'),
       masters: ledger.sessions.masters,
       departures: this.#cluster.departures,

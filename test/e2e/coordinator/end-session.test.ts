@@ -1,15 +1,17 @@
 import { expect, test } from '@jest/globals';
 import { connect, endSession } from '@reeve/client';
-import { atTestEnd, eventually, startReeveCoordinator } from '@reeve/testkit';
+import { atTestEnd, startReeveCoordinator } from '@reeve/testkit';
 
 test("ending a dead process's session deletes its ephemerals at once, and is idempotent", async () => {
   const { address: servers } = await startReeveCoordinator();
   const [dead, witness] = [await connect({ servers, sessionTimeoutMs: 30_000 }), await connect({ servers })];
   atTestEnd(() => void witness.close());
   await dead.create('/here', null, { mode: 'ephemeral' });
+  // A live client would reconnect and take its session back.
+  dead.detach();
+  expect(await witness.exists('/here')).toBeDefined();
   await endSession({ servers }, dead.sessionKey);
   expect(await witness.exists('/here')).toBeUndefined();
-  await eventually(() => dead.state === 'expired', { what: 'the client learns of it' });
   await endSession({ servers }, dead.sessionKey);
 });
 

@@ -14,26 +14,39 @@ export function* checkCalls(taskId: string, task: Task | undefined, calls: reado
   const runs = task?.runs ?? [];
   const findings = [
     ...calls.flatMap((call) => [...checkCall(call, runs)]),
+    ...checkStatuses(runs, calls),
     ...(task === undefined ? [] : checkCauses(task, calls)),
   ];
   for (const [rule, message] of findings) yield { rule, taskId, message };
 }
 
 function* checkCall(call: Call, runs: readonly Run[]): Generator<Finding> {
-  const { method, error, status } = call;
+  const { method, error } = call;
   if (call.end === undefined) return;
   const begun = runs.filter(({ start }) => isDuring(call, start));
   if (method === 'submit' && error === undefined && !runs.some((run) => overlaps(call, run.start, run.removed))) {
     yield ['task-lost', 'submit() resolved, but the task was not stored'];
   }
   if (method === 'retry') yield* checkRetry(call, { runs, begun: begun.length });
-  if (method === 'finished' && status !== undefined) {
-    const isCurrent = (run: Run) =>
+}
+
+/**
+ * A status is stale once a later run has begun or the caller has deleted the task. Retention does not outdate it: the
+ * event that carries the status can reach a slow client after the deletion.
+ */
+function* checkStatuses(runs: readonly Run[], calls: readonly Call[]): Generator<Finding> {
+  const deletes = calls.filter(({ method }) => method === 'delete');
+  const outdatedAt = ({ removed }: Run, at: number) =>
+    removed !== undefined && deletes.some((call) => isDuring(call, removed)) ? removed : runs[at + 1]?.start;
+  for (const call of calls) {
+    const { method, status } = call;
+    if (method !== 'finished' || status === undefined) continue;
+    const isCurrent = (run: Run, at: number) =>
       run.status?.finishedAt === status.finishedAt &&
       run.status.outcome === status.outcome &&
-      overlaps(call, run.end, run.removed);
+      overlaps(call, run.end, outdatedAt(run, at));
     if (!runs.some(isCurrent))
-      yield ['stale-status', `finished() returned a ${status.outcome} status that was not stored during the call`];
+      yield ['stale-status', `finished() returned a ${status.outcome} status that was not current during the call`];
   }
 }
 

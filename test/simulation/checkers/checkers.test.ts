@@ -296,6 +296,19 @@ const SCENARIOS: readonly [rule: string, mistake: string, Scenario][] = [
   ],
   [
     'stale-status',
+    'the status of a task that the caller has deleted',
+    (h, { bug }) => {
+      const status = { outcome: 'failed', finishedAt: 7, attempts: 1 } as const;
+      const erase = () => h.deleteAsPrimary('tasks/00/a', 'statuses/00/a');
+      h.submit('a');
+      h.finishAsPrimary('a', status);
+      if (bug) h.call({ method: 'delete', taskId: 'a' }, erase);
+      else erase();
+      h.call({ method: 'finished', taskId: 'a', status });
+    },
+  ],
+  [
+    'stale-status',
     'the status of the run before a retry()',
     (h, { bug }) => {
       const status = { outcome: 'failed', finishedAt: 7, attempts: 1 } as const;

@@ -25,7 +25,7 @@ import { benchWaiting } from './waiting.ts';
 import { compareWorkloads } from './workloads/compare.ts';
 import { benchZooKeeperHeap } from './zookeeper-heap.ts';
 
-const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,zookeeper] [--reps 3] [--bullmq DIR|none] [--backend redis|postgres] [--checkout DIR]
+const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,zookeeper] [--reps 3] [--bullmq DIR|none] [--backend redis|postgres] [--checkout DIR,DIR]
 npm run bench -- growth [--only workers,takeover] [--sizes 100,1000]
 npm run bench -- durable-peers [--reps 3] [--functions 3000] [--peers DIR]
 npm run bench -- failover [--rounds 9] [--engines reeve,zookeeper]
@@ -51,7 +51,7 @@ npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shar
 Every write is synced to disk before it is acknowledged.
 
 Without a name, it runs everyday workloads on Reeve and on BullMQ in turn, and prints Markdown tables. --bullmq is where BullMQ is
-installed (default: tmp/bullmq). --checkout measures another built checkout of Reeve.
+installed (default: tmp/bullmq). --checkout measures other built checkouts of Reeve, in turn.
 
 growth measures how costs grow along one dimension at a time: ${dimensionNames.join(', ')}.
 

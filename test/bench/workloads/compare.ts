@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { CHECKOUT } from '../bundle.ts';
 import { invalidFlag, parseCount, parseList } from '../flags.ts';
 import { median } from '../median.ts';
@@ -37,9 +37,10 @@ export async function compareWorkloads(flags: CompareFlags, say: (line: string) 
   const names = parseList('--only', flags.only ?? Object.keys(WORKLOADS).join(), Object.keys(WORKLOADS));
   const engines = parseList('--engines', flags.engines ?? 'one', ENGINES);
   const reps = parseCount('--reps', flags.reps);
-  const checkout = findCheckout(flags.checkout);
+  const checkouts = (flags.checkout?.split(',') ?? [CHECKOUT]).map(findCheckout);
   const peer = findBullMq(flags);
-  const contenders = [...peer, ...engines.map((engine): Contender => ({ kind: 'reeve', checkout, engine }))];
+  const onEngines = (checkout: string) => engines.map((engine): Contender => ({ kind: 'reeve', checkout, engine }));
+  const contenders = [...peer, ...checkouts.flatMap(onEngines)];
   const toTitles = (one: Contender) => [toTitle(one), ...(one.kind === 'reeve' ? peer.map(() => 'Ratio') : [])];
   say(formatHeader(['Workload', ...contenders.flatMap(toTitles)]));
   const cpuRows: string[] = [];
@@ -80,12 +81,13 @@ async function measureInTurn(
 }
 
 function toTitle(contender: Contender): string {
-  if (contender.kind === 'reeve') return TITLES[contender.engine];
-  return contender.backend === 'redis' ? 'BullMQ' : 'BullMQ on PostgreSQL';
+  if (contender.kind === 'bullmq') return contender.backend === 'redis' ? 'BullMQ' : 'BullMQ on PostgreSQL';
+  const { engine, checkout } = contender;
+  return checkout === resolve(CHECKOUT) ? TITLES[engine] : `${TITLES[engine]} (${basename(checkout)})`;
 }
 
-function findCheckout(given: string | undefined): string {
-  const checkout = resolve(given ?? CHECKOUT);
+function findCheckout(given: string): string {
+  const checkout = resolve(given);
   if (existsSync(join(checkout, 'dist/index.js'))) return checkout;
   throw invalidFlag('--checkout', checkout, 'It has no dist/index.js. Run "npm run build" there.');
 }

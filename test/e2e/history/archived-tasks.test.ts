@@ -78,6 +78,13 @@ beforeAll(async () => {
 }, 120_000);
 
 describe('archived tasks', () => {
+  test('are found by more concurrent lookups than history runs at once', async () => {
+    const clients = await Promise.all(Array.from({ length: 6 }, () => connect({ connect: address })));
+    for (const client of clients) atTestEnd(() => client.close());
+    const lookups = clients.flatMap((client) => Array.from({ length: 50 }, () => client.task(ids.failed).describe()));
+    expect((await Promise.all(lookups)).filter(({ archived }) => archived)).toHaveLength(300);
+  });
+
   test('are found by describe(), result() and tasks get', async () => {
     expect(await sdk.task(ids.failed).describe()).toMatchObject({ state: 'failed', archived: true });
     expect(await sdk.task(ids.tagged).result()).toMatchObject({ exitCode: 0 });

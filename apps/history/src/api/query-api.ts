@@ -13,6 +13,7 @@ import type { DeletedTasks } from './unerased-tasks.ts';
 const BODY_BYTES_MAX = 256 * 1024;
 /** Bounds the memory of replies, and the queue in front of the database. */
 const QUERIES_MAX = 64;
+const BUSY: HistoryFailure = { code: 'database_unavailable', message: 'Too many queries are running.', busy: true };
 const PATH = /^\/v1\/namespaces\/([^/]+)\/([a-z]+)$/;
 
 const STATUS_CODES: Readonly<Record<HistoryFailure['code'], number>> = {
@@ -59,7 +60,7 @@ export class QueryApi {
     }
     const body = await readBody(request);
     if (body === undefined) return fail('invalid_request', `The body is larger than ${BODY_BYTES_MAX} bytes.`);
-    if (this.#inFlight >= QUERIES_MAX) return fail('database_unavailable', 'Too many queries are running. Try again.');
+    if (this.#inFlight >= QUERIES_MAX) return toJsonReply(STATUS_CODES[BUSY.code], BUSY);
     this.#inFlight += 1;
     try {
       return await this.#call(namespace, call as keyof HistoryCalls, tryParseJson(body));

@@ -102,4 +102,6 @@ export interface HistoryStatus {
 export interface HistoryFailure {
   readonly code: 'invalid_request' | 'unauthorized' | 'not_found' | 'database_unavailable';
   readonly message: string;
+  /** The query was refused only because too many others are running. */
+  readonly busy?: true;
 }

@@ -5,6 +5,7 @@ import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskId } from '@reeve
 import type { Call, CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { QuerySlots } from './query-slots.ts';
 import { sendHistoryCall } from './send-history-call.ts';
 
 const IDS_PER_GET = 100;
@@ -22,6 +23,7 @@ interface HistoryCallOptions extends CallOptions {
 export class HistoryClient {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
+  readonly #slots = new QuerySlots();
   /** The address that responded last. It is tried first. */
   #preferred: string | undefined;
 
@@ -47,7 +49,7 @@ export class HistoryClient {
       for (const address of addresses) {
         const url = `${address}/v1/namespaces/${namespace}/${name}`;
         const request = { url, token: state.token ?? '', body, tls: this.#connection.tls, signal: options.signal };
-        const reply = await call.until(sendHistoryCall(request));
+        const reply = await call.until(this.#slots.run(() => sendHistoryCall(request, call)));
         call.check();
         if (reply !== undefined && 'value' in reply) {
           this.#preferred = address;
@@ -56,7 +58,7 @@ export class HistoryClient {
         // A revocation replaces the token.
         const fresh = reply?.isUnauthorized ? await this.#read(options) : state;
         if (fresh?.token !== state.token) return await this.call(name, body, { ...options, known: fresh });
-        reason = `${address}: ${reply?.failure}`;
+        reason = `${address}: ${reply?.failure ?? 'too many queries are waiting'}`;
       }
     } finally {
       call.dispose();

@@ -1,12 +1,16 @@
-import { codeOf, messageOf, tryParseJson } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf, messageOf, tryParseJson } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client';
 import type { HistoryFailure } from '@reeve/task-index';
 import { toHistoryTlsOptions } from '@reeve/task-store';
+import type { Call } from '../connection/call.ts';
 
 /** A history process that responds more slowly counts as unreachable. */
 const TIMEOUT_MS = 5_000;
 const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
+const BUSY_BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 3_000, jitter: 1 };
+/** About ten seconds of waiting. */
+const BUSY_TRIES_MAX = 11;
 
 export interface HistoryCall {
   readonly url: string;
@@ -16,17 +20,31 @@ export interface HistoryCall {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Sends one query to one history process. Never rejects. It avoids `fetch`, which takes no CA certificate. */
-export async function sendHistoryCall(
-  call: HistoryCall,
-): Promise<{ readonly value: object } | { readonly failure: string; readonly isUnauthorized?: boolean }> {
+type HistoryReply =
+  | { readonly value: object }
+  | { readonly failure: string; readonly isUnauthorized?: boolean; readonly isBusy?: boolean };
+
+/** Sends a query to one history process, and repeats it while that is busy. It stops when `call` ends. */
+export async function sendHistoryCall(request: HistoryCall, call: Call): Promise<HistoryReply | undefined> {
+  for (let tries = 1; ; tries += 1) {
+    call.check();
+    const reply = await call.until(sendOnce(request));
+    if (reply === undefined || 'value' in reply || !reply.isBusy || tries === BUSY_TRIES_MAX) return reply;
+    await call.pause(backoffMs(BUSY_BACKOFF, tries, Math.random));
+  }
+}
+
+/** Never rejects. It avoids `fetch`, which takes no CA certificate. */
+async function sendOnce(call: HistoryCall): Promise<HistoryReply> {
   const timeout = timeoutSignal(TIMEOUT_MS);
   try {
     const { status, data } = await post(call, call.signal ? AbortSignal.any([call.signal, timeout]) : timeout);
     const value = tryParseJson(data);
     if (typeof value !== 'object' || value === null) return { failure: `invalid response with status ${status}` };
     if (status === 200) return { value };
-    return { failure: `${(value as HistoryFailure).message}`.slice(0, 200), isUnauthorized: status === 401 };
+    const { message, busy } = value as HistoryFailure;
+    const failure = `${message}`.slice(0, 200).replace(/\.$/, '');
+    return { failure, isUnauthorized: status === 401, isBusy: busy === true };
   } catch (error) {
     if (timeout.aborted) return { failure: `no response within ${TIMEOUT_MS} ms` };
     return { failure: messageOf(error).slice(0, 200) || (codeOf(error) ?? 'connection failed') };

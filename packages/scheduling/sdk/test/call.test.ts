@@ -27,3 +27,10 @@ test.each(['deadline_exceeded', 'aborted', 'closed'])('all waits end, and later 
   expect(() => call.check()).toThrow(expect.objectContaining({ code }));
   call.dispose();
 });
+
+test('a timeout keeps its first explanation', async () => {
+  const call = new Call({ timeoutMs: 1 }, new AbortController().signal);
+  await call.until(new Promise(() => {}));
+  expect(() => call.check({ what: 'a busy child' })).toThrow('a busy child');
+  expect(() => call.check({ what: 'no response' })).toThrow('a busy child');
+});

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import type { TransactionPart } from '@reeve/client';
 import { addPlainFolders, JoinStore, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
 import { bucketOf, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
@@ -41,8 +42,8 @@ function submitChild(parent: TaskId, options: object = {}) {
   return service.answer({ taskId: parent, redriven: 0 }, request, signal);
 }
 
-async function addChild(parent: TaskId, status?: Partial<TaskStatus>): Promise<TaskId> {
-  const { value } = (await submitChild(parent)) as { value: { taskId: TaskId } };
+async function addChild(parent: TaskId, status?: Partial<TaskStatus>, options?: object): Promise<TaskId> {
+  const { value } = (await submitChild(parent, options)) as { value: { taskId: TaskId } };
   if (status !== undefined) await stage.finish([value.taskId], status);
   return value.taskId;
 }
@@ -137,6 +138,41 @@ describe('the retry of a durable task', () => {
     expect(await Promise.all([parent, child].map(stateOf))).toEqual(['waiting', fresh ? 'cancelled' : 'waiting']);
   });
 
+  test('reruns each child once, in order, if a shared key makes it take several calls', async () => {
+    const [parent, unique] = [await addDurable(), newKey()];
+    const children = [];
+    for (let count = 0; count < 4; count += 1) children.push(await addChild(parent, FAILED, { unique }));
+    await stage.finish([parent], FAILED);
+    for (const child of children.slice(0, -1)) {
+      await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'key_taken' });
+      expect(await stateOf(child)).toBe('waiting');
+      await stage.finish([child], FAILED);
+    }
+    await reeve.task(parent).retry();
+    expect(await Promise.all(children.map(stateOf))).toEqual(['failed', 'failed', 'failed', 'waiting']);
+  });
+
+  test('reruns a child again for the next run', async () => {
+    const parent = await addDurable();
+    const child = await addChild(parent);
+    for (let run = 0; run < 2; run += 1) {
+      await stage.finish([child, parent], FAILED);
+      await reeve.task(parent).retry();
+      expect(await stateOf(child)).toBe('waiting');
+    }
+  });
+
+  test('reopens serial children in the order of their submits', async () => {
+    const parent = await addDurable();
+    const children = [];
+    for (let count = 0; count < 10; count += 1) children.push(await addChild(parent, FAILED, { keys: ['serial:a'] }));
+    await stage.finish([parent], FAILED);
+    await reeve.task(parent).retry();
+    const stats = await Promise.all(children.map((child) => stage.client.exists(stage.layout.task(child))));
+    const zxids = stats.map((stat) => stat?.mzxid ?? 0);
+    expect(zxids).toEqual(zxids.toSorted((a, b) => a - b));
+  });
+
   test('is possible after a failed plain child was deleted', async () => {
     const parent = await addDurable();
     const child = await addChild(parent, FAILED);
@@ -144,6 +180,57 @@ describe('the retry of a durable task', () => {
     await remove(child);
     await reeve.task(parent).retry();
     expect(await stateOf(parent)).toBe('waiting');
+  });
+});
+
+describe('a change that another client overtakes', () => {
+  /** A store whose first write to the task waits for `other`. */
+  function overtakenBy(taskId: TaskId, other: () => Promise<unknown>) {
+    const pending = [other];
+    const multi = async (parts: TransactionPart[]) => {
+      if (parts.some(({ path }) => path.includes(taskId))) await pending.pop()?.();
+      return stage.client.multi(parts);
+    };
+    const client = new Proxy(stage.client, {
+      get: (target, name) => (name === 'multi' ? multi : Reflect.get(target, name).bind(target)),
+    });
+    return new TaskChangesStore(client, stage.layout);
+  }
+
+  async function addFamily() {
+    const parent = await addDurable();
+    const child = await addChild(parent, {});
+    await stage.finish([parent], FAILED);
+    return { parent, child };
+  }
+
+  test('a retry is refused once a succeeded child is deleted', async () => {
+    const { parent, child } = await addFamily();
+    const store = overtakenBy(parent, () => remove(child));
+    await expect(store.redrive(parent)).rejects.toMatchObject({ code: 'task_not_resumable' });
+  });
+
+  test.each([false, true])('a deletion keeps the child of a retried parent, with the parent: %s', async (isWhole) => {
+    const { parent, child } = await addFamily();
+    const store = overtakenBy(parent, () => reeve.task(parent).retry());
+    expect(await store.remove(isWhole ? [parent, child] : [child])).toEqual([]);
+    expect(await stage.client.exists(stage.layout.incomplete(parent))).toBeUndefined();
+  });
+
+  test('the retry of one run leaves the next alone', async () => {
+    const { parent } = await addFamily();
+    const store = overtakenBy(parent, async () => {
+      await reeve.task(parent).retry();
+      await stage.finish([parent], FAILED);
+    });
+    await expect(store.redrive(parent, { run: 0 })).rejects.toMatchObject({ code: 'task_not_finished' });
+  });
+
+  test('the check before a retry fails once the task is deleted', async () => {
+    const { parent } = await addFamily();
+    await remove(parent);
+    const store = new TaskChangesStore(stage.client, stage.layout);
+    await expect(store.checkRedrive(parent, {})).rejects.toMatchObject({ code: 'task_unknown' });
   });
 });
 

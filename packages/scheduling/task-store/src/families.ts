@@ -1,4 +1,4 @@
-import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodeStatus,
   isSettledChild,
@@ -11,6 +11,7 @@ import {
 import { addPlainFolders } from './initialise.ts';
 import { JoinStore } from './join-store.ts';
 import { toMarkerFolders } from './journal-folders.ts';
+import { writeOne } from './multi-write.ts';
 import { OnceStore } from './once-store.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
@@ -33,6 +34,22 @@ export async function requireResumable(
     options,
   );
   if (isIncomplete && isFinished) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
+}
+
+/** Returns operations that fail if the task is marked as incomplete. ZooKeeper can check an absence only by creating. */
+export async function planResumableCheck(
+  { client, layout }: Target,
+  { taskId, spec }: TaskRun,
+  options?: RequestOptions,
+): Promise<readonly TransactionPart[]> {
+  const [hasJournal, hasFolder] = await existAll(client, [layout.stepsOf(taskId), layout.signalsOf(taskId)], options);
+  if (!hasJournal && !(spec && isWorkflow(spec))) return [];
+  if (!hasFolder) await addPlainFolders(client, toMarkerFolders(layout, taskId).slice(0, -1));
+  const path = hasFolder ? layout.incomplete(taskId) : layout.signalsOf(taskId);
+  return [
+    { op: 'create', path, data: null },
+    { op: 'delete', path },
+  ];
 }
 
 /** @throws TaskStoreError `task_not_finished` if the task has succeeded and an unfinished durable parent replays its result */
@@ -89,13 +106,13 @@ export async function dropNeeded(
 
 /**
  * Marks the durable tasks and workflows whose retry would repeat or revive one of these finished tasks, which are about to
- * be deleted.
+ * be deleted. Returns the tasks that may be deleted now: not those whose parent has been retried meanwhile.
  */
 export async function markIncompleteParents(
   target: Target,
   deleted: readonly TaskRun[],
   options?: RequestOptions,
-): Promise<void> {
+): Promise<readonly TaskRun[]> {
   const { client, layout } = target;
   const deletedIds = new Set(deleted.map(({ taskId }) => taskId));
   const children = deleted.flatMap(({ taskId, spec, znode }) =>
@@ -117,7 +134,10 @@ export async function markIncompleteParents(
     if (hasRecords || status.kind !== 'found' || isSettledChild(status.value))
       newestByParent.set(parent, Math.max(czxid, newestByParent.get(parent) ?? 0));
   }
-  for (const [taskId, childZxid] of newestByParent) await mark(target, { taskId, childZxid }, options);
+  const running = new Set<TaskId | undefined>();
+  for (const [taskId, childZxid] of newestByParent)
+    if (!(await mark(target, { taskId, childZxid }, options))) running.add(taskId);
+  return deleted.filter(({ spec }) => !running.has(spec?.parent));
 }
 
 /** Whether a replay of the parent submits this child again. It skips a task that was submitted inside a step. */
@@ -125,22 +145,28 @@ function isReplayed(taskId: TaskId, { parent, attached }: TaskSpec): boolean {
   return attached !== undefined || (parent !== undefined && taskIdTime(taskId) === taskIdTime(parent) + 1);
 }
 
+/** Returns false if the task needs the child and is unfinished. An outer workflow is marked in any state. */
 async function mark(
   { client, layout }: Target,
-  { taskId, childZxid }: { readonly taskId: TaskId; readonly childZxid: number },
+  { taskId, childZxid, isOuter }: { readonly taskId: TaskId; readonly childZxid: number; readonly isOuter?: true },
   options?: RequestOptions,
-): Promise<void> {
+): Promise<boolean> {
   const paths = [layout.task(taskId), layout.stepsOf(taskId), layout.status(taskId)];
   const [task, journal, end] = await readAll(client, paths, options);
   const spec = toSpecResult(task);
-  if (spec.kind !== 'found') return;
-  if (!isJournalOf(journal, childZxid) && !isWorkflow(spec.value)) return;
-  await addPlainFolders(client, [...toMarkerFolders(layout, taskId), layout.incomplete(taskId)]);
+  if (spec.kind !== 'found' || (!isJournalOf(journal, childZxid) && !isWorkflow(spec.value))) return true;
+  await addPlainFolders(client, toMarkerFolders(layout, taskId));
+  const parts: TransactionPart[] = [
+    { op: 'check', path: isOuter ? layout.task(taskId) : layout.status(taskId) },
+    { op: 'create', path: layout.incomplete(taskId), data: null },
+  ];
+  if ((await writeOne(client, parts, options))?.code === 'no_node')
+    return (await client.exists(layout.task(taskId), options)) === undefined;
   // A nested workflow is not retried itself: the retry of the outer one submits a successor that reuses its steps.
   const status = toRecordResult('status', end, decodeStatus);
   const { parent } = spec.value;
   const hasSucceeded = status.kind === 'found' && status.value.outcome === 'succeeded';
   if (parent === undefined || hasSucceeded || !isWorkflow(spec.value) || taskIdTime(parent) >= taskIdTime(taskId))
-    return;
-  await mark({ client, layout }, { taskId: parent, childZxid: spec.czxid }, options);
+    return true;
+  return mark({ client, layout }, { taskId: parent, childZxid: spec.czxid, isOuter: true }, options);
 }

@@ -17,7 +17,13 @@ import {
   withRetried,
 } from '@reeve/tasks';
 import { planCancelRequest } from './cancel-requests.ts';
-import { dropNeeded, markIncompleteParents, requireResumable, requireUnneededResult } from './families.ts';
+import {
+  dropNeeded,
+  markIncompleteParents,
+  planResumableCheck,
+  requireResumable,
+  requireUnneededResult,
+} from './families.ts';
 import { keepJoiners } from './join-store.ts';
 import { planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
@@ -49,6 +55,8 @@ interface FinishedRunOptions extends GuardedOptions {
 }
 
 export interface RedriveOptions extends FinishedRunOptions {
+  /** The number of the run to retry. Any other run counts as unfinished. */
+  readonly run?: number | undefined;
   readonly retried?: Retried;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean;
@@ -93,9 +101,9 @@ export class TaskChangesStore {
         ),
       ]);
       return runs.flatMap((run, at): RunWrite[] => {
-        const { taskId, znode } = run;
+        const { taskId } = run;
         if (existing.has(layout.status(taskId))) return [];
-        const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
+        const check = this.#checkUnchanged(run);
         // A workflow cancels its own steps as part of the clean-up that `force` skips.
         const isCascading = cascade || (force && run.spec !== undefined && isWorkflow(run.spec));
         const request = isCascading ? { ...details, cascade: true as const } : details;
@@ -116,12 +124,14 @@ export class TaskChangesStore {
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const { data, stat } = run.znode;
-      if (fresh !== true) await requireResumable({ client: this.#client, layout: this.#layout }, taskId, options);
+      const target = { client: this.#client, layout: this.#layout };
+      if (fresh !== true) await requireResumable(target, taskId, options);
       const freshRun = fresh === true ? runNumber(stat.version, run.spec) + 1 : decodeRetried(data)?.freshRun;
       const finished = retried && (await this.#readFinishedZxid(taskId, options));
       const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
       const { parts } = await this.#planRedrive(run, record, options);
-      const journals = await this.#planJournalDeletes(fresh === true ? [run] : [], options);
+      if (fresh !== true) return [{ run, parts: [...(await planResumableCheck(target, run, options)), ...parts] }];
+      const journals = await this.#planJournalDeletes([run], options);
       return [{ run, parts: [...keepJoiners(journals.get(taskId) ?? [], this.#layout.signalsOf(taskId)), ...parts] }];
     };
     const changed = await this.#change([taskId], { plan, isDone: isRunOver }, options);
@@ -129,9 +139,10 @@ export class TaskChangesStore {
   }
 
   /** Throws what `redrive` would throw for the task's state or its deduplication key, and writes nothing. */
-  async checkRedrive(taskId: TaskId, options: FinishedRunOptions): Promise<void> {
+  async checkRedrive(taskId: TaskId, options: RedriveOptions): Promise<void> {
     const plan: RunChange['plan'] = async ([run]) => {
-      if (run !== undefined) await this.#planRedrive(run, undefined, options);
+      if (run === undefined) throw new TaskStoreError({ code: 'task_unknown', taskId });
+      await this.#planRedrive(run, undefined, options);
       return [];
     };
     await this.#change([taskId], { plan, isDone: isRunOver }, options);
@@ -143,12 +154,13 @@ export class TaskChangesStore {
     return status ? { finishedZxid: status.czxid } : {};
   }
 
-  async #planRedrive(run: TaskRun, retried: Retried | undefined, options: FinishedRunOptions): Promise<RunWrite> {
+  async #planRedrive(run: TaskRun, retried: Retried | undefined, options: RedriveOptions): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
     const layout = this.#layout;
     const existing = await this.#findExisting([run], ['status', 'task', 'notice', ...LEFTOVERS], options);
     if (!existing.has(layout.task(taskId))) throw new TaskStoreError({ code: 'task_unknown', taskId });
-    if (!existing.has(layout.status(taskId)) || (await this.#dropLater([run], options)).length === 0)
+    const isOtherRun = options.run !== undefined && options.run !== runNumber(znode.stat.version, spec);
+    if (isOtherRun || !existing.has(layout.status(taskId)) || (await this.#dropLater([run], options)).length === 0)
       throw new TaskStoreError({ code: 'task_not_finished', taskId });
     await requireUnneededResult({ client: this.#client, layout }, run, options);
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
@@ -212,15 +224,26 @@ export class TaskChangesStore {
     const plan: RunChange['plan'] = async (runs) => {
       const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
       const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
-      const finished = isRerun ? ended : await dropNeeded({ client: this.#client, layout }, ended, options);
-      if (isRerun !== true) await markIncompleteParents({ client: this.#client, layout }, finished, options);
+      const target = { client: this.#client, layout };
+      const finished = isRerun
+        ? ended
+        : await markIncompleteParents(target, await dropNeeded(target, ended, options), options);
       const specs = finished.map(({ spec }) => spec);
       await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs }, options), options);
       const journals = await this.#planJournalDeletes(finished, options);
-      return finished.map((run) => {
-        const task = { op: 'delete', path: layout.task(run.taskId), version: run.znode.stat.version } as const;
-        return { run, parts: [...(journals.get(run.taskId) ?? []), task, ...this.#deleteEnd(run.taskId, existing)] };
-      });
+      const byId = new Map<TaskId | undefined, TaskRun>(finished.map((run) => [run.taskId, run]));
+      // A parent that is deleted too has no mark, so its children go first, and only if it has not been retried.
+      return finished
+        .toSorted((a, b) => b.znode.stat.czxid - a.znode.stat.czxid)
+        .map((run) => {
+          const parent = byId.get(run.spec?.parent);
+          const checks = parent === undefined ? [] : [this.#checkUnchanged(parent)];
+          const task = { op: 'delete', path: layout.task(run.taskId), version: run.znode.stat.version } as const;
+          return {
+            run,
+            parts: [...checks, ...(journals.get(run.taskId) ?? []), task, ...this.#deleteEnd(run.taskId, existing)],
+          };
+        });
     };
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
     return this.#change(taskIds, { plan, isDone }, options);
@@ -246,6 +269,10 @@ export class TaskChangesStore {
   #planJournalDeletes(runs: readonly TaskRun[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {
     const taskIds = runs.map(({ taskId }) => taskId);
     return planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
+  }
+
+  #checkUnchanged({ taskId, znode }: TaskRun): TransactionPart {
+    return { op: 'check', path: this.#layout.task(taskId), version: znode.stat.version };
   }
 
   #rewriteSpec({ taskId, znode }: TaskRun, change: SpecChange): TransactionPart {

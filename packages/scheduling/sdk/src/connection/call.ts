@@ -36,6 +36,8 @@ export class Call {
   /** The callbacks that end the current waits. */
   readonly #waits = new Set<() => void>();
   #isExpired = false;
+  /** The first explained timeout. A check further out knows less about the cause. */
+  #timeout: ReeveError | undefined;
 
   constructor({ signal, timeoutMs = Number.POSITIVE_INFINITY }: CallOptions, closed: AbortSignal) {
     requireSignal(signal);
@@ -72,8 +74,11 @@ export class Call {
     if (this.#caller?.aborted === true)
       throw new ReeveError({ code: 'aborted' }, 'The operation was aborted.', options);
     if (!this.#isExpired) return;
+    if (this.#timeout !== undefined) throw this.#timeout;
     const why = obstacle === undefined ? '' : `: ${obstacle.what}`;
-    throw new ReeveError({ code: 'deadline_exceeded' }, `Timed out after ${this.#timeoutMs} ms${why}`, options);
+    const error = new ReeveError({ code: 'deadline_exceeded' }, `Timed out after ${this.#timeoutMs} ms${why}`, options);
+    if (obstacle !== undefined) this.#timeout = error;
+    throw error;
   }
 
   /**

@@ -9,7 +9,7 @@ export interface Retried {
   readonly freshRun?: number;
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
   readonly finishedZxid?: number;
-  /** The run of the workflow that has resumed this task as one of its steps. */
+  /** The run of the workflow or durable parent for which this task was retried. */
   readonly resumedBy?: { readonly taskId: string; readonly redriven: number };
 }
 

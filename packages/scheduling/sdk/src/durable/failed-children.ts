@@ -1,0 +1,157 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type Backoff, backoffMs } from '@reeve/base';
+import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
+import { existAll, isRetriedSince, readAll, runNumber, TaskStore, toSpecResult } from '@reeve/task-store';
+import {
+  buckets,
+  classifyWork,
+  decodeRetried,
+  hasSerialKey,
+  isSettledChild,
+  type Layout,
+  type RecordResult,
+  type Retried,
+  type TaskId,
+  type TaskSpec,
+} from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { listFolders } from '../query/task-scan.ts';
+import { ChildListings, type Folder } from './child-listings.ts';
+
+const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
+
+export interface FinishedParent {
+  readonly taskId: TaskId;
+  readonly run: number;
+  readonly journalZxid: number;
+  /** The czxid of its status, if it was cancelled. */
+  readonly cancelledZxid: number | undefined;
+}
+
+export interface FailedChild {
+  readonly taskId: TaskId;
+  readonly run: number;
+  /** The next run of its parent. */
+  readonly resumedBy: NonNullable<Retried['resumedBy']>;
+  /** Whether a concurrent or interrupted call has already retried it for that run. */
+  readonly isResumed: boolean;
+  readonly submission: { readonly zxid: number; readonly position: number };
+  readonly isSerial: boolean;
+  /** The hash of its deduplication key. */
+  readonly keyHash: string | undefined;
+}
+
+/** Finds the children that the retry of a durable task runs again. Listings are cached. */
+export class FailedChildren {
+  readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+  readonly #listings = new ChildListings();
+
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
+    this.#layout = layout;
+  }
+
+  /** Returns undefined unless the task is a finished durable handler. A workflow retries its failed steps itself. */
+  readParent(taskId: TaskId, options: CallOptions): Promise<FinishedParent | undefined> {
+    return this.#connection.run((client, request) => this.#readParent(client, taskId, request), options);
+  }
+
+  /** Waits for those that are being cancelled with the parent. */
+  async find(parent: FinishedParent, options: CallOptions): Promise<readonly FailedChild[]> {
+    const layout = this.#layout;
+    const folder = parent.cancelledZxid === undefined ? 'statuses' : 'tasks';
+    const candidates = await this.#listings.find(parent.taskId, folder, (name) => this.#list(name, options));
+    await this.#awaitStopped(parent, candidates, options);
+    return this.#connection.run(async (client, request) => {
+      const statuses = await new TaskStore(client, layout).readStatuses(candidates, request);
+      const failed = candidates.filter(
+        (_, at) => statuses[at]?.kind === 'found' && !isSettledChild(statuses[at].value),
+      );
+      const paths = failed.map((taskId) => layout.task(taskId));
+      const tasks = await readAll(client, paths, request);
+      return failed.flatMap((taskId, at) => toFailedChild(parent, taskId, tasks[at]) ?? []);
+    }, options);
+  }
+
+  /** A cancelled parent may finish before its children. Retried then, it would only receive their cancellations. */
+  async #awaitStopped(parent: FinishedParent, candidates: readonly TaskId[], options: CallOptions): Promise<void> {
+    const { cancelledZxid } = parent;
+    if (cancelledZxid === undefined) return;
+    const layout = this.#layout;
+    await this.#connection.run(async (client, _request, call) => {
+      let stopping = candidates;
+      for (let round = 1; ; round += 1) {
+        const statuses = [parent.taskId, ...stopping].map((taskId) => layout.status(taskId));
+        const [isParentFinished, ...isFinished] = await existAll(client, statuses, call.request);
+        const unfinished = stopping.filter((_, at) => !isFinished[at]);
+        const tasks = await readAll(
+          client,
+          unfinished.map((taskId) => layout.task(taskId)),
+          call.request,
+        );
+        stopping = unfinished.filter(
+          (_, at) => isChildOf(parent, toSpecResult(tasks[at])) && !isRetriedSince(tasks[at], cancelledZxid),
+        );
+        if (stopping.length === 0 || !isParentFinished) return;
+        await call.pause(backoffMs(POLLING, round, Math.random));
+        call.check({ what: `child ${stopping[0]} is still being cancelled. Retry later, or force its cancellation.` });
+      }
+    }, options);
+  }
+
+  async #readParent(
+    client: Coordination,
+    taskId: TaskId,
+    request: RequestOptions,
+  ): Promise<FinishedParent | undefined> {
+    const layout = this.#layout;
+    const [, journal] = await Promise.all([
+      client.sync(layout.root, request),
+      client.exists(layout.stepsOf(taskId), request),
+    ]);
+    if (journal === undefined) return undefined;
+    const store = new TaskStore(client, layout);
+    const [[spec], [status]] = await Promise.all([
+      store.readSpecs([taskId], request),
+      store.readStatuses([taskId], request),
+    ]);
+    if (status?.kind === 'missing' || spec?.kind !== 'found' || classifyWork(spec.value.work).kind !== 'handler')
+      return undefined;
+    const isCancelled = status?.kind === 'found' && status.value.outcome === 'cancelled';
+    return {
+      taskId,
+      run: runNumber(spec.version, spec.value),
+      journalZxid: journal.czxid,
+      cancelledZxid: isCancelled ? status.czxid : undefined,
+    };
+  }
+
+  async #list(folder: Folder, options: CallOptions): Promise<readonly TaskId[]> {
+    const folders = buckets.map((bucket) => `${this.#layout[folder]}/${bucket}`);
+    return (await this.#connection.run((client, request) => listFolders(client, folders, request), options)).flat();
+  }
+}
+
+/** An older child belongs to a journal that a fresh retry has discarded. */
+function isChildOf({ taskId, journalZxid }: FinishedParent, spec: RecordResult<TaskSpec> | undefined): boolean {
+  return (
+    spec?.kind === 'found' && spec.value.parent === taskId && spec.value.attached === true && spec.czxid > journalZxid
+  );
+}
+
+function toFailedChild(parent: FinishedParent, taskId: TaskId, task: ReadResult | undefined): FailedChild | undefined {
+  const spec = toSpecResult(task);
+  if (task === undefined || !('data' in task) || spec.kind !== 'found' || !isChildOf(parent, spec)) return undefined;
+  const resumedBy = { taskId: parent.taskId, redriven: parent.run + 1 };
+  return {
+    taskId,
+    run: runNumber(spec.version, spec.value),
+    resumedBy,
+    isResumed: isDeepStrictEqual(decodeRetried(task.data)?.resumedBy, resumedBy),
+    submission: { zxid: spec.czxid, position: spec.value.position ?? 0 },
+    isSerial: hasSerialKey(spec.value),
+    keyHash: spec.value.unique?.hash,
+  };
+}

@@ -279,9 +279,11 @@ export class WatchRegistry {
   }
 
   #fire(kind: OneShotKind, event: WatchedEvent, notifications: Notification[]): void {
-    const listeners = this.#oneShots[kind].get(event.path);
+    const watched = this.#oneShots[kind];
+    // A lookup hashes the path even if the map is empty.
+    const listeners = watched.size === 0 ? undefined : watched.get(event.path);
     if (listeners === undefined) return;
-    this.#oneShots[kind].delete(event.path);
+    watched.delete(event.path);
     for (const listener of listeners) notifications.push({ listener, event });
   }
 

@@ -1,5 +1,6 @@
 /** Validates a znode path. Returns `undefined` if it is valid, or a clause to follow the path in an error message. */
 export function validatePath(path: string): string | undefined {
+  if (path.length <= PLAIN_LENGTH_MAX && PLAIN_PATH.test(path)) return undefined;
   if (path.length === 0) return 'must not be empty';
   if (path.charCodeAt(0) !== SLASH) return 'must start with /';
   if (path.length === 1) return undefined;
@@ -41,6 +42,9 @@ export function childPath(parent: string, name: string): string {
 
 const SLASH = 47;
 const DOT = 46;
+/** Most paths. Matching is several times faster than the loop, but needs stack space for each segment. */
+const PLAIN_PATH = /^(?:\/[\w-]+)+$/;
+const PLAIN_LENGTH_MAX = 1_000;
 
 /** @param slash the index of the slash before the first segment to check */
 function validateSegments(path: string, slash: number): string | undefined {

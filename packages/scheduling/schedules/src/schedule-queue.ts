@@ -94,7 +94,7 @@ export class ScheduleQueue {
 
   /** Whether a schedule is waiting for this task. */
   isAwaited(taskId: TaskId): boolean {
-    return this.#waiting.has(taskId);
+    return this.#waiting.size > 0 && this.#waiting.has(taskId);
   }
 
   /** Makes the schedules due that were waiting for a finished task. */

@@ -1,6 +1,6 @@
 import { unreachable } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import { BUCKETS, bucketOf, buckets, type Layout, type PathKind, parseSignalName, type TaskId } from '@reeve/tasks';
+import { BUCKETS, bucketIndexOf, bucketOf, buckets, type Layout, type PathKind, parseSignalName, type TaskId } from '@reeve/tasks';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
 import { type Flag, type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';
@@ -112,9 +112,10 @@ export class ClusterState {
   /** Applies one watch event. */
   apply(
     { type, path, zxid = -1 }: Pick<WatchedEvent, 'type' | 'path'> & { readonly zxid?: number },
-    location: PathKind | undefined = this.#layout.locate(path),
+    parsed: PathKind | undefined = this.#layout.locate(path),
   ): void {
-    if (location === undefined) return this.#applyToJournal({ type, path });
+    if (parsed === undefined) return this.#applyToJournal({ type, path });
+    const location = this.#withStoredId(parsed);
     switch (type) {
       case 'created':
         this.#created(location);
@@ -151,6 +152,12 @@ export class ClusterState {
       this.#written(location);
       this.#endBatched(location);
     }
+  }
+
+  /** The end of an attempt looks its task up in several maps, which is much faster with the very string that they hold. */
+  #withStoredId(location: PathKind): PathKind {
+    if (location.kind !== 'status' && location.kind !== 'retry') return location;
+    return { kind: location.kind, taskId: this.task(location.taskId)?.taskId ?? location.taskId };
   }
 
   #listJournals({ kind, bucket }: JournalFolder, names: readonly string[]): void {
@@ -342,7 +349,7 @@ export class ClusterState {
   }
 
   #bucket(taskId: TaskId): Map<TaskId, TaskView> | undefined {
-    return this.#buckets[Number.parseInt(bucketOf(taskId), 16)];
+    return this.#buckets[bucketIndexOf(taskId)];
   }
 
   #ensureView(taskId: TaskId): TaskView | undefined {

@@ -12,6 +12,16 @@ export function bucketOf(taskId: TaskId): string {
   return taskId.slice(-2);
 }
 
+const HEX_VALUES = Array.from({ length: 128 }, (_, code) => Number.parseInt(String.fromCharCode(code), 16));
+
+/** Returns the position of a task's bucket in `buckets` without creating a string, or NaN for an invalid id. */
+export function bucketIndexOf(taskId: TaskId): number {
+  const high = HEX_VALUES[taskId.charCodeAt(taskId.length - 2)] ?? Number.NaN;
+  const low = HEX_VALUES[taskId.charCodeAt(taskId.length - 1)] ?? Number.NaN;
+  const byte = high * 16 + low;
+  return Number.isNaN(byte) ? byte : (byte | 0) % BUCKETS;
+}
+
 /** The meaning of a path below the root. */
 export type PathKind =
   | { readonly kind: 'task' | 'status' | 'retry' | 'cancel' | 'checkpoint'; readonly taskId: TaskId }

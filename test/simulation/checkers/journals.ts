@@ -30,12 +30,14 @@ export class Journals {
   /** Call before the transaction's other changes are applied to the tasks. */
   *apply(commit: Commit, tasks: ReadonlyMap<string, Task>, sessions: Sessions): Generator<Violation> {
     const workerId = sessions.workers.get(commit.session);
+    const created = new Set<string>();
     for (const { op, path, data } of commit.changes) {
+      if (op === 'create') created.add(path);
       const [, , folder = '', , taskId] = path.split('/');
       if (!['steps', 'signals', 'streams'].includes(folder) || taskId === undefined || op === 'check') continue;
       const claims = [...(tasks.get(taskId)?.claims.values() ?? [])];
-      // Any process may add to a task's signals. Only consuming one is fenced.
-      const isFenced = folder !== 'signals' || op !== 'create';
+      // Any process may add to a task's signals. Only changing what was there before the transaction is fenced.
+      const isFenced = folder !== 'signals' || !created.has(path);
       if (isFenced && workerId !== undefined && !claims.some((claim) => claim.workerId === workerId)) {
         yield { rule: 'journal-fence', taskId, message: `${workerId} wrote ${path} without holding the task` };
       }

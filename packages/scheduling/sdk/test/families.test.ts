@@ -217,6 +217,19 @@ describe('a change that another client overtakes', () => {
     expect(await stage.client.exists(stage.layout.incomplete(parent))).toBeUndefined();
   });
 
+  test('a deletion that misses a retried child leaves the parent resumable', async () => {
+    const { parent, child } = await addFamily();
+    expect(await overtakenBy(child, () => reeve.task(child).retry()).remove([child])).toEqual([]);
+    await reeve.task(parent).retry();
+  });
+
+  test('a deletion that misses its first child marks the parent with the next', async () => {
+    const { parent, child } = await addFamily();
+    const newest = await addChild(parent, {});
+    expect(await overtakenBy(newest, () => reeve.task(newest).retry()).remove([child, newest])).toEqual([child]);
+    await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'task_not_resumable' });
+  });
+
   test('the retry of one run leaves the next alone', async () => {
     const { parent } = await addFamily();
     const store = overtakenBy(parent, async () => {

@@ -11,7 +11,6 @@ import {
 import { addPlainFolders } from './initialise.ts';
 import { JoinStore } from './join-store.ts';
 import { toMarkerFolders } from './journal-folders.ts';
-import { writeOne } from './multi-write.ts';
 import { OnceStore } from './once-store.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
@@ -105,14 +104,14 @@ export async function dropNeeded(
 }
 
 /**
- * Marks the durable tasks and workflows whose retry would repeat or revive one of these finished tasks, which are about to
- * be deleted. Returns the tasks that may be deleted now: not those whose parent has been retried meanwhile.
+ * Plans the marks of the durable tasks and workflows whose retry would repeat or revive one of these finished tasks.
+ * Returns the operations to add to each deletion. Write them in order: the first creates a mark, and the others check it.
  */
-export async function markIncompleteParents(
+export async function planIncompleteMarks(
   target: Target,
   deleted: readonly TaskRun[],
   options?: RequestOptions,
-): Promise<readonly TaskRun[]> {
+): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
   const { client, layout } = target;
   const deletedIds = new Set(deleted.map(({ taskId }) => taskId));
   const children = deleted.flatMap(({ taskId, spec, znode }) =>
@@ -127,17 +126,17 @@ export async function markIncompleteParents(
     children.flatMap(({ taskId }) => [layout.status(taskId), layout.stepsOf(taskId)]),
     options,
   );
-  const newestByParent = new Map<TaskId, number>();
-  for (const [at, { spec, parent, czxid }] of children.entries()) {
+  const marks = new IncompleteMarks(target, options);
+  const parts = new Map<TaskId, readonly TransactionPart[]>();
+  for (const [at, { taskId, spec, parent, czxid }] of children.entries()) {
     const status = toRecordResult('status', records[2 * at], decodeStatus);
     const hasRecords = records[2 * at + 1]?.ok === true || isWorkflow(spec);
-    if (hasRecords || status.kind !== 'found' || isSettledChild(status.value))
-      newestByParent.set(parent, Math.max(czxid, newestByParent.get(parent) ?? 0));
+    if (!hasRecords && status.kind === 'found' && !isSettledChild(status.value)) continue;
+    const own = await marks.plan(parent, czxid);
+    // A parent that has been retried meanwhile needs its child.
+    if (own.length > 0) parts.set(taskId, [{ op: 'check', path: layout.status(parent) }, ...own]);
   }
-  const running = new Set<TaskId | undefined>();
-  for (const [taskId, childZxid] of newestByParent)
-    if (!(await mark(target, { taskId, childZxid }, options))) running.add(taskId);
-  return deleted.filter(({ spec }) => !running.has(spec?.parent));
+  return parts;
 }
 
 /** Whether a replay of the parent submits this child again. It skips a task that was submitted inside a step. */
@@ -145,28 +144,43 @@ function isReplayed(taskId: TaskId, { parent, attached }: TaskSpec): boolean {
   return attached !== undefined || (parent !== undefined && taskIdTime(taskId) === taskIdTime(parent) + 1);
 }
 
-/** Returns false if the task needs the child and is unfinished. An outer workflow is marked in any state. */
-async function mark(
-  { client, layout }: Target,
-  { taskId, childZxid, isOuter }: { readonly taskId: TaskId; readonly childZxid: number; readonly isOuter?: true },
-  options?: RequestOptions,
-): Promise<boolean> {
-  const paths = [layout.task(taskId), layout.stepsOf(taskId), layout.status(taskId)];
-  const [task, journal, end] = await readAll(client, paths, options);
-  const spec = toSpecResult(task);
-  if (spec.kind !== 'found' || (!isJournalOf(journal, childZxid) && !isWorkflow(spec.value))) return true;
-  await addPlainFolders(client, toMarkerFolders(layout, taskId));
-  const parts: TransactionPart[] = [
-    { op: 'check', path: isOuter ? layout.task(taskId) : layout.status(taskId) },
-    { op: 'create', path: layout.incomplete(taskId), data: null },
-  ];
-  if ((await writeOne(client, parts, options))?.code === 'no_node')
-    return (await client.exists(layout.task(taskId), options)) === undefined;
-  // A nested workflow is not retried itself: the retry of the outer one submits a successor that reuses its steps.
-  const status = toRecordResult('status', end, decodeStatus);
-  const { parent } = spec.value;
-  const hasSucceeded = status.kind === 'found' && status.value.outcome === 'succeeded';
-  if (parent === undefined || hasSucceeded || !isWorkflow(spec.value) || taskIdTime(parent) >= taskIdTime(taskId))
-    return true;
-  return mark({ client, layout }, { taskId: parent, childZxid: spec.czxid, isOuter: true }, options);
+/** The marks of one round of deletions. */
+class IncompleteMarks {
+  readonly #target: Target;
+  readonly #options: RequestOptions | undefined;
+  readonly #records = new Map<TaskId, readonly ReadResult[]>();
+  readonly #planned = new Set<TaskId>();
+
+  constructor(target: Target, options: RequestOptions | undefined) {
+    this.#target = target;
+    this.#options = options;
+  }
+
+  /** Returns nothing if a retry of the task does not use the child. */
+  async plan(taskId: TaskId, childZxid: number): Promise<readonly TransactionPart[]> {
+    const { client, layout } = this.#target;
+    const path = layout.incomplete(taskId);
+    const [task, journal, end, mark] = await this.#read(taskId);
+    const spec = toSpecResult(task);
+    if (spec.kind !== 'found' || (!isJournalOf(journal, childZxid) && !isWorkflow(spec.value))) return [];
+    const isNew = mark?.ok !== true && !this.#planned.has(taskId);
+    this.#planned.add(taskId);
+    if (isNew) await addPlainFolders(client, toMarkerFolders(layout, taskId));
+    const part: TransactionPart = isNew ? { op: 'create', path, data: null } : { op: 'check', path };
+    // A nested workflow is not retried itself: the retry of the outer one submits a successor that reuses its steps.
+    const status = toRecordResult('status', end, decodeStatus);
+    const { parent } = spec.value;
+    const hasSucceeded = status.kind === 'found' && status.value.outcome === 'succeeded';
+    if (parent === undefined || hasSucceeded || !isWorkflow(spec.value) || taskIdTime(parent) >= taskIdTime(taskId))
+      return [part];
+    return [part, ...(await this.plan(parent, spec.czxid))];
+  }
+
+  async #read(taskId: TaskId): Promise<readonly ReadResult[]> {
+    const { client, layout } = this.#target;
+    const paths = [layout.task(taskId), layout.stepsOf(taskId), layout.status(taskId), layout.incomplete(taskId)];
+    const records = this.#records.get(taskId) ?? (await readAll(client, paths, this.#options));
+    this.#records.set(taskId, records);
+    return records;
+  }
 }

@@ -19,7 +19,7 @@ import {
 import { planCancelRequest } from './cancel-requests.ts';
 import {
   dropNeeded,
-  markIncompleteParents,
+  planIncompleteMarks,
   planResumableCheck,
   requireResumable,
   requireUnneededResult,
@@ -225,25 +225,24 @@ export class TaskChangesStore {
       const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
       const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
       const target = { client: this.#client, layout };
-      const finished = isRerun
-        ? ended
-        : await markIncompleteParents(target, await dropNeeded(target, ended, options), options);
+      const unneeded = isRerun ? ended : await dropNeeded(target, ended, options);
+      // A parent that is deleted too gets no mark, so its children go first, and only if it has not been retried.
+      const finished = unneeded.toSorted((a, b) => b.znode.stat.czxid - a.znode.stat.czxid);
+      const marks = isRerun ? undefined : await planIncompleteMarks(target, finished, options);
       const specs = finished.map(({ spec }) => spec);
       await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs }, options), options);
       const journals = await this.#planJournalDeletes(finished, options);
       const byId = new Map<TaskId | undefined, TaskRun>(finished.map((run) => [run.taskId, run]));
-      // A parent that is deleted too has no mark, so its children go first, and only if it has not been retried.
-      return finished
-        .toSorted((a, b) => b.znode.stat.czxid - a.znode.stat.czxid)
-        .map((run) => {
-          const parent = byId.get(run.spec?.parent);
-          const checks = parent === undefined ? [] : [this.#checkUnchanged(parent)];
-          const task = { op: 'delete', path: layout.task(run.taskId), version: run.znode.stat.version } as const;
-          return {
-            run,
-            parts: [...checks, ...(journals.get(run.taskId) ?? []), task, ...this.#deleteEnd(run.taskId, existing)],
-          };
-        });
+      return finished.map((run) => {
+        const { taskId, spec, znode } = run;
+        const parent = byId.get(spec?.parent);
+        const ofParent = parent === undefined ? (marks?.get(taskId) ?? []) : [this.#checkUnchanged(parent)];
+        const task = { op: 'delete', path: layout.task(taskId), version: znode.stat.version } as const;
+        return {
+          run,
+          parts: [...ofParent, ...(journals.get(taskId) ?? []), task, ...this.#deleteEnd(taskId, existing)],
+        };
+      });
     };
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
     return this.#change(taskIds, { plan, isDone }, options);

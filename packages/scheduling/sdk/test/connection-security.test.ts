@@ -45,3 +45,8 @@ test.each([
   expect(resolve).toThrow(name);
   expect(resolve).not.toThrow('hunter2');
 });
+
+test('credentials in the form of the command line are refused as an option', () => {
+  const resolve = () => resolveSecurity({ auth: 'digest:user:password' as never }, {});
+  expect(resolve).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
+});

@@ -23,6 +23,8 @@ export function resolveSecurity(
   options: SecurityOptions,
   env: Environment = process.env,
 ): { readonly auth: readonly AuthInfo[]; readonly tls: ClientTls | undefined } {
+  if (!Array.isArray(options.auth ?? []))
+    throw invalid('auth must be an array.', "Use [{ scheme: 'digest', auth: Buffer.from('user:password') }].");
   return {
     auth: options.auth ?? parseAuth(env.REEVE_AUTH ?? ''),
     tls: options.tls === UNSECURED.tls ? undefined : (options.tls ?? readTls(env)),

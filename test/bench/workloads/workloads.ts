@@ -51,14 +51,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   unique: defineRate(20_000, (rig, count) =>
     rig.fill(count, (index) => ({ handler: 'noop', payload: PAYLOAD, unique: `k${index}` })),
   ),
-  'mixed-lengths': {
-    unit: '/s',
-    async run(rig) {
-      await rig.startWorkers(50);
-      const toTask = (index: number): BenchTask => ({ handler: 'wait', payload: { ms: index % 100 === 0 ? 500 : 5 } });
-      return await rig.rate(10_000, () => rig.fill(10_000, toTask));
-    },
-  },
+  'mixed-lengths': defineMixedLengths('rate'),
+  'mixed-warm': defineMixedLengths('warmRate'),
   'fan-out': defineRate(5_001, (rig, count) => rig.producer.fanOut(count - 1)),
   'one-by-one': defineRate(4_000, (rig, count) => rig.submitEach(count, 1, NOOP)),
   chain: {
@@ -103,3 +97,14 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     },
   },
 };
+
+function defineMixedLengths(method: 'rate' | 'warmRate'): Workload {
+  const toTask = (index: number): BenchTask => ({ handler: 'wait', payload: { ms: index % 100 === 0 ? 500 : 5 } });
+  return {
+    unit: '/s',
+    async run(rig) {
+      await rig.startWorkers(50);
+      return await rig[method](10_000, () => rig.fill(10_000, toTask));
+    },
+  };
+}

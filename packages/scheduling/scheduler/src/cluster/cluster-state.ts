@@ -1,6 +1,15 @@
 import { unreachable } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import { BUCKETS, bucketIndexOf, bucketOf, buckets, type Layout, type PathKind, parseSignalName, type TaskId } from '@reeve/tasks';
+import {
+  BUCKETS,
+  bucketIndexOf,
+  bucketOf,
+  buckets,
+  type Layout,
+  type PathKind,
+  parseSignalName,
+  type TaskId,
+} from '@reeve/tasks';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
 import { type Flag, type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';

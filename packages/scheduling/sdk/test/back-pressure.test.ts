@@ -98,3 +98,13 @@ test.each(['payloads', 'results'])(
     write.mockRestore();
   },
 );
+
+test('a full queue accepts the repeated submit of a task that it holds', async () => {
+  const stage = await Stage.open();
+  const { taskId } = await (await stage.reeve()).submit('resize', 1);
+  await stage.client.create(stage.layout.fullQueues, encodeFullQueues(new Map([['default', 1]])));
+  const reeve = await stage.reeve();
+  expect((await reeve.submit('resize', 1, { id: taskId })).taskId).toBe(taskId);
+  const batch = [{ handler: 'resize', payload: 1, id: taskId }, { handler: 'resize' }];
+  await expect(reeve.submitAll(batch)).rejects.toMatchObject({ code: 'queue_full' });
+});

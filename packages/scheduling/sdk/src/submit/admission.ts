@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import { TaskStoreError } from '@reeve/task-store';
+import { existAll, TaskStoreError } from '@reeve/task-store';
 import {
   type Backlogs,
   decodeFullness,
@@ -70,11 +70,20 @@ export class Admission {
         if (found === undefined) call.check(this.#connection.outage);
         return found;
       }, options);
-      const refusal = published && this.#findRefusal(tasks, published);
+      if (published === undefined || this.#findRefusal(tasks, published) === undefined) return;
+      const added = await this.#dropExisting(tasks, options);
+      const refusal = added.length === 0 ? undefined : this.#findRefusal(added, published);
       if (refusal !== undefined) throw refusal;
     } finally {
       this.#waiting -= 1;
     }
+  }
+
+  /** A repeated submit takes no room, and a parent repeats those of all its children whenever it resumes. */
+  async #dropExisting(tasks: readonly NewTask[], options: CallOptions): Promise<readonly NewTask[]> {
+    const paths = tasks.map(({ taskId }) => this.#layout.task(taskId));
+    const exists = await this.#connection.run((client, request) => existAll(client, paths, request), options);
+    return tasks.filter((_, at) => !exists[at]);
   }
 
   /** Without any limit, a submit does not wait for a read. The submits after it obey a new limit. */

@@ -184,11 +184,11 @@ describe('the retry of a durable task', () => {
 });
 
 describe('a change that another client overtakes', () => {
-  /** A store whose first write to the task waits for `other`. */
-  function overtakenBy(taskId: TaskId, other: () => Promise<unknown>) {
+  /** A store whose first write to a path with this text waits for `other`. */
+  function overtakenBy(text: string, other: () => Promise<unknown>) {
     const pending = [other];
     const multi = async (parts: TransactionPart[]) => {
-      if (parts.some(({ path }) => path.includes(taskId))) await pending.pop()?.();
+      if (parts.some(({ path }) => path.includes(text))) await pending.pop()?.();
       return stage.client.multi(parts);
     };
     const client = new Proxy(stage.client, {
@@ -226,8 +226,18 @@ describe('a change that another client overtakes', () => {
   test('a deletion that misses its first child marks the parent with the next', async () => {
     const { parent, child } = await addFamily();
     const newest = await addChild(parent, {});
-    expect(await overtakenBy(newest, () => reeve.task(newest).retry()).remove([child, newest])).toEqual([child]);
+    expect(await overtakenBy(newest, () => reeve.task(newest).retry()).remove([newest, child])).toEqual([child]);
     await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'task_not_resumable' });
+  });
+
+  test('a deletion of a family that takes several writes keeps all children of a retried parent', async () => {
+    const parent = await addDurable();
+    const children = await Promise.all(Array.from({ length: 510 }, () => addChild(parent)));
+    await stage.finish([...children, parent]);
+    const store = overtakenBy(stage.layout.status(parent), () => reeve.task(parent).retry());
+    expect(await store.remove([...children, parent])).toEqual([]);
+    await stage.finish([parent]);
+    expect(await store.remove([...children, parent])).toHaveLength(511);
   });
 
   test('the retry of one run leaves the next alone', async () => {

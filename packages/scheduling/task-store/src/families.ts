@@ -103,6 +103,24 @@ export async function dropNeeded(
   });
 }
 
+/** Separates the tasks whose parent is among them from the others. */
+export function splitGenerations(runs: readonly TaskRun[]): Record<'eldest' | 'descendants', readonly TaskRun[]> {
+  const zxids = new Map<TaskId | undefined, number>(runs.map(({ taskId, znode }) => [taskId, znode.stat.czxid]));
+  const hasParent = ({ taskId, spec, znode }: TaskRun) =>
+    spec !== undefined && isReplayed(taskId, spec) && (zxids.get(spec.parent) ?? Infinity) < znode.stat.czxid;
+  return { eldest: runs.filter((run) => !hasParent(run)), descendants: runs.filter(hasParent) };
+}
+
+/** Records at-most-once tasks with their ancestors. Call it before they or their parents are deleted. */
+export async function markOnceAncestors(
+  { client, layout }: Target,
+  runs: readonly TaskRun[],
+  options?: RequestOptions,
+): Promise<void> {
+  const parents = runs.flatMap(({ spec }) => (spec?.repeat === 'once' ? (spec.parent ?? []) : []));
+  for (const parent of new Set(parents)) await new OnceStore(client, layout).markAncestors(parent, 'deletion', options);
+}
+
 /**
  * Plans the marks of the durable tasks and workflows whose retry would repeat or revive one of these finished tasks.
  * Returns the operations to add to each deletion. Write them in order: the first creates a mark, and the others check it.
@@ -113,14 +131,11 @@ export async function planIncompleteMarks(
   options?: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
   const { client, layout } = target;
-  const deletedIds = new Set(deleted.map(({ taskId }) => taskId));
   const children = deleted.flatMap(({ taskId, spec, znode }) =>
-    spec?.parent === undefined || deletedIds.has(spec.parent) || !isReplayed(taskId, spec)
+    spec?.parent === undefined || !isReplayed(taskId, spec)
       ? []
       : [{ taskId, spec, parent: spec.parent, czxid: znode.stat.czxid }],
   );
-  const ofOnce = deleted.flatMap(({ spec }) => (spec?.repeat === 'once' ? (spec.parent ?? []) : []));
-  for (const parent of new Set(ofOnce)) await new OnceStore(client, layout).markAncestors(parent, 'deletion', options);
   const records = await readAll(
     client,
     children.flatMap(({ taskId }) => [layout.status(taskId), layout.stepsOf(taskId)]),

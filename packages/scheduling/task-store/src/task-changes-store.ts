@@ -19,10 +19,12 @@ import {
 import { planCancelRequest } from './cancel-requests.ts';
 import {
   dropNeeded,
+  markOnceAncestors,
   planIncompleteMarks,
   planResumableCheck,
   requireResumable,
   requireUnneededResult,
+  splitGenerations,
 } from './families.ts';
 import { keepJoiners } from './join-store.ts';
 import { planJournalDeletes } from './journal-folders.ts';
@@ -101,9 +103,9 @@ export class TaskChangesStore {
         ),
       ]);
       return runs.flatMap((run, at): RunWrite[] => {
-        const { taskId } = run;
+        const { taskId, znode } = run;
         if (existing.has(layout.status(taskId))) return [];
-        const check = this.#checkUnchanged(run);
+        const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
         // A workflow cancels its own steps as part of the clean-up that `force` skips.
         const isCascading = cascade || (force && run.spec !== undefined && isWorkflow(run.spec));
         const request = isCascading ? { ...details, cascade: true as const } : details;
@@ -219,33 +221,43 @@ export class TaskChangesStore {
   }
 
   /** Deletes finished tasks with all their records, except those that an unfinished task needs. */
-  remove(taskIds: readonly TaskId[], { isRerun, ...options }: RemoveOptions = {}): Promise<ChangedTasks> {
-    const layout = this.#layout;
-    const plan: RunChange['plan'] = async (runs) => {
-      const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
-      const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
-      const target = { client: this.#client, layout };
-      const unneeded = isRerun ? ended : await dropNeeded(target, ended, options);
-      // A parent that is deleted too gets no mark, so its children go first, and only if it has not been retried.
-      const finished = unneeded.toSorted((a, b) => b.znode.stat.czxid - a.znode.stat.czxid);
-      const marks = isRerun ? undefined : await planIncompleteMarks(target, finished, options);
-      const specs = finished.map(({ spec }) => spec);
-      await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs }, options), options);
-      const journals = await this.#planJournalDeletes(finished, options);
-      const byId = new Map<TaskId | undefined, TaskRun>(finished.map((run) => [run.taskId, run]));
-      return finished.map((run) => {
-        const { taskId, spec, znode } = run;
-        const parent = byId.get(spec?.parent);
-        const ofParent = parent === undefined ? (marks?.get(taskId) ?? []) : [this.#checkUnchanged(parent)];
-        const task = { op: 'delete', path: layout.task(taskId), version: znode.stat.version } as const;
-        return {
-          run,
-          parts: [...ofParent, ...(journals.get(taskId) ?? []), task, ...this.#deleteEnd(taskId, existing)],
-        };
-      });
-    };
+  async remove(taskIds: readonly TaskId[], options: RemoveOptions = {}): Promise<ChangedTasks> {
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
-    return this.#change(taskIds, { plan, isDone }, options);
+    const { isRerun, ...request } = options;
+    const removed = new Set<TaskId>();
+    // One generation at a time: a parent could otherwise be retried after it has lost some of its children.
+    for (let left = taskIds; left.length > 0; ) {
+      const later: TaskId[] = [];
+      const plan: RunChange['plan'] = async (runs) => {
+        const { eldest, descendants } = splitGenerations(runs);
+        for (const { taskId } of descendants) later.push(taskId);
+        if (isRerun !== true)
+          await markOnceAncestors({ client: this.#client, layout: this.#layout }, descendants, request);
+        return this.#planRemove(eldest, options);
+      };
+      for (const taskId of await this.#change(left, { plan, isDone }, request)) removed.add(taskId);
+      left = later;
+    }
+    return taskIds.filter((taskId) => removed.has(taskId));
+  }
+
+  async #planRemove(runs: readonly TaskRun[], { isRerun, ...options }: RemoveOptions): Promise<readonly RunWrite[]> {
+    const layout = this.#layout;
+    const target = { client: this.#client, layout };
+    const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
+    const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
+    const finished = isRerun ? ended : await dropNeeded(target, ended, options);
+    if (isRerun !== true) await markOnceAncestors(target, finished, options);
+    const marks = isRerun ? undefined : await planIncompleteMarks(target, finished, options);
+    const specs = finished.map(({ spec }) => spec);
+    await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs }, options), options);
+    const journals = await this.#planJournalDeletes(finished, options);
+    return finished.map((run) => {
+      const { taskId, znode } = run;
+      const related = [...(marks?.get(taskId) ?? []), ...(journals.get(taskId) ?? [])];
+      const task = { op: 'delete', path: layout.task(taskId), version: znode.stat.version } as const;
+      return { run, parts: [...related, task, ...this.#deleteEnd(taskId, existing)] };
+    });
   }
 
   async #dropLater(
@@ -268,10 +280,6 @@ export class TaskChangesStore {
   #planJournalDeletes(runs: readonly TaskRun[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {
     const taskIds = runs.map(({ taskId }) => taskId);
     return planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
-  }
-
-  #checkUnchanged({ taskId, znode }: TaskRun): TransactionPart {
-    return { op: 'check', path: this.#layout.task(taskId), version: znode.stat.version };
   }
 
   #rewriteSpec({ taskId, znode }: TaskRun, change: SpecChange): TransactionPart {

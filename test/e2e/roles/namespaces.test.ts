@@ -38,7 +38,8 @@ describe('reeve namespaces', () => {
     const hello = await run(...root, '-n', 'images', 'submit', '--wait', '--', 'sh', '-c', 'echo $REEVE_NAMESPACE');
     expect(hello).toMatchObject({ code: 0, stdout: 'images\n' });
     expect((await run(...root, 'status')).stdout).toMatch(/tasks +none.*NAMESPACE.*default +m.*images +m/s);
-    const limited = await run(...root, 'namespaces', 'limit', 'images', '--tasks', '1', '--workers', '1');
+    expect((await run(...root, 'namespaces', 'limit', 'images', '--bytes', '1G', '--workers', '1')).code).toBe(0);
+    const limited = await run(...root, 'namespaces', 'limit', 'images', '--tasks', '1', '--bytes', 'none');
     expect(limited.stdout).toBe('images  at most 1 unfinished task, 1 worker\n');
     expect(await run(...root, '-n', 'images', 'worker', '--commands')).toMatchObject({
       code: 5,

@@ -9,9 +9,9 @@ export interface RawDeleteNamespace {
 }
 
 export interface RawLimitNamespace {
-  readonly tasks?: number | null;
-  readonly bytes?: number | null;
-  readonly workers?: number | null;
+  readonly tasks?: number | 'none';
+  readonly bytes?: number | 'none';
+  readonly workers?: number | 'none';
 }
 
 export async function createNamespace(context: Context, name: string): Promise<ExitCode> {
@@ -23,7 +23,7 @@ export async function createNamespace(context: Context, name: string): Promise<E
 
 export async function limitNamespace(context: Context, name: string, raw: RawLimitNamespace): Promise<ExitCode> {
   const { output, signal } = context;
-  const { tasks, bytes, workers } = raw;
+  const [tasks, bytes, workers] = [raw.tasks, raw.bytes, raw.workers].map((limit) => (limit === 'none' ? null : limit));
   if (tasks === undefined && bytes === undefined && workers === undefined) {
     throw usageError('No limit was specified', 'Pass --tasks, --bytes or --workers.');
   }

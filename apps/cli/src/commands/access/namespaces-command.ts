@@ -70,9 +70,9 @@ const MEBIBYTE = 1024 * 1024;
 const mebibytes = memoryWithin({ min: 1, max: 1_000_000_000 });
 const bytes = (text: string) => mebibytes(text) * MEBIBYTE;
 
-/** Parses a limit; "none" removes it. */
-function limitOrNone(parse: (text: string) => number): (text: string) => number | null {
-  return (text) => (text === 'none' ? null : parse(text));
+/** Parses a limit; "none" removes it. Commander would turn a null into an empty string. */
+function limitOrNone(parse: (text: string) => number): (text: string) => number | 'none' {
+  return (text) => (text === 'none' ? text : parse(text));
 }
 
 function addDelete(namespaces: Command, act: Act): void {

@@ -143,10 +143,11 @@ export class NamespaceStore {
 
   /** Updates a namespace's bounds. `null` removes a bound. @throws like `existing` */
   async limit(name: string, change: BoundsChange): Promise<void> {
+    const given = Object.fromEntries(Object.entries(change).filter(([, max]) => max !== undefined));
     for (;;) {
       const stored = await this.existing(name);
       const bounds = Object.fromEntries(
-        Object.entries({ ...stored.record.bounds, ...change }).filter(([, max]) => max !== undefined && max !== null),
+        Object.entries({ ...stored.record.bounds, ...given }).filter(([, max]) => max !== null),
       );
       const root = this.#namespacePath(name);
       // Start counting before the bound takes effect.

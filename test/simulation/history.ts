@@ -56,6 +56,8 @@ export interface Call {
   readonly isFresh?: boolean;
   /** Whether the handler of the task's parent made the call. */
   readonly isByParent?: boolean;
+  /** Whether an earlier pass of that durable handler has completed the call. A replay does not send it again. */
+  readonly isReplayed?: boolean;
 }
 
 /** A handler's call ends with its pass, and never settles then. If it hangs before that, its task does not finish. */

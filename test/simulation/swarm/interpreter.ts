@@ -197,8 +197,11 @@ export class Interpreter {
   }
 
   async #cancel(child: TaskHandle): Promise<void> {
-    const { recorder } = this.#options;
-    const call = { method: 'cancel', taskId: child.taskId, start: recorder.now(), isByParent: true } as const;
+    const { recorder, job } = this.#options;
+    const { taskId } = child;
+    const isRepeated = recorder.history.calls.some((other) => other.taskId === taskId && other.isByParent && other.end);
+    const isReplayed = isRepeated && Boolean(job.args.durable) && !child.joined;
+    const call = { method: 'cancel', taskId, start: recorder.now(), isByParent: true, isReplayed } as const;
     recorder.history.calls.push(call);
     await child.cancel().catch((error: unknown) => codeOf(error) === 'task_finished' || this.#rethrow(error));
     Object.assign(call, { end: recorder.now() });

@@ -162,10 +162,10 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
   const { calls, args, parent, job, part } = subject;
   const causes: Period[] = calls
     .filter(({ method }) => method === 'cancel')
-    .map(({ start, end, error }) => ({
+    .map(({ start, end, error, isReplayed }) => ({
       from: start.atMs,
       // A call that began before this run may have been meant for the last one.
-      to: error === undefined && start.atMs >= subject.from ? timeOf(end) : NEVER,
+      to: error === undefined && !isReplayed && start.atMs >= subject.from ? timeOf(end) : NEVER,
     }));
   if (args.deadlineMs) {
     const due = findDueTime(subject, evidence);

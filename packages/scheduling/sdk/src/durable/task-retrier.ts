@@ -41,7 +41,7 @@ export class TaskRetrier {
     const parent = await this.#children.readParent(taskId, options);
     const root = { taskId, run: parent?.run };
     // A fresh retry needs only the wait for cancelled descendants, whose clean-ups would undo the work of the new ones.
-    const generations = parent === undefined ? [] : await this.#findDescendants(parent, fresh, options);
+    const generations = parent === undefined ? [] : await this.#findDescendants(parent, { ...options, fresh });
     if (!fresh && generations.length > 0) {
       await this.#requireResumable(taskId, options);
       await this.#check(root, { ...options, finishedUntil });
@@ -53,19 +53,18 @@ export class TaskRetrier {
   /** Returns the children to retry, then the grandchildren, and so on. */
   async #findDescendants(
     root: FinishedParent,
-    isFresh: boolean,
-    options: CallOptions,
+    { fresh, ...options }: Omit<RetryRequest, 'retried'>,
   ): Promise<readonly (readonly FailedChild[])[]> {
     const generations: FailedChild[][] = [];
     for (let found = [await this.#children.find(root, options)]; ; ) {
-      const children = found.flat().filter(({ isResumed }) => isFresh || !isResumed);
+      const children = found.flat().filter(({ isResumed }) => fresh || !isResumed);
       if (children.length === 0) return generations;
       generations.push(children);
       found = [];
       await eachLimited(children, RETRIES_IN_FLIGHT, async ({ taskId, run }) => {
         const parent = await this.#children.readParent(taskId, options);
         if (parent?.run === run) found.push(await this.#children.find(parent, options));
-        if (!isFresh) await this.#requireResumable(taskId, options);
+        if (!fresh) await this.#requireResumable(taskId, options);
       });
     }
   }

@@ -54,6 +54,8 @@ export interface AttemptRequests {
   child(spec: AttemptSpec, request: ChildRequest): Promise<ChildAnswer>;
   /** Serves the journal of a durable handler or workflow. Never rejects. */
   journal(spec: AttemptSpec, request: DurableRequest): Promise<DurableAnswer>;
+  /** Aborts all attempts if the worker's lease has expired. */
+  checkLease?(): void;
   stream(spec: AttemptSpec, write: StreamWrite): void;
   /** Resolves when the attempt's stream writes are stored, or with the reason why they are not. */
   flush(spec: AttemptSpec): Promise<StreamFailure | undefined>;

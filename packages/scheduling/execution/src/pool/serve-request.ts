@@ -1,13 +1,18 @@
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { HandlerMessage, HandlerReply } from '../attempt/messages.ts';
 
-/** Passes a message from a running handler to the worker, and calls `reply` if the message has a reply. */
+/** Passes a message from a running handler to the worker, and calls `onReply` if the message has a reply. */
 export function serveRequest(
   message: HandlerMessage,
   { spec, requests }: { readonly spec: AttemptSpec; readonly requests: AttemptRequests },
-  reply: (message: HandlerReply) => void,
+  onReply: (message: HandlerReply) => void,
 ): void {
   const { n } = message;
+  const reply = (answer: HandlerReply) => {
+    // A reply that has waited out a pause of this process would otherwise start the next step of a reassigned task.
+    requests.checkLease?.();
+    onReply(answer);
+  };
   if (message.kind === 'progress') requests.progress(spec, message);
   else if (message.kind === 'output') requests.output(spec, message.pieces);
   else if (message.kind === 'stream') requests.stream(spec, message.write);

@@ -274,6 +274,11 @@ export class WorkerSession {
     return active === undefined ? Promise.resolve({ kind: 'taken' }) : this.#durable.answer(active, request);
   }
 
+  /** Ends the session if this process was paused beyond its lease, without waiting for the next tick. */
+  checkLease(): void {
+    if (monotonicMs() >= this.#lease.endMs) this.#tick();
+  }
+
   writeStream(spec: AttemptSpec, write: StreamWrite): void {
     const active = this.#findOpen(spec);
     if (active !== undefined) this.#streams.write(active, write);

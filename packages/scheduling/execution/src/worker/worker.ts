@@ -67,6 +67,7 @@ class Worker implements RunningWorker {
       requests: {
         child: (spec, request) =>
           this.#children?.answer(spec, request, this.#session?.findChildRun(spec)) ?? Promise.resolve(SESSION_LOST),
+        checkLease: () => this.#session?.checkLease(),
         journal: (spec, request) => this.#session?.journal(spec, request) ?? Promise.resolve({ kind: 'taken' }),
         save: async (spec, state) => (await this.#session?.save(spec, state)) ?? 'taken',
         stream: (spec, write) => this.#session?.writeStream(spec, write),

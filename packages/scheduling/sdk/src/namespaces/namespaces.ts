@@ -19,6 +19,7 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { warnUnknownOptions } from '../options/warnings.ts';
 import { readBucketSizes } from '../query/bucket-sizes.ts';
 import type { NamespaceLead } from '../query/overview.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -120,6 +121,7 @@ export class Namespaces {
   async limit(name: string, change: BoundsChange, options?: CallOptions): Promise<NamespaceReport> {
     checkName(name);
     if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot have limits.`);
+    warnUnknownOptions(change, { of: 'namespaces.limit()', known: ['tasks', 'bytes', 'workers'] });
     for (const [bound, max] of Object.entries(change)) {
       if (max === null || max === undefined || (Number.isSafeInteger(max) && max > 0)) continue;
       throw invalidArgument(`Invalid \`${bound}\` limit ${quoteValue(max)}: expected a positive integer or null.`);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import type { Decision } from '@reeve/scheduler';
-import { isSerialKey, offers, type TaskSpec, toRequirements, type WorkerRecord } from '@reeve/tasks';
+import { offers, type TaskSpec, toRequirements, type WorkerRecord } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf, specOf, workerOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
@@ -56,7 +56,7 @@ const step = (weight: number, name: Exclude<keyof Stage, 'kinds'>, ...args: fc.A
 const steps = fc.oneof(
   step(8, 'submitKind', pick, fc.integer({ min: 1, max: 3 }), delays),
   step(8, 'finish', pick),
-  step(2, 'retry', pick, delays, fc.constantFrom('keep', 'release')),
+  step(2, 'retry', pick, delays, fc.constantFrom([], ['serial:1'], ['serial:1', 'serial:2'])),
   step(2, 'cancel', pick),
   step(1, 'move', pick, fc.constantFrom(...QUEUES)),
   step(4, 'wait', fc.constantFrom(250, 1_000, 2_000)),
@@ -104,12 +104,12 @@ class Stage {
     this.#model.tasks.delete(task.taskId);
   }
 
-  retry(at: number, delayMs: number, serialKeys: 'keep' | 'release'): void {
+  retry(at: number, delayMs: number, kept: readonly string[]): void {
     const task = choose(this.#model.running, at);
     if (task?.workerId === undefined) return;
     task.attempts += 1;
     task.dueAt = this.#model.now + delayMs;
-    task.keptKeys = serialKeys === 'keep' ? (task.spec.keys ?? []).filter(isSerialKey) : [];
+    task.keptKeys = (task.spec.keys ?? []).filter((key) => kept.includes(key));
     const { attempts, dueAt: notBefore, keptKeys: keeps } = task;
     this.#tree.retry(task.taskId, task.workerId, { attempts, workersLost: 0, notBefore, keeps });
     task.workerId = undefined;

@@ -73,7 +73,8 @@ export class LimitsModel {
     const sharing = [...this.tasks.values()].filter((other) => listNames(other).includes(name));
     const holders = sharing.filter(({ workerId, keptKeys }) => workerId !== undefined || keptKeys.includes(key));
     if (!isSerialKey(key)) return holders.length >= (this.limits.get(name) ?? Infinity);
-    return holders.length > 0 || sharing.find(({ dueAt }) => dueAt <= this.now) !== task;
+    const due = sharing.filter(({ dueAt }) => dueAt <= this.now);
+    return holders.length > 0 || (due.find(({ keptKeys }) => keptKeys.length > 0) ?? due[0]) !== task;
   }
 
   #isThrottled(task: ModelTask, name: string): boolean {

@@ -31,6 +31,18 @@ describe('tasks of a serial key', () => {
     expect(drain(tree)).toEqual([3, 1, 2].map(idOf));
   });
 
+  test('let a task pass that has kept another of their keys', () => {
+    const tree = withWorker();
+    const both = [...keys, 'serial:debounce/b'];
+    tree.submit(idOf(1), { keys: both, notBefore: 50 });
+    tree.submit(idOf(2), { keys: both });
+    tree.plan(10);
+    tree.assign(idOf(2), 'w');
+    tree.retry(idOf(2), 'w', { attempts: 1, workersLost: 0, notBefore: 100, keeps: ['serial:debounce/b'] });
+    expect(drain(tree, 50)).toEqual([]);
+    expect(drain(tree, 100)).toEqual([2, 1].map(idOf));
+  });
+
   test('start by position within one transaction, also after a failover', () => {
     const tree = new FakeTree();
     for (const [position, n] of [2, 3, 1].entries()) tree.submit(idOf(n), { keys, position }, 7);

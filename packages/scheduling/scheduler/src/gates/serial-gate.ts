@@ -8,11 +8,13 @@ import type { Allowance, Gate } from './gate.ts';
 
 /**
  * Decides which task of each `serial` key starts next: the first in commit order. A task that is delayed, or waits for a
- * retry, lets later ones pass until it is due.
+ * retry, lets later ones pass until it is due. One that has kept another key meanwhile then goes first, because an older
+ * task may be waiting for that key.
  */
 export class SerialGate implements Gate {
   /** Entries are removed lazily, when they reach the top. */
   readonly #byKey = new Map<string, Heap<PendingTask>>();
+  readonly #keepersByKey = new Map<string, Heap<PendingTask>>();
   /** Tasks whose spec is unread. Any of them may have a serial key, so they hold back serial tasks that arrived later. */
   readonly #unread = new NearlySortedQueue<PendingTask>((a, b) => a.arrivedAs < b.arrivedAs);
   /** The keys whose first task waits for such reads, with its arrival number. */
@@ -37,9 +39,8 @@ export class SerialGate implements Gate {
     if (task.requirements === undefined) return this.#unread.push(task);
     for (const key of task.keys) {
       if (!isSerialKey(key)) continue;
-      const tasks = this.#byKey.get(key) ?? new Heap(wasSubmittedFirst);
-      this.#byKey.set(key, tasks);
-      tasks.push(task);
+      enqueue(this.#byKey, key, task);
+      if (task.keptKeys.length > 0 && !task.keptKeys.includes(key)) enqueue(this.#keepersByKey, key, task);
     }
   }
 
@@ -66,13 +67,7 @@ export class SerialGate implements Gate {
   }
 
   findNext(key: string): PendingTask | undefined {
-    const tasks = this.#byKey.get(key);
-    for (let first = tasks?.peek(); first !== undefined; first = tasks?.peek()) {
-      if (first.stage !== 'away' && first.stage !== 'delayed' && first.stage !== 'suspended') return first;
-      tasks?.pop();
-    }
-    this.#byKey.delete(key);
-    return undefined;
+    return findFirst(this.#keepersByKey, key, isKeeper) ?? findFirst(this.#byKey, key, isInLine);
   }
 
   #isNext(task: PendingTask, key: string): boolean {
@@ -89,6 +84,34 @@ export class SerialGate implements Gate {
     }
     return Number.POSITIVE_INFINITY;
   }
+}
+
+function isInLine({ stage }: PendingTask): boolean {
+  return stage !== 'away' && stage !== 'delayed' && stage !== 'suspended';
+}
+
+function isKeeper(task: PendingTask): boolean {
+  return isInLine(task) && task.keptKeys.length > 0;
+}
+
+function enqueue(lines: Map<string, Heap<PendingTask>>, key: string, task: PendingTask): void {
+  const tasks = lines.get(key) ?? new Heap(wasSubmittedFirst);
+  lines.set(key, tasks);
+  tasks.push(task);
+}
+
+function findFirst(
+  lines: Map<string, Heap<PendingTask>>,
+  key: string,
+  belongs: (task: PendingTask) => boolean,
+): PendingTask | undefined {
+  const tasks = lines.get(key);
+  for (let first = tasks?.peek(); first !== undefined; first = tasks?.peek()) {
+    if (belongs(first)) return first;
+    tasks?.pop();
+  }
+  lines.delete(key);
+  return undefined;
 }
 
 /** Tasks of one transaction share a zxid. Those of earlier releases and of schedules have no position, but ordered ids. */

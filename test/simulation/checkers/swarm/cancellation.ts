@@ -14,6 +14,8 @@ import {
 } from './subject.ts';
 import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
+const HAND_BACK_MS = 1_250;
+
 export function* checkCancellation(subject: Subject, evidence: Evidence): Generator<Finding> {
   const { run, kind, passes, calls } = subject;
   const cancelledMs = findCancellation(subject, evidence).to;
@@ -83,6 +85,7 @@ function hasCleanUp(
     to: Math.min(window.to, ...running.map(({ from }) => from).filter((from) => from > window.from)),
   };
   if (hasBegun && waiting.from < waiting.to && !listBlockers(subject, waiting, evidence).next().done) return true;
+  if (hasBegun && isQueuedAtWorker({ subject, window }, evidence)) return true;
   const wait = listWaits(subject, evidence).find((one) => overlap(one, window) && one.cause !== 'first');
   return subject.passes.some((pass) => {
     // The calls that the handler has not awaited go on after its end.
@@ -108,6 +111,20 @@ function hasCleanUp(
       );
       return overlap({ from: call.start.atMs, to: untilMs }, window);
     });
+  });
+}
+
+/** A worker may take a lent slot back just as the primary fills it. The task then waits there until it is handed back. */
+function isQueuedAtWorker(
+  { subject, window }: { readonly subject: Subject; readonly window: Period },
+  { subjects, slots }: Evidence,
+): boolean {
+  return subject.assignments.some(({ from, to, worker }) => {
+    const startsMs = subject.passes.map(({ start }) => start.atMs).filter((atMs) => atMs >= from);
+    const queued = { from, to: Math.min(to, from + HAND_BACK_MS, ...startsMs) };
+    const isBeside = (other: Subject) =>
+      other !== subject && other.assignments.some((one) => one.worker === worker && overlap(one, queued));
+    return queued.to - from > SLACK_MS && overlap(queued, window) && subjects.filter(isBeside).length >= slots;
   });
 }
 

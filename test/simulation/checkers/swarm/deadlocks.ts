@@ -5,7 +5,9 @@ import type { Evidence, Subject } from './subject.ts';
 export function isDeadlocked(subject: Subject, atMs: number, evidence: Evidence): boolean {
   const listAwaited = (waiter: Subject): Subject[] => {
     const calls = waiter.passes.flatMap((pass) => pass.calls).filter(({ start }) => start.atMs <= atMs);
-    return waiter.children
+    // A retried task resumes with the children of its earlier runs.
+    return evidence.subjects
+      .flatMap((run) => (run === waiter || (waiter.kind === 'durable' && run.task === waiter.task) ? run.children : []))
       .filter(({ task }) => waiter.kind === 'fan-out' || calls.some(({ taskIds }) => taskIds?.includes(task.id)))
       .flatMap((child) => [child, ...listAwaited(child)]);
   };

@@ -160,7 +160,7 @@ function explainWait(
 }
 
 function findWakeMs({ subject, evidence, pass, atMs }: Ended): number {
-  const cancelledMs = findCancellation(subject, evidence).to;
+  const { from: mayBeCancelledMs, to: cancelledMs } = findCancellation(subject, evidence);
   if (subject.kind === 'fan-out') {
     const parts = subject.children.filter(({ from }) => from <= atMs);
     return Math.min(cancelledMs > atMs ? cancelledMs : NEVER, Math.max(atMs, ...parts.map(({ to }) => to)));
@@ -169,7 +169,7 @@ function findWakeMs({ subject, evidence, pass, atMs }: Ended): number {
   if (pass === undefined || open.length === 0) return atMs;
   const isProtected = ({ isCleanUp, instruction }: ContextCall) => isCleanUp || instruction.args.shielded;
   // The cancellation reaches the other calls when the steps with `cancellable: false` have ended.
-  const awaited = cancelledMs <= atMs && open.some(isProtected) ? open.filter(isProtected) : open;
+  const awaited = mayBeCancelledMs <= atMs && open.some(isProtected) ? open.filter(isProtected) : open;
   const wakeMs = (call: ContextCall) =>
     Math.min(findSettleMs(call, { subject, evidence, pass }), isProtected(call) ? NEVER : cancelledMs);
   return Math.max(atMs, Math.min(...awaited.map(wakeMs)));

@@ -136,7 +136,8 @@ function* checkOvertaking({ subject, wait, ready }: Waiting, evidence: Evidence)
   const first = findFirstReplaced(subject, evidence);
   const inLineMs =
     args.maxWaitMs && first.args.maxWaitMs ? Math.min(ready.from, first.from + args.maxWaitMs) : ready.from;
-  const untilMs = Math.min(ready.to, findCancellation(subject, evidence).from);
+  const expiresMs = wait.cause === 'first' ? wait.due.from + (args.startWithinMs ?? NEVER) : NEVER;
+  const untilMs = Math.min(ready.to, expiresMs, findCancellation(subject, evidence).from);
   for (const other of evidence.subjects) {
     const atMs = other.assignments[0]?.from ?? untilMs;
     const window = { from: atMs - SLACK_MS, to: atMs };

@@ -183,8 +183,9 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
 
 /** A child is cancelled with its parent. That of a durable parent outlives every other outcome. */
 function findInherited(child: Subject, parent: Subject, evidence: Evidence): Period {
-  // The retry of a parent retries its children just before the parent itself.
-  const owner = (child.run.isRetry && parent.to < child.from && findNextRun(parent, evidence)) || parent;
+  // The retry of a parent retries its children just before the parent itself, and may be refused in between.
+  const owner = child.run.isRetry && parent.to < child.from ? findNextRun(parent, evidence) : parent;
+  if (owner === undefined) return { from: NEVER, to: NEVER };
   const { from, to } = findCancellation(owner, evidence);
   // A fan-out cancels its parts itself, so it needs a worker first. A retry takes over those that `force` has not reached yet.
   if (owner.kind === 'fan-out' && owner.run.status?.outcome === 'cancelled' && !findNextRun(owner, evidence))

@@ -3,6 +3,7 @@ import type { TransactionPart } from '@reeve/client';
 import { addPlainFolders, JoinStore, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
 import { bucketOf, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
+import { getSession, TaskDeleter } from '../src/changing.ts';
 import { ChildTasks, childId } from '../src/children/child-tasks.ts';
 import { newTaskId, type Reeve, type SubmitOptions } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -65,6 +66,19 @@ test('a deletion skips what an unfinished task would run again or has joined, un
   await stage.finish([durable, plain]);
   expect((await Promise.all(needed.map(remove))).flat()).toEqual(needed);
 });
+
+test.each([false, true])(
+  'a deletion waits for a cancellation to reach the children, with cascade: %s',
+  async (cascade) => {
+    const parent = cascade ? (await submit()).taskId : await addDurable();
+    const child = await addChild(parent);
+    await stage.finish([parent], { outcome: 'cancelled', cancellation: cascade ? { cascade } : {} });
+    const deleteParent = () => new TaskDeleter(getSession(reeve)).delete([parent], {});
+    expect(await deleteParent()).toEqual([]);
+    await reeve.task(child).cancel();
+    expect(await deleteParent()).toEqual([parent]);
+  },
+);
 
 test('a succeeded child cannot be retried until its durable parent has finished', async () => {
   const [durable, plain] = [await addDurable(), (await submit()).taskId];

@@ -70,9 +70,10 @@ export async function moveTasks(context: Context, ids: readonly string[], raw: R
 export async function deleteTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
   if (isByFilter(ids, raw)) return changeMatching(context, 'delete', raw);
   return changeTasks(context, ids, async (task, reeve) => {
-    const deleted = await withChangesStore(context, reeve, (store, request) => store.remove([task.taskId], request));
     const { signal } = context;
-    const { history } = (await import('@reeve/sdk/following')).getSession(reeve);
+    const { getSession, TaskDeleter } = await import('@reeve/sdk/changing');
+    const deleted = await new TaskDeleter(getSession(reeve)).delete([task.taskId], { signal });
+    const { history } = getSession(reeve);
     const isArchived = () =>
       task.describe({ signal }).then(
         ({ archived }) => archived === true,
@@ -83,7 +84,7 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
       );
     // An archive that cannot be asked may hold the task.
     if (deleted.length === 0 && (await isArchived().catch(ignoreCodes('history_unavailable'))) === false)
-      throw await wrongStateError(task, 'only finished tasks can be deleted, and none that an unfinished parent needs');
+      throw await wrongStateError(task, 'only finished tasks can be deleted, and none that an unfinished task needs');
     const erasure = await history.erase([task.taskId], { signal });
     if (erasure === 'pending')
       context.output.note(`Task ${task.taskId} will be erased from history once it is available.`);

@@ -6,6 +6,7 @@ import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
+import { TaskDeleter } from './task-deleter.ts';
 
 /** The number of tasks changed between two progress reports. */
 const STEP = 200;
@@ -63,6 +64,7 @@ export async function* changeTasks(
 ): AsyncGenerator<ChangeProgress> {
   const counts = { done: 0, skipped: 0, failed: 0 };
   const retrier = new TaskRetrier(session);
+  const deleter = new TaskDeleter(session);
   const cancellation = new BulkCancellation(session, { ...order, taskIds, signal, stop });
   const { perSecond = Number.POSITIVE_INFINITY } = order;
   const size = Math.min(STEP, perSecond);
@@ -71,7 +73,7 @@ export async function* changeTasks(
     const chosen = taskIds.slice(start, start + size);
     const fitting = await stillFitting(chosen, signal);
     counts.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ session, retrier, cancellation, taskIds: fitting, order, signal, stop, counts });
+    await CHANGES[order.do]({ session, retrier, deleter, cancellation, taskIds: fitting, order, signal, stop, counts });
     yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
@@ -83,6 +85,7 @@ export async function* changeTasks(
 interface Step extends Required<ChangeSignals> {
   readonly session: ReeveSession;
   readonly retrier: TaskRetrier;
+  readonly deleter: TaskDeleter;
   readonly cancellation: BulkCancellation;
   readonly taskIds: readonly TaskId[];
   readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil'>;
@@ -122,12 +125,9 @@ async function moveAll({ session, taskIds, order, signal, counts }: Step): Promi
 }
 
 /** Also erases the tasks from history, including those that exist only there. */
-async function deleteAll({ session, taskIds, order: { finishedUntil }, signal, counts }: Step): Promise<void> {
+async function deleteAll({ session, deleter, taskIds, order: { finishedUntil }, signal, counts }: Step): Promise<void> {
   const { connection, layout, history } = session;
-  const removed = await connection.runGuarded(
-    (client, request) => new TaskChangesStore(client, layout).remove(taskIds, { ...request, finishedUntil }),
-    { signal },
-  );
+  const removed = await deleter.delete(taskIds, { signal, finishedUntil });
   const others = taskIds.filter((taskId) => !removed.includes(taskId));
   const paths = others.map((taskId) => layout.task(taskId));
   const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });

@@ -1,5 +1,8 @@
-import { type TaskId, taskIdTime } from '@reeve/tasks';
+import { buckets, type Layout, type TaskId, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { listFolders } from '../query/task-scan.ts';
 
 export type Folder = 'tasks' | 'statuses';
 
@@ -22,6 +25,15 @@ export class ChildListings {
     listings[folder] ??= listings.statuses.then(() => list(folder)).then(groupByTime);
     return [...((await listings[folder]).get(childTime(parent)) ?? [])];
   }
+}
+
+export async function listTaskIds(
+  { connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout },
+  folder: Folder,
+  options: CallOptions,
+): Promise<readonly TaskId[]> {
+  const folders = buckets.map((bucket) => `${layout[folder]}/${bucket}`);
+  return (await connection.run((client, request) => listFolders(client, folders, request), options)).flat();
 }
 
 function groupByTime(taskIds: readonly TaskId[]): Listing {

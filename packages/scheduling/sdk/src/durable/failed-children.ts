@@ -3,7 +3,6 @@ import { type Backoff, backoffMs } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import { existAll, isRetriedSince, readAll, runNumber, TaskStore, toSpecResult } from '@reeve/task-store';
 import {
-  buckets,
   classifyWork,
   decodeRetried,
   hasSerialKey,
@@ -16,8 +15,7 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { listFolders } from '../query/task-scan.ts';
-import { ChildListings, type Folder } from './child-listings.ts';
+import { ChildListings, listTaskIds } from './child-listings.ts';
 
 const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
 
@@ -62,7 +60,9 @@ export class FailedChildren {
   async find(parent: FinishedParent, options: CallOptions): Promise<readonly FailedChild[]> {
     const layout = this.#layout;
     const folder = parent.cancelledZxid === undefined ? 'statuses' : 'tasks';
-    const candidates = await this.#listings.find(parent.taskId, folder, (name) => this.#list(name, options));
+    const candidates = await this.#listings.find(parent.taskId, folder, (name) =>
+      listTaskIds({ connection: this.#connection, layout }, name, options),
+    );
     await this.#awaitStopped(parent, candidates, options);
     return this.#connection.run(async (client, request) => {
       const statuses = await new TaskStore(client, layout).readStatuses(candidates, request);
@@ -126,11 +126,6 @@ export class FailedChildren {
       journalZxid: journal.czxid,
       cancelledZxid: isCancelled ? status.czxid : undefined,
     };
-  }
-
-  async #list(folder: Folder, options: CallOptions): Promise<readonly TaskId[]> {
-    const folders = buckets.map((bucket) => `${this.#layout[folder]}/${bucket}`);
-    return (await this.#connection.run((client, request) => listFolders(client, folders, request), options)).flat();
   }
 }
 

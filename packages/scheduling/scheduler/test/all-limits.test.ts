@@ -169,7 +169,7 @@ class Stage {
     this.#model.workers.delete(workerId);
     this.#tree.deleted(this.#tree.layout.worker(workerId));
     for (const task of this.#model.running)
-      if (task.workerId === workerId) this.retry(this.#model.running.indexOf(task), 0, 'release');
+      if (task.workerId === workerId) this.retry(this.#model.running.indexOf(task), 0, []);
   }
 
   sweep(): void {
@@ -344,7 +344,7 @@ test('a task with a reservation does not deadlock with a costlier task whose ten
   submit(2, { keys: KEYS });
   stage.join('w', { slots: 1 });
   submit(1, { keys: ['api:2'] });
-  stage.retry(0, 0, 'release');
+  stage.retry(0, 0, []);
   submit(1, { cost: { api: 4 }, fairnessKey: 'p' });
   stage.hold('db:1', 2_000);
   submit(1, { priority: 1 });
@@ -381,7 +381,7 @@ test('a task with a reservation does not deadlock behind another tenant in its r
     () => stage.submit({ ...large, fairnessKey: 'p' }, 1, 0),
     () => stage.wait(1_000),
     () => stage.limit('queue:a', 1),
-    () => stage.retry(0, 0, 'release'),
+    () => stage.retry(0, 0, []),
   ];
   for (const run of script) {
     run();

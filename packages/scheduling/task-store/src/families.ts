@@ -41,10 +41,10 @@ export async function planResumableCheck(
   { taskId, spec }: TaskRun,
   options?: RequestOptions,
 ): Promise<readonly TransactionPart[]> {
-  const [hasJournal, hasFolder] = await existAll(client, [layout.stepsOf(taskId), layout.signalsOf(taskId)], options);
+  const folders = toMarkerFolders(layout, taskId);
+  const [hasJournal, ...exists] = await existAll(client, [layout.stepsOf(taskId), ...folders], options);
   if (!hasJournal && !(spec && isWorkflow(spec))) return [];
-  if (!hasFolder) await addPlainFolders(client, toMarkerFolders(layout, taskId).slice(0, -1));
-  const path = hasFolder ? layout.incomplete(taskId) : layout.signalsOf(taskId);
+  const path = folders.find((_, at) => !exists[at]) ?? layout.incomplete(taskId);
   return [
     { op: 'create', path, data: null },
     { op: 'delete', path },

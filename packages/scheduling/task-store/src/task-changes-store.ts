@@ -132,7 +132,8 @@ export class TaskChangesStore {
       const finished = retried && (await this.#readFinishedZxid(taskId, options));
       const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
       const { parts } = await this.#planRedrive(run, record, options);
-      if (fresh !== true) return [{ run, parts: [...(await planResumableCheck(target, run, options)), ...parts] }];
+      // The check comes last, because the first operation that is denied names the missing role.
+      if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, run, options))] }];
       const journals = await this.#planJournalDeletes([run], options);
       return [{ run, parts: [...keepJoiners(journals.get(taskId) ?? [], this.#layout.signalsOf(taskId)), ...parts] }];
     };

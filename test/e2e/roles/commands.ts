@@ -212,7 +212,7 @@ const DISCOVERY: readonly CommandRow[] = [
   ['service register', 'wo', 'web --address 127.0.0.1:80', { until: /registered/ }],
   ['service list', ALL],
   ['service watch', ALL, 'web', { until: / connected/ }],
-  ['service resolve', ALL, 'web', { exitCode: 3 }],
+  ['service resolve', ALL, 'never-registered', { exitCode: 3 }],
 ];
 
 const ZNODES: readonly CommandRow[] = [

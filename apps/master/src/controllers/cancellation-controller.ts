@@ -46,6 +46,7 @@ export class CancellationController implements Controller {
     for (const { taskId, cancellation } of cancelled) if (cancellation.force === true) state.learnForced(taskId);
     const { count, changed } = await store.cancelChildren(cancelled.flatMap((parent) => this.#findReached(parent)));
     for (const taskId of changed) state.cancellations.check(taskId);
+    state.cancellations.endCheck(new Set(cancelled.map(({ taskId }) => taskId)));
     if (count > 0) logger.info({ event: 'children_cancelled', count }, 'cancelled the children of cancelled tasks');
   }
 

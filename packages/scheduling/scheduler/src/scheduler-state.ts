@@ -78,7 +78,10 @@ export class SchedulerState implements ClusterStateListener {
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
   readonly expiringTasks = new ExpiringTasks((taskId) => this.#cluster.task(taskId));
   readonly census: TaskCensus;
-  readonly cancellations = new Cancellations((taskId) => this.#cluster.task(taskId));
+  readonly cancellations = new Cancellations({
+    find: (taskId) => this.#cluster.task(taskId),
+    isOverdue: (view) => this.#deadlines.findMissed(view, this.#now) === 'cancel_overdue',
+  });
   readonly #suspended = new SuspendedTasks({
     find: (taskId) => this.#cluster.task(taskId),
     onWake: (view) => this.#onWaiting(view),
@@ -196,13 +199,29 @@ export class SchedulerState implements ClusterStateListener {
     this.#backlog.wake(now);
     for (let task = this.#deadlines.takeDue(now); task !== undefined; task = this.#deadlines.takeDue(now))
       this.#checkDeadlines(task);
+    for (const view of this.cancellations.takeReleased()) this.#onWaiting(view);
     const { shares, resources } = this;
     const { awake } = this.#readyQueues;
-    const decided = plan({ awake, workers: this.#workerLoads, gates: this.#gates, shares, resources }, limits, now);
+    const input = {
+      awake,
+      workers: this.#workerLoads,
+      gates: this.#gates,
+      shares,
+      resources,
+      holdBack: this.#holdBack,
+    };
+    const decided = plan(input, limits, now);
     this.#room = decided.room;
     this.#isPlanUnfinished = decided.decisions.length === 0 && awake.size > 0;
     return decided;
   }
+
+  readonly #holdBack = (task: PendingTask): boolean => {
+    if (!this.cancellations.holdBack(task.taskId)) return false;
+    this.#backlog.leave(task);
+    this.#backlog.lock(task);
+    return true;
+  };
 
   /** Sets the queue concurrency limits. Existing assignments are unaffected. */
   limitQueues(limits: QueueLimits): void {
@@ -450,6 +469,9 @@ export class SchedulerState implements ClusterStateListener {
         if (before === 'assigned' && view.pending?.spec === 'outdated') return this.#reread(view);
         return this.#onWaiting(view);
       case 'assigned':
+        // The dissolution of a batch can assign a task that was retried meanwhile, and has not been read since.
+        if (before !== 'assigned' && view.pending?.requirements === undefined)
+          this.#inherited.push(ensurePending(view));
         return this.#onAssigned(view);
       case 'finished':
         return before === 'finished' ? undefined : this.#onFinished(view, before);

@@ -130,6 +130,82 @@ test('a cancelled parent is checked again for each late child, except a detached
   ]);
 });
 
+describe('a due child', () => {
+  const grandchild = idOf(4);
+  const serve = (tree: FakeTree) => tree.worker('o', { slots: 9, queues: ['other'] });
+  const check = ({ state: { cancellations } }: FakeTree, ...cancelled: TaskId[]) => {
+    cancellations.takeUnchecked(9);
+    return () => cancellations.endCheck(new Set(cancelled));
+  };
+
+  test('waits until the cancellation of its parent is passed on, and starts if it is spared', () => {
+    const tree = startParent();
+    tree.created(tree.layout.cancel(parent));
+    serve(tree);
+    expect(tree.plan(1)).toEqual({});
+    const end = check(tree, parent);
+    expect(tree.plan(2)).toEqual({});
+    tree.created(tree.layout.cancel(first));
+    end();
+    expect(tree.plan(3)).toEqual({ o: [second] });
+  });
+
+  test('does not lose its turn when its parent finishes without a cancellation', () => {
+    const tree = startParent();
+    tree.finish(parent, 'w');
+    serve(tree);
+    expect(tree.plan(1)).toEqual({ o: [first, second] });
+  });
+
+  test('waits for a new primary to read the status of its parent, but only once', () => {
+    const tree = startParent();
+    tree.finish(parent, 'w');
+    tree.takeOver();
+    serve(tree);
+    expect(tree.plan(1)).toEqual({});
+    check(tree)();
+    tree.submit(idOf(5), { queue: 'other', parent });
+    expect(tree.plan(2)).toEqual({ o: [first, second, idOf(5)] });
+  });
+
+  test('waits for the cancellation of a grandparent, also while its parent is unread', () => {
+    const tree = startParent();
+    finish(tree, second);
+    tree.assign(first, 'w');
+    tree.submit(grandchild, { queue: 'other', parent: first });
+    tree.created(tree.layout.cancel(parent));
+    tree.takeOver();
+    serve(tree);
+    expect(tree.plan(1)).toEqual({});
+    tree.count();
+    expect(tree.plan(2)).toEqual({});
+    const end = check(tree, parent);
+    tree.created(tree.layout.cancel(first));
+    end();
+    expect(tree.plan(3)).toEqual({});
+    check(tree, first)();
+    expect(tree.plan(4)).toEqual({ o: [grandchild] });
+  });
+
+  test('waits while its parent is past its deadline', () => {
+    const tree = new FakeTree();
+    tree.submit(parent, { submittedAt: 0, notBefore: 0, deadlineMs: 10 });
+    tree.submit(first, { queue: 'other', parent, attached: true });
+    serve(tree);
+    expect(tree.plan(FAR)).toEqual({});
+  });
+
+  test('starts although its parent was assigned without being read', () => {
+    const tree = new FakeTree();
+    serve(tree);
+    tree.submit(parent);
+    tree.assign(parent, 'o');
+    tree.submit(first, { queue: 'other', parent });
+    tree.count();
+    expect(tree.plan(1)).toEqual({ o: [first] });
+  });
+});
+
 test('a journal stays with its finished task, and is removed once the task is gone', () => {
   const tree = startParent();
   tree.finish(parent, 'w');

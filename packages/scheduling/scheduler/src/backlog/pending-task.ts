@@ -25,7 +25,7 @@ export type Stage =
   | 'ready'
   /** One of its keys is at its concurrency limit or rate limit, or is held. */
   | 'parked'
-  /** Another write of the primary about the task is in flight, or the task that it follows is unfinished. */
+  /** Another write of the primary about the task is in flight, the task that it follows is unfinished, or an ancestor may cancel it. */
   | 'locked'
   /** Planned, with the assignment write in flight. */
   | 'reserved'

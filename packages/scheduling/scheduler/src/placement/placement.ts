@@ -28,6 +28,8 @@ export interface PlacementInput {
   readonly gates: Gates;
   readonly shares: FairShares;
   readonly resources: ResourceLedger;
+  /** Removes a task from its ready queue if it may be about to be cancelled. Returns whether it has done so. */
+  readonly holdBack: (task: PendingTask) => boolean;
 }
 
 export interface Plan {
@@ -112,7 +114,7 @@ class Placement {
     const block = load === undefined && needs === undefined ? undefined : gates.findKeyBlock(head);
     if (block !== undefined) gates.park(readyQueue, block);
     else if (load === undefined) this.#awaitWorker(readyQueue, head);
-    else this.#start(readyQueue, load);
+    else if (!this.#input.holdBack(head)) this.#start(readyQueue, load);
   }
 
   /** Puts the ready queue to sleep if the limit of its queue or handler blocks it. */

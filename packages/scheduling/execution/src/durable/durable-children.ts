@@ -95,7 +95,8 @@ export class DurableChildren {
       );
     }
     if (replay.over.aborted) return replay.interruption.hold(call);
-    const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
+    const isCleanUp = !call.isCancellable;
+    const submission = { handler, payload, options: given, attached: !detach && !isCleanUp, ignoresQuota: isCleanUp };
     const fetch = () => request(replay, () => this.#place(key, submission));
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch })

@@ -6,6 +6,9 @@ import type { Suspender } from '../durable/suspender.ts';
 /** Performs one request about a child task. Never rejects. */
 export type SendRequest = (request: ChildRequest) => Promise<ChildAnswer>;
 
+/** Decides, for each try of a submit, what it does if the namespace is full. */
+export type QuotaPolicy = () => 'ignore' | 'wait' | 'give_up';
+
 const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
 
 /** The coordinator is unavailable, or the namespace is full. */
@@ -38,13 +41,10 @@ export class RetryingRequester {
     this.#options = options;
   }
 
-  /**
-   * @param isWanted whether to keep waiting for room in a full namespace
-   * @throws ReeveError, or the reason of the abort signal
-   */
-  request<T>(request: ChildRequest, isWanted = (): boolean => true): Promise<T> {
+  /** @throws ReeveError, or the reason of the abort signal */
+  request<T>(request: ChildRequest, quota?: QuotaPolicy): Promise<T> {
     const { suspender } = this.#options;
-    const send = () => this.#sendWithRetries<T>(request, isWanted);
+    const send = () => this.#sendWithRetries<T>(request, quota);
     if (suspender === undefined) return send();
     if (request.do === 'finished') return suspender.wait({ taskId: request.taskId }, send());
     return suspender.work(async () => {
@@ -55,10 +55,11 @@ export class RetryingRequester {
     });
   }
 
-  #sendWithRetries<T>(request: ChildRequest, isWanted: () => boolean): Promise<T> {
+  #sendWithRetries<T>(request: ChildRequest, quota: QuotaPolicy | undefined): Promise<T> {
     const { send, signal, onBlocked } = this.#options;
     const sendOnce = async () => {
-      const answer = await send(request);
+      const ignoresQuota = request.do === 'submit_step' && quota?.() === 'ignore';
+      const answer = await send(ignoresQuota ? { ignoresQuota, ...request } : request);
       signal.throwIfAborted();
       if (answer.kind === 'done') return answer.value as T;
       throw new ReeveError(answer.facts, answer.message);
@@ -68,7 +69,7 @@ export class RetryingRequester {
       signal,
       onError: (error, { failures }) => {
         if (!(error instanceof ReeveError && TRANSIENT_CODES.has(error.code))) throw error;
-        if (error.code === 'namespace_full' && !isWanted()) throw error;
+        if (error.code === 'namespace_full' && quota?.() === 'give_up') throw error;
         if (failures !== FAILURES_BEFORE_REPORT || this.#reportedCodes.has(error.code)) return;
         this.#reportedCodes.add(error.code);
         onBlocked(error.message);

@@ -11,7 +11,7 @@ import {
   toHaltReason,
 } from '@reeve/tasks';
 import { isRecord, type RunId, type TaskTemplate } from '@reeve/workflows';
-import type { RetryingRequester } from './retrying-requester.ts';
+import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
 
 /** The workflow task that owns the step tasks. */
 export interface Owner extends RunId {
@@ -68,6 +68,8 @@ export class StepTasks {
   readonly #requester: RetryingRequester;
   readonly #log: (line: string) => void;
   readonly #pending = new Set<PendingTask>();
+  /** The one task that a full namespace admits. */
+  #exempt: PendingTask | undefined;
   #runs: Promise<readonly (readonly [number, RunId])[]> | undefined;
 
   constructor(owner: Owner, requester: RetryingRequester, log: (line: string) => void) {
@@ -101,6 +103,7 @@ export class StepTasks {
       return await this.#submit(request, pending, earlier);
     } finally {
       this.#pending.delete(pending);
+      if (this.#exempt === pending) this.#exempt = undefined;
     }
   }
 
@@ -151,9 +154,16 @@ export class StepTasks {
         ...(shard && { shard }),
         ...(pending.mode === 'cleanup' && { attached: false }),
       },
-      () => pending.mode !== 'cancel',
+      () => this.#decideQuota(pending),
     );
     return { taskId: placement.taskId, status: await this.#awaitStatus(pending, placement), run: redriven };
+  }
+
+  /** Workflows count towards the quota themselves. If they fill it, only their progress makes room. */
+  #decideQuota(pending: PendingTask): ReturnType<QuotaPolicy> {
+    if (pending.mode !== 'run') return pending.mode === 'cleanup' ? 'ignore' : 'give_up';
+    this.#exempt ??= pending;
+    return this.#exempt === pending ? 'ignore' : 'wait';
   }
 
   async #awaitStatus({ cancelled }: PendingTask, { taskId, how }: ChildPlacement): Promise<TaskStatus> {

@@ -15,6 +15,7 @@ export type ChildRequest =
       readonly mark?: ChildMark | undefined;
       readonly trace?: TraceContext | undefined;
       readonly attached?: boolean | undefined;
+      readonly ignoresQuota?: boolean | undefined;
     }
   /** A workflow step, which may be a command. */
   | {
@@ -23,6 +24,7 @@ export type ChildRequest =
       readonly mark: ChildMark;
       readonly schedule?: ScheduleTick;
       readonly attached?: boolean;
+      readonly ignoresQuota?: boolean;
       readonly shard?: Shard;
     }
   /** Answers the id of the task that the workflow `taskId` has joined instead of submitting `childId`, if any. */

@@ -52,6 +52,7 @@ interface Submission {
   readonly schedule?: ScheduleTick;
   readonly shard?: Shard;
   readonly attached?: boolean | undefined;
+  readonly ignoresQuota?: boolean | undefined;
 }
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
@@ -183,7 +184,7 @@ export class ChildTasks {
 
   #submit(
     parent: RequestingParent,
-    { do: verb, task, mark, trace, schedule, attached, shard }: Submission,
+    { do: verb, task, mark, trace, schedule, attached, ignoresQuota, shard }: Submission,
     signal: AbortSignal,
   ): Promise<ChildAnswer> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
@@ -198,6 +199,7 @@ export class ChildTasks {
       trace,
       schedule,
       attached,
+      ignoresQuota,
       shard,
     };
     const placed = this.#submitter.submitChild(task, plan);

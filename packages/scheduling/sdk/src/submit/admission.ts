@@ -17,6 +17,12 @@ import { ReeveError } from '../reeve-error.ts';
 const CACHE_MS = 100;
 const QUEUE_RETRY_AFTER_MS = 1_000;
 
+/** A task that asks for admission. */
+export interface Applicant extends NewTask {
+  /** Set for a child without which its parent cannot finish, and so cannot make room in the namespace. */
+  readonly ignoresQuota?: boolean | undefined;
+}
+
 /** The limits that the primary has reported as reached. */
 interface Published {
   readonly namespace: Fullness | undefined;
@@ -46,12 +52,12 @@ export class Admission {
    *
    * @throws ReeveError `namespace_full`, `queue_full`
    */
-  check(tasks: readonly NewTask[], options: CallOptions): Promise<void> | undefined {
+  check(tasks: readonly Applicant[], options: CallOptions): Promise<void> | undefined {
     // A later submit must not pass those that wait for a read.
     return this.#waiting === 0 && this.#isKnownOpen(tasks) ? undefined : this.#checkAfterRead(tasks, options);
   }
 
-  #isKnownOpen(tasks: readonly NewTask[]): boolean {
+  #isKnownOpen(tasks: readonly Applicant[]): boolean {
     if (this.#namespace === undefined && !tasks.some(obeysBacklog)) return true;
     const published = this.#published;
     if (published === undefined) return false;
@@ -62,7 +68,7 @@ export class Admission {
     return true;
   }
 
-  async #checkAfterRead(tasks: readonly NewTask[], options: CallOptions): Promise<void> {
+  async #checkAfterRead(tasks: readonly Applicant[], options: CallOptions): Promise<void> {
     this.#waiting += 1;
     try {
       const published = await this.#connection.run(async (client, _request, call) => {
@@ -80,7 +86,7 @@ export class Admission {
   }
 
   /** A repeated submit takes no room, and a parent repeats those of all its children whenever it resumes. */
-  async #dropExisting(tasks: readonly NewTask[], options: CallOptions): Promise<readonly NewTask[]> {
+  async #dropExisting(tasks: readonly Applicant[], options: CallOptions): Promise<readonly Applicant[]> {
     const paths = tasks.map(({ taskId }) => this.#layout.task(taskId));
     const exists = await this.#connection.run((client, request) => existAll(client, paths, request), options);
     return tasks.filter((_, at) => !exists[at]);
@@ -112,9 +118,9 @@ export class Admission {
     return this.#published;
   }
 
-  #findRefusal(tasks: readonly NewTask[], { namespace: fullness, queues }: Published): ReeveError | undefined {
+  #findRefusal(tasks: readonly Applicant[], { namespace: fullness, queues }: Published): ReeveError | undefined {
     const namespace = this.#namespace;
-    if (namespace !== undefined && fullness !== undefined) {
+    if (namespace !== undefined && fullness !== undefined && tasks.some(({ ignoresQuota }) => !ignoresQuota)) {
       const cause = new TaskStoreError({ code: 'namespace_full', namespace, ...fullness });
       return new ReeveError({ code: 'namespace_full' }, cause.message, { cause });
     }

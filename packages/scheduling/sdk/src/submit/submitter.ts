@@ -18,7 +18,7 @@ import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { checkLargePayload, PayloadUploader, toHashedWork } from '../values/payload-uploader.ts';
-import { Admission } from './admission.ts';
+import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
 import { type MarkedTask, needsRetryMarker, RetryMarkers } from './retry-markers.ts';
@@ -42,7 +42,7 @@ export interface SubmitManyOptions {
 }
 
 /** The parent of a child task, and its derived id unless the request has an explicit one. */
-export interface ChildPlan extends Pick<MarkedTask, 'replaces'> {
+export interface ChildPlan extends Pick<MarkedTask, 'replaces'>, Pick<Applicant, 'ignoresQuota'> {
   readonly parent: TaskId;
   readonly inherited: InheritedOptions;
   /** See `TaskSpec.attached`. */
@@ -119,9 +119,21 @@ export class Submitter {
    */
   submitChild(
     request: TaskRequest,
-    { parent, inherited, child, replaces, trace, schedule, attached, shard, signal, onRefused }: ChildPlan,
+    {
+      parent,
+      inherited,
+      child,
+      replaces,
+      trace,
+      schedule,
+      attached,
+      ignoresQuota,
+      shard,
+      signal,
+      onRefused,
+    }: ChildPlan,
   ): Promise<readonly Placed[]> {
-    const own = newTask(request);
+    const own = ignoresQuota ? { ignoresQuota, ...newTask(request) } : newTask(request);
     const spec: WritableSpec = own.spec;
     if (schedule !== undefined) spec.schedule = schedule;
     if (attached !== undefined) spec.attached = attached;
@@ -274,7 +286,7 @@ export function checkTask(request: TaskRequest): void {
 }
 
 /** A task to submit. A `made` id is generated, so no other task can have it. */
-interface OwnTask extends MarkedTask {
+interface OwnTask extends MarkedTask, Applicant {
   readonly id: 'given' | 'made';
   readonly ifTaken: UniqueThen;
   /** How the spans of its attempts relate to the submit span. */

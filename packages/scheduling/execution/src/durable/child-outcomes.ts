@@ -73,7 +73,9 @@ export class ChildOutcomes {
     const logged = orderLog.find(key);
     const recordedTurn = logged === undefined ? undefined : order.claim(logged);
     const isDone = child.kind === 'change' && recordedTurn !== undefined;
-    const outcome = isDone ? { stored: { value: undefined } } : await fetch(child, recordedTurn);
+    const outcome = isDone
+      ? { stored: { value: undefined } }
+      : await child.fetch({ isRecorded: recordedTurn !== undefined }).then(toOutcome, toFailedOutcome);
     if (outcome === undefined) recordedTurn?.drop();
     else if (recordedTurn !== undefined) this.#refuseNewError(outcome.stored);
     const turn = outcome && (recordedTurn ?? (await this.#place(outcome, { call, key, kind: child.kind })));
@@ -130,14 +132,13 @@ export class ChildOutcomes {
   }
 }
 
-async function fetch<T>(child: ChildCall<T>, recordedTurn: Turn | undefined): Promise<Outcome | undefined> {
-  try {
-    const fetched = await child.fetch({ isRecorded: recordedTurn !== undefined });
-    return fetched && { ...fetched, stored: { value: fetched.value } };
-  } catch (error) {
-    if (!(error instanceof ReeveError)) throw error;
-    return { stored: { facts: error.facts, message: error.message }, mayChange: true };
-  }
+function toOutcome(fetched: Fetched<unknown> | undefined): Outcome | undefined {
+  return fetched && { stored: { value: fetched.value }, ...fetched };
+}
+
+function toFailedOutcome(error: unknown): Outcome {
+  if (!(error instanceof ReeveError)) throw error;
+  return { stored: { facts: error.facts, message: error.message }, mayChange: true };
 }
 
 function unwrap<T>(stored: Stored): T {

@@ -1,6 +1,7 @@
 import { type Deferred, deferred, Heap } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { JournalEntry } from '@reeve/tasks';
+import { runThen } from './run-then.ts';
 
 /** The place of one outcome in the order. Later outcomes wait until it is delivered or dropped. */
 export interface Turn {
@@ -132,15 +133,15 @@ export class OutcomeOrder {
   }
 
   /** Runs a request that may reveal an earlier outcome. No arrival takes its place meanwhile. */
-  async request<T>(send: () => Promise<T>): Promise<T> {
+  request<T>(send: () => Promise<T>): Promise<T> {
     this.#requests += 1;
-    try {
-      return await send();
-    } finally {
-      this.#requests -= 1;
-      this.notify();
-    }
+    return runThen(send, this.#endRequest);
   }
+
+  readonly #endRequest = (): void => {
+    this.#requests -= 1;
+    this.notify();
+  };
 
   /** Resolves when `holds` is true at a moment at which nothing can be delivered. Call `notify` when it may have changed. */
   until(holds: () => boolean): Promise<void> {

@@ -16,6 +16,7 @@ import { MisuseError, misuse } from './misuse-error.ts';
 import { OrderLog } from './order-log.ts';
 import { OutcomeOrder } from './outcome-order.ts';
 import { Rejections, WatchedPromise } from './rejections.ts';
+import { runThen } from './run-then.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
 
@@ -189,22 +190,27 @@ export class Replay {
    * Runs one call of the context. The task cannot succeed while `work` is open. A `wait` that is open at the end is dropped,
    * because it may have lost a race.
    */
-  async track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>): Promise<T> {
+  track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>): Promise<T> {
     const required = kind === 'work' || this.#requiresWaits ? 1 : 0;
     this.#calls += 1;
     this.#openCalls += 1;
     this.#requiredCalls += required;
     this.#betweenCallsSince = undefined;
-    try {
-      return await run({ index: this.#calls, isCancellable: !this.interruption.delivered.aborted });
-    } finally {
-      this.#openCalls -= 1;
-      this.#requiredCalls -= required;
-      this.#hasRaced ||= this.#openCalls > 0;
-      this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
-      this.order.notify();
-    }
+    const opened = { index: this.#calls, isCancellable: !this.interruption.delivered.aborted };
+    return runThen(() => run(opened), required === 1 ? this.#closeRequiredCall : this.#closeCall);
   }
+
+  readonly #closeCall = (): void => {
+    this.#openCalls -= 1;
+    this.#hasRaced ||= this.#openCalls > 0;
+    this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
+    this.order.notify();
+  };
+
+  readonly #closeRequiredCall = (): void => {
+    this.#requiredCalls -= 1;
+    this.#closeCall();
+  };
 
   /** The promise that the handler gets for an outcome. Misuse ends the pass, and the promise never settles. */
   expose<T>(outcome: Promise<T>): Promise<T> {

@@ -2,6 +2,7 @@ import { type Deferred, deferred } from '@reeve/base';
 import type { TaskId, WakeConditions } from '@reeve/tasks';
 import { AWAITED_TASKS_MAX } from '@reeve/tasks/journal';
 import type { Journal } from './journal.ts';
+import { runThen } from './run-then.ts';
 
 /** How long an attempt stays on its worker when it only waits. A shorter wait is cheaper than a replay. */
 const LINGER_MS = 2_000;
@@ -57,16 +58,16 @@ export class Suspender {
   }
 
   /** Runs work that a suspension must not interrupt. */
-  async work<T>(run: () => Promise<T>): Promise<T> {
+  work<T>(run: () => Promise<T>): Promise<T> {
     this.#working += 1;
     this.#clearTimer();
-    try {
-      return await run();
-    } finally {
-      this.#working -= 1;
-      this.#onChange();
-    }
+    return runThen(run, this.#endWork);
   }
+
+  readonly #endWork = (): void => {
+    this.#working -= 1;
+    this.#onChange();
+  };
 
   /** Awaits `ended`. The attempt may be suspended meanwhile, and then resumes when the wait is over. */
   async wait<T>(wait: Wait, ended: Promise<T>): Promise<T> {

@@ -1,4 +1,5 @@
 import type { WatchedEvent } from '@reeve/client';
+import type { PathKind } from '@reeve/tasks';
 
 export type EventType = WatchedEvent['type'];
 
@@ -6,12 +7,17 @@ export type EventType = WatchedEvent['type'];
 export interface Controller {
   /** When work is next due, or undefined if none is scheduled. */
   readonly dueAt: number | undefined;
-  /** Whether `changed` also reports specs and statuses, which cause nearly all events. */
+  /** Whether `changed` also reports the znodes of `isTaskState`. */
   readonly followsTasks?: boolean;
   /** Called for each change below the root. */
-  changed?(path: string, type: EventType): void;
+  changed?(path: string, type: EventType, kind?: PathKind['kind']): void;
   /** Called when the term ends. Work may still be in flight. */
   stop?(): void;
   /** Returns the work to run now, if any. The work resolves once its writes are complete. */
   work(): (() => Promise<void>) | undefined;
+}
+
+/** Whether a znode is one of those that make up a task's state, which cause nearly all events. */
+export function isTaskState(kind: PathKind['kind'] | undefined): boolean {
+  return kind === 'task' || kind === 'status' || kind === 'assignment' || kind === 'retry';
 }

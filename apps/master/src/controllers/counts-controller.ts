@@ -2,8 +2,8 @@ import { type Clock, chunk, codeOf, type Logger } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { CensusRound, SchedulerState, UncountedTask } from '@reeve/scheduler';
 import { type PrimaryStore, readChangeZxid, STATE_FOLDERS } from '@reeve/task-store';
-import { encodeCounts, type Layout, type TaskId } from '@reeve/tasks';
-import type { Controller, EventType } from './controller.ts';
+import { encodeCounts, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
+import { type Controller, type EventType, isTaskState } from './controller.ts';
 
 /** A round begins this long after the first change, so that it covers many and delays no assignment. */
 const DELAY_MS = 200;
@@ -51,8 +51,9 @@ export class CountsController implements Controller {
     return this.#isBusy ? undefined : (this.#beginAt ?? this.#options.state.census.outdatedAt);
   }
 
-  changed(path: string, type: EventType): void {
-    if (type !== 'data_changed' && this.#folders.some((folder) => path.startsWith(folder))) this.#lastChanged = path;
+  changed(path: string, type: EventType, kind?: PathKind['kind']): void {
+    if (type === 'data_changed') return;
+    if (isTaskState(kind) || this.#folders.some((folder) => path.startsWith(folder))) this.#lastChanged = path;
   }
 
   work(): (() => Promise<void>) | undefined {

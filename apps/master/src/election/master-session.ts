@@ -147,7 +147,7 @@ export class MasterSession {
     const masters = `${this.#layout.masters}/`;
     const onEvent = (path: string, type: EventType, kind?: PathKind['kind']) => {
       if (path === this.#layout.root) onRootChanged?.();
-      if (path.startsWith(masters)) this.#rebalancer.check();
+      if (kind === undefined && path.startsWith(masters)) this.#rebalancer.check();
       this.#term?.changed(path, type, kind);
     };
     this.#specs = new SpecCache(this.#layout);

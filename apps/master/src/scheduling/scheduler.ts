@@ -13,7 +13,7 @@ import type {
 import { SubmitLinger, surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import { countSlots, type PathKind, type RecordResult, type WorkerRecord } from '@reeve/tasks';
-import type { Controller, EventType } from '../controllers/controller.ts';
+import { type Controller, type EventType, isTaskState } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
 import type { KeySweeper } from '../controllers/key-sweeper.ts';
@@ -148,8 +148,8 @@ export class Scheduler {
 
   /** Handles a change below the root. */
   changed(path: string, type: EventType, kind?: PathKind['kind']): void {
-    const controllers = kind === 'task' || kind === 'status' ? this.#taskFollowers : this.#controllers;
-    for (const controller of controllers) controller.changed?.(path, type);
+    const controllers = isTaskState(kind) ? this.#taskFollowers : this.#controllers;
+    for (const controller of controllers) controller.changed?.(path, type, kind);
     this.wake();
   }
 

@@ -288,17 +288,18 @@ export class PrimaryStore {
   /** Reads the unread records of waiting tasks in bulk. */
   async readTasks(tasks: readonly PendingTask[], options?: RequestOptions): Promise<readonly TaskRecords[]> {
     // Capture what is unread now, because the tasks may change before the replies arrive.
-    const unread = tasks.map(({ taskId, requirements, retryUnread }) => ({
-      spec: requirements === undefined ? [this.#layout.task(taskId)] : [],
-      retry: retryUnread ? [this.#layout.retry(taskId)] : [],
-    }));
-    const paths = unread.flatMap(({ spec, retry }) => [...spec, ...retry]);
+    const paths: string[] = [];
+    const unread = tasks.map(({ taskId, requirements, retryUnread }) => {
+      if (requirements === undefined) paths.push(this.#layout.task(taskId));
+      if (retryUnread) paths.push(this.#layout.retry(taskId));
+      return { spec: requirements === undefined, retry: retryUnread };
+    });
     const results = await readAll(this.#client, paths, options);
     let at = 0;
-    const records = unread.map(({ spec, retry }) => ({
-      ...(spec.length > 0 && { spec: toSpecResult(results[at++]) }),
-      ...(retry.length > 0 && { retry: toRecordResult('retry', results[at++], decodeRetry) }),
-    }));
+    const records = unread.map(({ spec, retry }): TaskRecords => {
+      const found = spec ? { spec: toSpecResult(results[at++]) } : {};
+      return retry ? { retry: toRecordResult('retry', results[at++], decodeRetry), ...found } : found;
+    });
     const waiting = [...records.keys()].filter((i) => awaitsSignal(records[i]));
     if (waiting.length === 0) return records;
     const taskIds = waiting.map((i) => (tasks[i] as PendingTask).taskId);

@@ -119,7 +119,7 @@ export class InProcessExecutor implements Executor {
     const encoded = adjusted.kind === 'failed' ? adjusted : encodeValue(adjusted.result, { bytesMax, what: 'result' });
     if (encoded.kind === 'failed') {
       attempt.reportFailure(encoded);
-      return this.#host.finished(spec, { ...encoded, startedAt });
+      return this.#host.finished(spec, { startedAt, ...encoded });
     }
     // A copy, because the application may mutate the object before it is written.
     const copy: unknown = encoded.json === undefined ? undefined : JSON.parse(encoded.json);

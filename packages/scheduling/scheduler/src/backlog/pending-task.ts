@@ -90,6 +90,8 @@ class Details {
   line: Line | undefined = undefined;
   follows: TaskId | undefined = undefined;
   headStartMs = 0;
+  /** Kept for a retry, which returns out of order and so is compared with many other tasks. */
+  time: number | undefined = undefined;
   setbacks = 0;
   blockedBy: string | undefined = undefined;
   submission = UNORDERED;
@@ -128,7 +130,7 @@ export class PendingTask {
 
   /** The submission time from its id, which breaks ties between equal priorities. Storing it would take 24 bytes. */
   get time(): number {
-    return taskIdTime(this.taskId);
+    return this.#details.time ?? taskIdTime(this.taskId);
   }
 
   /** Returns the task's own details, for writing. It is static because a private method costs a field per instance. */
@@ -345,6 +347,7 @@ export class PendingTask {
     const { keptKeys, isCleaningUp } = toTaskProgress(record);
     details.history = { ...details.history, readAt: details.history.readingAt, keptKeys, isCleaningUp };
     if (record === undefined) return;
+    details.time = this.time;
     details.history = { ...details.history, attempts: record.attempts, next: toNextAssignment(record, 'repeatable') };
     this.unstarted = undefined;
     this.notBefore = Math.max(this.notBefore, record.notBefore);

@@ -143,7 +143,7 @@ export function validateSpec(spec: TaskSpec): string | undefined {
 export function encodeAssignment(assignment: Assignment, task?: Znode): Buffer {
   if (task === undefined) return encode(assignment);
   const { czxid, ctime, version } = task.stat;
-  return encode({ ...assignment, task: { czxid, ctime, version, spec: open('spec', task.data) } });
+  return toBytes({ v: PAYLOAD_VERSION, ...assignment, task: { czxid, ctime, version, spec: open('spec', task.data) } });
 }
 
 /** An embedded spec with the stat fields of its znode. */

@@ -42,18 +42,22 @@ export class CancellationController implements Controller {
 
   async #check(taskIds: readonly TaskId[]): Promise<void> {
     const { state, store, logger } = this.#options;
-    const cancelled = await store.readCancelled(taskIds);
+    const { cancelled, finishedChildren } = await store.readParents(taskIds);
     for (const { taskId, cancellation } of cancelled) if (cancellation.force === true) state.learnForced(taskId);
     const { count, changed } = await store.cancelChildren(cancelled.flatMap((parent) => this.#findReached(parent)));
     for (const taskId of changed) state.cancellations.check(taskId);
+    const unlinked = finishedChildren.filter((taskId) => state.cancellations.needsLink(taskId));
+    for (const link of await store.readLinks(unlinked)) state.cancellations.learnLink(link);
     state.cancellations.endCheck(new Set(cancelled.map(({ taskId }) => taskId)));
     if (count > 0) logger.info({ event: 'children_cancelled', count }, 'cancelled the children of cancelled tasks');
   }
 
   #findReached(parent: CancelledTask): readonly { readonly parent: CancelledTask; readonly taskId: TaskId }[] {
-    return this.#options.state.cancellations
-      .childrenOf(parent.taskId)
-      .filter(({ isAttached }) => isAttached || parent.cancellation.cascade === true)
-      .map(({ taskId }) => ({ parent, taskId }));
+    const { taskId: parentId, cancellation, finishedZxid = Infinity } = parent;
+    const { cancellations } = this.#options.state;
+    const reached = cancellation.cascade
+      ? cancellations.listCascaded(parentId, finishedZxid)
+      : cancellations.listAttached(parentId);
+    return reached.map((taskId) => ({ parent, taskId }));
   }
 }

@@ -124,10 +124,41 @@ test('a cancelled parent is checked again for each late child, except a detached
   tree.submit(idOf(5), { parent });
   tree.read();
   expect(cancellations.takeUnchecked(9)).toEqual([parent]);
-  expect(cancellations.childrenOf(parent)).toEqual([
-    { taskId: second, isAttached: true },
-    { taskId: idOf(5), isAttached: false },
-  ]);
+  expect(cancellations.listAttached(parent)).toEqual([second]);
+  expect(cancellations.listCascaded(parent, Infinity)).toEqual([second, idOf(5)]);
+});
+
+describe('a cascade', () => {
+  test('passes through a finished child, unless that was retried later', () => {
+    const tree = startParent();
+    const { cancellations } = tree.state;
+    tree.submit(idOf(4), { parent: first });
+    tree.read();
+    for (const child of [first, second]) finish(tree, child);
+    expect([first, second].map((id) => cancellations.needsLink(id))).toEqual([true, false]);
+    cancellations.learnLink({ taskId: first, parent, retriedZxid: 7 });
+    expect(cancellations.listAttached(parent)).toEqual([]);
+    expect([6, 8].map((zxid) => cancellations.listCascaded(parent, zxid))).toEqual([[], [idOf(4)]]);
+
+    tree.created(tree.layout.cancel(parent));
+    cancellations.takeUnchecked(9);
+    tree.submit(idOf(5), { parent: first });
+    tree.read();
+    expect(cancellations.takeUnchecked(9)).toContain(parent);
+
+    for (const n of [4, 5]) finish(tree, idOf(n));
+    expect(cancellations.listAncestors(first)).toEqual([]);
+  });
+
+  test('reads a bounded number of the finished ancestors of a task', () => {
+    const tree = new FakeTree();
+    for (let n = 1; n <= 20; n += 1) tree.submit(idOf(n), { parent: idOf(n + 1) });
+    for (let n = 2; n <= 20; n += 1) finish(tree, idOf(n));
+    tree.read();
+    const { cancellations } = tree.state;
+    for (let n = 2; n <= 20; n += 1) cancellations.learnLink({ taskId: idOf(n), parent: idOf(n + 1), retriedZxid: 0 });
+    expect([10, 11].map((n) => cancellations.listCascaded(idOf(n), Infinity))).toEqual([[idOf(1)], []]);
+  });
 });
 
 describe('a due child', () => {

@@ -1,4 +1,5 @@
 import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
+import type { FinishedLink } from '@reeve/scheduler';
 import {
   buildCancellation,
   type Cancellation,
@@ -21,6 +22,12 @@ export interface CancelledTask {
   readonly proof: string;
   /** The czxid of its status, if it has finished. */
   readonly finishedZxid: number | undefined;
+}
+
+export interface ReadParents {
+  readonly cancelled: readonly CancelledTask[];
+  /** The finished tasks that may have a parent themselves. */
+  readonly finishedChildren: readonly TaskId[];
 }
 
 export interface CascadeResult {
@@ -47,14 +54,14 @@ export class CascadeStore {
     this.#store = store;
   }
 
-  /** Returns those of the tasks that are cancelled. */
-  async readCancelled(taskIds: readonly TaskId[]): Promise<readonly CancelledTask[]> {
+  async readParents(taskIds: readonly TaskId[]): Promise<ReadParents> {
     const layout = this.#layout;
     const results = await readAll(
       this.#client,
       taskIds.flatMap((id) => [layout.cancel(id), layout.status(id)]),
     );
-    return taskIds.flatMap((taskId, at): CancelledTask[] => {
+    const finishedChildren: TaskId[] = [];
+    const cancelled = taskIds.flatMap((taskId, at): CancelledTask[] => {
       const request = toCancellation(results[2 * at]);
       const status = toRecordResult('status', results[2 * at + 1], decodeStatus);
       if (status.kind !== 'found') {
@@ -62,9 +69,23 @@ export class CascadeStore {
           ? [{ taskId, cancellation: request, proof: layout.cancel(taskId), finishedZxid: undefined }]
           : [];
       }
+      // Only a worker records the parent in a status.
+      if (status.value.parent !== undefined || status.value.outcome !== 'succeeded') finishedChildren.push(taskId);
       if (status.value.outcome !== 'cancelled') return [];
       const cancellation = { ...status.value.cancellation, ...request };
       return [{ taskId, cancellation, proof: layout.status(taskId), finishedZxid: status.czxid }];
+    });
+    return { cancelled, finishedChildren };
+  }
+
+  /** Returns the links of those finished tasks through which a cascade passes. */
+  async readLinks(taskIds: readonly TaskId[]): Promise<readonly FinishedLink[]> {
+    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
+    const tasks = await readAll(this.#client, paths);
+    return taskIds.flatMap((taskId, at) => {
+      const spec = toSpecResult(tasks[at]);
+      if (spec.kind !== 'found' || spec.value.parent === undefined || spec.value.attached === false) return [];
+      return [{ taskId, parent: spec.value.parent, retriedZxid: findRetriedZxid(tasks[at]) }];
     });
   }
 
@@ -91,7 +112,7 @@ export class CascadeStore {
       ...(by !== undefined && { by }),
       reason: toCascadeReason(parent.taskId),
       ...(force && { force }),
-      // A workflow cancels its own steps as part of the clean-up that `force` skips.
+      // Workers of earlier releases cancel a workflow's steps only in the clean-up that `force` skips.
       ...((cascade || (force && isWorkflow(spec.value))) && { cascade: true as const }),
     });
     const writes = planCancelRequest(this.#layout.cancel(taskId), cancellation, request);
@@ -107,7 +128,12 @@ export class CascadeStore {
 
 /** Whether an operator has retried a child after its parent had finished. The parent's cancellation then spares it. */
 export function isRetriedSince(task: ReadResult | undefined, finishedZxid: number): boolean {
-  if (task === undefined || !('stat' in task) || task.stat.mzxid <= finishedZxid) return false;
+  return findRetriedZxid(task) > finishedZxid;
+}
+
+/** Returns 0 for a task in its first run. */
+function findRetriedZxid(task: ReadResult | undefined): number {
+  if (task === undefined || !('stat' in task) || task.stat.version === 0) return 0;
   const spec = toSpecResult(task);
-  return spec.kind === 'found' && runNumber(spec.version, spec.value) > 0;
+  return spec.kind === 'found' && runNumber(spec.version, spec.value) > 0 ? task.stat.mzxid : 0;
 }

@@ -1,16 +1,21 @@
 import type { TaskId, TaskSpec } from '@reeve/tasks';
 import { isUnfinished, needsCleanUp, type TaskView } from '../cluster/task-view.ts';
 
-/** An unfinished task that a cancellation of its parent may reach. */
-export interface Child {
+/** A finished task with unfinished descendants, and its parent. */
+export interface FinishedLink {
   readonly taskId: TaskId;
-  /** Otherwise it is cancelled only with `cascade`. */
-  readonly isAttached: boolean;
+  readonly parent: TaskId;
+  /** When an operator last retried it; 0 if never. */
+  readonly retriedZxid: number;
 }
 
+/** A `loose` child is cancelled only with `cascade`. */
+type Child = 'attached' | 'loose' | FinishedLink;
+
 interface Family {
-  /** Whether each child is attached. */
-  readonly children: Map<TaskId, boolean>;
+  readonly children: Map<TaskId, Child>;
+  /** The fewest finished generations that have stood between the parent and an unfinished descendant. */
+  gap: number;
   /** False for a parent that is known to have run or finished without a cancellation. */
   mayBeCancelled: boolean;
 }
@@ -22,6 +27,8 @@ export interface CancellationsOptions {
 }
 
 const ANCESTORS_MAX = 100;
+/** A task that keeps submitting its successor has any number of finished ancestors, and each costs a read. */
+const FINISHED_GENERATIONS_MAX = 8;
 const NONE: readonly never[] = [];
 
 /**
@@ -48,24 +55,33 @@ export class Cancellations {
   learnSpec(taskId: TaskId, { parent, attached }: TaskSpec): void {
     this.check(taskId);
     if (parent === undefined || attached === false) return;
-    this.#parents.set(taskId, parent);
-    if (!this.#families.has(parent))
-      this.#families.set(parent, { children: new Map(), mayBeCancelled: !isUnfinished(this.#find(parent)) });
-    this.#families.get(parent)?.children.set(taskId, attached === true);
-    this.check(parent);
+    this.#link({ taskId, parent }, attached ? 'attached' : 'loose', { gap: 0, mayBeCancelled: true });
+  }
+
+  /** Whether a cascade may have to pass through this finished task, whose parent is unknown. */
+  needsLink(taskId: TaskId): boolean {
+    const { gap = Infinity } = this.#families.get(taskId) ?? {};
+    return gap < FINISHED_GENERATIONS_MAX && !this.#parents.has(taskId) && this.#find(taskId)?.finished === true;
+  }
+
+  learnLink(link: FinishedLink): void {
+    // Deleting and resubmitting ids can form a cycle.
+    if (!this.needsLink(link.taskId) || this.#listLine(link.parent).includes(link.taskId)) return;
+    const { gap, mayBeCancelled } = this.#families.get(link.taskId) as Family;
+    this.#link(link, link, { gap: gap + 1, mayBeCancelled });
   }
 
   /** Lists the parent of an unfinished task, its parent and so on, up to a finished or detached one. */
   listAncestors(taskId: TaskId): readonly TaskId[] {
-    const ancestors: TaskId[] = [];
-    for (let id = this.#parents.get(taskId); id && ancestors.length < ANCESTORS_MAX; id = this.#parents.get(id))
-      ancestors.push(id);
-    return ancestors;
+    const line = this.#listLine(taskId);
+    const end = line.findIndex((id) => this.#find(id)?.finished);
+    return end < 0 ? line : line.slice(0, end + 1);
   }
 
   /** Call after every change of a task. */
   taskChanged(view: TaskView): void {
-    if (this.#parents.size > 0 && (view.finished || !view.hasSpec)) this.#forget(view.taskId);
+    if (this.#parents.size > 0 && (view.finished || !view.hasSpec || this.#isLinkedAsFinished(view.taskId)))
+      this.#forget(view.taskId);
     this.#check(view);
   }
 
@@ -99,7 +115,7 @@ export class Cancellations {
   /** Whether a task has to wait, because a cancellation may be on its way to it. If so, `takeReleased` returns it later. */
   holdBack(taskId: TaskId): boolean {
     if (this.#parents.size === 0) return false;
-    const ancestor = this.listAncestors(taskId).find((id) => this.#mayCancelChildren(id));
+    const ancestor = this.#listLine(taskId).find((id) => this.#mayCancelChildren(id));
     if (ancestor === undefined) return false;
     this.#held.set(ancestor, (this.#held.get(ancestor) ?? new Set<TaskId>()).add(taskId));
     return true;
@@ -120,8 +136,50 @@ export class Cancellations {
     return released;
   }
 
-  childrenOf(parent: TaskId): readonly Child[] {
-    return [...(this.#families.get(parent)?.children ?? [])].map(([taskId, isAttached]) => ({ taskId, isAttached }));
+  /** Lists the unfinished children that any cancellation of their parent reaches. */
+  listAttached(parent: TaskId): readonly TaskId[] {
+    return this.#listChildren(parent).flatMap(([taskId, child]) => (child === 'attached' ? [taskId] : []));
+  }
+
+  /** Lists the nearest unfinished descendants, except those of a task that was retried after `finishedZxid`. */
+  listCascaded(parent: TaskId, finishedZxid: number): readonly TaskId[] {
+    const reached: TaskId[] = [];
+    const parents = new Set([parent]);
+    for (const next of parents) {
+      for (const [taskId, child] of this.#listChildren(next)) {
+        if (typeof child === 'string') reached.push(taskId);
+        else if (child.retriedZxid <= finishedZxid) parents.add(taskId);
+      }
+    }
+    return reached;
+  }
+
+  #listChildren(parent: TaskId): readonly (readonly [TaskId, Child])[] {
+    return [...(this.#families.get(parent)?.children ?? [])];
+  }
+
+  /** Lists the ancestors whose cancellation can reach a task, the nearest first. */
+  #listLine(taskId: TaskId): readonly TaskId[] {
+    const line: TaskId[] = [];
+    for (let id = this.#parents.get(taskId); id && line.length < ANCESTORS_MAX; id = this.#parents.get(id))
+      line.push(id);
+    return line;
+  }
+
+  #link({ taskId, parent }: Omit<FinishedLink, 'retriedZxid'>, child: Child, below: Omit<Family, 'children'>): void {
+    const family = this.#families.get(parent) ?? {
+      children: new Map<TaskId, Child>(),
+      gap: below.gap,
+      mayBeCancelled: below.mayBeCancelled && !isUnfinished(this.#find(parent)),
+    };
+    family.gap = Math.min(family.gap, below.gap);
+    family.children.set(taskId, child);
+    this.#families.set(parent, family);
+    this.#parents.set(taskId, parent);
+    this.check(parent);
+    if (!this.#find(parent)?.finished) return;
+    // A cascade may have passed through the parent before this child was read.
+    for (const id of this.#listLine(parent)) if (this.#families.get(id)?.mayBeCancelled) this.check(id);
   }
 
   #mayCancelChildren(parent: TaskId): boolean {
@@ -140,12 +198,21 @@ export class Cancellations {
     if (family !== undefined || (view.phase === 'waiting' && needsCleanUp(view))) this.#unchecked.add(view.taskId);
   }
 
+  #isLinkedAsFinished(taskId: TaskId): boolean {
+    const parent = this.#families.has(taskId) ? this.#parents.get(taskId) : undefined;
+    return parent !== undefined && typeof this.#families.get(parent)?.children.get(taskId) === 'object';
+  }
+
+  /** Also drops the finished ancestors that have no other unfinished descendant. */
   #forget(taskId: TaskId): void {
-    const parent = this.#parents.get(taskId);
-    if (parent === undefined) return;
-    this.#parents.delete(taskId);
-    const siblings = this.#families.get(parent)?.children;
-    siblings?.delete(taskId);
-    if (siblings?.size === 0) this.#families.delete(parent);
+    for (let child = taskId, parent = this.#parents.get(child); parent; parent = this.#parents.get(child)) {
+      this.#parents.delete(child);
+      const siblings = this.#families.get(parent)?.children;
+      siblings?.delete(child);
+      if (siblings?.size !== 0) return;
+      this.#families.delete(parent);
+      if (isUnfinished(this.#find(parent))) return;
+      child = parent;
+    }
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { connect, durableHandler } from '@reeve/sdk';
+import { connect, durableHandler, handler } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 import { runWorker } from '../src/worker.ts';
@@ -9,14 +9,15 @@ test('a full namespace lets clean-ups and sharded tasks finish, and refuses othe
   const saga = durableHandler({
     run: async (_, { waitForSignal, submit }) => {
       const signal = await waitForSignal('go').catch(() => undefined);
-      await (await submit('note', signal ? 'shipment' : 'refund', { childKey: 'next' })).result();
+      await (await submit('delegate', signal ? 'shipment' : 'refund', { childKey: 'next' })).result();
     },
   });
+  const delegate = handler({ run: async (what, { submit }) => (await submit('note', what)).result() });
   const cluster = await startReeve();
   atTestEnd(cluster.stop);
   await cluster.reeve.namespaces.create('small');
   const target = { connect: cluster.connect, namespace: 'small' };
-  const handlers = { saga, note: (what: unknown) => ran.push(what) };
+  const handlers = { saga, delegate, note: (what: unknown) => ran.push(what) };
   const worker = await runWorker({ ...target, handlers, signals: [], drainMs: 1, onError: () => {} });
   atTestEnd(() => worker.stop());
   const reeve = await connect(target);

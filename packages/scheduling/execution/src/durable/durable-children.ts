@@ -95,8 +95,7 @@ export class DurableChildren {
       );
     }
     if (replay.over.aborted) return replay.interruption.hold(call);
-    const isCleanUp = !call.isCancellable;
-    const submission = { handler, payload, options: given, attached: !detach && !isCleanUp, ignoresQuota: isCleanUp };
+    const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
     const fetch = () => request(replay, () => this.#place(key, submission));
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch })

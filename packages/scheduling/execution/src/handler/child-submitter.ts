@@ -31,8 +31,6 @@ export interface Submission {
   readonly options: ChildOptions;
   /** Whether the parent's cancellation cancels the child. */
   readonly attached?: boolean;
-  /** Whether a full namespace admits the child. */
-  readonly ignoresQuota?: boolean;
 }
 
 type SubmitRequest = Extract<ChildRequest, { readonly do: 'submit' }>;
@@ -69,14 +67,14 @@ export class ChildSubmitter implements ChildCalls {
   ): Promise<TaskHandle<never>> => new ChildTask(await this.place({ handler, payload, options }), this);
 
   /** @throws ReeveError `invalid_task`, synchronously or as a rejection */
-  place({ handler, payload = null, options, attached, ignoresQuota }: Submission): Promise<ChildPlacement> {
+  place({ handler, payload = null, options, attached }: Submission): Promise<ChildPlacement> {
     const { signal, childKey, ...given } = options;
     // Numbered before the first await, so that children are numbered in call order.
     const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
     const send = (name: string, merged: object) => {
       const copied = Object.keys(merged).length === 0 ? {} : (copyAsJson(stringifyNonFinite(merged)) as object);
       const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
-      return this.#sendSubmit({ do: 'submit', task, mark, attached, ignoresQuota }, signal);
+      return this.#sendSubmit({ do: 'submit', task, mark, attached }, signal);
     };
     if (typeof handler === 'string') return send(handler, given);
     return checkedName(handler, payload).then((name) => send(name, mergeDefaults(handler.defaults, given)));

@@ -15,7 +15,6 @@ export type ChildRequest =
       readonly mark?: ChildMark | undefined;
       readonly trace?: TraceContext | undefined;
       readonly attached?: boolean | undefined;
-      readonly ignoresQuota?: boolean | undefined;
     }
   /** A workflow step, which may be a command. */
   | {

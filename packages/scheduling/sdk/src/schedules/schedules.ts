@@ -226,7 +226,8 @@ export class Schedules {
   #run<T>(options: CallOptions | undefined, work: Work<T>): Promise<T> {
     return this.#connection.run(async (client: Coordination, request: RequestOptions) => {
       // Applications without schedules do not load these modules.
-      const [library, stores] = await Promise.all([import('@reeve/schedules'), import('@reeve/task-store/schedules')]);
+      const library = await import('@reeve/schedules');
+      const stores = await import('@reeve/task-store/schedules');
       const scan = { client, layout: this.#layout, request };
       return work(new stores.ScheduleStore(client, this.#layout, request), library, scan);
     }, options);

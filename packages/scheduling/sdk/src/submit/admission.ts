@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import { existAll, TaskStoreError } from '@reeve/task-store';
+import { existAll, findCleanUpTasks, TaskStoreError } from '@reeve/task-store';
 import {
   type Backlogs,
   decodeFullness,
@@ -19,7 +19,7 @@ const QUEUE_RETRY_AFTER_MS = 1_000;
 
 /** A task that asks for admission. */
 export interface Applicant extends NewTask {
-  /** Set for a child without which its parent cannot finish, and so cannot make room in the namespace. */
+  /** Set for the step with which a workflow keeps making progress in a full namespace. */
   readonly ignoresQuota?: boolean | undefined;
 }
 
@@ -77,7 +77,7 @@ export class Admission {
         return found;
       }, options);
       if (published === undefined || this.#findRefusal(tasks, published) === undefined) return;
-      const added = await this.#dropExisting(tasks, options);
+      const added = await this.#dropCleanUps(await this.#dropExisting(tasks, options), options);
       const refusal = added.length === 0 ? undefined : this.#findRefusal(added, published);
       if (refusal !== undefined) throw refusal;
     } finally {
@@ -90,6 +90,18 @@ export class Admission {
     const paths = tasks.map(({ taskId }) => this.#layout.task(taskId));
     const exists = await this.#connection.run((client, request) => existAll(client, paths, request), options);
     return tasks.filter((_, at) => !exists[at]);
+  }
+
+  /** Cancelling tasks is how an operator makes room, so it must not cost them their compensations. */
+  async #dropCleanUps(tasks: readonly Applicant[], options: CallOptions): Promise<readonly Applicant[]> {
+    const unwritten = { kind: 'found', czxid: Number.POSITIVE_INFINITY, ctime: 0, version: 0 } as const;
+    const specs = new Map(tasks.map(({ taskId, spec }) => [taskId, { value: spec, ...unwritten }]));
+    const search = { layout: this.#layout, specs, isOwner: () => true };
+    const cleanUps = await this.#connection.run(
+      (client, request) => findCleanUpTasks(client, search, request),
+      options,
+    );
+    return tasks.filter(({ taskId }) => !cleanUps.has(taskId));
   }
 
   /** Without any limit, a submit does not wait for a read. The submits after it obey a new limit. */

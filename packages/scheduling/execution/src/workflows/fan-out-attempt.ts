@@ -1,4 +1,3 @@
-import { sleep } from '@reeve/base/timers';
 import type { BroadcastHosts, ChildRequest } from '@reeve/sdk/in-handler';
 import {
   FAN_OUT_ITEMS_MAX,
@@ -6,14 +5,12 @@ import {
   RECORD_BYTES_MAX,
   type Shard,
   type TaskError,
-  toCascadeReason,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
 import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
 import type { SaveAnswer } from '../attempt/messages.ts';
 import { describeThrown } from '../attempt/task-error.ts';
-import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
 import { fanOut } from './fan-out.ts';
 import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
 import { watchHosts } from './host-watch.ts';
@@ -55,7 +52,6 @@ export class FanOutAttempt {
   readonly #tasks: StepTasks;
   /** The names of the parts that have been requested and are unfinished. */
   readonly #busy = new Set<string>();
-  readonly #cancelled = new AbortController();
   #cancelCause: TaskError | undefined;
 
   constructor(options: FanOutAttemptOptions) {
@@ -78,7 +74,6 @@ export class FanOutAttempt {
   /** Cancels the unfinished parts, starts no others, and then fails with `cause`. */
   cancel(cause: TaskError = abortError('cancelled')): void {
     this.#cancelCause ??= cause;
-    this.#cancelled.abort();
     this.#tasks.cancelAll();
   }
 
@@ -143,19 +138,11 @@ export class FanOutAttempt {
         build: () => ({ ...part.task, tags: { step: this.#step, item: part.name } }),
         shard: part.shard,
       });
-      if (status.cancellation?.reason === toCascadeReason(this.#options.owner.taskId)) await this.#awaitCancellation();
       return { outcome: status.outcome, taskId, result: status.result, message: status.error?.message };
     } catch (error) {
       this.#options.signal.throwIfAborted();
       return { outcome: 'failed', message: describeThrown(error) };
     }
-  }
-
-  /** The primary may cancel the parts before the worker learns of it. No further part must take their place. */
-  async #awaitCancellation(): Promise<void> {
-    const { signal } = this.#options;
-    await sleep(CANCELLATION_NOTICE_MS, { signal: AbortSignal.any([signal, this.#cancelled.signal]) }).catch(() => {});
-    signal.throwIfAborted();
   }
 
   #lookup({ name }: Pick<Part, 'name'>): { readonly key: string; readonly sinceRun: number } {

@@ -58,6 +58,7 @@ export class RetryingRequester {
   #sendWithRetries<T>(request: ChildRequest, quota: QuotaPolicy | undefined): Promise<T> {
     const { send, signal, onBlocked } = this.#options;
     const sendOnce = async () => {
+      signal.throwIfAborted();
       const ignoresQuota = request.do === 'submit_step' && quota?.() === 'ignore';
       const answer = await send(ignoresQuota ? { ignoresQuota, ...request } : request);
       signal.throwIfAborted();

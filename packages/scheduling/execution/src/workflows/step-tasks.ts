@@ -1,4 +1,5 @@
 import { type Deferred, deferred } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
 import { childId } from '@reeve/sdk/child-tasks';
 import { type ChildPlacement, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
 import {
@@ -8,9 +9,11 @@ import {
   type Shard,
   type TaskId,
   type TaskStatus,
+  toCascadeReason,
   toHaltReason,
 } from '@reeve/tasks';
 import { isRecord, type RunId, type TaskTemplate } from '@reeve/workflows';
+import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
 
 /** The workflow task that owns the step tasks. */
@@ -152,7 +155,7 @@ export class StepTasks {
         mark: { key },
         ...(schedule && { schedule }),
         ...(shard && { shard }),
-        ...(pending.mode === 'cleanup' && { attached: false }),
+        attached: pending.mode !== 'cleanup',
       },
       () => this.#decideQuota(pending),
     );
@@ -161,7 +164,7 @@ export class StepTasks {
 
   /** Workflows count towards the quota themselves. If they fill it, only their progress makes room. */
   #decideQuota(pending: PendingTask): ReturnType<QuotaPolicy> {
-    if (pending.mode !== 'run') return pending.mode === 'cleanup' ? 'ignore' : 'give_up';
+    if (pending.mode === 'cancel') return 'give_up';
     this.#exempt ??= pending;
     return this.#exempt === pending ? 'ignore' : 'wait';
   }
@@ -170,11 +173,15 @@ export class StepTasks {
     const finished = this.#requester.request<TaskStatus>({ do: 'finished', taskId, how });
     if (how !== 'joined') {
       void cancelled.promise.then(() => this.#cancel(taskId));
-      return finished.catch(async (error: unknown) => {
+      const status = await finished.catch(async (error: unknown) => {
         // Otherwise the task of the failed step would start as soon as the workflow releases its key.
         if (hasCode(error, 'task_deadlock')) await this.#cancel(taskId);
         throw error;
       });
+      // The primary may cancel a step before the worker learns of the workflow's cancellation. It must not count as a failure.
+      if (status.cancellation?.reason === toCascadeReason(this.#owner.taskId))
+        await withTimeout(cancelled.promise, CANCELLATION_NOTICE_MS);
+      return status;
     }
     // A joined task belongs to another submitter, so a cancellation ends only the wait.
     finished.catch(() => undefined);

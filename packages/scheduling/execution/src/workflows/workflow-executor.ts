@@ -83,11 +83,9 @@ export class WorkflowExecutor implements Executor {
     const { taskId, redriven, work, timeoutMs, checkpoint } = spec;
     const { requests } = this.#host;
     const { signal } = running.controller;
-    // Loaded lazily: most workers never run a workflow.
-    const [{ checkRun, parseFanOutRun }, { WorkflowAttempt }] = await Promise.all([
-      import('@reeve/workflows'),
-      import('./workflow-attempt.ts'),
-    ]);
+    // Loaded lazily: most workers never run a workflow. One at a time, because Jest cannot link a module twice at once.
+    const { checkRun, parseFanOutRun } = await import('@reeve/workflows');
+    const { WorkflowAttempt } = await import('./workflow-attempt.ts');
     const { FanOutAttempt } = await import('./fan-out-attempt.ts');
     const onSuspend = (conditions: WakeConditions) => this.#finish(spec, toSuspension(conditions));
     const journal = new DurableClient({ ask: (request) => requests.journal(spec, request), onSuspend });

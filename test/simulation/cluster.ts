@@ -2,12 +2,13 @@ import { createHash } from 'node:crypto';
 import { AccessStore } from '@reeve/access';
 import { codeOf, type Logger, messageOf, silent } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { connect as openSession } from '@reeve/client';
+import { type Coordination, connect as openSession } from '@reeve/client';
 import { ConfigPublisher } from '@reeve/configuration';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
 import { SeededRandom, type World } from '@reeve/simulator';
-import { NOTICE_QUEUE } from '@reeve/tasks';
+import { releaseHolds, ThrottleReader } from '@reeve/task-store';
+import { Layout, NOTICE_QUEUE } from '@reeve/tasks';
 import { SimulatedStore } from './blobs/simulated-store.ts';
 import { SHARED } from './checkers/fairness.ts';
 import type { Recorder } from './recorder.ts';
@@ -110,10 +111,22 @@ export class Cluster {
     onDone: () => void,
   ): void {
     const change = value === undefined ? { remove: [key] } : { set: { [key]: value } };
+    const options = { path: '/reeve/config', author: 'simulator' };
+    this.#administer((client) => new ConfigPublisher(client, options).publish(change), onDone);
+  }
+
+  /** Ends the holds of all keys. */
+  releaseHolds(onDone: () => void): void {
+    this.#administer(
+      async (client) => releaseHolds(client, await new ThrottleReader(client, new Layout()).readHolds()),
+      onDone,
+    );
+  }
+
+  #administer(act: (client: Coordination) => Promise<unknown>, onDone: () => void): void {
     const attempt = async () => {
       const client = await openSession({ servers: this.#servers, auth: AUTH });
-      const publisher = new ConfigPublisher(client, { path: '/reeve/config', author: 'simulator' });
-      await publisher.publish(change).finally(() => client.close());
+      await act(client).finally(() => client.close());
     };
     const isDone = (error: unknown) => codeOf(error) === 'key_unknown';
     this.#spawn('admin').after(0, async () => {

@@ -14,7 +14,14 @@ const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
 /** Records the history of a run, and feeds each commit to the ledger. */
 export class Recorder {
   readonly history: History = { commits: [], attempts: [], calls: [] };
-  readonly observations: Observations = { passes: [], submissions: [], signals: [], limitChanges: [], readings: [] };
+  readonly observations: Observations = {
+    passes: [],
+    submissions: [],
+    signals: [],
+    limitChanges: [],
+    holdReleases: [],
+    readings: [],
+  };
   /** When a primary that had failed repeatedly began a new term to withdraw that report. */
   readonly recoveryTimes: number[] = [];
   readonly violations: Violation[] = [];

@@ -128,4 +128,5 @@ export interface Observations {
   readonly submissions: Submission[];
   readonly signals: SentSignal[];
   readonly limitChanges: LimitChange[];
+  readonly holdReleases: Pick<LimitChange, 'start' | 'end'>[];
 }

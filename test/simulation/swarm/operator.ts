@@ -101,6 +101,8 @@ export const OPERATOR_ACTIONS = {
     await operator.changeLimit({ ...setting, limit: Number.POSITIVE_INFINITY, value: undefined });
   }),
 
+  'release-holds': action({}, ({ operator }) => operator.releaseHolds()),
+
   /** Sets the concurrency limit of the queue or the key family `tuned`; 0 removes it. */
   'set-limit': action({ ofKey: FLAG, limit: [1, 1, 2, 0] }, ({ operator }, { ofKey, limit }) =>
     operator.changeLimit({
@@ -171,6 +173,13 @@ export class Operator {
       await this.#inOwnProcess((onDone) => this.#cluster.publish(key, value, onDone));
       change.end = this.#recorder.now();
     });
+  }
+
+  async releaseHolds(): Promise<void> {
+    const release = { start: this.#recorder.now() };
+    this.#recorder.observations.holdReleases.push(release);
+    await this.#inOwnProcess((onDone) => this.#cluster.releaseHolds(onDone));
+    Object.assign(release, { end: this.#recorder.now() });
   }
 
   async #inLine(subject: string, act: () => Promise<unknown>): Promise<void> {

@@ -77,7 +77,7 @@ const WAITS: readonly Pattern[] = [
     // The events occur while the tasks cannot resume.
     plan: `0 submit durable=1 queue=1 (signal waitMs=2600 sendMs=3300) (signal waitMs=300 sendMs=900)
       0 submit durable=1 queue=1 (signal waitMs=3300 sendMs=2600)
-      0 submit durable=1 queue=1 (race {(sleep ms=3300)|(child (work ms=3300))} (sleep ms=2600))
+      0 submit durable=1 queue=1 (race {(sleep ms=3300)|(child (work ms=3300))|(gather (child) (child (work ms=3300)))} (sleep ms=2600))
       0 submit durable=1 queue=1 (race (sleep ms=3300) {(sleep ms=2600)|(child (work ms=2600))})
       500 pause-tasks what=3 ms=3500`,
   },
@@ -96,8 +96,8 @@ const CHILDREN: readonly Pattern[] = [
   },
   {
     plan: `0 submit durable=1 (child leaves=1 (work ms=1500)) (step failures={0|1})
-      0 submit tagged=1 (child {(work ms=1500)|(child (work ms=1500))})
-      400 cancel-task cascade={0|1}
+      0 submit tagged=1 (child {(work ms=1500)|(child (work ms=1500))|(child leaves=1 delayMs=1500)|(child (child leaves=1 (work ms=1500)))}) (work ms=900)
+      400 cancel-task cascade={0|1|1}
       0 submit retries=1 backoffMs=1 (child {|once=1}) (work failures=2)
       50 retry-task`,
   },
@@ -114,11 +114,18 @@ const CHILDREN: readonly Pattern[] = [
     shared: '(child unique=1 {|retain=1} (work ms=900 failures={0|0|1}))',
     plan: `0 submit durable=1 {|retain=1} $
       200 submit durable=1 $ (sleep ms=3300) (step failures=1)
-      {500 cancel-task|500 retry-task}`,
+      {|500 cancel-task|500 retry-task}`,
   },
 ];
 
 const CANCELLATIONS: readonly Pattern[] = [
+  {
+    plan: `0 submit durable=1 (child durable=1 (step) (finally (sleep ms=4000) (step ms=1500)))
+      {400|2600} cancel-task force={0|1|1}
+      0 submit durable=1 (child (work failures=1))
+      50 retry-task fresh=1
+      60 retry-task`,
+  },
   {
     shared: 'unique={1|3}',
     plan: `0 submit durable=1 (step) (finally (sleep ms=900) {(step failures=1 attempts=2 stepBackoffMs=8000)|(child (work ms=4000))})
@@ -280,7 +287,8 @@ const LIMITS: readonly Pattern[] = [
     plan: `0 submit pair=2 {|tuned=1} {(work|durable=1 (step} ms=100 defers=1 deferMs=1500 holds=1)
       {|0 submit pair=2 (work ms=200 defers=1 deferMs={300|2500} holds=1)}
       400 submit pair=2
-      400 submit pair=1 tuned=1`,
+      400 submit pair=1 tuned=1
+      {|700 release-holds}`,
   },
 ];
 
@@ -367,7 +375,8 @@ const RECOVERIES: readonly Pattern[] = [
   },
   {
     // The events occur while there is no primary, unless the cluster has a standby.
-    shared: '(child {delayMs=8000|delayMs=8000|(work ms=8000)|durable=1 (child delayMs=8000)})',
+    shared:
+      '(child {delayMs=8000|delayMs=8000|(work ms=8000)|durable=1 (child delayMs=8000)|(child (child leaves=1 delayMs=8000)) (work ms=8000)})',
     plan: `0 submit durable=1 (signal sendMs=2600)
       150 stray-signal
       0 submit durable=1 {({gather|race} (child (work ms={20|2600})) (child (work ms={2600|8000})))|(race (signal unsent=1 waitMs=8000) (sleep ms=2600))}

@@ -166,7 +166,7 @@ function keepsSerialPlace(
   );
 }
 
-/** The holds that deferrals may have placed, from the `RetryAfter` to the end of its task's wait. */
+/** The holds that deferrals may have placed, from the `RetryAfter` to the end of its task's wait or their release. */
 export function listHolds(evidence: Evidence): (Period & { readonly key: string; readonly holder: Subject })[] {
   return evidence.subjects.flatMap((holder) => {
     const key = holder.keys.find((one) => one.startsWith(`${LIMITS.keyFamily}:`));
@@ -176,7 +176,15 @@ export function listHolds(evidence: Evidence): (Period & { readonly key: string;
       .filter(({ outcome, instruction }) => outcome === 'deferred' && instruction.args.holds)
       .map(({ end, instruction }) => {
         const writtenMs = holder.assignments.find(({ to }) => to >= timeOf(end))?.to ?? timeOf(end);
-        return { key, holder, from: timeOf(end), to: writtenMs + (instruction.args.deferMs ?? 1) };
+        const releasedMs = timeOf(
+          evidence.holdReleases.find(({ start }) => evidence.calm.isLate(writtenMs, start.atMs))?.end,
+        );
+        return {
+          key,
+          holder,
+          from: timeOf(end),
+          to: Math.min(releasedMs, writtenMs + (instruction.args.deferMs ?? 1)),
+        };
       });
   });
 }

@@ -17,14 +17,9 @@ import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, positionOf, SLAC
 const HAND_BACK_MS = 1_250;
 
 export function* checkCancellation(subject: Subject, evidence: Evidence): Generator<Finding> {
-  const { run, kind, passes, calls } = subject;
+  const { run, kind, passes } = subject;
   const cancelledMs = findCancellation(subject, evidence).to;
-  const forcedMs = Math.min(
-    NEVER,
-    ...calls.map(({ isForced, error, start, end }) =>
-      isForced && !error && start.atMs >= subject.from ? timeOf(end) : NEVER,
-    ),
-  );
+  const forcedMs = findSurelyForcedMs(subject);
   const isCleaningUp = (window: Period) => window.from < forcedMs && hasCleanUp({ subject, window }, evidence);
   const isInGrace = (window: Period) =>
     passes.some(({ executions }) =>
@@ -50,6 +45,19 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
   if (!evidence.calm.covers(subject)) return;
   yield* checkDeadlineCause(subject, evidence);
   yield* checkAborts(subject, evidence);
+}
+
+/** When a forced cancellation of the task, or of a parent that it is attached to, was stored. */
+function findSurelyForcedMs({ calls, from, parent, job, part }: Subject): number {
+  const inherits =
+    (job.isAttached || part !== undefined) &&
+    parent?.task.runs.length === 1 &&
+    parent.run.status?.cancellation?.force &&
+    from < parent.to;
+  return Math.min(
+    inherits ? findSurelyForcedMs(parent) : NEVER,
+    ...calls.map(({ isForced, error, start, end }) => (isForced && !error && start.atMs >= from ? timeOf(end) : NEVER)),
+  );
 }
 
 /** Code that has received an outcome beside other open calls has the grace period to make its next call. */

@@ -21,6 +21,8 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
   const previous = evidence.subjects.findLast((other) => other.task === task && other.from < subject.from);
   if (previous === undefined || !run.isRetry || part !== undefined) return;
   if (!job.isAttached) yield ['child-revived', 'was retried with its parent, although it is detached'];
+  if (previous.parent?.identity !== parent.identity)
+    yield ['child-revived', 'was retried with its parent, although a fresh retry had discarded it'];
   const { outcome, error } = previous.run.status ?? {};
   const isByHandler = previous.calls.some(({ isByParent, end }) => isByParent && timeOf(end) <= previous.to);
   const isAlone =

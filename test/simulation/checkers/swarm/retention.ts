@@ -42,6 +42,8 @@ export function* checkRetention(subject: Subject, evidence: Evidence): Generator
   const isNeeded = owner !== undefined && owner.kind !== 'plain' && owner.identity === parent?.identity;
   if (isNeeded && calm.isLate(removedMs, timeOf(owner.run.removed)))
     yield ['retention', 'was deleted before its parent, whose retry needs it'];
+  if (listJoiners(subject, evidence).some((joiner) => calm.isLate(removedMs, timeOf(joiner.run.removed))))
+    yield ['retention', 'was deleted before a durable task that has joined it'];
   if (args.retain || !isAlone(subject, evidence) || !calm.covers({ from: 0, to: removedMs })) return;
   const rivals = [...tasks.values()].flatMap(({ runs, spec }) =>
     runs.filter(
@@ -54,4 +56,18 @@ export function* checkRetention(subject: Subject, evidence: Evidence): Generator
   );
   if (rivals.length <= retainMax)
     yield ['retention', `was deleted although only ${rivals.length} tasks shared its allowance`];
+}
+
+/** The failed durable tasks that had joined the task well before it finished, and were never retried. */
+function listJoiners({ task, to }: Subject, { subjects, submissions, calm }: Evidence): Subject[] {
+  const joins = submissions.filter(
+    ({ how, taskId, end }) => how === 'joined' && taskId === task.id && calm.isLate(timeOf(end), to),
+  );
+  return subjects.filter(
+    (joiner) =>
+      joiner.kind === 'durable' &&
+      joiner.task.runs.length === 1 &&
+      joiner.run.status?.outcome === 'failed' &&
+      joins.some(({ pass }) => pass?.taskId === joiner.task.id),
+  );
 }

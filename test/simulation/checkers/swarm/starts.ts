@@ -88,6 +88,7 @@ function* checkLimits(subject: Subject, { from, to: atMs }: Wait, evidence: Evid
     );
     if (held === undefined || !isOnly || holder === subject || !subject.keys.includes(key)) continue;
     if (holder.assignments.some(({ from }) => from > thrownMs && from < held.from)) continue;
+    if (evidence.holdReleases.some(({ start, end }) => start.atMs <= atMs && timeOf(end) >= thrownMs)) continue;
     const isKnown = from > held.from || atMs > evidence.calm.noticedBy(held.from);
     if (isKnown && atMs < held.due.from - CLOCK_ERROR_MS) yield ['hold', `was assigned while ${key} was held`];
   }

@@ -187,9 +187,9 @@ function findInherited(child: Subject, parent: Subject, evidence: Evidence): Per
   const owner = child.run.isRetry && parent.to < child.from ? findNextRun(parent, evidence) : parent;
   if (owner === undefined) return { from: NEVER, to: NEVER };
   const { from, to } = findCancellation(owner, evidence);
-  // A fan-out cancels its parts itself, so it needs a worker first. A retry takes over those that `force` has not reached yet.
+  // The retry of a fan-out takes over the parts that `force` has not reached yet.
   if (owner.kind === 'fan-out' && owner.run.status?.outcome === 'cancelled' && !findNextRun(owner, evidence))
-    return { from: Math.min(from, owner.to), to: owner.to };
+    return { from: Math.min(from, owner.to), to: Math.min(to, owner.to) };
   const isCertain = owner.kind === 'durable' && (owner.to === NEVER || owner.run.status?.outcome === 'cancelled');
   if (isCertain) return { from: Math.min(from, owner.to), to: Math.min(to, owner.to) };
   const next = findNextRun(owner, evidence);
@@ -208,7 +208,8 @@ function findRequestedCascade({ calls, parent, job, run, task }: Subject): Perio
   // An earlier cancellation or a retry may have taken its place.
   const isOnly =
     task.runs.length === 1 && !job.args.deadlineMs && calls.every((one) => one.method !== 'cancel' || one === call);
-  return isOnly && run.status?.error?.code === 'cancelled' ? cascade : { ...cascade, to: NEVER };
+  const passesThrough = call === undefined && run.status?.outcome === 'succeeded' && run.removed === undefined;
+  return isOnly && (passesThrough || run.status?.error?.code === 'cancelled') ? cascade : { ...cascade, to: NEVER };
 }
 
 /** From when a forced cancellation may have reached the task. */

@@ -27,7 +27,7 @@ export function* checkSuspensions(subject: Subject, evidence: Evidence): Generat
       yield ['resumed-early', `was resumed at ${formatMs(to)}, when none of its waits had ended`];
     if (findJoinPauseMs(subject, evidence) > 0) continue;
     const next = passes[passes.indexOf(pass) + 1];
-    const timed = open.filter((call) => call.kind === 'sleep' || call.instruction.op === 'child');
+    const timed = open.filter((call) => call.kind === 'sleep' || call.kind === 'result');
     const dueOf = (call: ContextCall) => findSettleMs(call, { subject, evidence, pass });
     const endOf = ({ name }: ContextCall) => next?.calls.find((call) => call.name === name)?.end;
     for (const early of timed.filter((call) => timeOf(endOf(call)) < cancelledMs)) {

@@ -53,11 +53,8 @@ export class CancellationController implements Controller {
   }
 
   #findReached(parent: CancelledTask): readonly { readonly parent: CancelledTask; readonly taskId: TaskId }[] {
-    const { taskId: parentId, cancellation, finishedZxid = Infinity } = parent;
-    const { cancellations } = this.#options.state;
-    const reached = cancellation.cascade
-      ? cancellations.listCascaded(parentId, finishedZxid)
-      : cancellations.listAttached(parentId);
-    return reached.map((taskId) => ({ parent, taskId }));
+    return this.#options.state.cancellations
+      .listReached(parent.taskId, parent.cancellation, parent.finishedZxid)
+      .map((taskId) => ({ parent, taskId }));
   }
 }

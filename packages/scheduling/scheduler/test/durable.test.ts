@@ -124,11 +124,20 @@ test('a cancelled parent is checked again for each late child, except a detached
   tree.submit(idOf(5), { parent });
   tree.read();
   expect(cancellations.takeUnchecked(9)).toEqual([parent]);
-  expect(cancellations.listAttached(parent)).toEqual([second]);
-  expect(cancellations.listCascaded(parent, Infinity)).toEqual([second, idOf(5)]);
+  expect(cancellations.listReached(parent, {})).toEqual([second]);
+  expect(cancellations.listReached(parent, { cascade: true })).toEqual([second, idOf(5)]);
 });
 
 describe('a cascade', () => {
+  test('spares the clean-up step of a workflow, unless it is forced', () => {
+    const tree = startParent();
+    tree.submit(idOf(4), { parent, attached: false, cleanUp: true });
+    tree.read();
+    const { cancellations } = tree.state;
+    expect(cancellations.listReached(parent, { cascade: true })).toEqual([first, second]);
+    expect(cancellations.listReached(parent, { force: true })).toEqual([first, second, idOf(4)]);
+  });
+
   test('passes through a finished child, unless that was retried later', () => {
     const tree = startParent();
     const { cancellations } = tree.state;
@@ -137,8 +146,8 @@ describe('a cascade', () => {
     for (const child of [first, second]) finish(tree, child);
     expect([first, second].map((id) => cancellations.needsLink(id))).toEqual([true, false]);
     cancellations.learnLink({ taskId: first, parent, retriedZxid: 7 });
-    expect(cancellations.listAttached(parent)).toEqual([]);
-    expect([6, 8].map((zxid) => cancellations.listCascaded(parent, zxid))).toEqual([[], [idOf(4)]]);
+    expect(cancellations.listReached(parent, {})).toEqual([]);
+    expect([6, 8].map((zxid) => cancellations.listReached(parent, { cascade: true }, zxid))).toEqual([[], [idOf(4)]]);
 
     tree.created(tree.layout.cancel(parent));
     cancellations.takeUnchecked(9);
@@ -157,7 +166,7 @@ describe('a cascade', () => {
     tree.read();
     const { cancellations } = tree.state;
     for (let n = 2; n <= 20; n += 1) cancellations.learnLink({ taskId: idOf(n), parent: idOf(n + 1), retriedZxid: 0 });
-    expect([10, 11].map((n) => cancellations.listCascaded(idOf(n), Infinity))).toEqual([[idOf(1)], []]);
+    expect([10, 11].map((n) => cancellations.listReached(idOf(n), { cascade: true }))).toEqual([[idOf(1)], []]);
   });
 });
 

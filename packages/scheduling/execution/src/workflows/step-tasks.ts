@@ -155,7 +155,7 @@ export class StepTasks {
         mark: { key },
         ...(schedule && { schedule }),
         ...(shard && { shard }),
-        attached: pending.mode !== 'cleanup',
+        ...(pending.mode === 'cleanup' ? { attached: false, cleanUp: true } : { attached: true }),
       },
       () => this.#decideQuota(pending),
     );

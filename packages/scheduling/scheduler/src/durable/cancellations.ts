@@ -1,4 +1,4 @@
-import type { TaskId, TaskSpec } from '@reeve/tasks';
+import type { Cancellation, TaskId, TaskSpec } from '@reeve/tasks';
 import { isUnfinished, needsCleanUp, type TaskView } from '../cluster/task-view.ts';
 
 /** A finished task with unfinished descendants, and its parent. */
@@ -9,8 +9,8 @@ export interface FinishedLink {
   readonly retriedZxid: number;
 }
 
-/** A `loose` child is cancelled only with `cascade`. */
-type Child = 'attached' | 'loose' | FinishedLink;
+/** A `loose` child is cancelled only with `cascade`, and a `clean_up` only with `force`. */
+type Child = 'attached' | 'loose' | 'clean_up' | FinishedLink;
 
 interface Family {
   readonly children: Map<TaskId, Child>;
@@ -52,10 +52,11 @@ export class Cancellations {
   }
 
   /** Call when the spec of an unfinished task is read. A child that arrives late is cancelled too. */
-  learnSpec(taskId: TaskId, { parent, attached }: TaskSpec): void {
+  learnSpec(taskId: TaskId, { parent, attached, cleanUp }: TaskSpec): void {
     this.check(taskId);
-    if (parent === undefined || attached === false) return;
-    this.#link({ taskId, parent }, attached ? 'attached' : 'loose', { gap: 0, mayBeCancelled: true });
+    if (parent === undefined || (attached === false && !cleanUp)) return;
+    const child = cleanUp ? 'clean_up' : attached ? 'attached' : 'loose';
+    this.#link({ taskId, parent }, child, { gap: 0, mayBeCancelled: true });
   }
 
   /** Whether a cascade may have to pass through this finished task, whose parent is unknown. */
@@ -136,26 +137,21 @@ export class Cancellations {
     return released;
   }
 
-  /** Lists the unfinished children that any cancellation of their parent reaches. */
-  listAttached(parent: TaskId): readonly TaskId[] {
-    return this.#listChildren(parent).flatMap(([taskId, child]) => (child === 'attached' ? [taskId] : []));
-  }
-
-  /** Lists the nearest unfinished descendants, except those of a task that was retried after `finishedZxid`. */
-  listCascaded(parent: TaskId, finishedZxid: number): readonly TaskId[] {
+  /**
+   * Lists the nearest unfinished descendants that a cancellation reaches. A cascade passes through a finished task, unless
+   * that was retried after the parent had finished at `finishedZxid`.
+   */
+  listReached(parent: TaskId, { cascade, force }: Cancellation, finishedZxid = Infinity): readonly TaskId[] {
+    const reaches = { attached: true, loose: cascade, clean_up: force };
     const reached: TaskId[] = [];
     const parents = new Set([parent]);
     for (const next of parents) {
-      for (const [taskId, child] of this.#listChildren(next)) {
-        if (typeof child === 'string') reached.push(taskId);
-        else if (child.retriedZxid <= finishedZxid) parents.add(taskId);
+      for (const [taskId, child] of this.#families.get(next)?.children ?? NONE) {
+        if (typeof child === 'string' && reaches[child]) reached.push(taskId);
+        if (typeof child === 'object' && cascade && child.retriedZxid <= finishedZxid) parents.add(taskId);
       }
     }
     return reached;
-  }
-
-  #listChildren(parent: TaskId): readonly (readonly [TaskId, Child])[] {
-    return [...(this.#families.get(parent)?.children ?? [])];
   }
 
   /** Lists the ancestors whose cancellation can reach a task, the nearest first. */

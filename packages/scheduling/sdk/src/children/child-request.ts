@@ -23,6 +23,7 @@ export type ChildRequest =
       readonly mark: ChildMark;
       readonly schedule?: ScheduleTick;
       readonly attached?: boolean;
+      readonly cleanUp?: true;
       readonly ignoresQuota?: boolean;
       readonly shard?: Shard;
     }

@@ -52,6 +52,7 @@ interface Submission {
   readonly schedule?: ScheduleTick;
   readonly shard?: Shard;
   readonly attached?: boolean | undefined;
+  readonly cleanUp?: true;
   readonly ignoresQuota?: boolean | undefined;
 }
 
@@ -184,7 +185,7 @@ export class ChildTasks {
 
   #submit(
     parent: RequestingParent,
-    { do: verb, task, mark, trace, schedule, attached, ignoresQuota, shard }: Submission,
+    { do: verb, task, mark, trace, schedule, attached, cleanUp, ignoresQuota, shard }: Submission,
     signal: AbortSignal,
   ): Promise<ChildAnswer> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
@@ -199,6 +200,7 @@ export class ChildTasks {
       trace,
       schedule,
       attached,
+      cleanUp,
       ignoresQuota,
       shard,
     };

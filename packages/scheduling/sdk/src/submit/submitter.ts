@@ -47,6 +47,7 @@ export interface ChildPlan extends Pick<MarkedTask, 'replaces'>, Pick<Applicant,
   readonly inherited: InheritedOptions;
   /** See `TaskSpec.attached`. */
   readonly attached?: boolean | undefined;
+  readonly cleanUp?: TaskSpec['cleanUp'] | undefined;
   /** `by key`: any existing task with this id counts as the child. `by content`: it must have the same spec. */
   readonly child: { readonly taskId: TaskId; readonly same: 'by key' | 'by content' } | undefined;
   /** The span in which the handler submits the child. */
@@ -117,26 +118,14 @@ export class Submitter {
    *
    * @throws ReeveError `invalid_task`, synchronously
    */
-  submitChild(
-    request: TaskRequest,
-    {
-      parent,
-      inherited,
-      child,
-      replaces,
-      trace,
-      schedule,
-      attached,
-      ignoresQuota,
-      shard,
-      signal,
-      onRefused,
-    }: ChildPlan,
-  ): Promise<readonly Placed[]> {
+  submitChild(request: TaskRequest, plan: ChildPlan): Promise<readonly Placed[]> {
+    const { parent, inherited, child, replaces, trace, ignoresQuota, signal, onRefused } = plan;
+    const { schedule, attached, cleanUp, shard } = plan;
     const own = ignoresQuota ? { ignoresQuota, ...newTask(request) } : newTask(request);
     const spec: WritableSpec = own.spec;
     if (schedule !== undefined) spec.schedule = schedule;
     if (attached !== undefined) spec.attached = attached;
+    if (cleanUp !== undefined) spec.cleanUp = cleanUp;
     if (shard !== undefined) spec.shard = shard;
     const task: OwnTask =
       child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };

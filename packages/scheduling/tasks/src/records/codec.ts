@@ -95,6 +95,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     schedule,
     parent,
     attached: spec.attached,
+    cleanUp: spec.cleanUp,
     retryOf,
     by,
     notify,

@@ -103,6 +103,7 @@ const spec = z.object({
     .object({ succeeded: retainMs, failed: retainMs, cancelled: retainMs, lost: retainMs, expired: retainMs })
     .exactOptional(),
   attached: z.boolean().exactOptional(),
+  cleanUp: z.literal(true).exactOptional(),
   retryOf: z.string().refine(isTaskId).exactOptional(),
   by: z.string().exactOptional(),
   notify: z.string().exactOptional(),

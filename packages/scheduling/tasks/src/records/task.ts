@@ -151,6 +151,8 @@ export interface TaskSpec {
    * `true`: it is cancelled with its parent. `false`: it never is. Otherwise only a cancellation with `cascade` reaches it.
    */
   readonly attached?: boolean;
+  /** Marks the task of a workflow's clean-up step. It is not attached, but a forced cancellation of the workflow ends it. */
+  readonly cleanUp?: true;
   /** The task that it reruns with changes. The original is left unchanged. */
   readonly retryOf?: TaskId;
   /** Who submitted it, if given. */

@@ -1,0 +1,28 @@
+import { expect, test } from '@jest/globals';
+import type { Reeve } from '@reeve/sdk';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { startReeve } from '../src/testing.ts';
+
+const awaitOne = (reeve: Reeve, filter: Parameters<Reeve['tasks']['count']>[0]) =>
+  eventually(async () => (await reeve.tasks.count(filter)) === 1, { what: JSON.stringify(filter) });
+
+test('the primary cancels the steps of a workflow that cannot resume, and its clean-up only with force', async () => {
+  const { reeve, stop } = await startReeve({ handlers: { unused: () => {} } });
+  atTestEnd(stop);
+  const run = await reeve.workflows.submit('order', {
+    steps: {
+      ship: { task: { handler: 'ship' } },
+      release: { task: { handler: 'release' }, after: 'ship', run: 'finished' },
+    },
+  });
+  await awaitOne(reeve, { phase: 'sleeping' });
+  await reeve.queues.pause('default');
+  await run.cancel();
+  await awaitOne(reeve, { handler: 'ship', state: 'cancelled' });
+
+  await reeve.queues.resume('default');
+  await awaitOne(reeve, { handler: 'release', state: 'waiting' });
+  await run.cancel({ force: true });
+  await awaitOne(reeve, { handler: 'release', state: 'cancelled' });
+  expect(await run.finished()).toMatchObject({ outcome: 'cancelled' });
+});

@@ -385,7 +385,9 @@ export class PrimaryStore {
 
   /** Writes arbitrary items behind the fence, and returns each one's refusal, if any. */
   write<T>(batch: Omit<MultiWrite<T>, 'prefix'>, options?: RequestOptions): Promise<Refusals> {
-    return this.#fenced(() => writeMulti(this.#client, { ...batch, prefix: this.#fence }, options));
+    const { items, toParts, ordered = false, skipsWhenFull = false } = batch;
+    const write = { items, toParts, ordered, skipsWhenFull, prefix: this.#fence } satisfies Required<MultiWrite<T>>;
+    return this.#fenced(() => writeMulti(this.#client, write, options));
   }
 
   async #fenced(write: () => Promise<Refusals>): Promise<Refusals> {

@@ -1,7 +1,8 @@
 import { eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions, Znode } from '@reeve/client';
 import {
-  decodeCarriedSpec,
+  type Assignment,
+  decodeCarriedTask,
   decodeSpec,
   hasDeadline,
   RecordError,
@@ -89,12 +90,17 @@ export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskS
   return found.value.notBefore > mtime ? found : { ...found, value: { ...found.value, notBefore: mtime }, isDue: true };
 }
 
-/** Decodes the spec embedded in an assignment. Returns undefined if it must be read separately. */
-export function toCarriedSpecResult(assignment: Znode): RecordResult<TaskSpec> | undefined {
-  const found = toRecordResult('assignment', { ok: true, ...assignment }, decodeCarriedSpec);
+/** Decodes an assignment and the spec embedded in it. Returns undefined if they must be read separately. */
+export function toCarriedResults(
+  content: Znode,
+): { readonly assignment: RecordResult<Assignment>; readonly spec: RecordResult<TaskSpec> } | undefined {
+  const found = toRecordResult('assignment', { ok: true, ...content }, decodeCarriedTask);
   if (found.kind !== 'found' || found.value === undefined) return undefined;
-  const { spec, czxid, ctime, version } = found.value;
-  return correctClockSkew({ kind: 'found', value: spec, czxid, ctime, version });
+  const { assignment, spec, czxid, ctime, version } = found.value;
+  return {
+    assignment: { ...found, value: assignment },
+    spec: correctClockSkew({ kind: 'found', value: spec, czxid, ctime, version }),
+  };
 }
 
 function correctClockSkew(found: RecordResult<TaskSpec>): RecordResult<TaskSpec> {

@@ -1,15 +1,21 @@
 import type { WatchedEvent, Znode } from '@reeve/client';
 import type { PendingTask, TaskRecords } from '@reeve/scheduler';
-import type { Layout } from '@reeve/tasks';
+import type { Layout, RecordResult, TaskSpec } from '@reeve/tasks';
 import { toSpecResult } from './read-records.ts';
 
 /** The cache size. For larger bursts, one batched read is cheaper. */
 const SIZE_MAX = 16;
 
+interface Entry {
+  readonly content: Znode;
+  /** Decoded on first use. */
+  spec: RecordResult<TaskSpec> | undefined;
+}
+
 /** Caches specs delivered in watch events. At low load this saves the primary one read, and the worker another. */
 export class SpecCache {
   readonly #folder: string;
-  readonly #contents = new Map<string, Znode>();
+  readonly #contents = new Map<string, Entry>();
 
   constructor(layout: Layout) {
     this.#folder = `${layout.tasks}/`;
@@ -21,7 +27,7 @@ export class SpecCache {
     const taskId = path.slice(path.lastIndexOf('/') + 1);
     this.#contents.delete(taskId);
     if (content === undefined) return;
-    this.#contents.set(taskId, content);
+    this.#contents.set(taskId, { content, spec: undefined });
     if (this.#contents.size <= SIZE_MAX) return;
     const [oldest = ''] = this.#contents.keys();
     this.#contents.delete(oldest);
@@ -37,15 +43,21 @@ export class SpecCache {
     if (tasks.length > this.#contents.size) return undefined;
     const records: TaskRecords[] = [];
     for (const { taskId, requirements, retryUnread } of tasks) {
-      const content = this.#contents.get(taskId);
-      if (content === undefined || requirements !== undefined || retryUnread) return undefined;
-      records.push({ spec: toSpecResult({ ok: true, ...content }) });
+      const entry = this.#contents.get(taskId);
+      if (entry === undefined || requirements !== undefined || retryUnread) return undefined;
+      records.push({ spec: decode(entry) });
     }
     return records;
   }
 
-  /** Returns the cached znode of a task. */
+  /** Returns the cached znode of a task, if it holds a valid spec. */
   of(taskId: string): Znode | undefined {
-    return this.#contents.get(taskId);
+    const entry = this.#contents.get(taskId);
+    return entry !== undefined && decode(entry).kind === 'found' ? entry.content : undefined;
   }
+}
+
+function decode(entry: Entry): RecordResult<TaskSpec> {
+  entry.spec ??= toSpecResult({ ok: true, ...entry.content });
+  return entry.spec;
 }

@@ -31,7 +31,7 @@ import { toCancellation } from './cancel-requests.ts';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
 import { writeHolds } from './hold-store.ts';
 import { failedMultiPart, writeMulti, writeOne } from './multi-write.ts';
-import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
+import { existAll, readAll, toCarriedResults, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 import { markSuperseded } from './superseded-tasks.ts';
 
@@ -237,11 +237,12 @@ export class WorkerStore {
 
   /** Decodes a task from an assignment delivered in a watch event. Returns undefined if more must be read. */
   carried(taskId: TaskId, content: Znode): AssignedTask | undefined {
-    const spec = toCarriedSpecResult(content);
-    const assignment = toRecordResult('assignment', { ok: true, ...content }, decodeAssignment);
+    const results = toCarriedResults(content);
+    if (results === undefined) return undefined;
+    const { assignment, spec } = results;
     const isFirst =
       assignment.kind === 'found' && isFirstAttempt(assignment.value) && assignment.value.batch === undefined;
-    return isFirst && spec !== undefined && !isRerun(spec) ? { taskId, assignment, spec } : undefined;
+    return isFirst && !isRerun(spec) ? { taskId, assignment, spec } : undefined;
   }
 
   /** A task from a batch has already finished its attempt if it has a status or a retry record. */

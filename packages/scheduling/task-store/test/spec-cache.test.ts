@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { PendingTask } from '@reeve/scheduler';
 import { SpecCache } from '@reeve/task-store';
-import { encodeSpec, Layout, SPEC_DEFAULTS } from '@reeve/tasks';
+import { decodeCarriedTask, encodeAssignment, encodeSpec, FIRST_ATTEMPT, Layout, SPEC_DEFAULTS } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
 
 const layout = new Layout();
@@ -43,3 +43,12 @@ test('ignores other paths', () => {
 function fillCache(specs: SpecCache): void {
   for (let n = 10; n < 50; n += 1) specs.apply({ path: pathOf(n), content });
 }
+
+test('offers only a valid spec for embedding, which leaves the assignment intact', () => {
+  const specs = new SpecCache(layout);
+  specs.apply({ path: pathOf(1), content });
+  specs.apply({ path: pathOf(2), content: { data: Buffer.from('{}},"attempt":9,"x":{"y":1'), stat } as never });
+  expect(specs.of(second)).toBeUndefined();
+  const data = encodeAssignment(FIRST_ATTEMPT, specs.of(first));
+  expect(decodeCarriedTask(data)).toEqual({ assignment: FIRST_ATTEMPT, spec, ...stat });
+});

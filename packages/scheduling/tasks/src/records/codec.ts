@@ -140,29 +140,35 @@ export function validateSpec(spec: TaskSpec): string | undefined {
   return plainSpec(spec as TaskSpec & Raw, {}) === undefined ? findIssue('spec', spec) : undefined;
 }
 
-/** Encodes an assignment. Embedding the task's znode saves the worker a read. */
+/** Encodes an assignment. Embedding the task's znode saves the worker a read. Its data is copied, so it must be a valid spec. */
 export function encodeAssignment(assignment: Assignment, task?: Znode): Buffer {
   if (task === undefined) return encode(assignment);
   const { czxid, ctime, version } = task.stat;
-  return toBytes({ v: PAYLOAD_VERSION, ...assignment, task: { czxid, ctime, version, spec: open('spec', task.data) } });
+  const fields = JSON.stringify({ v: PAYLOAD_VERSION, ...assignment }).slice(1, -1);
+  return Buffer.from(`{${fields},"task":{"czxid":${czxid},"ctime":${ctime},"version":${version},"spec":${task.data}}}`);
 }
 
-/** An embedded spec with the stat fields of its znode. */
-export interface CarriedSpec extends Pick<Stat, 'czxid' | 'ctime' | 'version'> {
+/** An assignment and its embedded spec, with the stat fields of the spec's znode. */
+export interface CarriedTask extends Pick<Stat, 'czxid' | 'ctime' | 'version'> {
+  readonly assignment: Assignment;
   readonly spec: TaskSpec;
 }
 
-/** Decodes the spec embedded in an assignment, if there is one. */
-export function decodeCarriedSpec(data: Uint8Array | null): CarriedSpec | undefined {
-  const task = open('assignment', data).task as Unchecked<CarriedSpec> | undefined;
+/** Returns undefined unless the assignment embeds its spec. */
+export function decodeCarriedTask(data: Uint8Array | null): CarriedTask | undefined {
+  const raw = open('assignment', data);
+  const task = raw.task as Unchecked<CarriedTask> | undefined;
   if (typeof task !== 'object' || task === null || typeof task.spec !== 'object' || task.spec === null) return;
   const { czxid, ctime, version, spec } = task;
   if (!isCount(czxid) || !isCount(ctime) || !isCount(version)) return;
-  return { czxid, ctime, version, spec: toSpec(spec as Raw) };
+  return { czxid, ctime, version, spec: toSpec(spec as Raw), assignment: toAssignment(raw) };
 }
 
 export function decodeAssignment(data: Uint8Array | null): Assignment {
-  const raw = open('assignment', data);
+  return toAssignment(open('assignment', data));
+}
+
+function toAssignment(raw: Raw): Assignment {
   return plainAssignment(raw) ?? validate('assignment', raw);
 }
 

@@ -68,10 +68,12 @@ export class ClusterWatcher {
     const { client, layout, cluster, specs, onEvent } = this.#options;
     // Each namespace has its own watcher.
     const others = `${namespacesFolder(layout.root)}/`;
+    // A unique task causes three more events, and no master acts on them.
+    const keys = `${layout.uniques}/`;
     this.#watch ??= await client.watch(layout.root, 'persistent_recursive', (event) => {
       if (event.content !== undefined) this.#server = 'reeve';
-      if (event.path.startsWith(others)) return;
       const location = layout.locate(event.path);
+      if (location === undefined && (event.path.startsWith(keys) || event.path.startsWith(others))) return;
       cluster.apply(event, location);
       specs.apply(event);
       onEvent(event.path, event.type, location?.kind);

@@ -59,7 +59,7 @@ export class FanOutAttempt {
     this.#options = options;
     this.#step = run.shards === undefined ? 'hosts' : 'shards';
     this.#requester = new RetryingRequester({ send: ask, signal, onBlocked: (reason) => log(`waiting: ${reason}`) });
-    this.#tasks = new StepTasks(owner, this.#requester, log);
+    this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, this.#requester, log);
   }
 
   /** Resolves when all parts have finished. Rejects if the attempt is aborted. */
@@ -146,7 +146,7 @@ export class FanOutAttempt {
   }
 
   #lookup({ name }: Pick<Part, 'name'>): { readonly key: string; readonly sinceRun: number } {
-    return { key: taskKey(this.#step, name), sinceRun: 0 };
+    return { key: taskKey(this.#step, name), sinceRun: Number.NEGATIVE_INFINITY };
   }
 
   #toCancellation(): AttemptResult | undefined {

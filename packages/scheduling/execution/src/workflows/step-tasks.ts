@@ -1,6 +1,6 @@
 import { type Deferred, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
-import { childId } from '@reeve/sdk/child-tasks';
+import { childId, expandFanOut } from '@reeve/sdk/child-tasks';
 import { type ChildPlacement, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
 import {
   isSettledChild,
@@ -120,8 +120,8 @@ export class StepTasks {
   }
 
   /** Ends the task of a step without its clean-up, because no worker is left to run it. */
-  async abandon({ key }: TaskLookup, reason: string): Promise<void> {
-    const found = await this.#findLatest({ key, sinceRun: 0 }, this.#owner.redriven);
+  async abandon(lookup: TaskLookup, reason: string): Promise<void> {
+    const found = await this.#findLatest(lookup, this.#owner.redriven);
     if (found !== undefined) await this.#cancel(found.taskId, { reason, force: true });
   }
 
@@ -263,8 +263,10 @@ export class StepTasks {
   }
 }
 
-/** Lets the new task of a nested workflow reuse the succeeded steps of its failed predecessor. */
-function withResumedRuns(task: TaskTemplate, earlier: ExistingTask | undefined): TaskTemplate {
+/** Lets the new task of a nested workflow, sharded task or broadcast reuse the work of its failed predecessor. */
+function withResumedRuns(given: TaskTemplate, earlier: ExistingTask | undefined): TaskTemplate {
+  const task =
+    earlier === undefined ? given : (expandFanOut(given as unknown as TaskRequest) as unknown as TaskTemplate);
   if (!isWorkflow({ work: task }) || !isRecord(task.payload)) return task;
   const { resumes: _, ...payload } = task.payload;
   if (earlier === undefined) return { ...task, payload };

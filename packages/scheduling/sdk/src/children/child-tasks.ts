@@ -22,6 +22,7 @@ import type { InheritedOptions } from './parent-options.ts';
 import { resumeStep } from './resume-step.ts';
 import { SubmitWindow } from './submit-window.ts';
 
+export { expandFanOut } from '../submit/task-request.ts';
 export { childId } from './child-id.ts';
 
 /** The timeout of requests other than waits. */

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { Reeve } from '@reeve/sdk';
+import { durableHandler, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -25,4 +25,27 @@ test('the primary cancels the steps of a workflow that cannot resume, and its cl
   await run.cancel({ force: true });
   await awaitOne(reeve, { handler: 'release', state: 'cancelled' });
   expect(await run.finished()).toMatchObject({ outcome: 'cancelled' });
+});
+
+test.each([
+  [{ shards: 3 }, [0, 1, 2]],
+  [{ eachHost: true }, [0]],
+])('retries of a workflow keep the finished work of a step with %j', async (fanOut, expected) => {
+  const paid: number[] = [];
+  let failuresLeft = 2;
+  const bill = durableHandler({
+    run: async (_, { step, shard: { index } = { index: 0 } }) => {
+      await step('pay', () => paid.push(index));
+      if (index === 0 && failuresLeft-- > 0) throw new TypeError('the mail server is down');
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { bill }, onError: () => {} });
+  atTestEnd(stop);
+  const run = await reeve.workflows.submit('billing', { steps: { bill: { task: { handler: 'bill', ...fanOut } } } });
+  for (let retries = 0; retries < 2; retries += 1) {
+    expect(await run.finished()).toMatchObject({ outcome: 'failed' });
+    await run.retry();
+  }
+  expect(await run.finished()).toMatchObject({ outcome: 'succeeded' });
+  expect(paid.toSorted()).toEqual(expected);
 });

@@ -92,6 +92,19 @@ describe('RetryScope', () => {
     expect(await leftOut()).toEqual({ [child]: 'rerun' });
   });
 
+  test('leaves out the new task of a step whose earlier task has had an at-most-once child', async () => {
+    const root = await finished(workflowHandler('order'), { payload: { workflow: { steps: {} } } });
+    const addStep = async (step: string) => {
+      setCurrentTaskProvider(() => root);
+      const { taskId } = await reeve.submit(step, null, { tags: { step } });
+      await stage.finish([taskId], { outcome: 'failed' });
+      return taskId;
+    };
+    const [earlier, later] = [await addStep('pay'), await addStep('pay'), await addStep('mail')];
+    await finished('charge', { parent: earlier, once: true });
+    expect(await leftOut()).toEqual({ [root]: 'once', [earlier]: 'once', [later]: 'once' });
+  });
+
   test('leaves out the child of an earlier run', async () => {
     const parent = await finished('parent');
     const child = await finished('child', { parent });

@@ -78,15 +78,30 @@ export class RetryScope {
       const isOldChild = this.#isCovered(taskId, { finishedAt: this.#children.get(taskId) ?? 0, retried: new Set() });
       leaveOut(taskId, isOldChild ? 'children' : 'rerun');
     }
-    for (const taskId of this.#onceAncestors) leaveOut(taskId, 'once');
+    const onceAncestors = new Set(this.#onceAncestors);
     for (const [taskId, hasSucceeded] of this.#once)
-      for (const [ancestor] of this.#ancestorsThatRerun(taskId, { hasSucceeded })) leaveOut(ancestor, 'once');
+      for (const [ancestor] of this.#ancestorsThatRerun(taskId, { hasSucceeded })) onceAncestors.add(ancestor);
+    const onceWork = new Set([...onceAncestors].map((taskId) => this.#identifyWork(taskId)));
+    if (onceWork.size > 0)
+      for (const taskId of retried) if (onceWork.has(this.#identifyWork(taskId))) leaveOut(taskId, 'once');
     for (const [taskId, finishedAt] of this.#children) {
       const spec = this.#members.get(taskId)?.spec;
       if (spec === undefined || !retried.has(taskId)) continue;
       if (this.#isCovered(taskId, { finishedAt, retried })) leftOut.set(taskId, { reason: 'children', spec });
     }
     return leftOut;
+  }
+
+  /** Returns one key for all the tasks that a step has had in the runs of its workflow. Their tags name the step. */
+  #identifyWork(taskId: TaskId): string {
+    const steps: unknown[] = [];
+    let top = taskId;
+    for (const [ancestor, { isWorkflow }] of this.#ancestors(taskId)) {
+      if (!isWorkflow) break;
+      steps.push(this.#members.get(top)?.spec.tags ?? top);
+      top = ancestor;
+    }
+    return JSON.stringify([top, steps]);
   }
 
   #isReplaced(taskId: TaskId): boolean {

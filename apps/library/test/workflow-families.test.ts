@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { durableHandler, type Reeve } from '@reeve/sdk';
+import { durableHandler, handler, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -48,4 +48,27 @@ test.each([
   }
   expect(await run.finished()).toMatchObject({ outcome: 'succeeded' });
   expect(paid.toSorted()).toEqual(expected);
+});
+
+test('a sharded step keeps its finished parts through a retry that finds its key held', async () => {
+  const billed: number[] = [];
+  let failuresLeft = 1;
+  const bill = handler({
+    run: (_, { shard: { index } = { index: 0 } }) => {
+      if (index === 0 && failuresLeft-- > 0) throw new TypeError('the mail server is down');
+      billed.push(index);
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { bill }, onError: () => {} });
+  atTestEnd(stop);
+  const options = { shards: 2, unique: 'march' };
+  const run = await reeve.workflows.submit('billing', { steps: { bill: { task: { handler: 'bill', ...options } } } });
+  await run.finished();
+  const holder = await reeve.submit('bill', null, { ...options, delay: '1h' });
+  await run.retry();
+  expect((await run.finished()).error?.message).toContain(holder.taskId);
+  await holder.cancel();
+  await run.retry();
+  expect(await run.finished()).toMatchObject({ outcome: 'succeeded' });
+  expect(billed).toEqual([1, 0]);
 });

@@ -155,6 +155,8 @@ export class StepTasks {
         mark: { key },
         ...(schedule && { schedule }),
         ...(shard && { shard }),
+        // A join would abandon the work of the predecessor, and a later run would repeat it.
+        ...(earlier && isWorkflow(earlier.report.spec) && { ifTaken: 'refuse' as const }),
         ...(pending.mode === 'cleanup' ? { attached: false, cleanUp: true } : { attached: true }),
       },
       () => this.#decideQuota(pending),

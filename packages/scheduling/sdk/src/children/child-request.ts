@@ -24,6 +24,7 @@ export type ChildRequest =
       readonly schedule?: ScheduleTick;
       readonly attached?: boolean;
       readonly cleanUp?: true;
+      readonly ifTaken?: 'refuse';
       readonly ignoresQuota?: boolean;
       readonly shard?: Shard;
     }

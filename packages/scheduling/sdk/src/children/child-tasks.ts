@@ -54,6 +54,7 @@ interface Submission {
   readonly shard?: Shard;
   readonly attached?: boolean | undefined;
   readonly cleanUp?: true;
+  readonly ifTaken?: 'refuse';
   readonly ignoresQuota?: boolean | undefined;
 }
 
@@ -186,7 +187,7 @@ export class ChildTasks {
 
   #submit(
     parent: RequestingParent,
-    { do: verb, task, mark, trace, schedule, attached, cleanUp, ignoresQuota, shard }: Submission,
+    { do: verb, task, mark, trace, schedule, attached, cleanUp, ifTaken, ignoresQuota, shard }: Submission,
     signal: AbortSignal,
   ): Promise<ChildAnswer> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
@@ -202,6 +203,7 @@ export class ChildTasks {
       schedule,
       attached,
       cleanUp,
+      ifTaken,
       ignoresQuota,
       shard,
     };

@@ -48,6 +48,8 @@ export interface ChildPlan extends Pick<MarkedTask, 'replaces'>, Pick<Applicant,
   /** See `TaskSpec.attached`. */
   readonly attached?: boolean | undefined;
   readonly cleanUp?: TaskSpec['cleanUp'] | undefined;
+  /** Refuses the submit where it would join the holder of its deduplication key. */
+  readonly ifTaken?: 'refuse' | undefined;
   /** `by key`: any existing task with this id counts as the child. `by content`: it must have the same spec. */
   readonly child: { readonly taskId: TaskId; readonly same: 'by key' | 'by content' } | undefined;
   /** The span in which the handler submits the child. */
@@ -119,9 +121,9 @@ export class Submitter {
    * @throws ReeveError `invalid_task`, synchronously
    */
   submitChild(request: TaskRequest, plan: ChildPlan): Promise<readonly Placed[]> {
-    const { parent, inherited, child, replaces, trace, ignoresQuota, signal, onRefused } = plan;
+    const { parent, inherited, child, replaces, trace, ifTaken, ignoresQuota, signal, onRefused } = plan;
     const { schedule, attached, cleanUp, shard } = plan;
-    const own = ignoresQuota ? { ignoresQuota, ...newTask(request) } : newTask(request);
+    const own: OwnTask = Object.assign(newTask(request), ifTaken && { ifTaken }, ignoresQuota && { ignoresQuota });
     const spec: WritableSpec = own.spec;
     if (schedule !== undefined) spec.schedule = schedule;
     if (attached !== undefined) spec.attached = attached;

@@ -72,3 +72,26 @@ test('a sharded step keeps its finished parts through a retry that finds its key
   expect(await run.finished()).toMatchObject({ outcome: 'succeeded' });
   expect(billed).toEqual([1, 0]);
 });
+
+test('steps that share a task through its key also share its retry', async () => {
+  let [payments, failuresLeft] = [0, 2];
+  const bill = durableHandler({
+    run: async (_, { step }) => {
+      await step('pay', () => ++payments);
+      if (failuresLeft-- > 0) throw new TypeError('the mail server is down');
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { bill }, queues: ['default', 'bills'], onError: () => {} });
+  atTestEnd(stop);
+  await reeve.queues.pause('bills');
+  const task = { handler: 'bill', unique: 'march', queue: 'bills' };
+  const run = await reeve.workflows.submit('billing', { steps: { a: { task }, b: { task } } });
+  await awaitOne(reeve, { phase: 'sleeping' });
+  await reeve.queues.resume('bills');
+  for (let retries = 0; retries < 2; retries += 1) {
+    expect(await run.finished()).toMatchObject({ outcome: 'failed' });
+    await run.retry();
+  }
+  expect(await run.finished()).toMatchObject({ outcome: 'succeeded' });
+  expect(payments).toBe(1);
+});

@@ -15,6 +15,7 @@ import {
 import { isRecord, type RunId, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
+import { StepOwners, type StepRun } from './step-owners.ts';
 
 /** The workflow task that owns the step tasks. */
 export interface Owner extends RunId {
@@ -71,6 +72,7 @@ export class StepTasks {
   readonly #requester: RetryingRequester;
   readonly #log: (line: string) => void;
   readonly #pending = new Set<PendingTask>();
+  readonly #owners = new StepOwners<FinishedTask>();
   /** The one task that a full namespace admits. */
   #exempt: PendingTask | undefined;
   #runs: Promise<readonly (readonly [number, RunId])[]> | undefined;
@@ -82,12 +84,23 @@ export class StepTasks {
   }
 
   /** Runs a task to completion. Idempotent: a later attempt of the same run finds the same task. */
-  async run(request: StepTaskRequest): Promise<FinishedTask> {
+  run(request: StepTaskRequest): Promise<FinishedTask> {
+    const step: StepRun<FinishedTask> = { outcome: this.#run(request, () => step), isFollowing: false };
+    return step.outcome;
+  }
+
+  async #run(request: StepTaskRequest, getStep: () => StepRun<FinishedTask>): Promise<FinishedTask> {
     const pending: PendingTask = { mode: request.mode, cancelled: deferred() };
     if (pending.mode === 'cancel') pending.cancelled.resolve(undefined);
     this.#pending.add(pending);
     try {
       const { redriven } = this.#owner;
+      const earlierRuns = request.mayJoin ? (await this.#listRuns()).slice(1).map(([, id]) => id) : [];
+      if (earlierRuns.length > 0)
+        this.#owners.add(
+          getStep(),
+          earlierRuns.map((id) => childId(id, { key: request.key })),
+        );
       // Repeating the submit finds this run's own task, but not one that it has joined.
       const earlier = await this.#findLatest(request, request.mayJoin ? redriven : redriven - 1);
       if (earlier !== undefined) {
@@ -97,7 +110,14 @@ export class StepTasks {
         if (status.outcome === 'succeeded' ? request.isUsable(status.result) : isOwn && isSettledChild(status))
           return task;
         if (earlier.run === redriven || (earlier.report.status === undefined && pending.mode === 'cancel')) return task;
-        if (!isOwn) return await this.#submit(request, pending);
+        if (!isOwn) {
+          const isSibling = earlierRuns.some(({ taskId }) => taskId === earlier.report.spec.parent);
+          const shared =
+            isSibling && status.outcome !== 'succeeded'
+              ? await this.#owners.follow(getStep(), earlier.taskId)
+              : undefined;
+          return shared ?? (await this.#submit(request, pending));
+        }
         if (status.outcome !== 'succeeded' && (await this.#resume(request, earlier))) {
           const { taskId } = earlier;
           return { taskId, status: await this.#awaitStatus(pending, { taskId, how: 'found' }), run: redriven };

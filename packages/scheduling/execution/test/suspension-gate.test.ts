@@ -63,6 +63,17 @@ describe('SuspensionGate', () => {
     expect(await gate.check(suspension, NEVER)).toEqual({ kind: 'resume' });
   });
 
+  test('finds a wait for an ancestor', async () => {
+    const { gate, layout } = await openGate(MASTER_FEATURES);
+    const [parent, taskId] = [idOf(2), idOf(3)];
+    await client.create(layout.task(parent), encodeSpec(specOf()));
+    await client.create(layout.task(taskId), encodeSpec(specOf({ parent })));
+    expect(await gate.check({ ...sleeping, taskId, parent, wake: { allOf: [parent] } }, NEVER)).toMatchObject({
+      kind: 'deadlock',
+      message: expect.stringContaining(`its ancestor ${parent}`),
+    });
+  });
+
   test('finds an unfinished child that needs a serial key which its parent keeps', async () => {
     const { gate, layout } = await openGate(MASTER_FEATURES);
     const child = idOf(2);

@@ -66,6 +66,11 @@ export class WaitChecker {
     return (await this.#readLineage(taskId, ANCESTORS_MAX)).some(({ keys }) => keys.some(isSerialKey));
   }
 
+  /** Returns an awaited task that is an unfinished ancestor of the waiter. */
+  async findAwaitedAncestor(waiter: TaskId, awaited: readonly TaskId[]): Promise<TaskId | undefined> {
+    return (await this.#readLineage(waiter, ANCESTORS_MAX)).find(({ taskId }) => awaited.includes(taskId))?.taskId;
+  }
+
   /** @param cleared the awaited tasks that need no key themselves, according to an earlier check */
   async check(waiter: TaskId, awaited: readonly TaskId[], cleared?: ReadonlySet<TaskId>): Promise<CheckedWaits> {
     const lineage = await this.#readLineage(waiter, ANCESTORS_MAX);

@@ -8,6 +8,7 @@ import {
   type KeyDeadlock,
   type Layout,
   type TaskId,
+  toAncestorDeadlock,
   type WakeConditions,
 } from '@reeve/tasks';
 import type { WakeWaiter } from '../durable-rpc/wake-waiter.ts';
@@ -30,7 +31,7 @@ export interface Suspension {
   readonly isCleaningUp: boolean;
 }
 
-/** `resume`: the wait is over or was aborted. `deadlock`: the awaited task needs a key that this one keeps. */
+/** `resume`: the wait is over or was aborted. `deadlock`: the awaited task is an ancestor, or needs a key that this one keeps. */
 export type Verdict =
   | { readonly kind: 'suspend'; readonly blockedSince?: number | undefined }
   | { readonly kind: 'resume' }
@@ -82,7 +83,10 @@ export class SuspensionGate {
     const { taskId, isCleaningUp } = suspension;
     const checker = new WaitChecker(this.#options.client, this.#options.layout);
     const suspects = listSuspects(suspension);
-    if (suspects.length === 0 || !(isCleaningUp || (await checker.hasSerialKey(taskId)))) return { kind: 'suspend' };
+    if (suspects.length === 0) return { kind: 'suspend' };
+    const ancestor = await checker.findAwaitedAncestor(taskId, suspects);
+    if (ancestor !== undefined) return { kind: 'deadlock', ...toAncestorDeadlock(taskId, ancestor) };
+    if (!(isCleaningUp || (await checker.hasSerialKey(taskId)))) return { kind: 'suspend' };
     const { deadlocks, blockedSince } = await checker.check(taskId, suspects);
     const [deadlock] = deadlocks.values();
     return deadlock === undefined ? { kind: 'suspend', blockedSince } : { kind: 'deadlock', ...deadlock };

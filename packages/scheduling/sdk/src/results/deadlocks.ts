@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
 import { TaskStore, WaitChecker } from '@reeve/task-store';
-import type { KeyDeadlock, TaskId, TaskSpec } from '@reeve/tasks';
+import { type KeyDeadlock, type TaskId, type TaskSpec, toAncestorDeadlock } from '@reeve/tasks';
 import type { ScanOptions } from '../query/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -74,11 +74,7 @@ async function findCycle(
   readSpec: ReadSpec,
 ): Promise<KeyDeadlock | undefined> {
   const isCycle = taskId === waiter || (origin === 'joined' && (await isAncestor(taskId, waiter, readSpec)));
-  if (!isCycle) return undefined;
-  return {
-    message: `Deadlock: task ${waiter} waits for ${taskId === waiter ? 'itself' : `its ancestor ${taskId}`}.`,
-    advice: 'A submit with the unique key of a running ancestor joins that task. Give the child its own key.',
-  };
+  return isCycle ? toAncestorDeadlock(waiter, taskId) : undefined;
 }
 
 async function isAncestor(candidate: TaskId, taskId: TaskId, readSpec: ReadSpec): Promise<boolean> {

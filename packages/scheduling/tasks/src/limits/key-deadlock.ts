@@ -28,3 +28,11 @@ export function findKeyDeadlock(
     advice: 'Remove the key from the child, or return without waiting for it.',
   };
 }
+
+/** Describes the wait of a task for itself or for an ancestor. */
+export function toAncestorDeadlock(waiter: TaskId, awaited: TaskId): KeyDeadlock {
+  return {
+    message: `Deadlock: task ${waiter} waits for ${awaited === waiter ? 'itself' : `its ancestor ${awaited}`}.`,
+    advice: 'A submit with the unique key of a running ancestor joins that task. Give the child its own key.',
+  };
+}

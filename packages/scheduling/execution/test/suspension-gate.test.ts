@@ -66,7 +66,7 @@ describe('SuspensionGate', () => {
   test('finds a wait for an ancestor', async () => {
     const { gate, layout } = await openGate(MASTER_FEATURES);
     const [parent, taskId] = [idOf(2), idOf(3)];
-    await client.create(layout.task(parent), encodeSpec(specOf()));
+    await client.create(layout.task(parent), encodeSpec(specOf({})));
     await client.create(layout.task(taskId), encodeSpec(specOf({ parent })));
     expect(await gate.check({ ...sleeping, taskId, parent, wake: { allOf: [parent] } }, NEVER)).toMatchObject({
       kind: 'deadlock',

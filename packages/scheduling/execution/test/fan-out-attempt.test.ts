@@ -60,7 +60,10 @@ class Cluster {
     if (request.do === 'cancel') task.cancel();
     return {
       kind: 'done',
-      value: request.do === 'finished' ? await task.end : { status: task.status, retried: this.#retried },
+      value:
+        request.do === 'finished'
+          ? await task.end
+          : { spec: { work: { kind: 'handler', handler: 'part' } }, status: task.status, retried: this.#retried },
     };
   }
 

@@ -180,6 +180,8 @@ function parseIdentity(identity: string): Acl['id'] {
 
 /** Paths that users edit and masters only maintain. A denial here should suggest the operator role, never master. */
 const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts)(?:\/|$)/;
+/** Likewise for deletions, which a user's retry or deletion of a task makes. */
+const OPERATOR_DELETIONS = /^(?:tasks|statuses|retries|cancels|checkpoints|notices|holds|steps|streams|signals)\//;
 
 /** The permission that each operation needs, and on which znode. */
 const NEEDS: Readonly<Record<string, { readonly letter: Letter; readonly of: 'itself' | 'its parent' }>> = {
@@ -196,6 +198,7 @@ export function rolesFor(op: string, path: string): readonly Role[] {
   const name = op.replace(/^multi(Read)? /, '').replace(/^create.*/, 'create');
   const { letter, of } = NEEDS[name] ?? { letter: 'r' as const, of: 'itself' as const };
   if (letter !== 'r' && OPERATOR_PATHS.test(path)) return ['operator'];
+  if (letter === 'd' && OPERATOR_DELETIONS.test(path)) return ['operator'];
   // A folder is created in order to hold something, so name the roles that may write in it.
   if (name === 'create' && !path.includes('/')) return ROLES.filter((role) => mayChange(role, classifyPath(path)));
   const kind = classifyPath(of === 'itself' ? path : path.slice(0, Math.max(0, path.lastIndexOf('/'))));

@@ -13,6 +13,8 @@ const REFUSALS: readonly (readonly [op: string, path: string, roles: string, com
   ['multi setData', '/schedules/00/nightly', 'operator', 'reeve access grant operator'],
   ['multi setData', '/ticks/00/nightly', 'operator', 'reeve access grant operator'],
   ['multi delete', '/hosts/h1', 'operator', 'reeve access grant operator'],
+  ['multi delete', '/tasks/00/t1', 'operator', 'reeve access grant operator'],
+  ['multi delete', '/steps/00/t1/0', 'operator', 'reeve access grant operator'],
   // Only masters create folders, but their contents do not require that role.
   ['create', '/namespaces', 'operator', 'reeve access grant operator'],
   ['create', '/notify', 'operator', 'reeve access grant operator'],

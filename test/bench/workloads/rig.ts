@@ -1,4 +1,4 @@
-import { cpus } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { type Contender, loadSystem } from './contender.ts';
@@ -6,6 +6,7 @@ import { ProcessGroup, ROLES, type Role } from './process-group.ts';
 import type { BenchTask, Producer } from './system.ts';
 
 const WORKER_SCRIPT = fileURLToPath(new URL('./worker-main.js', import.meta.url));
+const TICKS_PER_S = 100;
 const BULK_TASKS = 1_000;
 /** Lets the work of the previous phase end. */
 const SETTLE_MS = 500;
@@ -53,8 +54,11 @@ export async function measure(
   }
 }
 
+/** Includes the time that the host of a virtual machine has given to other guests. */
 function readMachineCpuS(): number {
-  return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1_000;
+  const ticks = readFileSync('/proc/stat', 'utf8').split(/\s+/, 9).slice(1).map(Number);
+  const [user = 0, nice = 0, system = 0, , , , , stolen = 0] = ticks;
+  return (user + nice + system + stolen) / TICKS_PER_S;
 }
 
 interface RigOptions extends Pick<WorkerRequest, 'contender' | 'address'> {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Backoff, backoffMs } from '@reeve/base';
+import { type Backoff, backoffMs, eachLimited } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import { existAll, isRetriedSince, readAll, runNumber, TaskStore, toSpecResult } from '@reeve/task-store';
 import {
@@ -7,6 +7,7 @@ import {
   decodeRetried,
   hasSerialKey,
   isSettledChild,
+  isWorkflow,
   type Layout,
   type RecordResult,
   type Retried,
@@ -18,11 +19,13 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ChildListings, listTaskIds } from './child-listings.ts';
 
 const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
+const READS_IN_FLIGHT = 16;
 
 export interface FinishedParent {
   readonly taskId: TaskId;
   readonly run: number;
-  readonly journalZxid: number;
+  /** Undefined for a workflow. */
+  readonly journalZxid: number | undefined;
   /** The czxid of its status, if it was cancelled. */
   readonly cancelledZxid: number | undefined;
 }
@@ -51,13 +54,26 @@ export class FailedChildren {
     this.#layout = layout;
   }
 
-  /** Returns undefined unless the task is a finished durable handler. A workflow retries its failed steps itself. */
+  /** Returns undefined unless the task is a finished durable handler, or a workflow that `force` has ended before its steps. */
   readParent(taskId: TaskId, options: CallOptions): Promise<FinishedParent | undefined> {
     return this.#connection.run((client, request) => this.#readParent(client, taskId, request), options);
   }
 
-  /** Waits for those that are being cancelled with the parent. */
+  /** Waits for those that are being cancelled with the parent. Returns none for a workflow, which retries its steps itself. */
   async find(parent: FinishedParent, options: CallOptions): Promise<readonly FailedChild[]> {
+    if (parent.journalZxid !== undefined) return this.#findStopped(parent, options);
+    await this.#awaitDescendants(parent, options);
+    return [];
+  }
+
+  async #awaitDescendants(parent: FinishedParent, options: CallOptions): Promise<void> {
+    await eachLimited(await this.#findStopped(parent, options), READS_IN_FLIGHT, async ({ taskId }) => {
+      const child = await this.readParent(taskId, options);
+      if (child !== undefined) await this.#awaitDescendants(child, options);
+    });
+  }
+
+  async #findStopped(parent: FinishedParent, options: CallOptions): Promise<readonly FailedChild[]> {
     const layout = this.#layout;
     const folder = parent.cancelledZxid === undefined ? 'statuses' : 'tasks';
     const candidates = await this.#listings.find(parent.taskId, folder, (name) =>
@@ -107,23 +123,22 @@ export class FailedChildren {
     request: RequestOptions,
   ): Promise<FinishedParent | undefined> {
     const layout = this.#layout;
-    const [, journal] = await Promise.all([
+    const store = new TaskStore(client, layout);
+    const [, journal, [spec], [status]] = await Promise.all([
       client.sync(layout.root, request),
       client.exists(layout.stepsOf(taskId), request),
-    ]);
-    if (journal === undefined) return undefined;
-    const store = new TaskStore(client, layout);
-    const [[spec], [status]] = await Promise.all([
       store.readSpecs([taskId], request),
       store.readStatuses([taskId], request),
     ]);
-    if (status?.kind === 'missing' || spec?.kind !== 'found' || classifyWork(spec.value.work).kind !== 'handler')
-      return undefined;
+    if (status?.kind === 'missing' || spec?.kind !== 'found') return undefined;
     const isCancelled = status?.kind === 'found' && status.value.outcome === 'cancelled';
+    const isForcedWorkflow = isCancelled && status.value.cancellation?.force === true && isWorkflow(spec.value);
+    const journalZxid = classifyWork(spec.value.work).kind === 'handler' ? journal?.czxid : undefined;
+    if (journalZxid === undefined && !isForcedWorkflow) return undefined;
     return {
       taskId,
       run: runNumber(spec.version, spec.value),
-      journalZxid: journal.czxid,
+      journalZxid,
       cancelledZxid: isCancelled ? status.czxid : undefined,
     };
   }
@@ -131,9 +146,9 @@ export class FailedChildren {
 
 /** An older child belongs to a journal that a fresh retry has discarded. */
 function isChildOf({ taskId, journalZxid }: FinishedParent, spec: RecordResult<TaskSpec> | undefined): boolean {
-  return (
-    spec?.kind === 'found' && spec.value.parent === taskId && spec.value.attached === true && spec.czxid > journalZxid
-  );
+  if (spec?.kind !== 'found' || spec.value.parent !== taskId) return false;
+  const { attached = false, cleanUp = false } = spec.value;
+  return journalZxid === undefined ? attached || cleanUp : attached && spec.czxid > journalZxid;
 }
 
 function toFailedChild(parent: FinishedParent, taskId: TaskId, task: ReadResult | undefined): FailedChild | undefined {

@@ -95,3 +95,56 @@ test('steps that share a task through its key also share its retry', async () =>
   expect(await run.finished()).toMatchObject({ outcome: 'succeeded' });
   expect(payments).toBe(1);
 });
+
+test.each([10, 300_000])('retries keep the signal of %i bytes that a nested workflow has received', async (bytes) => {
+  const paid: number[] = [];
+  let failuresLeft = 2;
+  const mail = (note: string) => {
+    if (failuresLeft-- > 0) throw new TypeError('the mail server is down');
+    return note.length;
+  };
+  const handlers = { pay: (note: string) => paid.push(note.length), mail };
+  const { reeve, stop } = await startReeve({ handlers, history: true, onError: () => {} });
+  atTestEnd(stop);
+  const payload = { $from: 'approve.payload' };
+  const steps = {
+    approve: { signal: 'approve' },
+    pay: { task: { handler: 'pay', payload } },
+    mail: { after: 'pay', task: { handler: 'mail', payload } },
+  };
+  const inner = { workflow: { steps, result: { $from: 'mail' } }, input: { $from: 'input' } };
+  const outer = {
+    steps: { inner: { task: { handler: 'workflow:inner', payload: inner } } },
+    result: { $from: 'inner' },
+  };
+  const run = await reeve.workflows.submit('billing', outer, 'x'.repeat(bytes));
+  const findInner = async () => (await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string;
+  await awaitOne(reeve, { handler: 'workflow:inner' });
+  await reeve.task(await findInner()).sendSignal('approve', 'x'.repeat(bytes));
+  for (let retries = 0; retries < 2; retries += 1) {
+    expect(await run.finished()).toMatchObject({ outcome: 'failed' });
+    await run.retry();
+  }
+  expect(await run.result()).toBe(bytes);
+  expect(paid).toEqual([bytes]);
+  expect((await reeve.workflows.get(await findInner())).steps[0]?.message).toBe('received approve');
+});
+
+test('a nested workflow keeps its steps when it and its parent are retried in turn', async () => {
+  let payments = 0;
+  const handlers = { pay: () => ++payments, mail: () => Promise.reject(new TypeError('the mail server is down')) };
+  const { reeve, stop } = await startReeve({ handlers, onError: () => {} });
+  atTestEnd(stop);
+  const workflow = { steps: { pay: { task: { handler: 'pay' } }, mail: { after: 'pay', task: { handler: 'mail' } } } };
+  const task = { handler: 'workflow:inner', payload: { workflow } };
+  const run = await reeve.workflows.submit('billing', { steps: { inner: { task } } });
+  for (let round = 0; round < 3; round += 1) {
+    await run.finished();
+    const inner = reeve.task((await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string);
+    await inner.retry();
+    await inner.finished();
+    await run.retry();
+  }
+  expect((await run.finished()).error?.message).toContain('the mail server is down');
+  expect(payments).toBe(1);
+});

@@ -17,6 +17,8 @@ type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits' | 'deadlocks';
 class World {
   readonly asked: string[] = [];
   readonly submitted = new Map<string, Extract<ChildRequest, { do: 'submit_step' }>>();
+  /** What the tasks of earlier runs did. */
+  leftWork = {};
   /** Results by task key. */
   readonly results = new Map<string, unknown>();
   /** The parent of the workflow task, if it is nested. */
@@ -70,7 +72,7 @@ class World {
     }
     const { taskId } = request as { taskId: TaskId };
     if (request.do === 'describe') {
-      const spec = { work: { kind: 'handler' }, parent: this.parent };
+      const spec = { work: { kind: 'handler', ...this.leftWork }, parent: this.parent };
       if (taskId === OWNER.taskId) return { kind: 'done', value: { spec } };
       const status = this.left.get(taskId);
       if (status === undefined && !this.there.has(taskId))
@@ -462,6 +464,7 @@ describe('a nested workflow', () => {
   ])('receives the run to resume from run %d of its parent', async (redriven, expected) => {
     const world = new World();
     world.redriven = redriven;
+    world.leftWork = { handler: 'workflow:inner', payload: { workflow: inner } };
     world.left.set(first.taskId, { ...finished, outcome: 'failed' });
     await world.begin(outer).outcome;
     expect(world.submitted.get('inner')?.task).toHaveProperty('payload', expected);

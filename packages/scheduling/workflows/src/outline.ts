@@ -90,7 +90,10 @@ export function summarizeSteps({ workflow, status, children, entries = [] }: Out
     };
     const wait = summarizeWait(waits.get(name), status);
     const verdict =
-      readRecord(evidence) ?? wait ?? (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
+      readRecord(evidence) ??
+      inferUnneeded(evidence) ??
+      wait ??
+      (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
     const times = verdict.state === wait?.state ? wait : {};
     summaries.set(name, { name, after, ...summarizeTasks(tasks, verdict.state), ...times, ...verdict });
   }
@@ -168,6 +171,12 @@ function readRecord({ name, status, upstream }: Evidence): Verdict | undefined {
   const { state = '', message } = (Object.hasOwn(records, name) ? records[name] : undefined) ?? {};
   if (state === 'succeeded' || state === 'failed') return { state, ...(message !== undefined && { message }) };
   return Object.hasOwn(SKIP_MESSAGES, state) ? skipped(state as SkipReason, upstream) : undefined;
+}
+
+/** A run that succeeded has skipped the steps for failures, although an earlier run may have left tasks of them. */
+function inferUnneeded({ step, status, upstream }: Evidence): Verdict | undefined {
+  const why = findSkipReason(step, { outcomes: upstream.map(toOutcome), isHalted: false });
+  return status?.outcome === 'succeeded' && why === 'not_needed' ? skipped(why, upstream) : undefined;
 }
 
 function inferFromTasks({ step, tasks, status, hasMovedOn }: Evidence): Verdict {

@@ -34,6 +34,12 @@ test.each<[string, OutlineOptions['status'], readonly ChildTask[], string]>([
     'succeeded running open open open',
   ],
   [
+    'skips a compensation that only an earlier run needed',
+    { outcome: 'succeeded' },
+    [list, child('each', 'succeeded', 0), child('last', 'succeeded'), child('undo', 'succeeded')],
+    'succeeded succeeded succeeded not_needed condition',
+  ],
+  [
     'infers why steps were skipped',
     failed,
     [list, child('each', 'failed', 0), child('undo', 'succeeded')],

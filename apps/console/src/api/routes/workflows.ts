@@ -94,7 +94,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
           task.archived === true
             ? listStepTasks(await indexArchivedChildren(context, parent), parent)
             : listWorkflowTasks(state.index, { task, parent }, signal),
-        readSteps: () => readRequestedSteps(context),
+        readSteps: (id) => readRequestedSteps({ ...context, params: { id } }),
       });
       return { ...report, task: redactTask(caller, task), ...describeLoading(state) };
     },

@@ -63,9 +63,6 @@ interface ExistingTask extends Omit<FinishedTask, 'status'> {
   readonly how: 'found' | 'joined';
 }
 
-/** Maximum number of runs of a nested workflow that its successor searches for reusable tasks. */
-const EARLIER_RUNS_MAX = 20;
-
 /** Submits, awaits and cancels the tasks of a workflow. */
 export class StepTasks {
   readonly #owner: Owner;
@@ -95,7 +92,7 @@ export class StepTasks {
     this.#pending.add(pending);
     try {
       const { redriven } = this.#owner;
-      const earlierRuns = request.mayJoin ? (await this.#listRuns()).slice(1).map(([, id]) => id) : [];
+      const earlierRuns = request.mayJoin ? (await this.listRuns()).slice(1).map(([, id]) => id) : [];
       if (earlierRuns.length > 0)
         this.#owners.add(
           getStep(),
@@ -154,6 +151,22 @@ export class StepTasks {
     }
   }
 
+  /** Lists the runs whose tasks may be reused, with their numbers, newest first. */
+  listRuns(): Promise<readonly (readonly [number, RunId])[]> {
+    const { taskId, redriven, resumes = [] } = this.#owner;
+    const list = async () => {
+      const report = redriven === 0 && resumes.length === 0 ? undefined : await this.#describe(taskId);
+      const { freshRun } = report?.retried ?? {};
+      const length = redriven - (freshRun ?? 0) + 1;
+      const own = Array.from({ length }, (_, age) => [redriven - age, { taskId, redriven: redriven - age }] as const);
+      // Only a parent workflow may set `resumes`. Otherwise a submitter could use it to read the results of any workflow.
+      const resumed = freshRun !== undefined || report?.spec.parent === undefined ? [] : resumes;
+      return [...own, ...resumed.toReversed().map((id, age) => [-1 - age, id] as const)];
+    };
+    this.#runs ??= list();
+    return this.#runs;
+  }
+
   /** Retries a durable task in place, because a new task would repeat its steps. Returns false for any other task. */
   async #resume({ key }: TaskLookup, { taskId }: ExistingTask): Promise<boolean> {
     // A worker of an earlier release may have replaced it already.
@@ -167,7 +180,8 @@ export class StepTasks {
     earlier?: ExistingTask,
   ): Promise<FinishedTask> {
     const { redriven, schedule } = this.#owner;
-    const task = withResumedRuns(build(), earlier) as unknown as TaskRequest;
+    const resumes = earlier && isWorkflow(earlier.report.spec) ? await this.#listResumed(earlier) : undefined;
+    const task = withResumedRuns(build(), resumes) as unknown as TaskRequest;
     const placement = await this.#requester.request<ChildPlacement>(
       {
         do: 'submit_step',
@@ -176,12 +190,21 @@ export class StepTasks {
         ...(schedule && { schedule }),
         ...(shard && { shard }),
         // A join would abandon the work of the predecessor, and a later run would repeat it.
-        ...(earlier && isWorkflow(earlier.report.spec) && { ifTaken: 'refuse' as const }),
+        ...(resumes && { ifTaken: 'refuse' as const }),
         ...(pending.mode === 'cleanup' ? { attached: false, cleanUp: true } : { attached: true }),
       },
       () => this.#decideQuota(pending),
     );
     return { taskId: placement.taskId, status: await this.#awaitStatus(pending, placement), run: redriven };
+  }
+
+  /** Lists the runs of a failed nested workflow and of its predecessors, oldest first. */
+  async #listResumed({ taskId, report: { spec, retried } }: ExistingTask): Promise<readonly RunId[]> {
+    const length = retried === undefined ? 1 : await this.#requester.request<number>({ do: 'count_runs', taskId });
+    const own = Array.from({ length }, (_, redriven) => ({ taskId, redriven }));
+    if (retried?.freshRun !== undefined) return own.slice(retried.freshRun);
+    const inherited = spec.work.kind === 'handler' && isRecord(spec.work.payload) && spec.work.payload.resumes;
+    return [...(Array.isArray(inherited) ? inherited : []), ...own];
   }
 
   /** Workflows count towards the quota themselves. If they fill it, only their progress makes room. */
@@ -234,7 +257,7 @@ export class StepTasks {
   }
 
   async #findLatest({ key, sinceRun, mayJoin }: TaskLookup, untilRun: number): Promise<ExistingTask | undefined> {
-    const runs = await this.#listRuns();
+    const runs = await this.listRuns();
     for (const [run, id] of runs) {
       if (run > untilRun || run < sinceRun) continue;
       const taskId = childId(id, { key });
@@ -259,22 +282,6 @@ export class StepTasks {
     return taskId && report && { taskId, report, how: 'joined' };
   }
 
-  /** Lists the runs whose tasks may be reused, with their numbers, newest first. */
-  #listRuns(): Promise<readonly (readonly [number, RunId])[]> {
-    const { taskId, redriven, resumes = [] } = this.#owner;
-    const list = async () => {
-      const report = redriven === 0 && resumes.length === 0 ? undefined : await this.#describe(taskId);
-      const { freshRun } = report?.retried ?? {};
-      const length = redriven - (freshRun ?? 0) + 1;
-      const own = Array.from({ length }, (_, age) => [redriven - age, { taskId, redriven: redriven - age }] as const);
-      // Only a parent workflow may set `resumes`. Otherwise a submitter could use it to read the results of any workflow.
-      const resumed = freshRun !== undefined || report?.spec.parent === undefined ? [] : resumes;
-      return [...own, ...resumed.toReversed().map((id, age) => [-1 - age, id] as const)];
-    };
-    this.#runs ??= list();
-    return this.#runs;
-  }
-
   async #describe(taskId: TaskId): Promise<TaskReport | undefined> {
     try {
       return await this.#requester.request<TaskReport>({ do: 'describe', taskId });
@@ -286,20 +293,12 @@ export class StepTasks {
 }
 
 /** Lets the new task of a nested workflow, sharded task or broadcast reuse the work of its failed predecessor. */
-function withResumedRuns(given: TaskTemplate, earlier: ExistingTask | undefined): TaskTemplate {
+function withResumedRuns(given: TaskTemplate, resumes: readonly RunId[] | undefined): TaskTemplate {
   const task =
-    earlier === undefined ? given : (expandFanOut(given as unknown as TaskRequest) as unknown as TaskTemplate);
+    resumes === undefined ? given : (expandFanOut(given as unknown as TaskRequest) as unknown as TaskTemplate);
   if (!isWorkflow({ work: task }) || !isRecord(task.payload)) return task;
   const { resumes: _, ...payload } = task.payload;
-  if (earlier === undefined) return { ...task, payload };
-  const { taskId, report } = earlier;
-  const { work } = report.spec;
-  const inherited = work.kind === 'handler' && isRecord(work.payload) ? work.payload.resumes : undefined;
-  // A report shows that a task was retried, but not how often.
-  const length = report.retried === undefined ? 1 : EARLIER_RUNS_MAX;
-  const own = Array.from({ length }, (_, redriven) => ({ taskId, redriven }));
-  const resumes = [...(Array.isArray(inherited) ? inherited : []), ...own].slice(-2 * EARLIER_RUNS_MAX);
-  return { ...task, payload: { ...payload, resumes } };
+  return { ...task, payload: { ...payload, ...(resumes && { resumes }) } };
 }
 
 function hasCode(error: unknown, ...codes: readonly string[]): boolean {

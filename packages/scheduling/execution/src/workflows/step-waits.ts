@@ -1,13 +1,17 @@
-import type { JournalEntry } from '@reeve/tasks';
+import type { JournalEntry, TaskId } from '@reeve/tasks';
 import { findWaitMs, hasPassed, listSignals, type StepName, type WaitStep, waitEntryName } from '@reeve/workflows';
 import { DurableWaits, toInterrupted } from '../durable/durable-waits.ts';
 import type { Journal } from '../durable/journal.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
 import type { Suspender } from '../durable/suspender.ts';
+import type { RetryingRequester } from './retrying-requester.ts';
+import type { StepTasks } from './step-tasks.ts';
 
 export interface StepWaitsOptions {
   readonly journal: Journal;
   readonly suspender: Suspender;
+  readonly requester: RetryingRequester;
+  readonly tasks: Pick<StepTasks, 'listRuns'>;
   /** The run number of the workflow. */
   readonly redriven: number;
 }
@@ -33,6 +37,8 @@ export class StepWaits {
   readonly #options: StepWaitsOptions;
   /** Loaded on first use, so that a workflow without these steps needs no journal. */
   #entries: Promise<JournalEntries> | undefined;
+  /** The journals of the failed tasks that a nested workflow continues. */
+  readonly #predecessors = new Map<TaskId, Promise<readonly JournalEntry[]>>();
 
   constructor(options: StepWaitsOptions) {
     this.#options = options;
@@ -40,17 +46,28 @@ export class StepWaits {
 
   /** Idempotent: a later attempt of the same run continues the same wait. */
   async run({ name, step, sinceRun, stop }: StepWait): Promise<EndedWait> {
-    const { journal, suspender, redriven } = this.#options;
+    const { journal, suspender, tasks, redriven } = this.#options;
     this.#entries ??= suspender.work(async () => new JournalEntries(journal, (await journal.load()).entries));
     const entries = await this.#entries;
-    for (let run = redriven - 1; run >= Math.max(0, sinceRun); run -= 1) {
-      const earlier = entries.find(waitEntryName(name, run));
-      if (earlier !== undefined && hasPassed(earlier)) return { entry: earlier, run };
+    for (const [run, id] of await tasks.listRuns()) {
+      if (run < sinceRun) break;
+      const entryName = waitEntryName(name, id.redriven);
+      const found = run < 0 ? await this.#findInPredecessor(id.taskId, entryName) : entries.find(entryName);
+      if (found === undefined) continue;
+      if (hasPassed(found)) return { entry: found, run };
+      break;
     }
     const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs: findWaitMs(step) };
     const entry = await new DurableWaits({ journal, entries, suspender }).run(request, stop);
     if (entry.state !== 'pending') return { entry, run: redriven };
     if (entries.find(entry.name) === undefined) return { entry: undefined, run: redriven };
     return { entry: await suspender.work(() => entries.record(toInterrupted(entry, journal.now()))), run: redriven };
+  }
+
+  async #findInPredecessor(taskId: TaskId, name: string): Promise<JournalEntry | undefined> {
+    const { requester } = this.#options;
+    const entries = this.#predecessors.get(taskId) ?? requester.request<JournalEntry[]>({ do: 'read_waits', taskId });
+    this.#predecessors.set(taskId, entries);
+    return (await entries).find((entry) => entry.name === name);
   }
 }

@@ -114,8 +114,8 @@ export class WorkflowAttempt {
     this.#tagNames = chooseTagNames(run.workflow);
     const onBlocked = (reason: string) => log(`waiting: ${reason}`);
     const requester = new RetryingRequester({ send: ask, signal, onBlocked, suspender });
-    this.#waits = new StepWaits({ journal, suspender, redriven: owner.redriven });
     this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, requester, log);
+    this.#waits = new StepWaits({ journal, suspender, requester, tasks: this.#tasks, redriven: owner.redriven });
     const checkpoint = saved as Partial<HaltCheckpoint> | null | undefined;
     // The checkpoint may belong to an earlier run.
     if (checkpoint?.run !== owner.redriven) return;
@@ -227,6 +227,7 @@ export class WorkflowAttempt {
       if (hasPassed(entry)) return { kind: 'succeeded', ...this.#retain(name, { result }) };
       return this.#failStep(name, [{ ...failedToStart(name, describeTimeout(entry)), started: true }]);
     } catch (error) {
+      this.#options.signal.throwIfAborted();
       return this.#failStep(name, [failedToStart(name, error)]);
     }
   }

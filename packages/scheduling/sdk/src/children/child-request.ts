@@ -30,6 +30,10 @@ export type ChildRequest =
     }
   /** Answers the id of the task that the workflow `taskId` has joined instead of submitting `childId`, if any. */
   | { readonly do: 'find_joined'; readonly taskId: TaskId; readonly childId: TaskId }
+  /** Answers the journal entries of a workflow, with the payloads of their signals. */
+  | { readonly do: 'read_waits'; readonly taskId: TaskId }
+  /** Answers how many runs a task has had. */
+  | { readonly do: 'count_runs'; readonly taskId: TaskId }
   /** Lists the hosts whose workers can run the task, as `BroadcastHosts`. */
   | { readonly do: 'list_hosts'; readonly task: TaskRequest }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }

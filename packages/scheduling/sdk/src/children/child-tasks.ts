@@ -19,6 +19,7 @@ import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildReque
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
 import { JoinRecorder } from './join-recorder.ts';
 import type { InheritedOptions } from './parent-options.ts';
+import { countRuns, readWaits } from './predecessor.ts';
 import { resumeStep } from './resume-step.ts';
 import { SubmitWindow } from './submit-window.ts';
 
@@ -118,6 +119,10 @@ export class ChildTasks {
             new JoinStore(client, this.#handles.layout).findJoined(request.taskId, request.childId, options),
           {},
         );
+      case 'read_waits':
+        return readWaits(this.#handles, request.taskId, signal);
+      case 'count_runs':
+        return countRuns(this.#handles, request.taskId);
       case 'describe':
         return this.#describe(request.taskId, signal);
       case 'start':

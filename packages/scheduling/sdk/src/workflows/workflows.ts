@@ -1,4 +1,4 @@
-import { chunk } from '@reeve/base';
+import { chunk, ignoreCodes } from '@reeve/base';
 import { requireResumable, TaskChangesStore } from '@reeve/task-store';
 import { classifyWork, type Layout, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
 import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
@@ -90,7 +90,7 @@ export class Workflows {
     return buildWorkflowReport(task, {
       // History also has the step tasks that a retry of a live workflow has replaced.
       listChildren: (parent) => this.#listChildren(parent, options, task.archived ? 'listWithArchived' : 'list'),
-      readSteps: () => this.#options.task(taskId).steps(options),
+      readSteps: (parent) => this.#options.task(parent).steps(options),
     });
   }
 
@@ -167,7 +167,7 @@ export class Workflows {
 interface ReportSources {
   readonly listChildren: (parent: TaskId) => Promise<readonly ChildTask[]>;
   /** Called only for a workflow with sleep or signal steps. */
-  readonly readSteps: () => Promise<TaskSteps>;
+  readonly readSteps: (parent: TaskId) => Promise<TaskSteps>;
 }
 
 /** Builds the report of a workflow from its child tasks. @throws ReeveError `invalid_argument` for another kind of task */
@@ -178,7 +178,9 @@ export async function buildWorkflowReport(
   const { name, workflow, parents } = await readDefinition(task);
   const { isWaitStep, summarizeSteps } = await import('@reeve/workflows');
   const children = (await Promise.all(parents.map((parent) => listChildren(parent)))).flat();
-  const entries = Object.values(workflow.steps).some(isWaitStep) ? (await readSteps()).entries : [];
+  const waiting = Object.values(workflow.steps).some(isWaitStep) ? parents : [];
+  const journals = await Promise.all(waiting.map((parent) => readSteps(parent).catch(ignoreCodes('task_unknown'))));
+  const entries = journals.flatMap((journal) => journal?.entries ?? []);
   return { name, task, steps: summarizeSteps({ workflow, status: task.status, children, entries }) };
 }
 

@@ -54,6 +54,8 @@ export interface Call {
   readonly isForced?: boolean;
   readonly isCascading?: boolean;
   readonly isFresh?: boolean;
+  /** The step from which a workflow is retried. */
+  readonly fromStep?: string | undefined;
   /** Whether the handler of the task's parent made the call. */
   readonly isByParent?: boolean;
   /** Whether an earlier pass of that durable handler has completed the call. A replay does not send it again. */
@@ -92,6 +94,9 @@ export interface Payload {
   readonly order?: number;
   /** The index of a child, or the name of a workflow step. */
   readonly part?: number | string;
+  /** In a generated workflow: the path of the step, and the number of the workflow's runs in which it fails. */
+  readonly node?: string;
+  readonly failingRuns?: number;
   /** The fence of the attempt that submitted this child. */
   readonly parentFence?: number;
   /** How many tasks the schedule of this task must submit in total. */

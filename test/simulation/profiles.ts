@@ -30,6 +30,7 @@ const ALL_STORIES = {
   burst: 0.2,
   'unique-burst': 0,
   starvation: 0,
+  graph: 0,
   'workflow-waits': 0,
   tenants: 0.1,
   schedule: 0.3,
@@ -191,6 +192,15 @@ const STORY_PROFILES = {
       { everyMs: 100, weights: { drain: 1, stop: 1 }, on: /^w/, choices: { downMs: [10] } },
     ],
   },
+  /** Generated workflows are cancelled and retried. */
+  graphs: {
+    durationMs: 3_000,
+    streams: [
+      { everyMs: 50, untilMs: 200, weights: { graph: 1 } },
+      { everyMs: 600, weights: LINKS },
+      { everyMs: 1_500, weights: EXITS, on: /^(w|primary)/ },
+    ],
+  },
 } as const satisfies Record<string, Profile>;
 
 /** These generate their tasks. `swarm` uses patterns for two of three seeds, and a theme for half of the others. */
@@ -218,8 +228,10 @@ export function isSwarmProfile(name: ProfileName): name is keyof typeof SWARM_PR
   return isKeyOf(SWARM_PROFILES, name);
 }
 
+const BLOB_PROFILES: Readonly<Record<number, ProfileName>> = { 0: 'retention', 2: 'graphs', 4: 'retention' };
+
 export function generatePlan(seed: number, name: ProfileName): Plan {
-  if (name === 'blobs') return withBlobStore(generatePlan(seed, seed % 4 === 0 ? 'retention' : 'swarm'));
+  if (name === 'blobs') return withBlobStore(generatePlan(seed, BLOB_PROFILES[seed % 8] ?? 'swarm'));
   if (name === 'patterns') return generatePatternPlan(seed);
   if (isSwarmProfile(name)) return generateSwarmPlan(seed, SWARM_PROFILES[name]);
   const profile: Profile = STORY_PROFILES[name];

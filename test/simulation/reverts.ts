@@ -246,6 +246,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'restarts',
     rules: ['workflow'],
   },
+  'nested-wait-repeated': {
+    bug: 'the retry of a workflow repeats the wait of a nested workflow, and the succeeded steps after it',
+    patches: [{ find: 'await this.#findInPredecessor(id.taskId, entryName)', replace: 'undefined' }],
+    plan: 'nested-wait.plan',
+    rules: ['workflow'],
+  },
+  'retry-overtakes-force': {
+    bug: 'a retry right after a forced cancellation leaves the old steps running beside the new ones',
+    patches: [remove('&& !isForcedWorkflow')],
+    plan: 'retry-after-force.plan',
+    rules: ['workflow'],
+  },
   'workflow-handed-back': {
     bug: 'a draining worker hands back a running workflow, which is then cancelled like a task that never started',
     patches: [

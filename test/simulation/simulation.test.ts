@@ -10,7 +10,7 @@ import { REVERTS } from './reverts.ts';
 import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simulate.ts';
 
 /** One for each profile of stories. */
-const SEEDS = 15;
+const SEEDS = 17;
 const SWARM_SEEDS = 56;
 /** A change of the product shifts the timing of a plan, so each is replayed with several seeds. */
 const SEEDS_PER_PLAN = 2;

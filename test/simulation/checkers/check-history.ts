@@ -2,10 +2,11 @@ import { NOTICE_QUEUE } from '@reeve/tasks';
 import { type History, isHanging, type Violation } from '../history.ts';
 import { checkAttempts } from './attempts.ts';
 import { checkCalls } from './calls.ts';
+import { checkGraphs, findGraphRoot } from './graphs.ts';
 import { checkGroups, groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
 import { checkDevices } from './resources.ts';
-import { readJob } from './task.ts';
+import { readHandler, readJob } from './task.ts';
 
 /** The checks at the end of a run, after the faults have stopped and the cluster has had time to recover. */
 export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
@@ -16,12 +17,14 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
     [...ledger.tasks].filter(([, task]) => readJob(task) === undefined && task.spec.queue !== NOTICE_QUEUE),
   );
   for (const task of tasks.values()) {
-    yield* checkAttempts(task, attempts.get(task.id) ?? []);
+    // The passes of this durable handler are not recorded. `checkGraphs` checks its children.
+    if (readHandler(task) !== 'stages') yield* checkAttempts(task, attempts.get(task.id) ?? []);
   }
   for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {
     yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);
   }
-  yield* checkGroups(tasks);
+  yield* checkGroups(new Map([...tasks].filter(([, task]) => findGraphRoot(task, tasks) === undefined)));
+  yield* checkGraphs(tasks, history.calls);
   yield* checkDevices(ledger.tasks, history.attempts);
   for (const { id, claims } of ledger.unfinished) {
     yield { rule: 'progress', taskId: id, message: `is still ${claims.size > 0 ? 'assigned' : 'waiting'}` };

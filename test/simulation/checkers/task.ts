@@ -46,6 +46,10 @@ export interface Task {
   readonly claims: Map<string, Claim>;
 }
 
+export function readHandler({ spec: { work } }: Task): string | undefined {
+  return work?.kind === 'handler' ? work.handler : undefined;
+}
+
 export function readPayload({ spec: { work } }: Task): Payload {
   return (work?.kind === 'handler' ? (work.payload as Payload | null) : null) ?? {};
 }

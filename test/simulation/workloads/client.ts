@@ -4,6 +4,7 @@ import {
   newTaskId,
   type Reeve,
   type RetryOptions,
+  type RetryWorkflowOptions,
   type SubmitHandlerOptions,
   type TaskHandle,
   type TaskId,
@@ -77,6 +78,13 @@ export class Client {
     return this.#record(method, task, (call) => {
       Object.assign(call, flags);
       return task[method](options);
+    });
+  }
+
+  retryWorkflow(task: TaskHandle, options: RetryWorkflowOptions): Promise<Call> {
+    return this.#record('retry', task, (call) => {
+      Object.assign(call, { isFresh: options.fresh, fromStep: options.from });
+      return this.reeve.workflows.retry(task.taskId, options);
     });
   }
 

@@ -1,5 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import type { AttemptContext } from '@reeve/sdk';
+import { durableHandler } from '@reeve/sdk/handlers';
 import type { Attempt, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
@@ -22,6 +23,12 @@ export class Handlers {
   bind(process: SimProcess) {
     return {
       work: (payload: Payload, context: AttemptContext) => this.#record(process, payload, context),
+      stages: durableHandler({
+        run: async (payload: Payload, { submit }) => {
+          for (const part of [0, 1])
+            await (await submit('work', { ...payload, part }, { childKey: `${part}` })).result();
+        },
+      }),
     };
   }
 
@@ -66,11 +73,16 @@ export class Handlers {
       await context.save(fence);
       attempt.saved = this.#recorder.now();
     }
-    const fails = context.attempt <= (payload.failures ?? 0);
+    const fails = context.attempt <= (payload.failures ?? 0) || this.#failsInGraph(payload, context);
     if (payload.children !== undefined) await runChildren(payload, context);
     else if (payload.hangs === true && !fails && !this.released.has(taskId)) await rejectOnAbort(signal);
     else if (payload.ms) await sleep(payload.ms, { signal });
     if (fails) throw new SimulationError('handler_failed', `fence ${fence}`);
+  }
+
+  #failsInGraph({ node = '', part, failingRuns = 0 }: Payload, { shard }: AttemptContext): boolean {
+    const root = this.#recorder.ledger.tasks.get(node.split('/')[0] as string);
+    return root !== undefined && root.runs.length <= failingRuns && (part ?? shard?.index) !== 0;
   }
 
   #end(attempt: Attempt, outcome: NonNullable<Attempt['outcome']>): void {

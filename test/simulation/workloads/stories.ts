@@ -4,6 +4,7 @@ import { actionsOn } from '../action.ts';
 import type { Payload } from '../history.ts';
 import { LIMITS } from '../settings.ts';
 import type { Client } from './client.ts';
+import { graphStory } from './graph-story.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
 import { uniqueBurstStory } from './unique-burst.ts';
@@ -186,6 +187,7 @@ export const STORIES = {
     },
   ),
 
+  graph: graphStory,
   'workflow-waits': workflowWaitsStory,
 
   /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */

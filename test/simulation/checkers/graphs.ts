@@ -1,0 +1,159 @@
+/* Generated workflows: which steps run, when, and how often across retries. */
+
+import type { Call, Violation } from '../history.ts';
+import { FAILING_RUNS_MAX, type Graph, type GraphNode, generateGraph } from '../workloads/graph.ts';
+import { groupBy } from './groups.ts';
+import { type Run, readHandler, readPayload, type Task } from './task.ts';
+
+/** A step with tasks of its own, or one of its two parts. */
+interface Unit {
+  readonly name: string;
+  /** The enclosing steps, outermost first, and then its own. */
+  readonly steps: readonly Place[];
+  /** The runs of all its tasks, oldest first. */
+  readonly runs: readonly Run[];
+}
+
+interface Place {
+  readonly node: GraphNode;
+  /** The steps that it depends on, directly or not. */
+  readonly upstream: readonly GraphNode[];
+}
+
+interface Subject {
+  readonly root: Task;
+  readonly units: readonly Unit[];
+  readonly calls: readonly Call[];
+}
+
+const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
+const hasSucceeded = (run: Run | undefined) => run?.status?.outcome === 'succeeded';
+const findLatest = ({ runs }: Pick<Unit, 'runs'>, before: number) =>
+  runs.findLast(({ start }) => start.position < before);
+const listCauses = ({ steps }: Unit) => steps.flatMap(({ node, upstream }) => [node, ...upstream]);
+const isConditional = (unit: Unit) => listCauses(unit).some(({ run }) => run === 'unsuccessful');
+const isWithin = ({ steps }: Unit, nodes: readonly GraphNode[]) => steps.some(({ node }) => nodes.includes(node));
+
+/** Returns the generated workflow that the task is, or descends from. */
+export function findGraphRoot(task: Task, tasks: ReadonlyMap<string, Task>): Task | undefined {
+  const parent = tasks.get(task.spec.parent ?? '');
+  if (parent !== undefined) return findGraphRoot(parent, tasks);
+  return readHandler(task) === 'workflow:graph' ? task : undefined;
+}
+
+export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly Call[]): Generator<Violation> {
+  for (const [root, family] of groupBy(tasks.values(), (task) => findGraphRoot(task, tasks))) {
+    const { shape } = (readPayload(root) as { readonly input: { readonly shape: number } }).input;
+    const members = family.map((task) => endWithDurableParent(task, tasks.get(task.spec.parent ?? '')));
+    const units = listUnits(generateGraph(shape), { tasks: groupBy(members, toUnitName), enclosing: [] });
+    const subject = { root, units, calls: calls.filter(({ taskId }) => taskId === root.id) };
+    const findings = [
+      ...units.flatMap((unit) => [...checkRepeats(unit, subject), ...checkOrder(unit, subject)]),
+      ...root.runs.flatMap((run) => [...checkEnd(run, subject)]),
+    ];
+    for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
+  }
+}
+
+/** A cancelled durable step finishes without waiting for its children, and its workflow continues from that moment. */
+function endWithDurableParent(task: Task, parent: Task | undefined): Task {
+  if (parent === undefined || readHandler(parent) !== 'stages') return task;
+  const runs = task.runs.map((run) => {
+    const { status, end } = findLatest(parent, endOf(run)) ?? {};
+    return status?.outcome === 'cancelled' && end !== undefined && end.position < endOf(run) ? { ...run, end } : run;
+  });
+  return { ...task, runs };
+}
+
+function toUnitName(task: Task): string | undefined {
+  const { node = '', part = task.spec.shard?.index ?? 0 } = readPayload(task);
+  return readHandler(task) === 'work' ? `${node.slice(node.indexOf('/') + 1)}#${part}` : undefined;
+}
+
+function listUnits(
+  { nodes }: Graph,
+  { tasks, enclosing }: { readonly tasks: ReadonlyMap<string, Task[]>; readonly enclosing: readonly Place[] },
+): readonly Unit[] {
+  const listUpstream = ({ after }: GraphNode): readonly GraphNode[] =>
+    nodes.filter(({ name }) => after.includes(name)).flatMap((node) => [node, ...listUpstream(node)]);
+  return nodes.flatMap((node) => {
+    const steps = [...enclosing, { node, upstream: listUpstream(node) }];
+    if (node.inner !== undefined) return listUnits(node.inner, { tasks, enclosing: steps });
+    if (node.kind === 'sleep') return [];
+    return (node.kind === 'task' ? [0] : [0, 1]).map((part) => {
+      const name = `${steps.map((step) => step.node.name).join('/')}#${part}`;
+      const runs = (tasks.get(name) ?? []).flatMap((task) => task.runs);
+      return { name, steps, runs: runs.sort((a, b) => a.start.position - b.start.position) };
+    });
+  });
+}
+
+/** Whether a retry has asked for the unit to run again although it had succeeded. */
+function wasReset(unit: Unit, { root, calls }: Subject, span: { readonly from: number; readonly to: number }): boolean {
+  const names = unit.steps.slice(0, 1).flatMap(({ node, upstream }) => [node, ...upstream].map(({ name }) => name));
+  const retries = calls.filter(({ method }) => method === 'retry');
+  return root.runs
+    .filter(({ start }) => span.from < start.position && start.position < span.to)
+    .map((run) => retries.findLast(({ start }) => start.position < run.start.position))
+    .some((call) => call?.isFresh === true || names.includes(call?.fromStep ?? ''));
+}
+
+function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
+  // A clean-up runs again whenever a step before it does.
+  const followsCleanUp = listCauses(unit).some(({ run }) => run !== 'succeeded');
+  for (const [at, run] of unit.runs.entries()) {
+    const previous = unit.runs[at - 1];
+    if (previous === undefined) continue;
+    const span = { from: previous.start.position, to: run.start.position };
+    if (findLatest(subject.root, span.from) === findLatest(subject.root, span.to))
+      yield `${unit.name} ran twice in one run`;
+    if (endOf(previous) > span.to) yield `${unit.name} was submitted while its earlier task was unfinished`;
+    if (hasSucceeded(previous) && !followsCleanUp && !wasReset(unit, subject, span))
+      yield `${unit.name} ran again after it had succeeded`;
+  }
+}
+
+function* checkOrder(unit: Unit, { units }: Subject): Generator<string> {
+  for (const { node, upstream } of unit.steps) {
+    const direct = upstream.filter(({ name }) => node.after.includes(name));
+    for (const other of units.filter((one) => isWithin(one, direct))) {
+      const mustSucceed = node.run === 'succeeded' && !isConditional(other);
+      const isEarly = ({ start: { position } }: Run) => {
+        const needed = findLatest(other, position);
+        return (needed !== undefined && endOf(needed) > position) || (mustSucceed && !hasSucceeded(needed));
+      };
+      if (unit.runs.some(isEarly)) yield `${unit.name} did not wait for ${other.name}`;
+    }
+  }
+}
+
+function* checkEnd(run: Run, subject: Subject): Generator<string> {
+  const { root, units, calls } = subject;
+  const { outcome = 'lost', error } = run.status ?? {};
+  const [from, to, number] = [run.start.position, endOf(run), root.runs.indexOf(run) + 1];
+  const isDuring = ({ start }: Run | Call) => from < start.position && start.position < to;
+  if (outcome === 'lost' || calls.some((call) => call.isForced && isDuring(call))) return;
+  const started = units.flatMap(({ runs }) => runs.filter(isDuring));
+  if (started.some((step) => endOf(step) > to)) yield `run ${number} ended while a step was unfinished`;
+  if (outcome === 'failed' && number > FAILING_RUNS_MAX && !started.some(({ status }) => status?.outcome === 'lost'))
+    yield `run ${number} failed without a cause: ${error?.message}`;
+  for (const unit of units) {
+    const { node } = unit.steps.at(-1) as Place;
+    const before = listPredecessors(unit, units);
+    const latest = findLatest(unit, to);
+    const since = latest?.start.position ?? 0;
+    const isStale = (other: Unit) => (findLatest(other, to)?.start.position ?? 0) > since;
+    const isOutdated = before.some(isStale) || wasReset(unit, subject, { from: since, to });
+    if (outcome === 'succeeded' && !isConditional(unit) && (isOutdated || !hasSucceeded(latest)))
+      yield `run ${number} succeeded without a current result of ${unit.name}`;
+    const guarded = listPredecessors({ ...unit, steps: unit.steps.slice(-1) }, units);
+    const isOwed = guarded.some((other) => other.runs.some(isDuring) && isStale(other));
+    if (node.run === 'finished' && unit.name.endsWith('#0') && isOwed)
+      yield `run ${number} ended without the clean-up ${unit.name}`;
+  }
+}
+
+function listPredecessors({ steps }: Unit, units: readonly Unit[]): readonly Unit[] {
+  const nodes = steps.flatMap(({ upstream }) => upstream);
+  return units.filter((other) => isWithin(other, nodes));
+}

@@ -1,0 +1,38 @@
+import { sleep } from '@reeve/base/timers';
+import { newTaskId } from '@reeve/sdk';
+import { actionsOn } from '../action.ts';
+import type { Client } from './client.ts';
+import { generateGraph, toWorkflow } from './graph.ts';
+
+const story = actionsOn<Client, Promise<unknown>>();
+
+const SHAPES = Array.from({ length: 10_000 }, (_, shape) => shape);
+const RUNS_MAX = 6;
+
+/**
+ * A generated workflow, which is retried until it succeeds. Runs count from 1: `cancelRun` is cancelled after `cancelMs`,
+ * `freshRun` starts over, and `fromRun` starts from the step at `fromStep`.
+ */
+export const graphStory = story(
+  {
+    shape: SHAPES,
+    cancelRun: [0, 1, 1, 2, 2, 3],
+    cancelMs: [5, 30, 80, 200, 400],
+    force: [0, 0, 1],
+    freshRun: [0, 0, 0, 2, 3],
+    fromRun: [0, 0, 2, 3],
+    fromStep: [0, 1, 2],
+  },
+  async (client, { shape, cancelRun, cancelMs, force, freshRun, fromRun, fromStep }) => {
+    const [id, graph] = [newTaskId(), generateGraph(shape)];
+    const workflow = await client.reeve.workflows.submit('graph', toWorkflow(graph, id), { shape }, { id });
+    const from = graph.nodes.filter(({ kind }) => kind !== 'sleep')[fromStep]?.name;
+    for (let run = 1; run <= RUNS_MAX; run += 1) {
+      if (run > 1)
+        await client.retryWorkflow(workflow, { fresh: run === freshRun, from: run === fromRun ? from : undefined });
+      if (run === cancelRun) await sleep(cancelMs).then(() => client.call('cancel', workflow, { force: force === 1 }));
+      const { status } = await client.finished(workflow);
+      if (status?.outcome === 'succeeded' && run >= Math.max(freshRun, fromRun)) return;
+    }
+  },
+);

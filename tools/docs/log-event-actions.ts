@@ -110,7 +110,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   open_to_everybody: 'Apply [roles](../operations/access-control.md), unless the network is trusted.',
   primary_failed: 'See `reason`. The master starts a new term on its own.',
   primary_failing:
-    'Tasks may not be assigned until the cause in `reason` is fixed. If it is unclear, report it as a bug.',
+    'Tasks may not be assigned until the cause in `reason` is fixed. Restarting several coordinators within seconds also causes it, and it then clears by itself. If it is unclear, report it as a bug.',
   problems_not_told: "Check the target's URL in `reeve notify list`.",
   process_slept: 'Check for a suspended virtual machine or an overloaded host.',
   promise_unwritten: CHECK_DISK,

@@ -11,14 +11,15 @@ const RUNS_MAX = 6;
 
 /**
  * A generated workflow, which is retried until it succeeds. Runs count from 1: `cancelRun` is cancelled after `cancelMs`,
- * `freshRun` starts over, and `fromRun` starts from the step at `fromStep`.
+ * `freshRun` starts over, and `fromRun` starts from the step at `fromStep`. With `force=2`, the retry does not wait for
+ * the forced cancellation, but is repeated until it is accepted.
  */
 export const graphStory = story(
   {
     shape: SHAPES,
     cancelRun: [0, 1, 1, 2, 2, 3],
     cancelMs: [5, 30, 80, 200, 400],
-    force: [0, 0, 1],
+    force: [0, 0, 1, 2],
     freshRun: [0, 0, 0, 2, 3],
     fromRun: [0, 0, 2, 3],
     fromStep: [0, 1, 2],
@@ -28,9 +29,10 @@ export const graphStory = story(
     const workflow = await client.reeve.workflows.submit('graph', toWorkflow(graph, id), { shape }, { id });
     const from = graph.nodes.filter(({ kind }) => kind !== 'sleep')[fromStep]?.name;
     for (let run = 1; run <= RUNS_MAX; run += 1) {
-      if (run > 1)
-        await client.retryWorkflow(workflow, { fresh: run === freshRun, from: run === fromRun ? from : undefined });
-      if (run === cancelRun) await sleep(cancelMs).then(() => client.call('cancel', workflow, { force: force === 1 }));
+      const options = { fresh: run === freshRun, from: run === fromRun ? from : undefined };
+      while (run > 1 && (await client.retryWorkflow(workflow, options)).error === 'task_not_finished') await sleep(2);
+      if (run === cancelRun) await sleep(cancelMs).then(() => client.call('cancel', workflow, { force: force > 0 }));
+      if (run === cancelRun && force === 2) continue;
       const { status } = await client.finished(workflow);
       if (status?.outcome === 'succeeded' && run >= Math.max(freshRun, fromRun)) return;
     }

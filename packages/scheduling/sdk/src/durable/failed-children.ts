@@ -1,7 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Backoff, backoffMs, eachLimited } from '@reeve/base';
+import { type Backoff, backoffMs, eachLimited, ignoreCodes } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import { existAll, isRetriedSince, readAll, runNumber, TaskStore, toSpecResult } from '@reeve/task-store';
+import {
+  existAll,
+  isRetriedSince,
+  readAll,
+  runNumber,
+  TaskStore,
+  TaskStoreError,
+  toSpecResult,
+} from '@reeve/task-store';
 import {
   classifyWork,
   decodeRetried,
@@ -20,6 +28,9 @@ import { ChildListings, listTaskIds } from './child-listings.ts';
 
 const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
 const READS_IN_FLIGHT = 16;
+
+/** Ignores that another client has retried or deleted a child. */
+export const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
 
 export interface FinishedParent {
   readonly taskId: TaskId;
@@ -54,7 +65,11 @@ export class FailedChildren {
     this.#layout = layout;
   }
 
-  /** Returns undefined unless the task is a finished durable handler, or a workflow that `force` has ended before its steps. */
+  /**
+   * Returns undefined unless the task is a durable handler, or a workflow that `force` has ended before its steps.
+   *
+   * @throws ReeveError `task_not_finished`, because a task that finishes just now would be retried without its children
+   */
   readParent(taskId: TaskId, options: CallOptions): Promise<FinishedParent | undefined> {
     return this.#connection.run((client, request) => this.#readParent(client, taskId, request), options);
   }
@@ -68,7 +83,7 @@ export class FailedChildren {
 
   async #awaitDescendants(parent: FinishedParent, options: CallOptions): Promise<void> {
     await eachLimited(await this.#findStopped(parent, options), READS_IN_FLIGHT, async ({ taskId }) => {
-      const child = await this.readParent(taskId, options);
+      const child = await this.readParent(taskId, options).catch(ignoreChanged);
       if (child !== undefined) await this.#awaitDescendants(child, options);
     });
   }
@@ -124,13 +139,17 @@ export class FailedChildren {
   ): Promise<FinishedParent | undefined> {
     const layout = this.#layout;
     const store = new TaskStore(client, layout);
-    const [, journal, [spec], [status]] = await Promise.all([
+    const [, [spec], [status], journal] = await Promise.all([
       client.sync(layout.root, request),
-      client.exists(layout.stepsOf(taskId), request),
       store.readSpecs([taskId], request),
       store.readStatuses([taskId], request),
+      client.exists(layout.stepsOf(taskId), request),
     ]);
-    if (status?.kind === 'missing' || spec?.kind !== 'found') return undefined;
+    if (spec?.kind !== 'found') return undefined;
+    if (status?.kind === 'missing') {
+      const exists = await client.exists(layout.task(taskId), request);
+      throw new TaskStoreError({ code: exists ? 'task_not_finished' : 'task_unknown', taskId });
+    }
     const isCancelled = status?.kind === 'found' && status.value.outcome === 'cancelled';
     const isForcedWorkflow = isCancelled && status.value.cancellation?.force === true && isWorkflow(spec.value);
     const journalZxid = classifyWork(spec.value.work).kind === 'handler' ? journal?.czxid : undefined;

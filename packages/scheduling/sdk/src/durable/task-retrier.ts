@@ -1,9 +1,9 @@
-import { codeOf, eachLimited } from '@reeve/base';
+import { eachLimited } from '@reeve/base';
 import { requireResumable, TaskChangesStore } from '@reeve/task-store';
 import type { Layout, Retried, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { type FailedChild, FailedChildren, type FinishedParent } from './failed-children.ts';
+import { type FailedChild, FailedChildren, type FinishedParent, ignoreChanged } from './failed-children.ts';
 
 const RETRIES_IN_FLIGHT = 16;
 
@@ -62,7 +62,7 @@ export class TaskRetrier {
       generations.push(children);
       found = [];
       await eachLimited(children, RETRIES_IN_FLIGHT, async ({ taskId, run }) => {
-        const parent = await this.#children.readParent(taskId, options);
+        const parent = await this.#children.readParent(taskId, options).catch(ignoreChanged);
         if (parent?.run === run) found.push(await this.#children.find(parent, options));
         if (!fresh) await this.#requireResumable(taskId, options);
       });
@@ -122,9 +122,4 @@ function toSequences(children: readonly FailedChild[]): readonly (readonly Faile
     sequences.set(name, sequence);
   }
   return [...sequences.values()];
-}
-
-/** Ignores that another client has retried or deleted a child. */
-function ignoreChanged(error: unknown): void {
-  if (codeOf(error) !== 'task_not_finished' && codeOf(error) !== 'task_unknown') throw error;
 }

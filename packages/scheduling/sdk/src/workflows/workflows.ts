@@ -5,6 +5,7 @@ import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { FailedChildren } from '../durable/failed-children.ts';
 import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage, TaskSummary } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -104,7 +105,8 @@ export class Workflows {
       const message = `Workflow ${task.taskId} is archived, so it cannot resume with the results of its steps.`;
       throw new ReeveError({ code: 'invalid_argument', taskId: task.taskId, advice }, message);
     }
-    if (from !== undefined && task.status !== undefined) {
+    if (from !== undefined) {
+      await this.#awaitStopped(task.taskId, call);
       if (!Object.hasOwn(workflow.steps, from)) {
         const advice = `Available steps: ${Object.keys(workflow.steps).join(', ')}.`;
         throw new ReeveError(
@@ -132,6 +134,13 @@ export class Workflows {
       );
     }
     await this.#options.task(taskId).retry(options);
+  }
+
+  /** Only a finished task of a step can be removed. @throws ReeveError `task_not_finished` */
+  async #awaitStopped(taskId: TaskId, options: CallOptions): Promise<void> {
+    const children = new FailedChildren(this.#options.connection, this.#options.layout);
+    const parent = await children.readParent(taskId, options);
+    if (parent !== undefined) await children.find(parent, options);
   }
 
   async #remove(tasks: readonly ChildTask[], options: CallOptions): Promise<void> {

@@ -8,6 +8,8 @@ import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
 import type { Reeve, TaskId } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
+const ORDER = { payload: { workflow: { steps: { charge: { task: { handler: 'charge' } } } } } };
+
 let stage: Stage;
 let reeve: Reeve;
 
@@ -93,7 +95,7 @@ describe('RetryScope', () => {
   });
 
   test('leaves out the new task of a step whose earlier task has had an at-most-once child', async () => {
-    const root = await finished(workflowHandler('order'), { payload: { workflow: { steps: {} } } });
+    const root = await finished(workflowHandler('order'), ORDER);
     const addStep = async (step: string) => {
       setCurrentTaskProvider(() => root);
       const { taskId } = await reeve.submit(step, null, { tags: { step } });
@@ -132,7 +134,7 @@ describe('RetryScope', () => {
   });
 
   test('leaves out a workflow only if its at-most-once step has not succeeded', async () => {
-    const workflow = () => finished(workflowHandler('order'), { payload: { workflow: {} } });
+    const workflow = () => finished(workflowHandler('order'), ORDER);
     const [paid, unpaid] = [await workflow(), await workflow()];
     await finished('charge', { parent: paid, once: true, outcome: 'succeeded' });
     await finished('charge', { parent: unpaid, once: true });

@@ -5,6 +5,7 @@ export * from './fan-out-run.ts';
 export * from './items.ts';
 export * from './outline.ts';
 export * from './reference.ts';
+export { buildRerunTest } from './reruns.ts';
 export { parseRun } from './schema.ts';
 export * from './step-outcome.ts';
 export * from './step-task.ts';

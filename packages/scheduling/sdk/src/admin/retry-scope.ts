@@ -2,17 +2,29 @@ import { chunk } from '@reeve/base';
 import type { Znode } from '@reeve/client';
 import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
 import { OnceStore, RerunStore, readAll } from '@reeve/task-store';
-import { decodeRetried, decodeSpec, isWorkflow, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
+import {
+  decodeRetried,
+  decodeSpec,
+  isWorkflow,
+  RecordError,
+  type Tags,
+  type TaskId,
+  type TaskSpec,
+} from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
 const READ_MAX = 1_000;
 /** A rerun replaces its original, unless it was cancelled. */
 const REPLACING_OUTCOMES = ['succeeded', 'failed', 'lost', 'expired'] as const;
 
+const always = (): boolean => true;
+
 /** A task of a family tree. The payload is dropped to bound memory. */
 interface Member {
   readonly spec: TaskSpec;
   readonly isWorkflow: boolean;
+  /** Whether its retry may run a succeeded child with these tags again. */
+  readonly mayRerun: (tags: Tags) => boolean;
   readonly createdAt: number;
   /** When it was last retried by hand, by the coordinator's clock. */
   readonly retriedAt: number | undefined;
@@ -142,14 +154,16 @@ export class RetryScope {
     if (batch.size > 0) yield [...batch];
   }
 
-  /** A workflow keeps the result of a step that succeeded; any other parent submits all its children again. */
+  /** A workflow keeps the result of most steps that succeeded; any other parent submits all its children again. */
   *#ancestorsThatRerun(
     taskId: TaskId,
     { hasSucceeded }: { readonly hasSucceeded: boolean },
   ): Iterable<readonly [TaskId, Member]> {
     let isKept = hasSucceeded && this.#selection.fresh !== true;
+    let child = this.#members.get(taskId);
     for (const [ancestor, member] of this.#ancestors(taskId)) {
-      isKept &&= member.isWorkflow;
+      isKept &&= !member.mayRerun(child?.spec.tags ?? {});
+      child = member;
       if (!isKept) yield [ancestor, member];
     }
   }
@@ -188,7 +202,7 @@ export class RetryScope {
         const paths = some.map((taskId) => layout.task(taskId));
         const results = await connection.run((client, request) => readAll(client, paths, request), { signal });
         for (const [at, result] of results.entries()) {
-          this.#members.set(some[at] as TaskId, 'data' in result ? toMember(result) : undefined);
+          this.#members.set(some[at] as TaskId, 'data' in result ? await toMember(result) : undefined);
         }
       }
       const parents = unread.flatMap((taskId) => this.#members.get(taskId)?.spec.parent ?? []);
@@ -197,18 +211,29 @@ export class RetryScope {
   }
 }
 
-function toMember({ data, stat }: Znode): Member | undefined {
+async function toMember({ data, stat }: Znode): Promise<Member | undefined> {
   try {
     const spec = decodeSpec(data);
     const work = spec.work.kind === 'handler' ? { ...spec.work, payload: null } : spec.work;
     return {
       spec: { ...spec, work },
       isWorkflow: isWorkflow(spec),
+      mayRerun: isWorkflow(spec) ? await readRerunTest(spec) : always,
       createdAt: stat.ctime,
       retriedAt: decodeRetried(data) && stat.mtime,
     };
   } catch (error) {
     if (error instanceof RecordError) return undefined;
+    throw error;
+  }
+}
+
+async function readRerunTest({ work }: TaskSpec): Promise<Member['mayRerun']> {
+  const { buildRerunTest, parseRun, WorkflowError } = await import('@reeve/workflows');
+  try {
+    return buildRerunTest(parseRun(work.kind === 'handler' ? work.payload : undefined).workflow);
+  } catch (error) {
+    if (error instanceof WorkflowError) return always;
     throw error;
   }
 }

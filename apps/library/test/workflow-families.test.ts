@@ -1,5 +1,5 @@
-import { expect, test } from '@jest/globals';
-import { durableHandler, handler, type Reeve } from '@reeve/sdk';
+import { describe, expect, test } from '@jest/globals';
+import { durableHandler, handler, type Reeve, type Workflow } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -147,4 +147,68 @@ test('a nested workflow keeps its steps when it and its parent are retried in tu
   }
   expect((await run.finished()).error?.message).toContain('the mail server is down');
   expect(payments).toBe(1);
+});
+
+describe('the retry of a workflow', () => {
+  /** Each step records its payload, and fails while that is in `broken`. */
+  async function fail(steps: Workflow['steps'], broken: Set<string>) {
+    const ran: string[] = [];
+    const step = (name: string) => {
+      ran.push(name);
+      if (broken.has(name)) throw new TypeError('broken');
+    };
+    const { reeve, stop } = await startReeve({ handlers: { step }, onError: () => {} });
+    atTestEnd(stop);
+    const run = await reeve.workflows.submit('order', { steps });
+    expect(await run.finished()).toMatchObject({ outcome: 'failed' });
+    const retry = async (taskId: string = run.taskId) => {
+      ran.length = 0;
+      await reeve.task(taskId).retry();
+      await reeve.task(taskId).finished();
+      return ran.toSorted();
+    };
+    const findFirst = async () => (await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string;
+    return { reeve, retry, findFirst };
+  }
+  const task = (payload: string, options = {}) => ({ handler: 'step', payload, ...options });
+
+  test('reruns failed items only while they exceed failuresMax', async () => {
+    const broken = new Set(['x', 'y', 'mail']);
+    const all = { each: ['x', 'y', 'z'], failuresMax: 1, task: { handler: 'step' } };
+    const steps = { all, pay: { after: 'all', task: task('pay') }, mail: { after: 'pay', task: task('mail') } };
+    const { retry } = await fail(steps, broken);
+    broken.delete('x');
+    expect(await retry()).toEqual(['mail', 'pay', 'x', 'y']);
+    expect(await retry()).toEqual(['mail']);
+  });
+
+  test('reruns the clean-up of a failed step that was retried by hand, once', async () => {
+    const broken = new Set(['pay']);
+    const steps = {
+      pay: { task: task('pay') },
+      report: { after: 'pay', run: 'finished', task: task('report') },
+    } as const;
+    const { retry, findFirst } = await fail(steps, broken);
+    broken.clear();
+    expect(await retry(await findFirst())).toEqual(['pay']);
+    expect(await retry()).toEqual(['report']);
+    expect(await retry(await findFirst())).toEqual(['pay']);
+    expect(await retry()).toEqual([]);
+  });
+
+  test.each([
+    ['pay', 1],
+    ['refund', 0],
+    ['mail', 0],
+  ])('in bulk, with the at-most-once step %s, reaches %i workflows', async (once, done) => {
+    const named = (name: string) => task(name, name === once ? { repeat: 'once' } : {});
+    const steps = {
+      pay: { task: named('pay') },
+      ship: { after: 'pay', task: named('ship') },
+      refund: { after: 'ship', run: 'failed', task: named('refund') },
+      mail: { after: 'refund', run: 'finished', task: named('mail') },
+    } as const;
+    const { reeve } = await fail(steps, new Set(['ship']));
+    expect(await reeve.tasks.retry({ handler: 'workflow:order' })).toMatchObject({ done });
+  });
 });

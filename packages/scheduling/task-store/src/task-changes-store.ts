@@ -17,6 +17,7 @@ import {
   withRetried,
 } from '@reeve/tasks';
 import { planCancelRequest } from './cancel-requests.ts';
+import { readFailedStep } from './failed-step.ts';
 import {
   dropNeeded,
   markOnceAncestors,
@@ -130,7 +131,8 @@ export class TaskChangesStore {
       if (fresh !== true) await requireResumable(target, taskId, options);
       const freshRun = fresh === true ? runNumber(stat.version, run.spec) + 1 : decodeRetried(data)?.freshRun;
       const finished = retried && (await this.#readFinishedZxid(taskId, options));
-      const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
+      const step = retried && retried.resumedBy === undefined && (await readFailedStep(target, run, options));
+      const record = retried && { ...retried, ...finished, ...step, ...(freshRun !== undefined && { freshRun }) };
       const { parts } = await this.#planRedrive(run, record, options);
       // The check comes last, because the first operation that is denied names the missing role.
       if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, run, options))] }];

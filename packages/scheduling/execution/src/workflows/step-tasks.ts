@@ -42,6 +42,8 @@ export interface StepTaskRequest extends TaskLookup {
   readonly isUsable: (result: unknown) => boolean;
   /** `cancel`: it started before the workflow was cancelled. `cleanup`: it keeps running after a cancellation. */
   readonly mode: 'run' | 'cancel' | 'cleanup';
+  /** Whether the failed task of an earlier run stands. */
+  readonly keepsFailure?: boolean | undefined;
   readonly shard?: Shard | undefined;
 }
 
@@ -105,7 +107,8 @@ export class StepTasks {
         const { status } = task;
         const isOwn = earlier.how !== 'joined';
         if (status.outcome === 'succeeded' ? request.isUsable(status.result) : isOwn && isSettledChild(status))
-          return task;
+          return { ...task, run: await this.#findRunOfOutcome(earlier) };
+        if (request.keepsFailure) return task;
         if (earlier.run === redriven || (earlier.report.status === undefined && pending.mode === 'cancel')) return task;
         if (!isOwn) {
           const isSibling = earlierRuns.some(({ taskId }) => taskId === earlier.report.spec.parent);
@@ -134,6 +137,13 @@ export class StepTasks {
     return (
       found !== undefined && (found.run === redriven || (found.report.status?.outcome ?? 'succeeded') === 'succeeded')
     );
+  }
+
+  /** Returns the status of the task that an earlier run has left, unless this run has started one. */
+  async findEarlierStatus(lookup: TaskLookup): Promise<TaskStatus | undefined> {
+    const { redriven } = this.#owner;
+    const found = await this.#findLatest(lookup, redriven);
+    return found?.run === redriven ? undefined : found?.report.status;
   }
 
   /** Ends the task of a step without its clean-up, because no worker is left to run it. */
@@ -165,6 +175,13 @@ export class StepTasks {
     };
     this.#runs ??= list();
     return this.#runs;
+  }
+
+  /** A failed task that an operator has retried between two runs counts for the later one. */
+  async #findRunOfOutcome({ run, report: { spec, retried } }: ExistingTask): Promise<number> {
+    const runs = await this.listRuns();
+    const failedIn = runs.find(([, id]) => id.taskId === spec.parent && id.redriven === retried?.failedInRun);
+    return failedIn === undefined ? run : Math.max(run, failedIn[0] + 1);
   }
 
   /** Retries a durable task in place, because a new task would repeat its steps. Returns false for any other task. */

@@ -1,5 +1,5 @@
-import { messageOf } from '@reeve/base';
-import type { TaskError, TaskId } from '@reeve/tasks';
+import { eachLimited, messageOf } from '@reeve/base';
+import { findCanceller, type TaskError, type TaskId } from '@reeve/tasks';
 import {
   buildTask,
   chooseTagNames,
@@ -100,6 +100,8 @@ export class WorkflowAttempt {
   readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
   readonly #errors = new Map<StepName, string>();
+  /** The steps that succeeded in an earlier run, although some of their items may have failed. */
+  readonly #kept = new Set<StepName>();
   #resultCharacters = 0;
   #firstFailure: TaskFailure | undefined;
   /** Set by a cancellation or a timeout. */
@@ -247,13 +249,14 @@ export class WorkflowAttempt {
     }
     const failuresMax = failuresAllowed(step, items.length);
     const failsFast = this.#options.run.workflow.onFailure !== 'continue';
+    if (failuresMax > 0 && (await this.#hasSucceededBefore(name, step, items))) this.#kept.add(name);
     const failures: TaskFailure[] = [];
     let finished = 0;
     const outcomes = await fanOut(items, {
       parallel: step.parallel ?? PARALLEL_DEFAULT,
       mayStart: (item) => {
         const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
-        return !isStopped || this.#tasks.exists(this.#lookup(name, step, item));
+        return !isStopped || this.#kept.has(name) || this.#tasks.exists(this.#lookup(name, step, item));
       },
       run: async (item) => {
         const outcome = await this.#runTask(name, step, item);
@@ -277,6 +280,18 @@ export class WorkflowAttempt {
     return { kind: 'failed', started, diagnostics: { cancelled: true, error } };
   }
 
+  /** A rerun of the items whose failure was tolerated would repeat every later step. */
+  async #hasSucceededBefore(name: StepName, step: Step, items: readonly Item[]): Promise<boolean> {
+    if ((await this.#tasks.listRuns()).length === 1) return false;
+    let failuresLeft = failuresAllowed(step, items.length);
+    await eachLimited(items, PARALLEL_DEFAULT, async (item) => {
+      const status = failuresLeft < 0 ? undefined : await this.#tasks.findEarlierStatus(this.#lookup(name, step, item));
+      if (status === undefined || findCanceller(status) === 'parent') failuresLeft = -1;
+      else if (status.outcome !== 'succeeded') failuresLeft -= 1;
+    });
+    return failuresLeft >= 0;
+  }
+
   /** Rejects only if the attempt is aborted. */
   async #runTask(name: StepName, step: Step, item?: Item): Promise<TaskOutcome> {
     const lookup = this.#lookup(name, step, item);
@@ -286,6 +301,7 @@ export class WorkflowAttempt {
       task = await this.#tasks.run({
         ...lookup,
         mode: this.#chooseMode(step),
+        keepsFailure: this.#kept.has(name),
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
         build: () =>
           buildTask(step, { name, item, scope, tagNames: this.#tagNames, streams: this.#usage.streams.get(name) }),

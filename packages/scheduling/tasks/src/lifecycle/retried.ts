@@ -9,6 +9,8 @@ export interface Retried {
   readonly freshRun?: number;
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
   readonly finishedZxid?: number;
+  /** For the task of a step: the last run that its workflow finished while this task had not succeeded. */
+  readonly failedInRun?: number;
   /** The run of the workflow or durable parent for which this task was retried. */
   readonly resumedBy?: { readonly taskId: string; readonly redriven: number };
 }
@@ -20,6 +22,7 @@ const record = z.object({
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
     finishedZxid: z.int().exactOptional(),
+    failedInRun: z.int().exactOptional(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }).exactOptional(),
   }),
 });

@@ -258,6 +258,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'retry-after-force.plan',
     rules: ['workflow'],
   },
+  'step-outlives-attempt': {
+    bug: 'a step whose upload outlasts its cancelled workflow is submitted during the retry, and runs twice',
+    patches: [remove('if (attached || cleanUp) Object.assign(own, { abandoned: signal });')],
+    plan: 'step-after-force.plan',
+    rules: ['workflow'],
+  },
   'workflow-handed-back': {
     bug: 'a draining worker hands back a running workflow, which is then cancelled like a task that never started',
     patches: [

@@ -57,7 +57,7 @@ export interface ChildPlan extends Pick<MarkedTask, 'replaces'>, Pick<Applicant,
   /** The scheduled run that a workflow passes on to its steps. */
   readonly schedule?: TaskSpec['schedule'] | undefined;
   readonly shard?: TaskSpec['shard'] | undefined;
-  /** Ends the wait for room in a full coordinator. */
+  /** Aborted when the parent's attempt ends. That ends the wait for room in a full coordinator. */
   readonly signal: AbortSignal;
   /** Called when a full coordinator has refused the child. Throws if waiting cannot help. */
   readonly onRefused: () => Promise<void>;
@@ -124,6 +124,8 @@ export class Submitter {
     const { parent, inherited, child, replaces, trace, ifTaken, ignoresQuota, signal, onRefused } = plan;
     const { schedule, attached, cleanUp, shard } = plan;
     const own: OwnTask = Object.assign(newTask(request), ifTaken && { ifTaken }, ignoresQuota && { ignoresQuota });
+    // A late write could outlive the cancellation of its run, and then run beside the children of a retry.
+    if (attached || cleanUp) Object.assign(own, { abandoned: signal });
     const spec: WritableSpec = own.spec;
     if (schedule !== undefined) spec.schedule = schedule;
     if (attached !== undefined) spec.attached = attached;
@@ -222,6 +224,7 @@ export class Submitter {
   }
 
   async #place(tasks: readonly OwnTask[], options: OrderedCallOptions): Promise<readonly Placed[]> {
+    if (tasks[0]?.abandoned?.aborted) throw new ReeveError({ code: 'aborted' }, 'The attempt of the parent has ended.');
     const unique = tasks.filter(isUnique);
     const others = unique.length === 0 ? tasks : tasks.filter((task) => !isUnique(task));
     const existing = others.length === 0 ? NO_DUPLICATES : await this.#writer.write(others, options);
@@ -280,6 +283,8 @@ export function checkTask(request: TaskRequest): void {
 interface OwnTask extends MarkedTask, Applicant {
   readonly id: 'given' | 'made';
   readonly ifTaken: UniqueThen;
+  /** Once this is aborted, no write of the task begins. Unlike the signal of a call, it lets submits share a transaction. */
+  readonly abandoned?: AbortSignal;
   /** How the spans of its attempts relate to the submit span. */
   readonly spans: TaskRequest['trace'];
 }

@@ -61,7 +61,10 @@ export async function compareWorkloads(flags: CompareFlags, say: (line: string) 
   for (const row of cpuRows) say(row);
 }
 
-/** Each repetition runs all systems back to back, so that a drift in the machine's speed affects them alike. */
+/**
+ * Each repetition runs all systems back to back, so that a drift in the machine's speed affects them alike. Every other
+ * one reverses their order, because a system's speed depends on the one that ran before it.
+ */
 async function measureInTurn(
   name: string,
   contenders: readonly Contender[],
@@ -70,7 +73,7 @@ async function measureInTurn(
   const { unit, run } = WORKLOADS[name] as Workload;
   const results = new Map(contenders.map((contender) => [contender, [] as Measurement[]]));
   for (let rep = 1; rep <= reps; rep += 1) {
-    for (const [contender, measurements] of results) {
+    for (const [contender, measurements] of rep % 2 === 1 ? results : [...results].reverse()) {
       const { foreignCores, ...measurement } = await measure(contender, run);
       measurements.push(measurement);
       const noise = foreignCores > FOREIGN_CORES_MAX ? `; other programs used ${foreignCores.toFixed(1)} cores` : '';

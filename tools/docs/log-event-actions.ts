@@ -5,7 +5,7 @@ const COMPARE_MEMBERS = 'Fix the difference in settings that `reason` names.';
 const FIX_CERTIFICATES = 'The changed key or certificate is unusable, so the old one stays in use. Fix the files.';
 const FIX_CONFIG = 'Fix the config key that `reason` names with `reeve config set`.';
 const FIX_RECORD =
-  "For `record_newer`, upgrade the masters. For `record_refused`, fix the ACL or the master's `--auth`. An invalid task fails.";
+  "For `record_newer`, upgrade the masters. For `record_refused`, fix the ACL or the master's `--auth`.";
 const NO_ACTION = 'Nothing. No acknowledged write is lost.';
 const ONLY_MEMBERS = "Check that only members can reach the port, and compare the members' versions.";
 const RAISE_FILE_LIMIT = 'If `reason` is EMFILE, raise the open file limit (`ulimit -n`).';
@@ -98,7 +98,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   member_lost: 'If the member does not return soon, check it and the network.',
   member_message_invalid: ONLY_MEMBERS,
   member_ports_open: 'Set `reeve.ensembleSecretFile` or `sslQuorum=true` on all members.',
-  member_removed: 'Stop this member, or add it back with `reconfig`.',
+  member_removed: 'Stop this member, or add it back with `reeve coordinator members add`.',
   member_tls_failed: 'Compare the certificates and trust stores of both members.',
   member_too_slow: "Check that member's network, disk and load.",
   member_vote_invalid: ONLY_MEMBERS,
@@ -150,7 +150,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   task_logs_unserved: 'Choose another `--logs-host` or `--logs-port`.',
   task_move_failed: 'If `code` is `no_node`, a znode under the root was deleted: create it again.',
   task_tree_not_followed: CHECK_COORDINATOR,
-  task_unreadable: FIX_RECORD,
+  task_unreadable: `${FIX_RECORD} An invalid task fails.`,
   watch_limit_exceeded: 'The client with the most watches was disconnected. Check it for a watch leak.',
   watches_not_restored: "If it repeats, check the server's log.",
   worker_hook_failed: 'Fix the hook that `hook` names. If `onStop` needs more time, raise `--grace`.',

@@ -2,7 +2,7 @@
 export const RIGHT_MEANINGS = {
   read: 'view tasks, queues, machines and schedules, without payloads or results',
   payloads: 'view payloads, results and logs',
-  submit: 'submit handler tasks',
+  submit: 'submit handler tasks; send signals',
   commands: 'submit commands, which gives full control of the workers',
   operate: 'retry, cancel, move and delete tasks; pause and limit queues; manage schedules',
   work: 'run tasks as an HTTP worker',

@@ -65,7 +65,7 @@ export function addMaster(program: Command, act: Act): void {
     .option('--retain <duration>', 'Retention period of finished tasks (default: 7d)', duration)
     .option(
       '--retain-max <number>',
-      'Maximum number of finished tasks to keep (default: 100000; 50000 on Apache ZooKeeper)',
+      'Maximum number of finished tasks to keep (default: 100000; less on a small coordinator or ZooKeeper)',
       wholeNumber({ min: 1, max: 10_000_000 }),
     )
     .option(

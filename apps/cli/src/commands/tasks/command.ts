@@ -123,7 +123,7 @@ function addStream(tasks: Command, act: Act): void {
     .description("Print a task's streams and published state until it finishes.")
     .addArgument(nameArgument('task', '<id>', 'Task id'))
     .option('--name <stream>', 'Stream to print (default: all)')
-    .option('--after <event>', 'Resume behind the event with this id, which --json shows');
+    .option('--after <event>', 'Resume after the event with this id, which --json shows');
   withSettings(command)
     .addHelpText('after', examples('reeve tasks stream $(reeve submit chat) --name answer'))
     .action((id: string, raw: RawStreamTask, self: Command) =>
@@ -146,7 +146,7 @@ function addWatch(tasks: Command, act: Act): void {
 function addCancel(tasks: Command, act: Act): void {
   const command = tasks
     .command('cancel')
-    .description('Cancel tasks. A waiting task is cancelled immediately, and a running task once its handler stops.')
+    .description('Cancel tasks. A task ends once its handler has stopped and any clean-up steps have run.')
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
     .option('--reason <text>', 'Reason to record with the change')
     .option('--cascade', 'Also cancel all child tasks and their descendants, except detached ones')
@@ -203,10 +203,10 @@ function addRetry(tasks: Command, act: Act): void {
   const command = tasks
     .command('retry')
     .description(
-      'Rerun finished tasks of any outcome from the first attempt. A durable task keeps its successful steps.',
+      'Rerun finished tasks of any outcome from the first attempt. Durable tasks and workflows keep successful steps.',
     )
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
-    .option('--fresh', 'Discard the recorded steps and pending signals of durable tasks')
+    .option('--fresh', 'Run all steps of durable tasks and workflows again, and discard pending signals')
     .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work');
   withSettings(withBulkOptions(command))
     .addHelpText(

@@ -32,8 +32,8 @@ const fields = {
   spread: duration.exactOptional().describe('Window within which runs are delayed to spread the load.'),
   spreadMs: ms.exactOptional().describe('"spread" in milliseconds.'),
   from: moment.exactOptional().describe('No runs before this time.'),
-  until: moment.exactOptional().describe('No runs after this time.'),
-  except: texts.exactOptional().describe('Days or times on which runs are skipped.'),
+  until: moment.exactOptional().describe('No runs at or after this time.'),
+  except: texts.exactOptional().describe('Dates on which runs are skipped, such as 2030-12-25.'),
   times: z.int().exactOptional().describe('Maximum number of runs.'),
   overlap: z
     .enum(['skip', 'wait', 'replace', 'allow'])

@@ -23,7 +23,7 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
       .string()
       .refine((id) => parseEventId(id) !== undefined, 'expected the id of an earlier event, such as "4294967310-17"')
       .optional()
-      .describe('Resume behind the event with this id.'),
+      .describe('Resume after the event with this id.'),
   }),
   headers: { 'Last-Event-ID': 'Replaces `after`. With the id of the last event of a task, the status is 204.' },
   response: z.string(),

@@ -106,7 +106,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'retryWorkflow',
     summary: 'Retry a finished workflow',
-    description: 'Reruns the steps that did not succeed or, with `from`, one step and all its dependents.',
+    description: 'Reruns the steps that did not succeed, the step in `from`, and all steps that depend on them.',
     body: z.strictObject({
       from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),
       by: authorField,

@@ -8,5 +8,5 @@ export const cancelFields = {
 
 /** The options of a retry, for one task or in bulk. */
 export const retryFields = {
-  fresh: z.boolean().optional().describe('Discard the recorded steps and pending signals of a retried durable task.'),
+  fresh: z.boolean().optional().describe('Rerun all steps of a durable task or workflow, and discard its signals.'),
 };

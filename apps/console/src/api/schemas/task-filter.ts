@@ -58,7 +58,7 @@ export const filterFields = {
     .meta({ description: 'Fairness key (tenant).' }),
   awaitingSignal: names.meta({ description: 'Name of a signal that the task is suspended for, or * for any.' }),
   worker: names.describe('Id of the worker that ran the latest attempt.'),
-  host: names.describe('Host that ran the latest attempt.'),
+  host: names.describe('Host that ran the latest attempt. Does not match running tasks.'),
   release: names.meta({ description: 'The "release" label of the worker that ran the latest attempt.' }),
   tag: z
     .record(z.string(), name, 'must include the tag name, as in tag.customer=42')

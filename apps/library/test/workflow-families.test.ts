@@ -149,6 +149,53 @@ test('a nested workflow keeps its steps when it and its parent are retried in tu
   expect(payments).toBe(1);
 });
 
+describe('the retry of a workflow from a step', () => {
+  async function start() {
+    const ran: string[] = [];
+    const handlers = { step: (name: string) => void ran.push(name) };
+    const { reeve, stop } = await startReeve({ handlers, queues: ['default', 'held'] });
+    atTestEnd(stop);
+    await reeve.queues.pause('held');
+    return { reeve, ran };
+  }
+
+  test('keeps the result of the step if it is refused', async () => {
+    const { reeve, ran } = await start();
+    const steps = { pay: { task: { handler: 'step', payload: 'pay' } } };
+    const run = await reeve.workflows.submit('order', { steps }, undefined, { unique: 'k' });
+    await run.result();
+    const holder = await reeve.workflows.submit('order', { steps }, undefined, { unique: 'k', queue: 'held' });
+    await expect(reeve.workflows.retry(run.taskId, { from: 'pay' })).rejects.toMatchObject({ code: 'key_taken' });
+    await holder.cancel();
+    await holder.finished();
+    await run.retry();
+    await run.result();
+    expect(ran).toEqual(['pay']);
+  });
+
+  test.each([
+    ['a step', {}, 'pay'],
+    ['an item', { each: ['pay'] }, { $from: 'item' }],
+  ])('reruns %s that has joined a task, and keeps other joins', async (_, fanOut, unique) => {
+    const { reeve, ran } = await start();
+    const toTask = (name: string) => ({ handler: 'step', payload: name, unique: name, queue: 'held' });
+    for (const name of ['pay', 'payout']) await reeve.submit('step', name, { unique: name, queue: 'held' });
+    const steps = {
+      pay: { task: { ...toTask('pay'), unique }, ...fanOut },
+      payout: { task: toTask('payout') },
+      mail: { after: 'pay', task: { handler: 'step', payload: 'mail' } },
+    };
+    const run = await reeve.workflows.submit('order', { steps });
+    await awaitOne(reeve, { phase: 'sleeping' });
+    await reeve.queues.resume('held');
+    await run.result();
+    expect(ran.splice(0).toSorted()).toEqual(['mail', 'pay', 'payout']);
+    await reeve.workflows.retry(run.taskId, { from: 'pay' });
+    await run.result();
+    expect(ran).toEqual(['pay', 'mail']);
+  });
+});
+
 describe('the retry of a workflow', () => {
   /** Each step records its payload, and fails while that is in `broken`. */
   async function fail(steps: Workflow['steps'], broken: Set<string>) {

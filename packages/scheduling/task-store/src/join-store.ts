@@ -1,4 +1,4 @@
-import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import { bucketOf, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { listFolders } from './journal-folders.ts';
@@ -15,8 +15,8 @@ export interface Join {
   readonly taskId: TaskId;
   /** The task whose submit has joined it. */
   readonly joiner: TaskId;
-  /** For a workflow step, the id that its own task would have had. */
-  readonly childId?: TaskId | undefined;
+  /** For a workflow step, its key and the id that its own task would have had. */
+  readonly step?: { readonly key: string; readonly childId: TaskId } | undefined;
 }
 
 interface Marker {
@@ -71,8 +71,18 @@ export class JoinStore {
   async findJoined(joiner: TaskId, childId: TaskId, options?: RequestOptions): Promise<TaskId | undefined> {
     const path = `${this.#layout.signalsOf(joiner)}/${STEP_PREFIX}${childId}`;
     const [marker] = await readAll(this.#client, [path], options);
-    const taskId = marker !== undefined && 'data' in marker ? String(marker.data) : '';
+    const [taskId = ''] = splitStepMarker(marker);
     return isTaskId(taskId) ? taskId : undefined;
+  }
+
+  /** Forgets the joins of the selected steps, so that the workflow's next run submits them again. Idempotent. */
+  async forget(joiner: TaskId, isSelected: (key: string) => boolean, options?: RequestOptions): Promise<void> {
+    const folder = this.#layout.signalsOf(joiner);
+    const [names = []] = await listFolders(this.#client, [folder], options);
+    const paths = names.filter((name) => name.startsWith(STEP_PREFIX)).map((name) => `${folder}/${name}`);
+    const markers = await readAll(this.#client, paths, options);
+    const items = paths.filter((_, at) => isSelected(splitStepMarker(markers[at])[1] ?? ''));
+    await writeMulti(this.#client, { items, toParts: (path) => [{ op: 'delete', path }] }, options);
   }
 
   /** Returns the joiners of each task, newest first. */
@@ -91,11 +101,14 @@ export function keepJoiners(deletes: readonly TransactionPart[], folder: string)
   return others.length === deletes.length ? deletes : others.filter(({ path }) => path !== folder);
 }
 
-function toMarkers(layout: Layout, { taskId, joiner, childId }: Join): readonly Marker[] {
+function toMarkers(layout: Layout, { taskId, joiner, step }: Join): readonly Marker[] {
   const retention = { owner: taskId, path: `${layout.signalsOf(taskId)}/${JOINER_PREFIX}${joiner}`, data: null };
-  if (childId === undefined) return [retention];
-  return [
-    retention,
-    { owner: joiner, path: `${layout.signalsOf(joiner)}/${STEP_PREFIX}${childId}`, data: Buffer.from(taskId) },
-  ];
+  if (step === undefined) return [retention];
+  const path = `${layout.signalsOf(joiner)}/${STEP_PREFIX}${step.childId}`;
+  return [retention, { owner: joiner, path, data: Buffer.from(`${taskId} ${step.key}`) }];
+}
+
+/** Returns the id of the joined task, and the key of the step. */
+function splitStepMarker(marker: ReadResult | undefined): readonly string[] {
+  return marker !== undefined && 'data' in marker ? String(marker.data).split(' ') : [];
 }

@@ -49,6 +49,11 @@ export function taskKey(name: StepName, index?: number | string): string {
   return index === undefined ? name : `${name}[${index}]`;
 }
 
+/** Returns the step of a `taskKey`. */
+export function readKeyStep(key: string): StepName {
+  return key.replace(/\[.*/, '');
+}
+
 /** The tags are `step` and `item`. If a step has a tag of that name itself, the workflow uses `reeve.step` or `reeve.item`. */
 export function chooseTagNames({ steps }: Workflow): TagNames {
   const choose = (tag: string) => {

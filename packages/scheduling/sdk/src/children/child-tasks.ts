@@ -1,7 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { JoinStore } from '@reeve/task-store';
+import { type Join, JoinStore } from '@reeve/task-store';
 import { Layout, type ScheduleTick, type Shard, type TaskId, type TaskStatus, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
@@ -215,14 +215,18 @@ export class ChildTasks {
     const placed = this.#submitter.submitChild(task, plan);
     const toPlaced = ([placement]: readonly ChildPlacement[]) =>
       placement?.how === 'joined'
-        ? this.#recordJoin(placement, parent, verb === 'submit_step' ? child?.taskId : undefined)
+        ? this.#recordJoin(placement, parent, verb === 'submit_step' ? mark : undefined)
         : toDone(placement);
     return placed.then(toPlaced, mark === undefined ? toFailed : toFailedChild);
   }
 
-  async #recordJoin(placement: ChildPlacement, parent: Parent, stepId: TaskId | undefined): Promise<ChildAnswer> {
-    const isRecorded = await this.#joins.record({ taskId: placement.taskId, joiner: parent.taskId, childId: stepId });
-    return toDone(isRecorded || stepId === undefined ? placement : { ...placement, isUnrecorded: true });
+  async #recordJoin(placement: ChildPlacement, parent: Parent, stepMark: ChildMark | undefined): Promise<ChildAnswer> {
+    const step: Join['step'] = stepMark && {
+      key: 'key' in stepMark ? stepMark.key : '',
+      childId: childId(parent, stepMark),
+    };
+    const isRecorded = await this.#joins.record({ taskId: placement.taskId, joiner: parent.taskId, step });
+    return toDone(isRecorded || step === undefined ? placement : { ...placement, isUnrecorded: true });
   }
 
   /** Like `SubmittedTask.finished`, with less memory per wait: a parent may wait for many thousands of children. */

@@ -1,5 +1,5 @@
 import { chunk, ignoreCodes } from '@reeve/base';
-import { requireResumable, TaskChangesStore } from '@reeve/task-store';
+import { JoinStore, requireResumable, TaskChangesStore } from '@reeve/task-store';
 import { classifyWork, type Layout, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
 import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
@@ -99,7 +99,7 @@ export class Workflows {
   async retry(taskId: string, { from, ...options }: RetryWorkflowOptions = {}): Promise<void> {
     const { by: _, fresh: __, ...call } = options;
     const task = await this.#options.task(taskId).describe(call);
-    const { workflow, parents } = await readDefinition(task);
+    const definition = await readDefinition(task);
     if (task.archived === true) {
       const advice = `Run it again from the start, as a new workflow, with "reeve tasks retry ${task.taskId} --fresh".`;
       const message = `Workflow ${task.taskId} is archived, so it cannot resume with the results of its steps.`;
@@ -107,33 +107,40 @@ export class Workflows {
     }
     if (from !== undefined) {
       await this.#awaitStopped(task.taskId, call);
-      if (!Object.hasOwn(workflow.steps, from)) {
-        const advice = `Available steps: ${Object.keys(workflow.steps).join(', ')}.`;
-        throw new ReeveError(
-          { code: 'invalid_argument', advice },
-          `Unknown step ${JSON.stringify(from.slice(0, 200))}.`,
-        );
+      requireTaskStep(definition.workflow, from);
+      if (options.fresh !== true) {
+        await this.#requireRetriable(task.taskId, call);
+        await this.#forgetStep(definition, from, call);
       }
-      if (workflow.steps[from]?.task === undefined) {
-        const advice = 'Name a step that it depends on. A wait that did not succeed runs again in any retry.';
-        throw new ReeveError(
-          { code: 'invalid_argument', advice },
-          `Cannot retry from the sleep or signal step "${from}".`,
-        );
-      }
-      const { connection, layout } = this.#options;
-      if (options.fresh !== true)
-        await connection.run((client, request) => requireResumable({ client, layout }, task.taskId, request), call);
-      // A step without tasks runs again.
-      const { chooseTagNames, readStepTags } = await import('@reeve/workflows');
-      const tagNames = chooseTagNames(workflow);
-      const children = (await Promise.all(parents.map((parent) => this.#listChildren(parent, call)))).flat();
-      await this.#remove(
-        children.filter(({ tags = {} }) => readStepTags(tags, tagNames).step === from),
-        call,
-      );
     }
     await this.#options.task(taskId).retry(options);
+  }
+
+  /** A retry that will be refused must not cost the workflow the results of a step. */
+  #requireRetriable(taskId: TaskId, options: CallOptions): Promise<void> {
+    const { connection, layout } = this.#options;
+    return connection.run(async (client, request) => {
+      await requireResumable({ client, layout }, taskId, request);
+      await new TaskChangesStore(client, layout).checkRedrive(taskId, request);
+    }, options);
+  }
+
+  /** A step runs again if it has neither tasks nor joins. */
+  async #forgetStep({ workflow, parents }: Definition, name: string, options: CallOptions): Promise<void> {
+    const { connection, layout } = this.#options;
+    const { chooseTagNames, readStepTags, readKeyStep } = await import('@reeve/workflows');
+    const tagNames = chooseTagNames(workflow);
+    for (const parent of parents) {
+      const children = await this.#listChildren(parent, options);
+      await this.#remove(
+        children.filter(({ tags = {} }) => readStepTags(tags, tagNames).step === name),
+        options,
+      );
+      await connection.run(
+        (client, request) => new JoinStore(client, layout).forget(parent, (key) => readKeyStep(key) === name, request),
+        options,
+      );
+    }
   }
 
   /** Only a finished task of a step can be removed. @throws ReeveError `task_not_finished` */
@@ -210,6 +217,17 @@ async function readDefinition({ taskId, spec: { work, parent } }: TaskReport): P
     return { name: found.name, workflow, parents: [...new Set([...resumed, taskId])] };
   } catch (error) {
     throw error instanceof WorkflowError ? notAWorkflow(taskId, ` ${error.message}`) : error;
+  }
+}
+
+function requireTaskStep({ steps }: Workflow, name: string): void {
+  if (!Object.hasOwn(steps, name)) {
+    const advice = `Available steps: ${Object.keys(steps).join(', ')}.`;
+    throw new ReeveError({ code: 'invalid_argument', advice }, `Unknown step ${JSON.stringify(name.slice(0, 200))}.`);
+  }
+  if (steps[name]?.task === undefined) {
+    const advice = 'Name a step that it depends on. A wait that did not succeed runs again in any retry.';
+    throw new ReeveError({ code: 'invalid_argument', advice }, `Cannot retry from the sleep or signal step "${name}".`);
   }
 }
 

@@ -41,11 +41,6 @@ export class Heap<T> {
     return first;
   }
 
-  /** Restores the heap order after the first item's key has changed. */
-  settleFirst(): void {
-    if (this.#items.length > 1) this.#sink(this.#items[0] as T);
-  }
-
   /** Sifts `item` down from the root. */
   #sink(item: T): void {
     const items = this.#items;

@@ -35,10 +35,6 @@ export class ScheduleQueue {
   readonly #waiting = new Map<TaskId, Set<string>>();
   #now = 0;
 
-  get size(): number {
-    return this.#entries.size;
-  }
-
   /** Adds or replaces a schedule. Returns an error message if its rule is unusable. */
   set(stored: StoredSchedule, now: number): string | undefined {
     const { name } = stored.schedule;

@@ -431,11 +431,6 @@ export class WorkerStore {
       options,
     );
   }
-
-  /** Deregisters the worker. The primary reassigns any tasks that it still has. */
-  async unregister(options?: RequestOptions): Promise<void> {
-    await writeOne(this.#client, [{ op: 'delete', path: this.#layout.worker(this.workerId) }], options);
-  }
 }
 
 function isRerun(spec: RecordResult<TaskSpec>): boolean {

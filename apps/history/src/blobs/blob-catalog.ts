@@ -1,4 +1,4 @@
-import { chunk } from '@reeve/base';
+import { chunk, GroupCommit } from '@reeve/base';
 import { findPayloadBlob, type TaskId } from '@reeve/tasks';
 import { type Driver, type Sql, toList } from '../database/driver.ts';
 import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from '../database/rows.ts';
@@ -31,26 +31,15 @@ export interface BlobCatalog {
 
 export class SqlBlobCatalog implements BlobCatalog {
   readonly #driver: Driver;
-  /** The entries that wait for the transaction in progress, and then share one. */
-  #next: { readonly entries: BlobEntry[]; readonly written: Promise<void> } | undefined;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #additions: GroupCommit<BlobEntry, void>;
 
   constructor(driver: Driver) {
     this.#driver = driver;
+    this.#additions = new GroupCommit((entries) => driver.transaction((sql) => insertEntries(sql, entries)));
   }
 
-  add(added: readonly BlobEntry[]): Promise<void> {
-    if (this.#next === undefined) {
-      const entries: BlobEntry[] = [];
-      const written = this.#writing.then(() => {
-        this.#next = undefined;
-        return this.#driver.transaction((sql) => insertEntries(sql, entries));
-      });
-      this.#next = { entries, written };
-      this.#writing = written.catch(() => undefined);
-    }
-    this.#next.entries.push(...added);
-    return this.#next.written;
+  add(entries: readonly BlobEntry[]): Promise<void> {
+    return this.#additions.add(entries);
   }
 
   listDue(now: number): Promise<readonly BlobEntry[]> {

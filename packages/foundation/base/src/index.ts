@@ -7,6 +7,7 @@ export * from './deferred.ts';
 export * from './each-limited.ts';
 export * from './errors.ts';
 export * from './exact-json.ts';
+export * from './group-commit.ts';
 export * from './hash.ts';
 export * from './heap.ts';
 export * from './json-text.ts';

@@ -10,7 +10,7 @@ import {
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { JoinStore } from './join-store.ts';
-import { toMarkerFolders } from './journal-folders.ts';
+import { toMarkerFolders } from './markers.ts';
 import { OnceStore } from './once-store.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';

@@ -1,7 +1,8 @@
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
-import { bucketOf, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
+import { isTaskId, type Layout, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { listFolders } from './journal-folders.ts';
+import { listMarkedIds, toMarkerFolders } from './markers.ts';
 import { writeMulti } from './multi-write.ts';
 import { readAll } from './read-records.ts';
 
@@ -27,7 +28,7 @@ interface Marker {
 
 /**
  * Records that a task has joined another by its deduplication key: with the joined task for retention, and with a workflow
- * for its replays. The markers are among the signals, so workers may create them and every release deletes them with the task.
+ * for its replays.
  */
 export class JoinStore {
   readonly #client: Coordination;
@@ -52,10 +53,8 @@ export class JoinStore {
       sizes.set(owner, size + 1);
       return size < MARKERS_MAX;
     });
-    if (stored.some(({ ok }) => !ok)) {
-      const buckets = new Set(owners.map((owner) => `${layout.signals}/${bucketOf(owner)}`));
-      await addPlainFolders(this.#client, [layout.signals, ...buckets, ...folders]);
-    }
+    if (stored.some(({ ok }) => !ok))
+      await addPlainFolders(this.#client, [...new Set(owners.flatMap((owner) => toMarkerFolders(layout, owner)))]);
     const toParts = ({ owner, path, data }: Marker): TransactionPart[] => [
       { op: 'check', path: layout.task(owner) },
       { op: 'create', path, data },
@@ -87,11 +86,12 @@ export class JoinStore {
 
   /** Returns the joiners of each task, newest first. */
   async listJoiners(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, readonly TaskId[]>> {
-    const folders = taskIds.map((taskId) => this.#layout.signalsOf(taskId));
-    const listings = await listFolders(this.#client, folders);
-    const toJoiners = (names: readonly string[] = []) =>
-      names.map((name) => name.replace(JOINER_PREFIX, '')).filter(isTaskId);
-    return new Map(taskIds.map((taskId, at) => [taskId, toJoiners(listings[at]).sort().reverse()]));
+    const joiners = await listMarkedIds(
+      { client: this.#client, layout: this.#layout },
+      { taskIds, prefix: JOINER_PREFIX },
+    );
+    for (const own of joiners.values()) own.sort().reverse();
+    return joiners;
   }
 }
 

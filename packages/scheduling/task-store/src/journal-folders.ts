@@ -72,8 +72,3 @@ export async function measureJournal(
 export function addBucket(client: Coordination, folder: string, taskId: TaskId): Promise<void> {
   return addPlainFolders(client, [folder, `${folder}/${bucketOf(taskId)}`]);
 }
-
-/** Returns the folders that a marker among a task's signals needs, outermost first. */
-export function toMarkerFolders(layout: Layout, taskId: TaskId): readonly string[] {
-  return [layout.signals, `${layout.signals}/${bucketOf(taskId)}`, layout.signalsOf(taskId)];
-}

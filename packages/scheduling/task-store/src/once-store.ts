@@ -1,18 +1,13 @@
-import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
-import { addPlainFolders } from './initialise.ts';
-import { toMarkerFolders } from './journal-folders.ts';
+import { addMarkers } from './markers.ts';
 import { existAll, readAll, toSpecResult } from './read-records.ts';
 
 const MARKER = '~once';
 /** Deleting and resubmitting ids can form a cycle, and a task that submits its successor forms an endless chain. */
 const ANCESTORS_MAX = 100;
 
-/**
- * Records with a task that its retry may start at-most-once work again, because that work is usually deleted first. The
- * marker is among the task's signals, so submitters may create it and every release deletes it with the task.
- */
+/** Records with a task that its retry may start at-most-once work again, because that work is usually deleted first. */
 export class OnceStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -36,8 +31,8 @@ export class OnceStore {
       next = spec.value.parent;
     }
     // From the top, so that the ancestors of a marked task are always marked.
-    const paths = unmarked.flatMap((taskId) => [...toMarkerFolders(layout, taskId), this.#toPath(taskId)]);
-    await addPlainFolders(this.#client, [...new Set(paths)]).catch(ignoreCodes('no_auth', 'quota_exceeded', 'no_node'));
+    const markers = unmarked.map((taskId) => ({ taskId, path: this.#toPath(taskId) }));
+    await addMarkers({ client: this.#client, layout }, markers);
   }
 
   async findMarked(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly TaskId[]> {

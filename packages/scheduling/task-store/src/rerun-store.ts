@@ -1,8 +1,6 @@
-import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { decodeStatus, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
-import { addPlainFolders } from './initialise.ts';
-import { listFolders, toMarkerFolders } from './journal-folders.ts';
+import { decodeStatus, type Layout, type TaskId } from '@reeve/tasks';
+import { addMarkers, listMarkedIds } from './markers.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 
 const MARKER_PREFIX = '~rerun-';
@@ -17,10 +15,7 @@ export interface Rerun {
   readonly original: TaskId;
 }
 
-/**
- * Records with a task that it was rerun as a new task, because the rerun is usually deleted first. The markers are among
- * the task's signals, so submitters may create them and every release deletes them with the task.
- */
+/** Records with a task that it was rerun as a new task, because the rerun is usually deleted first. */
 export class RerunStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -38,12 +33,12 @@ export class RerunStore {
     const exists = await existAll(this.#client, specs, options);
     const retained = originals.filter((_, at) => exists[at]);
     const marked = await this.#listReruns(retained, options);
-    const paths = reruns.flatMap(({ taskId, original }) => {
+    const markers = reruns.flatMap(({ taskId, original }) => {
       const known = marked.get(original);
       if (known === undefined || known.push(taskId) > MARKERS_MAX) return [];
-      return [...toMarkerFolders(layout, original), `${layout.signalsOf(original)}/${MARKER_PREFIX}${taskId}`];
+      return [{ taskId: original, path: `${layout.signalsOf(original)}/${MARKER_PREFIX}${taskId}` }];
     });
-    await addPlainFolders(this.#client, [...new Set(paths)]).catch(ignoreCodes('no_auth', 'quota_exceeded', 'no_node'));
+    await addMarkers({ client: this.#client, layout }, markers);
   }
 
   /** Returns the tasks that have a rerun which is not known to be cancelled, or is itself replaced. */
@@ -65,14 +60,7 @@ export class RerunStore {
       .map(([original]) => original);
   }
 
-  async #listReruns(taskIds: readonly TaskId[], options?: RequestOptions): Promise<ReadonlyMap<TaskId, TaskId[]>> {
-    const folders = taskIds.map((taskId) => this.#layout.signalsOf(taskId));
-    const listings = await listFolders(this.#client, folders, options);
-    return new Map(taskIds.map((taskId, at) => [taskId, (listings[at] ?? []).flatMap(parseMarker)]));
+  #listReruns(taskIds: readonly TaskId[], options?: RequestOptions): Promise<ReadonlyMap<TaskId, TaskId[]>> {
+    return listMarkedIds({ client: this.#client, layout: this.#layout }, { taskIds, prefix: MARKER_PREFIX }, options);
   }
-}
-
-function parseMarker(name: string): TaskId[] {
-  const taskId = name.slice(MARKER_PREFIX.length);
-  return name.startsWith(MARKER_PREFIX) && isTaskId(taskId) ? [taskId] : [];
 }

@@ -18,7 +18,7 @@ import {
   type TaskSpec,
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
-import { toMarkerFolders } from './journal-folders.ts';
+import { toMarkerFolders } from './markers.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
 
 const ANCESTORS_MAX = 100;

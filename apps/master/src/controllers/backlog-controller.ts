@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import type { Coordination } from '@reeve/client';
 import type { SchedulerState } from '@reeve/scheduler';
 import type { PrimaryStore } from '@reeve/task-store';
 import { type Backlogs, decodeFullQueues, encodeFullQueues, isLimitReached, type Layout } from '@reeve/tasks';
@@ -75,10 +75,7 @@ export class BacklogController implements Controller {
 
   async #publish(full: Backlogs | undefined): Promise<void> {
     const { store, layout, logger } = this.#options;
-    const write = { path: layout.fullQueues, data: full === undefined ? null : encodeFullQueues(full) };
-    const toParts = (part: TransactionPart) => [part];
-    const [refusal] = await store.write({ items: [{ op: 'setData', ...write }], toParts });
-    if (refusal !== undefined) await store.write({ items: [{ op: 'create', ...write }], toParts });
+    await store.put(layout.fullQueues, full === undefined ? null : encodeFullQueues(full));
     for (const [queue, max] of full ?? []) {
       if (this.#published?.has(queue) !== true)
         logger.info({ event: 'queue_full', queue, max }, 'queue has reached its maximum backlog; rejecting new tasks');

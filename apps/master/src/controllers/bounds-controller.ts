@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import type { Coordination } from '@reeve/client';
 import type { SchedulerState } from '@reeve/scheduler';
 import { countedBytes, type PrimaryStore, readBounds } from '@reeve/task-store';
 import { encodeFullness, type Fullness, isLimitReached, type Layout, type NamespaceBounds } from '@reeve/tasks';
@@ -85,12 +85,10 @@ export class BoundsController implements Controller {
 
   async #publish(full: Fullness | undefined): Promise<void> {
     const { store, layout, logger } = this.#options;
-    const path = layout.full;
-    const toParts = (part: TransactionPart) => [part];
-    const data = full === undefined ? null : encodeFullness(full);
-    const [refusal] = await store.write({ items: [{ op: 'setData', path, data }], toParts });
-    if (full !== undefined) {
-      if (refusal !== undefined) await store.write({ items: [{ op: 'create', path, data }], toParts });
+    if (full === undefined) {
+      await store.write({ items: [layout.full], toParts: (path) => [{ op: 'setData', path, data: null }] });
+    } else {
+      await store.put(layout.full, encodeFullness(full));
       logger.info({ event: 'namespace_full', ...full }, 'namespace is full; rejecting new tasks');
     }
     this.#published = full?.bound ?? 'none';

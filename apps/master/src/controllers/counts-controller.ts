@@ -1,5 +1,5 @@
 import { type Clock, chunk, codeOf, type Logger } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import type { Coordination } from '@reeve/client';
 import type { CensusRound, SchedulerState, UncountedTask } from '@reeve/scheduler';
 import { type PrimaryStore, readChangeZxid, STATE_FOLDERS } from '@reeve/task-store';
 import { encodeCounts, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
@@ -94,10 +94,8 @@ export class CountsController implements Controller {
   /** A full coordinator or a role change of version 1.1 can refuse this write, which must not end the term. */
   async #publish(data: Buffer): Promise<void> {
     const { store, layout, logger } = this.#options;
-    const toParts = (part: TransactionPart) => [part];
     try {
-      const [refusal] = await store.write({ items: [{ op: 'setData', path: layout.counts, data }], toParts });
-      if (refusal !== undefined) await store.write({ items: [{ op: 'create', path: layout.counts, data }], toParts });
+      await store.put(layout.counts, data);
       this.#hasWarned = false;
     } catch (error) {
       const code = codeOf(error);

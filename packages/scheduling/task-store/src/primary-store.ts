@@ -383,6 +383,13 @@ export class PrimaryStore {
     return sizes;
   }
 
+  /** Sets the data of a znode behind the fence, and creates the znode if it is missing. */
+  async put(path: string, data: Buffer | null): Promise<void> {
+    const toParts = (op: 'setData' | 'create') => [{ op, path, data }];
+    const [refusal] = await this.write({ items: ['setData'], toParts });
+    if (refusal !== undefined) await this.write({ items: ['create'], toParts });
+  }
+
   /** Writes arbitrary items behind the fence, and returns each one's refusal, if any. */
   write<T>(batch: Omit<MultiWrite<T>, 'prefix'>, options?: RequestOptions): Promise<Refusals> {
     const { items, toParts, ordered = false, skipsWhenFull = false } = batch;

@@ -1,8 +1,17 @@
-import { type Clock, chunk, isRecord, type Logger, tryParseJson } from '@reeve/base';
+import { type Clock, chunk, type Logger } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { ClusterState, Decision } from '@reeve/scheduler';
 import { type PrimaryStore, readAll } from '@reeve/task-store';
-import { encodeStatus, type Layout, type Refusal, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
+import {
+  decodeHistoryRecord,
+  encodeHistoryRecord,
+  encodeStatus,
+  type Layout,
+  type Refusal,
+  type TaskId,
+  type TaskStatus,
+  taskIdTime,
+} from '@reeve/tasks';
 import { type PrimaryCount, toCountedTask } from '../election/master-count.ts';
 import { type Doubt, findDoubt, mayPredate, type Restore, type StoredTask, toStoredTask } from './doubt.ts';
 
@@ -59,12 +68,13 @@ export class RestoreGuard {
     const path = options.layout.restored;
     const [notice] = await readAll(options.client, [path]);
     if (notice === undefined || !('data' in notice)) return undefined;
-    const recorded = decodeRestore(notice.data);
+    // A restore leaves the znode empty.
+    const recorded = decodeHistoryRecord('restore', notice.data);
     const restore = recorded ?? { zxid: notice.stat.mzxid, at: notice.stat.mtime };
     const guard = new RestoreGuard(options, restore);
     if (recorded !== undefined) return guard;
     await guard.#finishUnfinished();
-    const data = Buffer.from(JSON.stringify({ v: 1, ...restore }));
+    const data = encodeHistoryRecord(restore);
     await options.store.write({ items: [path], toParts: () => [{ op: 'setData', path, data }] });
     return guard;
   }
@@ -177,11 +187,4 @@ export class RestoreGuard {
     });
     return new Map(tasks.map((task) => [task.taskId, task]));
   }
-}
-
-/** Returns undefined for the empty notice that a restore leaves. */
-function decodeRestore(data: Buffer | null): Restore | undefined {
-  const raw = tryParseJson(data);
-  if (!isRecord(raw) || typeof raw.zxid !== 'number' || typeof raw.at !== 'number') return undefined;
-  return { zxid: raw.zxid, at: raw.at };
 }

@@ -124,7 +124,7 @@ export interface HistoryRecords {
   readonly blobs: BlobStoreRecord;
   readonly gaps: { readonly gaps: readonly HistoryGap[] };
   readonly erasure: HistoryErasure;
-  /** The `restored` znode, which history only reads. */
+  /** The `restored` znode, which the primary writes. */
   readonly restore: { readonly zxid: number; readonly at: number };
 }
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { SchedulerState } from '@reeve/scheduler';
@@ -46,7 +47,7 @@ export class BacklogController implements Controller {
     this.#isCheckPending = false;
     this.#checkAt = now + CHECK_INTERVAL_MS;
     const full = maxima.size === 0 ? undefined : this.#findFull(maxima);
-    return isSame(full, this.#published) ? undefined : this.#whileBusy(() => this.#publish(full));
+    return isDeepStrictEqual(full, this.#published) ? undefined : this.#whileBusy(() => this.#publish(full));
   }
 
   #whileBusy(work: () => Promise<void>): () => Promise<void> {
@@ -82,8 +83,4 @@ export class BacklogController implements Controller {
     }
     this.#published = full;
   }
-}
-
-function isSame(a: Backlogs | undefined, b: Backlogs | undefined): boolean {
-  return a?.size === b?.size && [...(a ?? [])].every(([queue, max]) => b?.get(queue) === max);
 }

@@ -1,6 +1,6 @@
 import type { TaskId } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { countTasks, type IndexFilter, selectTimeline, type TaskIndex } from '@reeve/task-index';
+import { ANY_SIGNAL, countTasks, type IndexFilter, selectTimeline, type TaskIndex } from '@reeve/task-index';
 import { TaskStore } from '@reeve/task-store';
 import * as z from 'zod';
 import { restrictFilter } from '../../auth/caller.ts';
@@ -38,7 +38,7 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
       const counts = archived
         ? await countWithArchived(context, filter, now)
         : countTasks(state.index.rows, filter, now);
-      const awaiting = { ...filter, awaitingSignal: filter.awaitingSignal ?? ['*'] };
+      const awaiting = { ...filter, awaitingSignal: filter.awaitingSignal ?? [ANY_SIGNAL] };
       const awaitingSignal = counts.phases.sleeping === 0 ? 0 : countTasks(state.index.rows, awaiting, now).tasks;
       return { ...counts, awaitingSignal, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },

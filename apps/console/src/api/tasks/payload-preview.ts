@@ -1,5 +1,5 @@
 import { isRecord } from '@reeve/base';
-import { isWorkflow, type Work } from '@reeve/tasks';
+import { readInput, type Work } from '@reeve/tasks';
 
 const PREVIEW_MAX = 160;
 
@@ -7,8 +7,7 @@ const PREVIEW_MAX = 160;
 export function previewWork(work: Work): string {
   if (work.kind === 'command') return truncate(work.shell ?? work.argv.join(' '));
   if (work.payloadBlob !== undefined) return `${work.payloadBlob.preview}…`;
-  const { payload } = work;
-  const input = isWorkflow({ work }) && isRecord(payload) ? payload.input : payload;
+  const input = readInput(work);
   if (input === undefined || input === null) return '';
   if (!isRecord(input)) return truncate(JSON.stringify(input));
   const fields = Object.entries(input).slice(0, PREVIEW_MAX);

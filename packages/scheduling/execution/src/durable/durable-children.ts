@@ -1,4 +1,4 @@
-import { deferred } from '@reeve/base';
+import { deferred, ignoreCodes } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { childId } from '@reeve/sdk/child-id';
 import type { DurableChildOptions } from '@reeve/sdk/handlers';
@@ -311,9 +311,7 @@ function request<T>({ suspender, order }: Replay, send: () => Promise<T>): Promi
 }
 
 /** A crash can make a replay repeat the call, usually after the child has finished. */
-function ignoreFinished(error: unknown): void {
-  if (!(error instanceof ReeveError && error.code === 'task_finished')) throw error;
-}
+const ignoreFinished = ignoreCodes('task_finished');
 
 /** Rejects items that `all()` would otherwise return without waiting for anything. @throws MisuseError */
 function checkItem(value: unknown): void {

@@ -2,7 +2,7 @@ import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
 import type { ClientTls, Coordination } from '@reeve/client';
 import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskId } from '@reeve/tasks';
 import { type HistoryState, HistoryStore } from '../history-store.ts';
-import { BLOB_STATUS, BlobError, type BlobResponse, toPermitName } from './blob-protocol.ts';
+import { BLOB_STATUS, BlobError, type BlobResponse, toPermitName, toUnavailableError } from './blob-protocol.ts';
 import { BlobTransport } from './blob-transport.ts';
 
 /** After a failure, calls fail at once for this long, and then while one of them tries the store. */
@@ -47,7 +47,7 @@ export class BlobEndpoint {
       if (outage !== undefined) outage.until = 0;
       this.#forget();
       if (codeOf(cause) === 'value_refused') throw cause;
-      const error = unavailable(`The blob store is unavailable: ${messageOf(cause)}`);
+      const error = toUnavailableError(`The blob store is unavailable: ${messageOf(cause)}`);
       if (signal?.aborted !== true) this.#outages.set(call.do, { error, until: performance.now() + REST_MS });
       throw error;
     }
@@ -83,7 +83,7 @@ export class BlobEndpoint {
       }
       reason = `${address}: ${response.body.toString('utf8', 0, 300)}`;
     }
-    throw unavailable(reason);
+    throw toUnavailableError(reason);
   }
 
   /** The coordinator decides who may upload: only submitters and workers can create this znode. */
@@ -103,8 +103,4 @@ export class BlobEndpoint {
     });
     return this.#permit;
   }
-}
-
-function unavailable(message: string): BlobError {
-  return new BlobError({ code: 'blob_store_unavailable' }, message);
 }

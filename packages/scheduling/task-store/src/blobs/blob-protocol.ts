@@ -30,6 +30,10 @@ export class BlobError extends CodedError<{
   readonly code: 'blob_store_unavailable' | 'blob_missing' | 'blob_store_absent' | 'value_refused';
 }> {}
 
+export function toUnavailableError(message: string): BlobError {
+  return new BlobError({ code: 'blob_store_unavailable' }, message);
+}
+
 export function hashBlob(data: Uint8Array | string): string {
   return createHash('sha256').update(data).digest('hex');
 }

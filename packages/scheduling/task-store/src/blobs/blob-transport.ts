@@ -3,7 +3,7 @@ import type { Agent, IncomingMessage, RequestOptions } from 'node:http';
 import type { ClientTls } from '@reeve/client';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { toHistoryTlsOptions } from '../history-tls.ts';
-import { BlobError, type BlobRequest, type BlobResponse } from './blob-protocol.ts';
+import { type BlobRequest, type BlobResponse, toUnavailableError } from './blob-protocol.ts';
 
 /** A history process that is silent for this long counts as unreachable. */
 const SILENCE_MS_MAX = 15_000;
@@ -45,20 +45,16 @@ export class BlobTransport {
     };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const sent = http.request(`${address}/v1/namespaces/${request.namespace}/blobs?${query}`, options, resolve);
-      sent.on('timeout', () => sent.destroy(toFailure(`no response within ${SILENCE_MS_MAX} ms`)));
+      sent.on('timeout', () => sent.destroy(toUnavailableError(`no response within ${SILENCE_MS_MAX} ms`)));
       sent.on('error', reject).end(isUpload ? request.data : undefined);
     });
     const chunks: Buffer[] = [];
     let bytes = 0;
     for await (const data of response as AsyncIterable<Buffer>) {
       bytes += data.length;
-      if (bytes > VALUE_BYTES_MAX) throw toFailure('the response is too large');
+      if (bytes > VALUE_BYTES_MAX) throw toUnavailableError('the response is too large');
       chunks.push(data);
     }
     return { status: response.statusCode ?? 0, body: Buffer.concat(chunks) };
   }
-}
-
-function toFailure(message: string): BlobError {
-  return new BlobError({ code: 'blob_store_unavailable' }, message);
 }

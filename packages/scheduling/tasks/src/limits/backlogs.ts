@@ -1,3 +1,5 @@
+import { isRecord, tryParseJson } from '@reeve/base';
+
 /** The config subtree of maximum backlogs, by queue. It is apart from `queues`, whose schema earlier masters enforce. */
 export const BACKLOGS = 'backlogs';
 
@@ -29,9 +31,6 @@ export function encodeFullQueues(full: Backlogs): Buffer {
 
 /** An unreadable record refuses nothing. */
 export function decodeFullQueues(data: Buffer): Backlogs {
-  try {
-    return parseBacklogs((JSON.parse(data.toString()) as { readonly queues?: unknown }).queues);
-  } catch {
-    return new Map();
-  }
+  const record = tryParseJson(data);
+  return parseBacklogs(isRecord(record) ? record.queues : undefined);
 }

@@ -1,3 +1,4 @@
+import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import type { RetryRecord, TaskSpec } from './task.ts';
 
@@ -74,9 +75,5 @@ export function encodeCounts({ queues, ...position }: CountsRecord): Buffer {
 export function decodeCounts(data: Buffer | null): CountsRecord | undefined {
   const queues = z.array(z.tuple([z.string(), z.record(z.string(), z.int())])).transform((all) => new Map(all));
   const record = z.object({ v: z.literal(1), epoch: z.int(), zxid: z.number(), queues: queues.optional() });
-  try {
-    return record.parse(JSON.parse(String(data)));
-  } catch {
-    return undefined;
-  }
+  return record.safeParse(tryParseJson(data)).data;
 }

@@ -3,6 +3,7 @@ import { onAbort } from '@reeve/base/signals';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
+import { toNextPosition } from '@reeve/tasks/journal';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
@@ -303,8 +304,7 @@ export class Replay {
 
   takeOutputPosition(): ReplayPosition | undefined {
     if (StepExecution.findCaller(this) !== undefined) return undefined;
-    const outcome = this.order.lastDelivered;
-    this.#output = { outcome, write: outcome === this.#output.outcome ? this.#output.write + 1 : 1 };
+    this.#output = toNextPosition(this.#output, this.order.lastDelivered);
     return this.#output;
   }
 

@@ -1,8 +1,9 @@
 import { CodedError, type Deferred, deferred } from '@reeve/base';
 import { quoteValue, type StreamWriter } from '@reeve/sdk/in-handler';
+import type { ReplayPosition } from '@reeve/tasks';
+import { toNextPosition } from '@reeve/tasks/journal';
 import {
   isStreamName,
-  type PublishPosition,
   STREAM_BYTES_MAX,
   STREAM_LIMIT,
   STREAM_NAME_RULE,
@@ -53,7 +54,7 @@ export class AttemptStreams {
   #sentLength = 0;
   /** The latest state, while a flush is in flight. */
   #held: Publish | undefined;
-  #position: PublishPosition = { outcome: 0, write: 0 };
+  #position: ReplayPosition = { outcome: 0, write: 0 };
   #failure: StreamFailure | undefined;
   #isClosed = false;
 
@@ -147,10 +148,10 @@ export class AttemptStreams {
     if (this.#failure !== undefined) throw toError(this.#failure);
   }
 
-  #takePosition(): PublishPosition | undefined {
+  #takePosition(): ReplayPosition | undefined {
     const outcome = this.#durable?.findOutcome();
     if (outcome === undefined) return undefined;
-    this.#position = { outcome, write: outcome === this.#position.outcome ? this.#position.write + 1 : 1 };
+    this.#position = toNextPosition(this.#position, outcome);
     return this.#position;
   }
 

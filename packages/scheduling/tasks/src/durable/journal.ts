@@ -1,3 +1,5 @@
+import type { ReplayPosition } from '../records/task.ts';
+
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
 
 /** Maximum number of entries in a task's journal. */
@@ -43,4 +45,9 @@ export function isSignalName(value: unknown): value is string {
 export function parseSignalName(znodeName: string): string | undefined {
   const end = znodeName.indexOf('~');
   return end > 0 ? znodeName.slice(0, end) : undefined;
+}
+
+/** Returns the position of the write that follows `last`, once the handler has received the outcome with this number. */
+export function toNextPosition(last: ReplayPosition, outcome: number): ReplayPosition {
+  return { outcome, write: outcome === last.outcome ? last.write + 1 : 1 };
 }

@@ -1,4 +1,4 @@
-import type { PublishPosition } from './stream-writes.ts';
+import type { ReplayPosition } from '../records/task.ts';
 
 /** Consecutive entries of one attempt, stream and step. */
 export interface StreamSegment {
@@ -41,7 +41,7 @@ export interface StreamHead extends StreamPage {
   /** The size of the published state, if there is one. */
   readonly stateBytes?: number | undefined;
   /** The last state that a durable handler has published outside its steps. */
-  readonly replay?: (PublishPosition & { readonly run: number; readonly hash: number }) | undefined;
+  readonly replay?: (ReplayPosition & { readonly run: number; readonly hash: number }) | undefined;
 }
 
 /** The position of an entry is its page number times this, plus its index in the page. */

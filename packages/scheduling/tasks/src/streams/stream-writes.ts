@@ -1,3 +1,5 @@
+import type { ReplayPosition } from '../records/task.ts';
+
 /** Maximum size of a chunk or a published state as JSON. */
 export const STREAM_VALUE_BYTES_MAX = 64 * 1024;
 
@@ -5,12 +7,6 @@ export const STREAM_VALUE_BYTES_MAX = 64 * 1024;
 export const STREAM_BYTES_MAX = 4 * 1024 * 1024;
 
 export { isSignalName as isStreamName, SIGNAL_NAME_RULE as STREAM_NAME_RULE } from '../durable/journal.ts';
-
-/** Where a durable handler publishes outside its steps: for the `write`th time after the outcome with this number. */
-export interface PublishPosition {
-  readonly outcome: number;
-  readonly write: number;
-}
 
 /** A change of a task's streams. A write whose `serial` is already stored is a repetition, and is skipped. */
 export type StreamWrite =
@@ -28,7 +24,7 @@ export type StreamWrite =
   | {
       readonly kind: 'publish';
       readonly json: string;
-      readonly replay?: PublishPosition | undefined;
+      readonly replay?: ReplayPosition | undefined;
       readonly serial?: number;
     };
 

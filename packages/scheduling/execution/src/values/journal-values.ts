@@ -1,6 +1,6 @@
 import { eachLimited } from '@reeve/base';
 import { type BlobClient, BlobError } from '@reeve/task-store';
-import { INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
+import { findEntryBlob, INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
 import { isStepEntry, JOURNAL_BYTES_MAX, JOURNAL_ENTRY_BYTES_MAX } from '@reeve/tasks/journal';
 
 const DOWNLOADS_IN_FLIGHT = 8;
@@ -23,7 +23,7 @@ export class JournalValues {
   async load(stored: readonly JournalEntry[], signal: AbortSignal): Promise<readonly JournalEntry[]> {
     for (const entry of stored) this.#count(entry.name, measure(entry));
     const entries = [...stored];
-    const large = [...stored.entries()].filter(([, entry]) => entry.valueBlob ?? entry.signal?.payloadBlob);
+    const large = [...stored.entries()].filter(([, entry]) => findEntryBlob(entry));
     if (large.length === 0) return entries;
     const options = { signal, isCached: true };
     await eachLimited(large, DOWNLOADS_IN_FLIGHT, async ([at, { valueBlob, ...entry }]) => {

@@ -1,4 +1,4 @@
-import { type BlobReference, findPayloadBlob, withInput } from '@reeve/tasks';
+import { type BlobReference, findEntryBlob, findPayloadBlob, withInput } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { Reeve } from '../reeve.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -27,7 +27,7 @@ export async function readTaskValue(
     return status.resultBlob === undefined ? (unwrapResult(taskId, status) ?? null) : load(status.resultBlob);
   }
   const entry = (await reeve.task(taskId).steps(options)).entries.find(({ name }) => name === part.step);
-  const blob = entry?.valueBlob ?? entry?.signal?.payloadBlob;
+  const blob = entry && findEntryBlob(entry);
   const value =
     blob === undefined ? (entry?.signal === undefined ? entry?.value : entry.signal.payload) : await load(blob);
   if (value !== undefined) return value;

@@ -3,6 +3,7 @@ import {
   type BlobReference,
   decodeCheckpoint,
   decodeStatus,
+  findEntryBlob,
   findPayloadBlob,
   type Layout,
   RecordError,
@@ -42,7 +43,7 @@ export async function readBlobReferences(
         unwrapRecord(toRecordResult('status', status, decodeStatus))?.resultBlob,
         unwrapRecord(toRecordResult('checkpoint', checkpoint, decodeCheckpoint))?.stateBlob,
         ...signals.map(({ record }) => record?.payloadBlob),
-        ...(journal?.entries ?? []).map(({ valueBlob, signal }) => valueBlob ?? signal?.payloadBlob),
+        ...(journal?.entries ?? []).map(findEntryBlob),
       ].filter((blob) => blob !== undefined);
       found.set(taskId, signals.some(({ record }) => record === undefined) ? 'unreadable' : references);
     } catch (error) {

@@ -1,5 +1,5 @@
 import { isWorkflow } from '../lifecycle/workflow-handler.ts';
-import { type BlobReference, RECORD_BYTES_MAX, VALUE_BYTES_MAX, type Work } from './task.ts';
+import { type BlobReference, type JournalEntry, RECORD_BYTES_MAX, VALUE_BYTES_MAX, type Work } from './task.ts';
 
 /** The config key that lowers the size above which values go to the blob store. */
 export const INLINE_MAX_KEY = 'storage/inlineMax';
@@ -45,6 +45,10 @@ export function estimateJsonSize(value: unknown, max = VALUE_BYTES_MAX, level = 
 
 export function findPayloadBlob(work: Work): BlobReference | undefined {
   return work.kind === 'handler' ? work.payloadBlob : undefined;
+}
+
+export function findEntryBlob({ valueBlob, signal }: JournalEntry): BlobReference | undefined {
+  return valueBlob ?? signal?.payloadBlob;
 }
 
 /** Returns the part of the work that a blob can replace. Masters need the definition of a workflow, so it stays inline. */

@@ -3,6 +3,7 @@ import type { Stat, Znode } from '@reeve/client';
 import { compile, type ZodError, type ZodType } from 'zod';
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
 import { isQueueName } from '../names/queue-name.ts';
+import { findEntryBlob } from './blobs.ts';
 import { toSpecVersion } from './features.ts';
 import { optionalSpecFields, schemas } from './schemas.ts';
 import {
@@ -259,7 +260,7 @@ export function decodeJournal(data: Uint8Array | null): JournalRecord {
 }
 
 export function encodeStep(record: JournalEntry): Buffer {
-  return encode(record, record.valueBlob ?? record.signal?.payloadBlob);
+  return encode(record, findEntryBlob(record));
 }
 
 export function decodeStep(data: Uint8Array | null): JournalEntry {

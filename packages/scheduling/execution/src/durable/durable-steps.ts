@@ -5,6 +5,7 @@ import { type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RetryPolicy, TaskError, TaskId } from '@reeve/tasks';
 import { WAIT_MS_MAX } from '@reeve/tasks/journal';
+import { toBackoff } from '@reeve/tasks/retry';
 import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
 import { readErrorProperties, toErrorDetail } from '../attempt/task-error.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
@@ -45,8 +46,6 @@ interface Tried {
   readonly entry: JournalEntry;
   readonly turn?: Turn;
 }
-
-const BACKOFF_JITTER = 0.5;
 
 /** Implements `context.step()`. */
 export class DurableSteps {
@@ -181,7 +180,7 @@ export class DurableSteps {
       const failed = { name, kind, state: 'failed', error, ...(errorProperties && { errorProperties }) } as const;
       return this.#recordFinal({ ...failed, failures, startedAt, finishedAt: now });
     }
-    const backoff = { baseMs: policy.backoffMs, factor: 2, ceilingMs: policy.backoffMaxMs, jitter: BACKOFF_JITTER };
+    const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
     if (failure.holdKey !== undefined) replay.fail(new AttemptError(toDeferral(failure)));
     return { entry: await replay.entries.record({ name, kind, state: 'pending', error, failures, startedAt, wakeAt }) };

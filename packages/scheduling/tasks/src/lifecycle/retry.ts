@@ -1,4 +1,4 @@
-import { backoffMs, type Random, unreachable } from '@reeve/base';
+import { type Backoff, backoffMs, type Random, unreachable } from '@reeve/base';
 import { WAIT_MS_MAX } from '../durable/journal.ts';
 import { findKeptKeys, type KeyKeeper } from '../limits/kept-keys.ts';
 import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
@@ -254,7 +254,7 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   const result = limitDeferral(requested, { repeat: assignment.repeat, deferrals });
   const { error, retry, holdKey } = result;
   const isDeferral = requested.retry === 'later';
-  const backoff = { baseMs: policy.backoffMs, factor: 2, ceilingMs: policy.backoffMaxMs, jitter: RETRY_JITTER };
+  const backoff = toBackoff(policy);
   const delayMs =
     result.tryAfterMs ?? backoffMs(backoff, isDeferral ? deferrals + 1 : countFailures(assignment) + 1, random);
   const from = result.tryAfterMs ? now + (context.lagMs ?? 0) : now;
@@ -290,6 +290,10 @@ export function limitDeferral(
 
 function shouldRetry({ assignment }: Attempt, { retry }: Failed, policy: RetryPolicy): boolean {
   return retry === 'policy' && assignment.repeat === 'repeatable' && retriesLeft(assignment, policy) > 0;
+}
+
+export function toBackoff(policy: RetryPolicy): Backoff {
+  return { baseMs: policy.backoffMs, factor: 2, ceilingMs: policy.backoffMaxMs, jitter: RETRY_JITTER };
 }
 
 /** The number of retries that the policy allows a repeatable task if this attempt fails. */

@@ -50,6 +50,11 @@ export function tryParseJson(data: Uint8Array | null): unknown {
   }
 }
 
+/** Returns the size of a value as JSON in bytes. Undefined counts as null. */
+export function measureJson(value: unknown): number {
+  return Buffer.byteLength(JSON.stringify(value ?? null));
+}
+
 /** Whether a value is an object other than an array. */
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);

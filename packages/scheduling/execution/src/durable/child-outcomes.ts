@@ -1,3 +1,4 @@
+import { measureJson } from '@reeve/base';
 import { ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
@@ -55,7 +56,7 @@ export class ChildOutcomes {
   constructor(replay: Replay) {
     this.#replay = replay;
     for (const { name, value } of replay.entries.all) {
-      if (name.startsWith(FAILURE_PREFIX)) this.#storedBytes += measure(value);
+      if (name.startsWith(FAILURE_PREFIX)) this.#storedBytes += measureJson(value);
     }
   }
 
@@ -122,7 +123,7 @@ export class ChildOutcomes {
     const { turn, isInferred } = admission;
     if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(stored);
     if (replay.over.aborted) return undefined;
-    const bytes = mayChange ? measure(stored) : 0;
+    const bytes = mayChange ? measureJson(stored) : 0;
     if (mayChange && bytes <= ENTRY_BYTES_MAX && this.#storedBytes + bytes <= STORED_BYTES_MAX) {
       this.#storedBytes += bytes;
       const entry = { name: toFailureName(key), kind: 'step', state: 'failed', value: stored } as const;
@@ -148,8 +149,4 @@ function unwrap<T>(stored: Stored): T {
 
 function toFailureName(key: string): string {
   return FAILURE_PREFIX + toHash(key);
-}
-
-function measure(value: unknown): number {
-  return Buffer.byteLength(JSON.stringify(value ?? null));
 }

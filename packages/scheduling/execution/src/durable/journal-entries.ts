@@ -1,3 +1,4 @@
+import { measureJson } from '@reeve/base';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { isStepEntry, JOURNAL_ENTRIES_MAX, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
@@ -20,7 +21,7 @@ export class JournalEntries {
 
   constructor(journal: Journal, loaded: readonly JournalEntry[]) {
     this.#journal = journal;
-    for (const entry of loaded) this.#keep(entry, measure(entry));
+    for (const entry of loaded) this.#keep(entry, measureJson(entry));
   }
 
   get all(): readonly JournalEntry[] {
@@ -54,7 +55,7 @@ export class JournalEntries {
 
   /** @throws MisuseError */
   async record(entry: JournalEntry): Promise<JournalEntry> {
-    const bytes = measure(entry);
+    const bytes = measureJson(entry);
     if (bytes > VALUE_BYTES_MAX) {
       throw misuse(
         'step_limit',
@@ -71,9 +72,9 @@ export class JournalEntries {
   /** Like `Journal.receive`. @throws MisuseError */
   async receive(entry: JournalEntry): Promise<JournalEntry | undefined> {
     // The size of the payload is known only after it is recorded, so the next write reports an excess.
-    this.#checkTotal(entry.name, measure(entry));
+    this.#checkTotal(entry.name, measureJson(entry));
     const decided = await this.#journal.receive(entry);
-    if (decided !== undefined) this.#keep(decided, measure(decided));
+    if (decided !== undefined) this.#keep(decided, measureJson(decided));
     return decided;
   }
 
@@ -92,8 +93,4 @@ export class JournalEntries {
     this.#sizes.set(entry.name, bytes);
     this.#entries.set(entry.name, entry);
   }
-}
-
-function measure(entry: JournalEntry): number {
-  return Buffer.byteLength(JSON.stringify(entry));
 }

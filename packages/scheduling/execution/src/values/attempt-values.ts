@@ -1,3 +1,4 @@
+import { measureJson } from '@reeve/base';
 import { type BlobClient, isFinalBlobError, type TransferOptions } from '@reeve/task-store';
 import {
   CHECKPOINT_BYTES_MAX,
@@ -53,8 +54,7 @@ export class AttemptValues {
     } catch (error) {
       if (!isFinalBlobError(error)) throw error;
       // The status may just fit, and otherwise its encoder names the way out.
-      const mayFit =
-        error.code === 'blob_store_absent' && Buffer.byteLength(JSON.stringify(result.result)) <= RECORD_BYTES_MAX;
+      const mayFit = error.code === 'blob_store_absent' && measureJson(result.result) <= RECORD_BYTES_MAX;
       return mayFit ? result : { ...result, ...failed('result_invalid', error.message, 'never') };
     }
   }

@@ -1,4 +1,4 @@
-import { eachLimited } from '@reeve/base';
+import { eachLimited, measureJson } from '@reeve/base';
 import { type BlobClient, BlobError } from '@reeve/task-store';
 import { findEntryBlob, INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
 import { isStepEntry, JOURNAL_BYTES_MAX, JOURNAL_ENTRY_BYTES_MAX } from '@reeve/tasks/journal';
@@ -21,7 +21,7 @@ export class JournalValues {
 
   /** Returns stored entries with their values. @throws BlobError */
   async load(stored: readonly JournalEntry[], signal: AbortSignal): Promise<readonly JournalEntry[]> {
-    for (const entry of stored) this.#count(entry.name, measure(entry));
+    for (const entry of stored) this.#count(entry.name, measureJson(entry));
     const entries = [...stored];
     const large = [...stored.entries()].filter(([, entry]) => findEntryBlob(entry));
     if (large.length === 0) return entries;
@@ -59,7 +59,7 @@ export class JournalValues {
 
   /** Counts an entry that is about to be written. Idempotent. @throws BlobError */
   admit(entry: JournalEntry): JournalEntry {
-    const bytes = measure(entry);
+    const bytes = measureJson(entry);
     const total = this.#bytes - (this.#sizes.get(entry.name) ?? 0) + bytes;
     if (bytes > JOURNAL_ENTRY_BYTES_MAX || total > STORED_BYTES_MAX) {
       const message = `Its record has ${bytes} inline bytes, and those of the task ${total}; the limits are ${JOURNAL_ENTRY_BYTES_MAX} and ${STORED_BYTES_MAX}. Move work into child tasks.`;
@@ -71,15 +71,11 @@ export class JournalValues {
 
   #findRoom({ value: _, ...rest }: JournalEntry): number {
     const free = JOURNAL_BYTES_MAX - this.#bytes + (this.#sizes.get(rest.name) ?? 0);
-    return Math.max(INLINE_BYTES_MIN, Math.min(JOURNAL_ENTRY_BYTES_MAX, free) - measure(rest) - ',"value":'.length);
+    return Math.max(INLINE_BYTES_MIN, Math.min(JOURNAL_ENTRY_BYTES_MAX, free) - measureJson(rest) - ',"value":'.length);
   }
 
   #count(name: string, bytes: number): void {
     this.#bytes += bytes - (this.#sizes.get(name) ?? 0);
     this.#sizes.set(name, bytes);
   }
-}
-
-function measure(entry: JournalEntry): number {
-  return Buffer.byteLength(JSON.stringify(entry));
 }

@@ -1,3 +1,4 @@
+import { measureJson } from '@reeve/base';
 import type { BroadcastHosts, ChildRequest } from '@reeve/sdk/in-handler';
 import {
   FAN_OUT_ITEMS_MAX,
@@ -156,7 +157,7 @@ export class FanOutAttempt {
 
 function findProblem(list: BroadcastHosts): AttemptResult | undefined {
   const { hosts, skipped } = list;
-  if (hosts.length > FAN_OUT_ITEMS_MAX || Buffer.byteLength(JSON.stringify(list)) > RECORD_BYTES_MAX)
+  if (hosts.length > FAN_OUT_ITEMS_MAX || measureJson(list) > RECORD_BYTES_MAX)
     return failed('too_wide', `${hosts.length} hosts are too many for one broadcast. Select some with "on".`, 'never');
   if (hosts.length > 0) return undefined;
   const reason =

@@ -1,3 +1,4 @@
+import { measureJson } from '@reeve/base';
 import type { Outcome, TaskError, TaskId } from '@reeve/tasks';
 import { type AttemptResult, toFailure } from '../attempt/attempt-result.ts';
 
@@ -37,7 +38,7 @@ export class FanOutResults {
   }
 
   add(name: string, { result, message, ...part }: PartOutcome): void {
-    this.#resultBytes += Buffer.byteLength(JSON.stringify(result ?? null)) + 1;
+    this.#resultBytes += measureJson(result) + 1;
     if (part.outcome !== 'succeeded') this.#failures += 1;
     const isExplained = message !== undefined && this.#failures <= MESSAGES_MAX;
     const outcome = {
@@ -81,8 +82,7 @@ export class FanOutResults {
       );
     }
     const result = Object.fromEntries<object>(hosts);
-    if (this.#fits(this.#resultBytes) && this.#fits(Buffer.byteLength(JSON.stringify(result))))
-      return { kind: 'succeeded', result };
+    if (this.#fits(this.#resultBytes) && this.#fits(measureJson(result))) return { kind: 'succeeded', result };
     log('The results of the hosts are too large for one result; read them from their tasks.');
     return { kind: 'succeeded', result: Object.fromEntries(brief) };
   }

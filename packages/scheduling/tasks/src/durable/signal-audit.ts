@@ -1,4 +1,4 @@
-import { tryParseJson } from '@reeve/base';
+import { measureJson, tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 
 /** Signals are rejected while this many audit entries wait for a primary. Their names fit into one reply. */
@@ -66,7 +66,7 @@ export function trimSignalAuditLog(entries: readonly SignalAuditEntry[]): readon
     // Any submitter can claim a source, so verified entries have their own limits.
     const group = one.isVerified ? 'verified' : one.source;
     const { count, bytes } = usage.get(group) ?? { count: 0, bytes: 0 };
-    const used = { count: count + 1, bytes: bytes + Buffer.byteLength(JSON.stringify(one)) };
+    const used = { count: count + 1, bytes: bytes + measureJson(one) };
     usage.set(group, used);
     return used.count <= SIGNAL_AUDIT_ENTRIES_MAX && used.bytes <= BYTES_MAX;
   });

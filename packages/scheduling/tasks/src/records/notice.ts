@@ -1,3 +1,4 @@
+import { measureJson } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import { findRetainMs } from '../lifecycle/retain.ts';
 import { programName } from '../names/program-name.ts';
@@ -132,7 +133,7 @@ export function buildCompletionNotice(
 function buildCompletionEvent({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent {
   const { work, queue, schedule } = spec;
   const { outcome, error, result, attempts, finishedAt, startedAt, workerId } = status;
-  const isSmall = result === undefined || Buffer.byteLength(JSON.stringify(result)) <= RESULT_BYTES_MAX;
+  const isSmall = result === undefined || measureJson(result) <= RESULT_BYTES_MAX;
   const what = work.kind === 'handler' ? { handler: work.handler } : { command: programName(work) };
   const name = work.kind === 'handler' ? work.handler : programName(work);
   const data = {

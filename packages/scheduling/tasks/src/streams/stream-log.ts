@@ -1,4 +1,4 @@
-import { hash32, unreachable } from '@reeve/base';
+import { hash32, measureJson, unreachable } from '@reeve/base';
 import {
   locateSegments,
   POSITIONS_PER_PAGE,
@@ -56,7 +56,7 @@ export class StreamLog {
     const { submittedAt, fence } = author;
     this.#author = author;
     this.#head = { submittedAt, firstPage: 0, page: 0, bytes: 0, segments: [], ...stored?.head, fence };
-    this.#headBytes = Buffer.byteLength(JSON.stringify(this.#head.segments));
+    this.#headBytes = measureJson(this.#head.segments);
     this.#headEntries = this.#head.segments.reduce((sum, { values }) => sum + values.length, 0);
     for (const { segment, start } of locateSegments([...(stored?.pages ?? []), this.#head]))
       this.#index(segment, start);
@@ -150,7 +150,7 @@ export class StreamLog {
     const isReset = (source.voids ?? segment?.voids) !== undefined;
     if (isReset || segment?.fence !== fence || segment.stream !== source.stream || segment.step !== source.step) {
       segment = { fence, ...source, values: [] };
-      bytes += Buffer.byteLength(JSON.stringify(segment));
+      bytes += measureJson(segment);
       head.segments.push(segment);
       this.#index(segment, head.page * POSITIONS_PER_PAGE + this.#headEntries);
     }

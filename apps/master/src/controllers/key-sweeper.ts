@@ -1,7 +1,7 @@
 import type { Clock } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { type PrimaryStore, planUndoneMarkers, sweepKeys } from '@reeve/task-store';
-import { buckets, type Layout, type TaskId } from '@reeve/tasks';
+import { buckets, findValue, type Layout, type TaskId } from '@reeve/tasks';
 
 /** Keys checked per deleted task. This keeps the number of stale keys proportional to the live ones. */
 const KEYS_PER_TASK = 2;
@@ -31,7 +31,7 @@ export class KeySweeper {
   /** Call it before deleting tasks that were cancelled or have expired, so that their throttles stay ended. */
   async markUndone(taskIds: readonly TaskId[]): Promise<void> {
     const { client, layout, store } = this.#options;
-    const specs = (await store.readSpecs(taskIds)).map((spec) => (spec.kind === 'found' ? spec.value : undefined));
+    const specs = (await store.readSpecs(taskIds)).map(findValue);
     await store.write(await planUndoneMarkers(client, { layout, specs }));
   }
 

@@ -5,6 +5,7 @@ import {
   decodeStep,
   encodeJournal,
   encodeStep,
+  findValue,
   type JournalEntry,
   type JournalRecord,
   type Layout,
@@ -172,8 +173,7 @@ export class JournalStore {
 
   async #readEntry(name: string): Promise<JournalEntry | undefined> {
     const [result] = await readAll(this.#client, [this.#path(name)]);
-    const found = toRecordResult('step', result, decodeStep);
-    return found.kind === 'found' ? found.value : undefined;
+    return findValue(toRecordResult('step', result, decodeStep));
   }
 
   /** Writes behind a check of the attempt's assignment. */

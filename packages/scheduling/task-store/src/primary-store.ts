@@ -15,6 +15,7 @@ import {
   encodeCancellation,
   encodePrimary,
   encodeStatus,
+  findValue,
   type HistoryGap,
   HistoryLayout,
   type Layout,
@@ -335,10 +336,9 @@ export class PrimaryStore {
     options?: RequestOptions,
   ): Promise<readonly (RetryRecord | undefined)[]> {
     const paths = taskIds.map((taskId) => this.#layout.retry(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => {
-      const retry = toRecordResult('retry', result, decodeRetry);
-      return retry.kind === 'found' ? retry.value : undefined;
-    });
+    return (await readAll(this.#client, paths, options)).map((result) =>
+      findValue(toRecordResult('retry', result, decodeRetry)),
+    );
   }
 
   /** Reads each task's cancellation request; undefined if it is missing or unreadable. */
@@ -347,10 +347,9 @@ export class PrimaryStore {
     options?: RequestOptions,
   ): Promise<readonly (CancellationRequest | undefined)[]> {
     const paths = taskIds.map((taskId) => this.#layout.cancel(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => {
-      const request = toRecordResult('cancellation', result, decodeCancellation);
-      return request.kind === 'found' ? request.value : undefined;
-    });
+    return (await readAll(this.#client, paths, options)).map((result) =>
+      findValue(toRecordResult('cancellation', result, decodeCancellation)),
+    );
   }
 
   /** Reads the statuses of tasks, including their parents. */

@@ -4,6 +4,7 @@ import {
   type Assignment,
   decodeCarriedTask,
   decodeSpec,
+  findValue,
   hasDeadline,
   RecordError,
   type RecordName,
@@ -121,7 +122,7 @@ function refused(record: RecordName, result: ReadResult | undefined): RecordResu
 }
 
 /** Returns undefined for a missing record. @throws RecordError */
-export function unwrapRecord<T>(found: RecordResult<T>): T | undefined {
-  if (found.kind === 'unreadable') throw found.error;
-  return found.kind === 'found' ? found.value : undefined;
+export function unwrapRecord<T>(found: RecordResult<T> | undefined): T | undefined {
+  if (found?.kind === 'unreadable') throw found.error;
+  return findValue(found);
 }

@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
-import type { Layout, TaskId, TaskSpec } from '@reeve/tasks';
+import { findValue, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { writeMulti } from './multi-write.ts';
 import { readAll, toSpecResult } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -99,7 +99,7 @@ async function readRuns(
     const result = results[at];
     const found = toSpecResult(result);
     if (result !== undefined && 'data' in result) {
-      runs.set(taskId, { taskId, znode: result, spec: found.kind === 'found' ? found.value : undefined });
+      runs.set(taskId, { taskId, znode: result, spec: findValue(found) });
     } else if (found.kind === 'unreadable') throw found.error;
   }
   return runs;

@@ -6,6 +6,7 @@ import {
   encodeSignal,
   encodeSignalAuditRequest,
   findFanOutKind,
+  findValue,
   type Layout,
   parseSignalName,
   type ReceivedSignal,
@@ -151,7 +152,7 @@ export class SignalStore {
       .sort((a, b) => a.result.stat.czxid - b.result.stat.czxid)
       .map(({ result, path }) => {
         const found = toRecordResult('signal', result, decodeSignal);
-        return { path, record: found.kind === 'found' ? found.value : undefined, sentAt: result.stat.ctime };
+        return { path, record: findValue(found), sentAt: result.stat.ctime };
       });
   }
 }

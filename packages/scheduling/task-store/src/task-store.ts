@@ -6,6 +6,7 @@ import {
   decodeRetried,
   decodeRetry,
   decodeStatus,
+  findValue,
   hasSerialKey,
   isTaskId,
   Layout,
@@ -191,7 +192,7 @@ export class TaskStore {
 
   async #readStatus(taskId: TaskId, options?: RequestOptions): Promise<TaskStatus | undefined> {
     const [found] = await this.readStatuses([taskId], options);
-    return found === undefined ? undefined : unwrapRecord(found);
+    return unwrapRecord(found);
   }
 
   #checkFolders(refusals: readonly (Refusal | undefined)[]): void {
@@ -233,6 +234,5 @@ function toEncodedTask(task: NewTask | EncodedTask): EncodedTask {
 
 /** Decodes a final status delivered in a watch event. Returns undefined if it must be read. */
 export function decodeStatusEvent(content: Znode): TaskStatus | undefined {
-  const found = toRecordResult('status', { ok: true, ...content }, decodeStatus);
-  return found.kind === 'found' ? found.value : undefined;
+  return findValue(toRecordResult('status', { ok: true, ...content }, decodeStatus));
 }

@@ -13,6 +13,7 @@ import {
   encodeProgress,
   encodeWorker,
   FIRST_ATTEMPT,
+  findValue,
   isFirstAttempt,
   Layout,
   type PastAttempt,
@@ -441,8 +442,7 @@ function withLeftovers(
   task: AssignedTask,
   [retried, cancel, saved, streams, steps]: readonly ReadResult[],
 ): AssignedTask {
-  const retry = toRecordResult('retry', retried, decodeRetry);
-  const record = retry.kind === 'found' ? retry.value : undefined;
+  const record = findValue(toRecordResult('retry', retried, decodeRetry));
   const checkpoint = saved && toRecordResult('checkpoint', saved, decodeCheckpoint);
   const cancellation = toCancellation(cancel);
   const resumed = toResumed(record);

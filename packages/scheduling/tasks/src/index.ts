@@ -41,7 +41,7 @@ export * from './records/features.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';
 export * from './records/notice.ts';
-export type { RecordResult, Refusal } from './records/record-result.ts';
+export * from './records/record-result.ts';
 export * from './records/task.ts';
 export * from './records/task-id.ts';
 export * from './records/task-progress.ts';

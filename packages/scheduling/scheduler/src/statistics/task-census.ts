@@ -2,6 +2,7 @@ import {
   addToTallies,
   type CountedAs,
   classifyWaiting,
+  findValue,
   type QueueTallies,
   type RecordResult,
   type RetryRecord,
@@ -188,5 +189,5 @@ function classify(phase: Phase, { spec, retry, status }: CensusRecords, now: num
   if (spec?.kind === 'missing') return undefined;
   if (phase === 'finished') return status?.kind === 'found' ? { state: status.value.outcome } : undefined;
   if (phase === 'assigned') return { state: 'running' };
-  return classifyWaiting({ spec: spec?.kind === 'found' ? spec.value : undefined, retry }, now);
+  return classifyWaiting({ spec: findValue(spec), retry }, now);
 }

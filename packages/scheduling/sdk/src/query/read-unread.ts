@@ -1,7 +1,7 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import type { TaskIndex, UnreadPart, UnreadTask } from '@reeve/task-index';
 import { readAll, runNumber, TaskStore, toSpecResult } from '@reeve/task-store';
-import type { Layout, RecordResult, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
+import { findValue, type Layout, type RecordResult, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 
 interface Unread {
   readonly index: TaskIndex;
@@ -56,7 +56,6 @@ function each<T>(
   learn: (taskId: TaskId, value: T | undefined, at: number) => void,
 ): void {
   for (const [at, reading] of readings.entries()) {
-    if (reading.kind !== 'unreadable')
-      learn(taskIds[at] as TaskId, reading.kind === 'found' ? reading.value : undefined, at);
+    if (reading.kind !== 'unreadable') learn(taskIds[at] as TaskId, findValue(reading), at);
   }
 }

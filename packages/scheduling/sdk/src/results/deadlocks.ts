@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
 import { TaskStore, WaitChecker } from '@reeve/task-store';
-import { type KeyDeadlock, type TaskId, type TaskSpec, toAncestorDeadlock } from '@reeve/tasks';
+import { findValue, type KeyDeadlock, type TaskId, type TaskSpec, toAncestorDeadlock } from '@reeve/tasks';
 import type { ScanOptions } from '../query/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -62,7 +62,7 @@ function cacheSpecs(store: TaskStore, request: ScanOptions['request']): ReadSpec
   return async (taskId) => {
     if (!specs.has(taskId)) {
       const [found] = await store.readSpecs([taskId], request);
-      specs.set(taskId, found?.kind === 'found' ? found.value : undefined);
+      specs.set(taskId, findValue(found));
     }
     return specs.get(taskId);
   };

@@ -1,5 +1,5 @@
 import type { Coordination, WatchedEvent } from '@reeve/client';
-import { decodeStatusEvent, TaskStore } from '@reeve/task-store';
+import { decodeStatusEvent, TaskStore, unwrapRecord } from '@reeve/task-store';
 import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import { onSessionEnd } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
@@ -67,7 +67,6 @@ export class SingleWatches {
 
   async #read(client: Coordination, taskId: TaskId): Promise<TaskStatus | undefined> {
     const [status] = await new TaskStore(client, this.#layout).readStatuses([taskId]);
-    if (status?.kind === 'unreadable') throw status.error;
-    return status?.kind === 'found' ? status.value : undefined;
+    return unwrapRecord(status);
   }
 }

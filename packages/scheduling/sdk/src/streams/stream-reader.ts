@@ -1,6 +1,6 @@
 import { deferred } from '@reeve/base';
 import type { Coordination, ReadResult, Znode } from '@reeve/client';
-import { decodeStatusEvent, readAll, StreamStore, toSpecResult } from '@reeve/task-store';
+import { decodeStatusEvent, readAll, StreamStore, toSpecResult, unwrapRecord } from '@reeve/task-store';
 import {
   isStreamName,
   isWorkflow,
@@ -183,9 +183,7 @@ export class StreamReader {
     const awaited = this.#status;
     const paths = [layout.status(taskId), this.#store.headPath, this.#store.statePath, layout.task(taskId)];
     const [final, head, state, task] = await readAll(client, paths, call.request);
-    const found = toSpecResult(task);
-    if (found.kind === 'unreadable') throw found.error;
-    const spec = found.kind === 'found' ? found.value : undefined;
+    const spec = unwrapRecord(toSpecResult(task));
     this.#submittedAt ??= spec?.submittedAt;
     if (this.#submittedAt !== spec?.submittedAt || (awaited && !spec)) throw expiredError(taskId, awaited);
     if (spec !== undefined && this.#options.streams?.length) requireHandler(taskId, spec);

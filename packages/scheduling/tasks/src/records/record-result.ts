@@ -15,6 +15,11 @@ export type RecordResult<T> =
   | { readonly kind: 'missing' }
   | { readonly kind: 'unreadable'; readonly error: RecordError };
 
+/** Returns undefined for a missing or unreadable record. */
+export function findValue<T>(found: RecordResult<T> | undefined): T | undefined {
+  return found?.kind === 'found' ? found.value : undefined;
+}
+
 /** Why the coordinator rejected an item: the error code, and the index of the failed operation within the item. */
 export interface Refusal {
   readonly code: string;

@@ -3,7 +3,8 @@ import { existAll, isRetriedSince, readAll, TaskChangesStore, TaskStore, toSpecR
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { ChildListings, listTaskIds } from '../durable/child-listings.ts';
+import { ChildListings } from '../durable/child-listings.ts';
+import { listTaskIds } from '../query/task-records.ts';
 
 const PARENTS_IN_FLIGHT = 16;
 
@@ -62,7 +63,7 @@ export class TaskDeleter {
   async #hasUnreachedChild(parent: CancelledParent, options: CallOptions): Promise<boolean> {
     const { connection, layout } = this.#session;
     const candidates = await this.#listings.find(parent.taskId, 'tasks', (folder) =>
-      listTaskIds(this.#session, folder, options),
+      connection.run((client, request) => listTaskIds(client, { layout, request }, layout[folder]), options),
     );
     return connection.run(async (client, request) => {
       const ends = candidates.flatMap((taskId) => [layout.cancel(taskId), layout.status(taskId)]);

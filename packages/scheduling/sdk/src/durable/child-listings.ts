@@ -1,12 +1,9 @@
-import { buckets, type Layout, type TaskId, taskIdTime } from '@reeve/tasks';
+import { type TaskId, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
-import type { CallOptions } from '../connection/call.ts';
-import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { listFolders } from '../query/task-scan.ts';
 
 export type Folder = 'tasks' | 'statuses';
 
-type ListFolder = (folder: Folder) => Promise<readonly TaskId[]>;
+type ListFolder = (folder: Folder) => Promise<Iterable<TaskId>>;
 
 /** Task ids by the time in them. */
 type Listing = ReadonlyMap<number, ReadonlySet<TaskId>>;
@@ -27,16 +24,7 @@ export class ChildListings {
   }
 }
 
-export async function listTaskIds(
-  { connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout },
-  folder: Folder,
-  options: CallOptions,
-): Promise<readonly TaskId[]> {
-  const folders = buckets.map((bucket) => `${layout[folder]}/${bucket}`);
-  return (await connection.run((client, request) => listFolders(client, folders, request), options)).flat();
-}
-
-function groupByTime(taskIds: readonly TaskId[]): Listing {
+function groupByTime(taskIds: Iterable<TaskId>): Listing {
   const byTime = new Map<number, Set<TaskId>>();
   for (const taskId of taskIds) {
     const time = taskIdTime(taskId);

@@ -24,7 +24,8 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { ChildListings, listTaskIds } from './child-listings.ts';
+import { listTaskIds } from '../query/task-records.ts';
+import { ChildListings } from './child-listings.ts';
 
 const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
 const READS_IN_FLIGHT = 16;
@@ -92,7 +93,7 @@ export class FailedChildren {
     const layout = this.#layout;
     const folder = parent.cancelledZxid === undefined ? 'statuses' : 'tasks';
     const candidates = await this.#listings.find(parent.taskId, folder, (name) =>
-      listTaskIds({ connection: this.#connection, layout }, name, options),
+      this.#connection.run((client, request) => listTaskIds(client, { layout, request }, layout[name]), options),
     );
     await this.#awaitStopped(parent, candidates, options);
     return this.#connection.run(async (client, request) => {

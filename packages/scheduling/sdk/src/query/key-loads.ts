@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { existAll, TaskStore } from '@reeve/task-store';
+import { existAll } from '@reeve/task-store';
 import {
   type FullKey,
   findKeyLimit,
@@ -13,8 +13,8 @@ import {
   type WaitingTask,
 } from '@reeve/tasks';
 import { readKeyLimits, readWeights } from './limits.ts';
-import { listTaskIds, readRetries } from './retry-records.ts';
 import { SlotShares } from './slot-shares.ts';
+import { listTaskIds, readRetries, readSpecs } from './task-records.ts';
 import { type ScanOptions, scanAssignments } from './task-scan.ts';
 
 const RUNNING_READ_MAX = 10_000;
@@ -127,18 +127,6 @@ export class KeyLoads {
       for (; parent !== undefined && !ancestors.has(parent); parent = specs.get(parent)?.parent) ancestors.add(parent);
     }
   }
-}
-
-async function readSpecs(
-  client: Coordination,
-  { layout, request }: ScanOptions,
-  taskIds: readonly TaskId[],
-): Promise<ReadonlyMap<TaskId, TaskSpec>> {
-  const specs = new Map<TaskId, TaskSpec>();
-  for (const [at, spec] of (await new TaskStore(client, layout).readSpecs(taskIds, request)).entries()) {
-    if (spec.kind === 'found') specs.set(taskIds[at] as TaskId, spec.value);
-  }
-  return specs;
 }
 
 /** Returns the specs of the running tasks, and of the other ancestors of `specs`, such as suspended ones. */

@@ -1,5 +1,4 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { TaskStore } from '@reeve/task-store';
 import { countSlots, type Layout, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
@@ -7,6 +6,7 @@ import { readBucketSizes } from './bucket-sizes.ts';
 import { MembershipReader } from './membership-reader.ts';
 import { byBacklog, type LostWorker, type Overview, type QueueSummary, type TaskCounts } from './overview.ts';
 import { type CountedQueues, countQueues, sumTallies } from './task-counts.ts';
+import { readSpecs } from './task-records.ts';
 import { listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
 import { type Waiting, waitingReasons } from './waiting-reasons.ts';
 
@@ -14,12 +14,10 @@ import { type Waiting, waitingReasons } from './waiting-reasons.ts';
 export class OverviewReader {
   readonly #client: Coordination;
   readonly #scan: ScanOptions;
-  readonly #store: TaskStore;
 
   constructor(client: Coordination, layout: Layout, request: RequestOptions) {
     this.#client = client;
     this.#scan = { layout, request };
-    this.#store = new TaskStore(client, layout);
   }
 
   async read(): Promise<Overview> {
@@ -77,11 +75,7 @@ export class OverviewReader {
     const waiting: Waiting[] = [];
     for await (const { asked, finished } of scanBuckets(this.#client, this.#scan, [...names])) {
       const taskIds = asked.filter((taskId) => !finished.has(taskId) && !running.has(taskId));
-      const specs = await this.#store.readSpecs(taskIds, this.#scan.request);
-      for (const [at, taskId] of taskIds.entries()) {
-        const spec = specs[at];
-        if (spec?.kind === 'found') waiting.push({ taskId, spec: spec.value });
-      }
+      for (const [taskId, spec] of await readSpecs(this.#client, this.#scan, taskIds)) waiting.push({ taskId, spec });
     }
     return waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1));
   }

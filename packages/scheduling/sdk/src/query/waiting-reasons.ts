@@ -3,7 +3,7 @@ import type { TaskId, TaskSpec, WaitingReason } from '@reeve/tasks';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
 import type { ReasonSummary } from './overview.ts';
 import { parentsByWorker } from './parents.ts';
-import { listTaskIds, readRetries } from './retry-records.ts';
+import { listTaskIds, readRetries } from './task-records.ts';
 import type { Running, ScanOptions } from './task-scan.ts';
 import { buildExplainer, NO_PRIMARY, readWaitingFacts } from './waiting-facts.ts';
 

@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
-import { buckets, type RetryRecord, type TaskId } from '@reeve/tasks';
+import { buckets, type RecordResult, type RetryRecord, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { listFolders, type ScanOptions } from './task-scan.ts';
 
 /** Reads the retry records of those of the tasks that have a readable one. */
@@ -9,8 +9,20 @@ export async function readRetries(
   { layout, request }: ScanOptions,
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, RetryRecord>> {
-  const results = await new TaskStore(client, layout).readRetries(taskIds, request);
-  const found = new Map<TaskId, RetryRecord>();
+  return toFoundById(taskIds, await new TaskStore(client, layout).readRetries(taskIds, request));
+}
+
+/** Reads the specs of those of the tasks that have a readable one. */
+export async function readSpecs(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  taskIds: readonly TaskId[],
+): Promise<ReadonlyMap<TaskId, TaskSpec>> {
+  return toFoundById(taskIds, await new TaskStore(client, layout).readSpecs(taskIds, request));
+}
+
+function toFoundById<T>(taskIds: readonly TaskId[], results: readonly RecordResult<T>[]): ReadonlyMap<TaskId, T> {
+  const found = new Map<TaskId, T>();
   for (const [at, result] of results.entries()) {
     if (result.kind === 'found') found.set(taskIds[at] as TaskId, result.value);
   }

@@ -1,7 +1,6 @@
 import type { HistoryCalls } from '@reeve/task-index';
-import { isTaskId, type TaskId } from '@reeve/tasks';
+import { isTaskId, OUTCOMES, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
-import { OUTCOMES } from '../database/rows.ts';
 
 const VALUES_MAX = 100;
 const TAGS_MAX = 16;

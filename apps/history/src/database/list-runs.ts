@@ -1,9 +1,9 @@
 import { type HistoryCalls, type HistoryFilter, searchable } from '@reeve/task-index';
-import type { TaskId } from '@reeve/tasks';
+import { OUTCOMES, type TaskId } from '@reeve/tasks';
 import { type Clause, type Sql, toList, toStorable } from './driver.ts';
 import { findCandidates, type IndexSearch } from './find-candidates.ts';
 import { findIdRange } from './id-ranges.ts';
-import { OUTCOMES, STORED_RUN_COLUMNS, type StoredRun, toArchivedRun, toIndexed } from './rows.ts';
+import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun, toIndexed } from './rows.ts';
 
 /** A page ends with the step that passes this time, even if it is not full. */
 const SEARCH_MS = 100;

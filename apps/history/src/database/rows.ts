@@ -18,7 +18,6 @@ export interface StoredRun {
   readonly steps: string | null;
 }
 
-export const OUTCOMES = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
 export const STORED_RUN_COLUMNS = 'task_id, run, spec, status, steps';
 
 /** The estimated size of a run's short columns and index entries, and of a tag's. */

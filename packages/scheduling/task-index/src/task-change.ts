@@ -1,4 +1,4 @@
-import type { TaskSpec } from '@reeve/tasks';
+import { OUTCOMES, type TaskSpec } from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import { type GroupKey, groupTasks, type TaskGroup } from './task-groups.ts';
@@ -39,20 +39,18 @@ export interface LeftOutTask {
   readonly spec: TaskSpec;
 }
 
-const ENDED = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
-
 /** The states that each operation selects by default. `POSSIBLE` lists the states it can apply to. */
 const DEFAULT_STATES: Readonly<Record<Change, readonly IndexedState[]>> = {
   retry: ['failed', 'lost', 'expired'],
   cancel: ['waiting', 'running'],
   move: ['waiting'],
-  delete: ENDED,
+  delete: OUTCOMES,
 };
 const POSSIBLE: Readonly<Record<Change, ReadonlySet<IndexedState>>> = {
-  retry: new Set(ENDED),
+  retry: new Set(OUTCOMES),
   cancel: new Set(['waiting', 'running']),
   move: new Set(['waiting']),
-  delete: new Set(ENDED),
+  delete: new Set(OUTCOMES),
 };
 
 /** Returns the filter for the tasks that an operation affects. */

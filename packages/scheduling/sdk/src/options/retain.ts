@@ -1,10 +1,9 @@
 import type { Outcome, TaskSpec } from '@reeve/tasks';
+import { OUTCOMES } from '@reeve/tasks/task';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { parseDurationOption } from './resolve-options.ts';
 import type { TaskOptions } from './submit-options.ts';
-
-const OUTCOMES: readonly Outcome[] = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'];
 
 /** Converts the `retain` option to its stored form. @throws ReeveError `invalid_task` */
 export function parseRetain(retain: TaskOptions['retain']): Pick<TaskSpec, 'retainMs'> {

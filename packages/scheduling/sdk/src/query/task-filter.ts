@@ -1,6 +1,7 @@
 import { nearest, parseDurationMs } from '@reeve/base';
 import { ANY_SIGNAL, type IndexFilter, PHASES } from '@reeve/task-index';
 import type { TaskDescription } from '@reeve/task-store';
+import { OUTCOMES } from '@reeve/tasks';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { parseTags, taskIdOf } from '../submit/task-request.ts';
 
@@ -60,7 +61,7 @@ export interface TaskFilter {
   readonly finishedUntil?: FilterTime | undefined;
 }
 
-const STATES: readonly TaskState[] = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'];
+const STATES: readonly TaskState[] = ['waiting', 'running', ...OUTCOMES];
 
 type Parser<Field extends keyof IndexFilter> = (value: unknown, name: string) => IndexFilter[Field];
 

@@ -14,6 +14,7 @@ import {
   type JournalRecord,
   MEMORY_MB_MAX,
   type NamespaceRecord,
+  OUTCOMES,
   PRIORITY_MAX,
   type PrimaryRecord,
   type ProgressRecord,
@@ -193,7 +194,7 @@ const logged = z.object({
 });
 
 const status = z.object({
-  outcome: z.enum(['succeeded', 'failed', 'cancelled', 'lost', 'expired']),
+  outcome: z.enum(OUTCOMES),
   result: z.unknown().exactOptional(),
   resultBlob: blob,
   error: error.exactOptional(),

@@ -216,7 +216,10 @@ export interface ErrorDetail {
 }
 
 /** The possible outcomes of a task. */
-export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'lost' | 'expired';
+export type Outcome = (typeof OUTCOMES)[number];
+
+/** Every `Outcome`. */
+export const OUTCOMES = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
 
 /** Retention times in milliseconds. An absent outcome has the cluster's retention. */
 export type RetainTimes = { readonly [Name in Outcome]?: number };

@@ -305,6 +305,14 @@ describe('views of tasks', () => {
     expect(await read('', restricted)).toMatchObject({ children: [], counts: { tasks: 0 } });
   });
 
+  test('do not reveal the deduplication keys of other queues', async () => {
+    const restricted = await withKey('no-lookups', { may: ['read'], queues: ['other'] });
+    const lookUp = async (options?: CallOptions) =>
+      (await send('GET /tasks/find?handler=echo&unique=order-4711', undefined, options)).status;
+    await call('POST /tasks', { handler: 'echo', unique: 'order-4711' });
+    expect([await lookUp(), await lookUp(restricted)]).toEqual([200, 404]);
+  });
+
   test('preview payloads only with the "payloads" right and access to the queue', async () => {
     const { taskId } = await call('POST /tasks', { handler: 'echo', payload: { to: 'ada' } });
     const route = `GET /tasks/previews?id=${taskId}&id=${newTaskId()}`;

@@ -1,3 +1,4 @@
+import { ignoreCodes } from '@reeve/base';
 import { ReeveError } from '@reeve/sdk';
 import * as z from 'zod';
 import { redactTask } from '../../auth/redaction.ts';
@@ -27,8 +28,11 @@ export const FIND_TASK_ROUTE: ApiRoute = route({
   run: async (context) => {
     const { state, caller, query, signal } = context;
     const task = await state.reeve.find(query, { signal });
-    if (task === undefined)
+    // Deduplication keys can be guessed, so an API key must not learn of those in other queues.
+    const report =
+      task && (await readRequestedTask({ ...context, params: { id: task.taskId } }).catch(ignoreCodes('not_allowed')));
+    if (report === undefined)
       throw new ReeveError({ code: 'task_unknown' }, `No task has the deduplication key "${excerpt(query.unique)}".`);
-    return redactTask(caller, await readRequestedTask({ ...context, params: { id: task.taskId } }));
+    return redactTask(caller, report);
   },
 });

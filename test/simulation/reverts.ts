@@ -258,6 +258,15 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'retry-after-force.plan',
     rules: ['workflow'],
   },
+  'refused-step-forgotten': {
+    bug: 'a replay forgets that the submit of a step was refused, and the workflow succeeds without it',
+    patches: [
+      remove('failures?.run === redriven ? failures.steps : '),
+      remove("if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });"),
+    ],
+    profile: 'graphs',
+    rules: ['workflow'],
+  },
   'step-outlives-attempt': {
     bug: 'a step whose upload outlasts its cancelled workflow is submitted during the retry, and runs twice',
     patches: [remove('if (attached || cleanUp) Object.assign(own, { abandoned: signal });')],

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { codeOf } from '@reeve/base';
 import { durableHandler, handler, type Reeve, type Workflow } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
@@ -149,6 +150,23 @@ test('a nested workflow keeps its steps when it and its parent are retried in tu
   expect(payments).toBe(1);
 });
 
+test('the task of a step cannot be retried until its workflow has finished', async () => {
+  const handlers = { pass: () => {}, fail: () => Promise.reject(new TypeError('broken')) };
+  const { reeve, stop } = await startReeve({ handlers, onError: () => {} });
+  atTestEnd(stop);
+  const steps = { pass: { task: { handler: 'pass' } }, fail: { task: { handler: 'fail' } }, go: { signal: 'go' } };
+  const run = await reeve.workflows.submit('order', { onFailure: 'continue', steps });
+  await awaitOne(reeve, { state: 'failed' });
+  await awaitOne(reeve, { state: 'succeeded' });
+  const { tasks } = await reeve.tasks.list({ parent: run.taskId });
+  const retryAll = () => Promise.all(tasks.map(({ taskId }) => reeve.task(taskId).retry().catch(codeOf)));
+  expect(await retryAll()).toEqual(['task_not_finished', 'task_not_finished']);
+  expect(await reeve.tasks.retry({ state: 'failed' })).toMatchObject({ done: 0, skipped: 1 });
+  await run.sendSignal('go');
+  await run.finished();
+  expect(await retryAll()).toEqual([undefined, undefined]);
+});
+
 describe('the retry of a workflow from a step', () => {
   async function start() {
     const ran: string[] = [];
@@ -193,6 +211,34 @@ describe('the retry of a workflow from a step', () => {
     await reeve.workflows.retry(run.taskId, { from: 'pay' });
     await run.result();
     expect(ran).toEqual(['pay', 'mail']);
+  });
+
+  test('ends the throttle of the step', async () => {
+    const { reeve, ran } = await start();
+    const task = { handler: 'step', payload: 'pay', unique: { key: 'k', forMs: 600_000 } };
+    const run = await reeve.workflows.submit('order', { steps: { pay: { task } } });
+    await run.result();
+    await reeve.workflows.retry(run.taskId, { from: 'pay' });
+    await run.result();
+    expect(ran).toEqual(['pay', 'pay']);
+  });
+
+  test('is refused, like that of its task, while an unfinished workflow has joined the task', async () => {
+    const { reeve, ran } = await start();
+    const pay = { task: { handler: 'step', payload: 'pay', unique: 'k', queue: 'held' } };
+    const owner = await reeve.workflows.submit('order', { steps: { pay } });
+    await awaitOne(reeve, { handler: 'step' });
+    const joiner = await reeve.workflows.submit('audit', { steps: { pay, go: { after: 'pay', signal: 'go' } } });
+    await awaitOne(reeve, { handler: 'workflow:audit', phase: 'sleeping' });
+    await reeve.queues.resume('held');
+    await owner.result();
+    const refusal = { code: 'task_not_finished' };
+    await expect(reeve.workflows.retry(owner.taskId, { from: 'pay' })).rejects.toMatchObject(refusal);
+    const { steps } = await reeve.workflows.get(owner.taskId);
+    await expect(reeve.task(steps[0]?.taskId as string).retry()).rejects.toMatchObject(refusal);
+    await joiner.sendSignal('go');
+    await joiner.result();
+    expect(ran).toEqual(['pay']);
   });
 });
 

@@ -79,7 +79,7 @@ function listUnits(
   return nodes.flatMap((node) => {
     const steps = [...enclosing, { node, upstream: listUpstream(node) }];
     if (node.inner !== undefined) return listUnits(node.inner, { tasks, enclosing: steps });
-    if (node.kind === 'sleep') return [];
+    if (node.kind === 'sleep' || node.kind === 'skipped') return [];
     return (node.kind === 'task' ? [0] : [0, 1]).map((part) => {
       const name = `${steps.map((step) => step.node.name).join('/')}#${part}`;
       const runs = (tasks.get(name) ?? []).flatMap((task) => task.runs);

@@ -2,11 +2,11 @@ import { sleep } from '@reeve/base/timers';
 import { newTaskId } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import type { Client } from './client.ts';
-import { generateGraph, toWorkflow } from './graph.ts';
+import { generateGraph, REPLAYED_SHAPES_FROM, toHeldKey, toWorkflow } from './graph.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
-const SHAPES = Array.from({ length: 10_000 }, (_, shape) => shape);
+const SHAPES = Array.from({ length: 1.5 * REPLAYED_SHAPES_FROM }, (_, shape) => shape);
 const RUNS_MAX = 6;
 
 /**
@@ -26,9 +26,12 @@ export const graphStory = story(
   },
   async (client, { shape, cancelRun, cancelMs, force, freshRun, fromRun, fromStep }) => {
     const [id, graph] = [newTaskId(), generateGraph(shape)];
+    const holder =
+      shape >= REPLAYED_SHAPES_FROM && (await client.reeve.submit('work', { ms: 1_000 }, { unique: toHeldKey(id) }));
     const workflow = await client.reeve.workflows.submit('graph', toWorkflow(graph, id), { shape }, { id });
-    const from = graph.nodes.filter(({ kind }) => kind !== 'sleep')[fromStep]?.name;
+    const from = graph.nodes.filter(({ kind }) => kind !== 'sleep' && kind !== 'skipped')[fromStep]?.name;
     for (let run = 1; run <= RUNS_MAX; run += 1) {
+      if (holder && run > 1) await client.finished(holder);
       const options = { fresh: run === freshRun, from: run === fromRun ? from : undefined };
       while (run > 1 && (await client.retryWorkflow(workflow, options)).error === 'task_not_finished') await sleep(2);
       if (run === cancelRun) await sleep(cancelMs).then(() => client.call('cancel', workflow, { force: force > 0 }));

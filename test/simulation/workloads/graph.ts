@@ -10,8 +10,8 @@ export interface Graph {
 
 export interface GraphNode {
   readonly name: string;
-  /** `each` and `shards` run two parts at once, and `durable` runs them as consecutive children. */
-  readonly kind: 'task' | 'each' | 'shards' | 'durable' | 'sleep' | 'nested';
+  /** `each` and `shards` run two parts at once, and `durable` runs them as consecutive children. `skipped` has a false condition. */
+  readonly kind: 'task' | 'each' | 'shards' | 'durable' | 'sleep' | 'skipped' | 'nested';
   readonly after: readonly string[];
   readonly run: 'succeeded' | 'finished' | 'unsuccessful';
   readonly option: keyof ReturnType<typeof listOptions>;
@@ -23,10 +23,25 @@ export interface GraphNode {
 
 export const FAILING_RUNS_MAX = 2;
 const DEPTH_MAX = 2;
+/** From this shape on, a workflow is replayed after outcomes that have left no task. */
+export const REPLAYED_SHAPES_FROM = 10_000;
+/** Another task holds this deduplication key during the first second of a workflow. */
+export const toHeldKey = (path: string) => `held-${path.split('/')[0]}`;
 
 /** The same `shape` always gives the same graph. */
 export function generateGraph(shape: number): Graph {
-  return drawGraph(new SeededRandom(shape, 'graph'), 0);
+  const random = new SeededRandom(shape, 'graph');
+  const graph = drawGraph(random, 0);
+  if (shape < REPLAYED_SHAPES_FROM) return graph;
+  const plain = graph.nodes.filter(({ run }) => run === 'succeeded');
+  const [refused, skipped] = [random.pick(plain), random.pick(plain)];
+  const nodes = graph.nodes.map((node): GraphNode => {
+    const { inner: _, ...flat } = node;
+    if (node === refused) return { ...flat, kind: 'task', option: 'refused' };
+    return node === skipped ? { ...flat, kind: 'skipped' } : node;
+  });
+  const long = { name: 'z', kind: 'task', after: [], run: 'succeeded', option: 'none', failingRuns: 0 } as const;
+  return { ...graph, nodes: [...nodes, { ...long, ms: 3_500 }] };
 }
 
 function drawGraph(random: SeededRandom, depth: number): Graph {
@@ -61,9 +76,10 @@ export function toWorkflow({ onFailure, nodes }: Graph, path: string): WorkflowD
 
 function toStep({ kind, option, ms, failingRuns, inner }: GraphNode, node: string): object {
   if (kind === 'sleep') return { sleep: ms };
+  if (kind === 'skipped') return { sleep: ms, when: { value: 1, equals: 2 } };
   const payload: Payload = { node, ms, failingRuns };
   const part = { $from: 'item' };
-  const options = listOptions(node.replaceAll('/', '-'))[option];
+  const options = listOptions(node)[option];
   const task = { handler: kind === 'durable' ? 'stages' : 'work', payload, ...options };
   if (inner !== undefined)
     return { task: { ...task, handler: 'workflow:inner', payload: { workflow: toWorkflow(inner, node) } } };
@@ -73,10 +89,13 @@ function toStep({ kind, option, ms, failingRuns, inner }: GraphNode, node: strin
   return { each: [0, 1], task: { ...task, payload: { ...payload, part }, ...unique } };
 }
 
-function listOptions(key: string) {
+function listOptions(path: string) {
+  const key = path.replaceAll('/', '-');
   return {
     none: {},
     unique: { unique: key },
+    // biome-ignore lint/suspicious/noThenProperty: the option has this name, and is never a function.
+    refused: { unique: { key: toHeldKey(path), then: 'refuse' } },
     serial: { keys: [`serial:${key}`] },
     once: { repeat: 'once' },
     retries: { retries: 1, backoffMs: 1 },

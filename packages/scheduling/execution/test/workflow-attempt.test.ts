@@ -11,7 +11,7 @@ import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
 const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, redriven: 0 };
 
 /** `lasts` and `waits` finish only when cancelled; `waits` never starts. */
-type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits' | 'deadlocks';
+type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits' | 'deadlocks' | 'refused';
 
 /** A fake cluster whose tasks finish as their fates specify. */
 class World {
@@ -40,6 +40,7 @@ class World {
   obstacle: ReeveError['code'] = 'unreachable';
   /** The last checkpoint. */
   saved: unknown;
+  savedLengthMax = Number.POSITIVE_INFINITY;
   /** The number of tasks submitted before that checkpoint. */
   savedAfter: number | undefined;
   /** The result of every task. Default: its key. */
@@ -64,6 +65,8 @@ class World {
     }
     if (request.do === 'submit_step') {
       const key = 'key' in request.mark ? request.mark.key : '';
+      if (this.#fates[key] === 'refused')
+        return { kind: 'failed', facts: { code: 'task_duplicate' }, message: 'taken' };
       this.asked.push(key);
       this.submitted.set(key, request);
       this.#running += 1;
@@ -99,7 +102,7 @@ class World {
     if (fate === 'succeeds')
       return { ...ended, outcome: 'succeeded', result: this.results.get(key) ?? this.result ?? key };
     if (!this.cancelled.has(key)) await new Promise<void>((resolve) => this.#onCancel.set(key, resolve));
-    return { ...ended, outcome: 'cancelled', attempts: fate === 'waits' ? 0 : 1 };
+    return { ...ended, outcome: 'cancelled', attempts: fate === 'waits' ? 0 : 1, cancellation: { source: 'parent' } };
   }
 
   begin(workflow: Workflow, input?: unknown, wish: 'to_run' | 'cancelled' = 'to_run') {
@@ -116,8 +119,10 @@ class World {
       saved: this.saved,
       save: async (state) => {
         await new Promise(setImmediate);
-        this.saved = state;
+        if (JSON.stringify(state).length > this.savedLengthMax) return { refused: 'too large' };
+        this.saved = JSON.parse(JSON.stringify(state));
         this.savedAfter = this.asked.length;
+        return 'saved';
       },
       signal: stopping.signal,
     });
@@ -163,6 +168,7 @@ describe('a fan-out', () => {
     const many = Array.from({ length: 101 }, () => 0);
     const message = expect.stringContaining('exceed 100 MB');
     expect(await world.begin(workflow({}), many).outcome).toMatchObject({ error: { message } });
+    world.saved = undefined;
     const all = { task, each: { $from: 'input' } };
     expect(await world.begin({ steps: { all } }, many).outcome).toMatchObject({ kind: 'succeeded' });
   });
@@ -482,4 +488,101 @@ describe('a nested workflow', () => {
     await world.begin(inner).outcome;
     expect(world.asked).toEqual(asked);
   });
+});
+
+describe('a replay', () => {
+  /** Runs until the step `alert` has started beside `long`, and replays in a world in which every task succeeds. */
+  async function replay(first: World, { steps, ...rest }: Workflow) {
+    const alert = { task, after: 'bad', run: 'finished' } as const;
+    const workflow = { ...rest, steps: { long: { task }, ...steps, alert } };
+    first.begin(workflow).outcome.catch(() => {});
+    while (!first.log.includes('alert succeeded')) await new Promise(setImmediate);
+    const second = new World();
+    second.saved = first.saved;
+    for (const key of first.asked) second.there.add(childId(OWNER, { key }));
+    const outcome = await second.begin(workflow).outcome;
+    return { outcome, added: second.asked.filter((key) => !first.asked.includes(key)) };
+  }
+  const missing = { $from: 'input.missing' };
+  const next = { task, after: 'bad' };
+
+  describe.each(['stop', 'continue'] as const)('with onFailure: %s keeps the failure of', (onFailure) => {
+    test.each([
+      ['a refused submit', { task }, { bad: 'refused' }],
+      ['a refused item', { task, each: [0, 1, 2], parallel: 1 }, { 'bad[1]': 'refused' }],
+      ['a joined task', { task: { ...task, unique: 'k' } }, { bad: 'fails' }],
+      ['a condition', { task, when: { value: missing, equals: 1 } }, {}],
+      ['a list', { task, each: missing }, {}],
+      ['a payload', { task: { ...task, payload: missing } }, {}],
+    ] as const)('%s', async (_, bad, fates) => {
+      const world = new World({ long: 'lasts', ...fates });
+      world.joining.add('bad');
+      const { outcome, added } = await replay(world, { onFailure, steps: { bad, next } });
+      const steps = { bad: { state: 'failed' }, next: { state: 'upstream_failed' } };
+      expect(outcome).toMatchObject({ error: { code: 'step_failed', steps } });
+      expect(added).toEqual([]);
+    });
+  });
+
+  test('does not submit an item whose refusal was tolerated', async () => {
+    const bad = { task, each: [0, 1], failuresMax: 1 };
+    const world = new World({ long: 'lasts', 'bad[0]': 'refused' });
+    expect(await replay(world, { steps: { bad } })).toMatchObject({ outcome: { kind: 'succeeded' }, added: [] });
+  });
+
+  test.each([
+    ['a false condition', { when: { value: 1, equals: 2 } }],
+    ['an empty list', { each: [] }],
+  ])('of a cancelled workflow compensates the task behind a step with %s', async (_, options) => {
+    const world = new World({ pay: 'lasts' });
+    world.there.add(childId(OWNER, { key: 'pay' }));
+    const refund = { task, after: 'pay', run: 'failed' } as const;
+    const steps = { none: { task, ...options }, pay: { task, after: 'none' }, refund };
+    await world.begin({ steps }, undefined, 'cancelled').outcome;
+    expect([[...world.cancelled], world.asked]).toEqual([['pay'], ['pay', 'refund']]);
+  });
+
+  test('fails after a halt, although the failed task has succeeded since', async () => {
+    const { outcome, added } = await replay(new World({ long: 'lasts', bad: 'fails' }), {
+      steps: { bad: { task }, next },
+    });
+    expect([outcome, added]).toMatchObject([{ error: { code: 'step_failed' } }, []]);
+  });
+
+  test('knows of a halt whose failures were too large to save', async () => {
+    const world = new World({ long: 'lasts', bad: 'refused' });
+    world.savedLengthMax = 20;
+    const { outcome, added } = await replay(world, { steps: { bad: { task }, next } });
+    expect([outcome, added]).toMatchObject([{ error: { code: 'step_failed' } }, []]);
+  });
+});
+
+test('a clean-up step runs all its items, although one has failed', async () => {
+  const world = new World({ 'tidy[0]': 'fails' });
+  const tidy = { task, after: 'work', run: 'finished', each: [0, 1, 2], parallel: 1 } as const;
+  expect(await world.begin({ steps: { work: { task }, tidy } }).outcome).toMatchObject({ kind: 'failed' });
+  expect(world.asked).toEqual(['work', 'tidy[0]', 'tidy[1]', 'tidy[2]']);
+});
+
+test('failuresMax does not tolerate the items that a cancellation has stopped', async () => {
+  const world = new World({ 'all[1]': 'lasts' });
+  const alert = { task, after: 'all', run: 'unsuccessful' } as const;
+  const { attempt, outcome } = world.begin({ steps: { all: { task, each: [0, 1], failuresMax: 1 }, alert } });
+  while (!world.asked.includes('all[1]')) await new Promise(setImmediate);
+  attempt.cancel();
+  expect(await outcome).toMatchObject({
+    error: { steps: { all: { state: 'failed' }, alert: { state: 'succeeded' } } },
+  });
+});
+
+test('a cancellation ends the wait for a full coordinator or the blob store', async () => {
+  const world = new World({ work: 'lasts' });
+  const steps = { work: { task }, tidy: { task, after: 'work', run: 'finished' } } as const;
+  const { attempt, outcome } = world.begin({ steps });
+  while (!world.asked.includes('work')) await new Promise(setImmediate);
+  const isUnwanted = (key: string) => world.submitted.get(key)?.isUnwanted?.();
+  expect(isUnwanted('work')).toBe(false);
+  attempt.cancel();
+  await outcome;
+  expect([isUnwanted('work'), isUnwanted('tidy')]).toEqual([true, false]);
 });

@@ -1,5 +1,6 @@
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
+  classifyWork,
   decodeStatus,
   isSettledChild,
   isWorkflow,
@@ -51,20 +52,32 @@ export async function planResumableCheck(
   ];
 }
 
-/** @throws TaskStoreError `task_not_finished` if the task has succeeded and an unfinished durable parent replays its result */
-export async function requireUnneededResult(
-  { client, layout }: Target,
-  { taskId, spec, znode }: TaskRun,
-  options?: RequestOptions,
-): Promise<void> {
-  if (spec?.parent === undefined || !isReplayed(taskId, spec)) return;
-  const { parent } = spec;
-  const paths = [layout.status(taskId), layout.task(parent), layout.stepsOf(parent), layout.status(parent)];
-  const [end, task, journal, parentEnd] = await readAll(client, paths, options);
-  const [status, parentSpec] = [toRecordResult('status', end, decodeStatus), toSpecResult(task)];
-  if (status.kind !== 'found' || status.value.outcome !== 'succeeded' || parentEnd?.ok === true) return;
-  if (parentSpec.kind === 'found' && !isWorkflow(parentSpec.value) && isJournalOf(journal, znode.stat.czxid))
-    throw new TaskStoreError({ code: 'task_not_finished', taskId, parent });
+/**
+ * A durable task records the failures of its children, but reads their results again. A workflow also reads the failures
+ * of its own steps again.
+ *
+ * @throws TaskStoreError `task_not_finished` if an unfinished parent or joiner replays the outcome of the task
+ */
+export async function requireUnneededOutcome(target: Target, run: TaskRun, options?: RequestOptions): Promise<void> {
+  const { client, layout } = target;
+  const { taskId, spec, znode } = run;
+  const parent = spec && isReplayed(taskId, spec) ? spec.parent : undefined;
+  const joiners = spec?.unique && (await new JoinStore(client, layout).listJoiners([taskId])).get(taskId);
+  const readers = [...(parent === undefined ? [] : [parent]), ...(joiners ?? [])];
+  if (readers.length === 0) return;
+  const paths = readers.flatMap((reader) => [layout.task(reader), layout.stepsOf(reader), layout.status(reader)]);
+  const [end, ...records] = await readAll(client, [layout.status(taskId), ...paths], options);
+  const status = toRecordResult('status', end, decodeStatus);
+  const hasSucceeded = status.kind === 'found' && status.value.outcome === 'succeeded';
+  const reader = readers.find((one, at) => {
+    const [task, journal, readerEnd] = records.slice(3 * at);
+    const found = toSpecResult(task);
+    if (found.kind !== 'found' || readerEnd?.ok === true) return false;
+    const work = classifyWork(found.value.work);
+    if (work.kind === 'workflow') return work.fanOut === undefined && (hasSucceeded || one === parent);
+    return hasSucceeded && isJournalOf(journal, one === parent ? znode.stat.czxid : Infinity);
+  });
+  if (reader !== undefined) throw new TaskStoreError({ code: 'task_not_finished', taskId, parent: reader });
 }
 
 /** An older child belongs to a journal that a fresh retry has discarded. */

@@ -24,7 +24,7 @@ import {
   planIncompleteMarks,
   planResumableCheck,
   requireResumable,
-  requireUnneededResult,
+  requireUnneededOutcome,
   splitGenerations,
 } from './families.ts';
 import { keepJoiners } from './join-store.ts';
@@ -60,7 +60,7 @@ interface FinishedRunOptions extends GuardedOptions {
 export interface RedriveOptions extends FinishedRunOptions {
   /** The number of the run to retry. Any other run counts as unfinished. */
   readonly run?: number | undefined;
-  readonly retried?: Retried;
+  readonly retried?: Retried | undefined;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean;
 }
@@ -144,10 +144,10 @@ export class TaskChangesStore {
   }
 
   /** Throws what `redrive` would throw for the task's state or its deduplication key, and writes nothing. */
-  async checkRedrive(taskId: TaskId, options: RedriveOptions): Promise<void> {
+  async checkRedrive(taskId: TaskId, { retried, ...options }: RedriveOptions): Promise<void> {
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) throw new TaskStoreError({ code: 'task_unknown', taskId });
-      await this.#planRedrive(run, undefined, options);
+      await this.#planRedrive(run, retried, options);
       return [];
     };
     await this.#change([taskId], { plan, isDone: isRunOver }, options);
@@ -167,7 +167,7 @@ export class TaskChangesStore {
     const isOtherRun = options.run !== undefined && options.run !== runNumber(znode.stat.version, spec);
     if (isOtherRun || !existing.has(layout.status(taskId)) || (await this.#dropLater([run], options)).length === 0)
       throw new TaskStoreError({ code: 'task_not_finished', taskId });
-    await requireUnneededResult({ client: this.#client, layout }, run, options);
+    if (retried?.resumedBy === undefined) await requireUnneededOutcome({ client: this.#client, layout }, run, options);
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
@@ -223,6 +223,20 @@ export class TaskChangesStore {
     return this.#change(taskIds, { plan, isDone }, options);
   }
 
+  /** Returns those of the tasks that `remove` would keep, because they are unfinished or an unfinished task needs them. */
+  async findNeeded(taskIds: readonly TaskId[], options: GuardedOptions): Promise<readonly TaskId[]> {
+    const needed: TaskId[] = [];
+    const plan: RunChange['plan'] = async (runs) => {
+      const removable = new Set(
+        await this.#findRemovable(runs, await this.#findExisting(runs, ['status'], options), options),
+      );
+      for (const run of runs) if (!removable.has(run)) needed.push(run.taskId);
+      return [];
+    };
+    await this.#change(taskIds, { plan, isDone: isRunOver }, options);
+    return needed;
+  }
+
   /** Deletes finished tasks with all their records, except those that an unfinished task needs. */
   async remove(taskIds: readonly TaskId[], options: RemoveOptions = {}): Promise<ChangedTasks> {
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
@@ -248,12 +262,12 @@ export class TaskChangesStore {
     const layout = this.#layout;
     const target = { client: this.#client, layout };
     const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
-    const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
-    const finished = isRerun ? ended : await dropNeeded(target, ended, options);
+    const finished = await this.#findRemovable(runs, existing, options);
     if (isRerun !== true) await markOnceAncestors(target, finished, options);
     const marks = isRerun ? undefined : await planIncompleteMarks(target, finished, options);
     const specs = finished.map(({ spec }) => spec);
-    await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs }, options), options);
+    const rerun = new Set(isRerun ? finished.map(({ taskId }) => taskId) : []);
+    await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs, rerun }, options), options);
     const journals = await this.#planJournalDeletes(finished, options);
     return finished.map((run) => {
       const { taskId, znode } = run;
@@ -261,6 +275,16 @@ export class TaskChangesStore {
       const task = { op: 'delete', path: layout.task(taskId), version: znode.stat.version } as const;
       return { run, parts: [...related, task, ...this.#deleteEnd(taskId, existing)] };
     });
+  }
+
+  async #findRemovable(
+    runs: readonly TaskRun[],
+    existing: ReadonlySet<string>,
+    options: FinishedRunOptions,
+  ): Promise<readonly TaskRun[]> {
+    const layout = this.#layout;
+    const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
+    return dropNeeded({ client: this.#client, layout }, ended, options);
   }
 
   async #dropLater(

@@ -14,7 +14,7 @@ export type TaskStoreFacts =
   | { readonly code: 'not_initialisable'; readonly path: string; readonly reason: string }
   /** No task has this id. */
   | { readonly code: 'task_unknown'; readonly taskId: TaskId }
-  /** Only a finished task can be retried, and one that has succeeded only after its durable `parent` has finished too. */
+  /** Only a finished task can be retried, and only after the `parent` or joiner that replays its outcome has finished too. */
   | { readonly code: 'task_not_finished'; readonly taskId: TaskId; readonly parent?: TaskId }
   /** A child that the task needs to resume was deleted. */
   | { readonly code: 'task_not_resumable'; readonly taskId: TaskId }
@@ -64,7 +64,7 @@ function formatMessage(facts: TaskStoreFacts): string {
     case 'task_not_finished':
       return facts.parent === undefined
         ? `Task ${facts.taskId} has not finished. Only a finished task can be retried.`
-        : `Task ${facts.taskId} cannot be retried, because its durable parent ${facts.parent} has not finished and replays its result. Wait for the parent, or submit a new task.`;
+        : `Task ${facts.taskId} cannot be retried, because task ${facts.parent} has not finished and replays its outcome. Wait for that task, or submit a new one.`;
     case 'task_not_resumable':
       return `Task ${facts.taskId} cannot resume, because a finished child was deleted and would run again. To start over, retry it with \`fresh\` (--fresh).`;
     case 'task_id_invalid':

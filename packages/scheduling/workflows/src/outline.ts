@@ -175,7 +175,7 @@ function readRecord({ name, status, upstream }: Evidence): Verdict | undefined {
 
 /** A run that succeeded has skipped the steps for failures, although an earlier run may have left tasks of them. */
 function inferUnneeded({ step, status, upstream }: Evidence): Verdict | undefined {
-  const why = findSkipReason(step, { outcomes: upstream.map(toOutcome), isHalted: false });
+  const why = findSkipReason(step, upstream.map(toOutcome));
   return status?.outcome === 'succeeded' && why === 'not_needed' ? skipped(why, upstream) : undefined;
 }
 
@@ -196,7 +196,7 @@ function inferWithoutTasks({ name, step, status, upstream }: Evidence): Verdict 
   const { code, message = '' } = status.error ?? {};
   const [prefix = '', failed] = /^step ([\w-]+)(?:\[\d+\])?: /.exec(message) ?? [];
   if (code === 'step_failed' && failed === name) return { state: 'failed', message: message.slice(prefix.length) };
-  const why = findSkipReason(step, { outcomes: upstream.map(toOutcome), isHalted: false });
+  const why = findSkipReason(step, upstream.map(toOutcome));
   if (why !== undefined) return skipped(why, upstream);
   if (step.when !== undefined && !isItemCondition(step.when)) return skipped('condition', upstream);
   // In a succeeded run nothing was stopped: the step had no items, or it joined a unique task.

@@ -3,7 +3,7 @@ import { isConditionMet, isItemCondition } from './condition.ts';
 import { type Dependencies, findDependencies } from './dependencies.ts';
 import type { Scope } from './reference.ts';
 import { isUnsuccessful, type SkipReason, type StepOutcome } from './step-outcome.ts';
-import { type AnyStep, StepError, type StepName, type Workflow, type WorkflowRun } from './workflow.ts';
+import { type AnyStep, isCleanupStep, StepError, type StepName, type Workflow, type WorkflowRun } from './workflow.ts';
 
 /** A step whose dependencies have all finished. */
 export interface ReadyStep {
@@ -77,9 +77,15 @@ export class WorkflowState {
     this.#isHalted = true;
   }
 
+  /** A halt changes only the steps that would start. A replay then skips the others as the first attempt did. */
   #decide(name: StepName, step: AnyStep): Pick<ReadyStep, 'skip' | 'error'> {
+    const decision = this.#decideWithoutHalt(name, step);
+    return decision.skip === undefined && this.#isHalted && !isCleanupStep(step) ? { skip: 'stopped' } : decision;
+  }
+
+  #decideWithoutHalt(name: StepName, step: AnyStep): Pick<ReadyStep, 'skip' | 'error'> {
     const outcomes = (this.dependencies.get(name) ?? []).map((other) => this.#outcomes.get(other) as StepOutcome);
-    const skip = findSkipReason(step, { outcomes, isHalted: this.#isHalted });
+    const skip = findSkipReason(step, outcomes);
     const { when } = step;
     if (skip !== undefined || when === undefined || isItemCondition(when)) return { skip };
     try {
@@ -94,13 +100,12 @@ export class WorkflowState {
 /** Applies a step's `run` option to the outcomes of its dependencies. */
 export function findSkipReason(
   { run = 'succeeded' }: AnyStep,
-  { outcomes, isHalted }: { readonly outcomes: readonly StepOutcome[]; readonly isHalted: boolean },
+  outcomes: readonly StepOutcome[],
 ): SkipReason | undefined {
   if (run === 'finished') return undefined;
   if (run === 'failed') return outcomes.some((one) => one.kind === 'failed' && one.started) ? undefined : 'not_needed';
   if (run === 'unsuccessful') return outcomes.some(isUnsuccessful) ? undefined : 'not_needed';
   if (outcomes.some(isUnsuccessful)) return 'upstream_failed';
-  if (isHalted) return 'stopped';
   return outcomes.some((one) => one.kind === 'skipped' && one.why === 'not_needed') ? 'not_needed' : undefined;
 }
 

@@ -6,7 +6,7 @@ import type { Suspender } from '../durable/suspender.ts';
 /** Performs one request about a child task. Never rejects. */
 export type SendRequest = (request: ChildRequest) => Promise<ChildAnswer>;
 
-/** Decides, for each try of a submit, what it does if the namespace is full. */
+/** Decides, for each try of a submit, what it does if there is no room for its task. */
 export type QuotaPolicy = () => 'ignore' | 'wait' | 'give_up';
 
 const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
@@ -20,6 +20,9 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'not_initialised',
   'unreachable',
 ]);
+
+/** A full coordinator throttles submits until they time out. */
+const NO_ROOM_CODES: ReadonlySet<string> = new Set(['namespace_full', 'deadline_exceeded']);
 
 const FAILURES_BEFORE_REPORT = 2;
 
@@ -70,7 +73,7 @@ export class RetryingRequester {
       signal,
       onError: (error, { failures }) => {
         if (!(error instanceof ReeveError && TRANSIENT_CODES.has(error.code))) throw error;
-        if (error.code === 'namespace_full' && quota?.() === 'give_up') throw error;
+        if (NO_ROOM_CODES.has(error.code) && quota?.() === 'give_up') throw error;
         if (failures !== FAILURES_BEFORE_REPORT || this.#reportedCodes.has(error.code)) return;
         this.#reportedCodes.add(error.code);
         onBlocked(error.message);

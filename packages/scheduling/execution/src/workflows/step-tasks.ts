@@ -52,6 +52,8 @@ export interface FinishedTask {
   readonly status: TaskStatus;
   /** The run of the workflow in which the task ran. Resumed runs have negative numbers. */
   readonly run: number;
+  /** Whether it is the task of another submitter, or of another step, with the same deduplication key. */
+  readonly isJoined: boolean;
 }
 
 interface PendingTask {
@@ -60,7 +62,7 @@ interface PendingTask {
   readonly cancelled: Deferred<undefined>;
 }
 
-interface ExistingTask extends Omit<FinishedTask, 'status'> {
+interface ExistingTask extends Pick<FinishedTask, 'taskId' | 'run'> {
   readonly report: TaskReport;
   readonly how: 'found' | 'joined';
 }
@@ -120,7 +122,7 @@ export class StepTasks {
         }
         if (status.outcome !== 'succeeded' && (await this.#resume(request, earlier))) {
           const { taskId } = earlier;
-          return { taskId, status: await this.#awaitStatus(pending, { taskId, how: 'found' }), run: redriven };
+          return await this.#awaitTask(pending, { taskId, how: 'found' });
         }
       }
       return await this.#submit(request, pending, earlier);
@@ -196,7 +198,7 @@ export class StepTasks {
     pending: PendingTask,
     earlier?: ExistingTask,
   ): Promise<FinishedTask> {
-    const { redriven, schedule } = this.#owner;
+    const { schedule } = this.#owner;
     const resumes = earlier && isWorkflow(earlier.report.spec) ? await this.#listResumed(earlier) : undefined;
     const task = withResumedRuns(build(), resumes) as unknown as TaskRequest;
     const placement = await this.#requester.request<ChildPlacement>(
@@ -204,6 +206,7 @@ export class StepTasks {
         do: 'submit_step',
         task,
         mark: { key },
+        isUnwanted: () => pending.mode === 'cancel',
         ...(schedule && { schedule }),
         ...(shard && { shard }),
         // A join would abandon the work of the predecessor, and a later run would repeat it.
@@ -212,7 +215,12 @@ export class StepTasks {
       },
       () => this.#decideQuota(pending),
     );
-    return { taskId: placement.taskId, status: await this.#awaitStatus(pending, placement), run: redriven };
+    return this.#awaitTask(pending, placement);
+  }
+
+  async #awaitTask(pending: PendingTask, placement: ChildPlacement): Promise<FinishedTask> {
+    const status = await this.#awaitStatus(pending, placement);
+    return { taskId: placement.taskId, status, run: this.#owner.redriven, isJoined: placement.how === 'joined' };
   }
 
   /** Lists the runs of a failed nested workflow and of its predecessors, oldest first. */
@@ -270,7 +278,8 @@ export class StepTasks {
   /** A task can outlive its run, for example when the workflow was lost. */
   async #awaitEarlier(found: ExistingTask, pending: PendingTask): Promise<FinishedTask> {
     const { taskId, run, report, how } = found;
-    return { taskId, run, status: report.status ?? (await this.#awaitStatus(pending, { taskId, how })) };
+    const status = report.status ?? (await this.#awaitStatus(pending, { taskId, how }));
+    return { taskId, run, status, isJoined: how === 'joined' };
   }
 
   async #findLatest({ key, sinceRun, mayJoin }: TaskLookup, untilRun: number): Promise<ExistingTask | undefined> {

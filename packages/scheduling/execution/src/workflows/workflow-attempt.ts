@@ -1,9 +1,8 @@
 import { eachLimited, messageOf } from '@reeve/base';
-import { findCanceller, type TaskError, type TaskId } from '@reeve/tasks';
+import { findCanceller, type TaskError } from '@reeve/tasks';
 import {
   buildTask,
   chooseTagNames,
-  type Diagnostics,
   describeTimeout,
   failuresAllowed,
   findUsage,
@@ -38,39 +37,21 @@ import type { Journal } from '../durable/journal.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import { fanOut } from './fan-out.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
+import { RunRecord, type RunRecordOptions, type TaskFailure } from './run-record.ts';
 import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks, type TaskLookup } from './step-tasks.ts';
 import { StepWaits } from './step-waits.ts';
 
-export interface WorkflowAttemptOptions {
+export interface WorkflowAttemptOptions extends Pick<RunRecordOptions, 'saved' | 'save'> {
   readonly owner: Owner;
   readonly run: WorkflowRun;
   readonly ask: SendRequest;
   /** Writes a line to the log of the workflow's task. */
   readonly log: (line: string) => void;
   readonly progress: (progress: { readonly fraction: number; readonly note: string }) => void;
-  /** The checkpoint of an earlier attempt. */
-  readonly saved: unknown;
-  /** Saves a checkpoint for the next attempt. Never rejects. */
-  readonly save: (state: HaltCheckpoint) => Promise<unknown>;
   /** Aborts the attempt immediately and leaves its tasks running. */
   readonly signal: AbortSignal;
   readonly journal: Journal;
   readonly suspender: Suspender;
-}
-
-/** Records a halt. Without it, the next attempt would start new steps before it rediscovers the failure. */
-interface HaltCheckpoint {
-  readonly run: number;
-  readonly cause?: TaskError;
-}
-
-interface TaskFailure {
-  readonly kind: 'failed';
-  readonly key: string;
-  readonly taskId?: TaskId;
-  readonly message: string;
-  readonly started: boolean;
-  readonly diagnostics?: Diagnostics | undefined;
 }
 
 type TaskOutcome = Extract<StepOutcome, { kind: 'succeeded' }> | TaskFailure;
@@ -81,16 +62,18 @@ const FAILURES_LOGGED_MAX = 10;
 /** These limits keep the step records of a failed workflow well below the size limit of a status. */
 const ERRORS_RECORDED_MAX = 20;
 const ERROR_CHARACTERS_MAX = 500;
+const HALTED_MESSAGE = 'The workflow stopped for a failed step that has been retried since. Retry the workflow.';
 
 /**
- * Runs a workflow by submitting the tasks of each step when it is ready. Only halts and waits are saved: a later attempt
- * replays the workflow, requests the same task ids and finds the existing tasks.
+ * Runs a workflow by submitting the tasks of each step when it is ready. A later attempt replays the workflow: it
+ * requests the same task ids and finds the existing tasks. Only waits and the `RunRecord` are saved.
  */
 export class WorkflowAttempt {
   readonly #options: WorkflowAttemptOptions;
   readonly #state: WorkflowState;
   readonly #tasks: StepTasks;
   readonly #waits: StepWaits;
+  readonly #record: RunRecord;
   readonly #halted = new AbortController();
   readonly #usage: StepUsage;
   readonly #tagNames: TagNames;
@@ -106,10 +89,9 @@ export class WorkflowAttempt {
   #firstFailure: TaskFailure | undefined;
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
-  #haltSaved: Promise<unknown> | undefined;
 
   constructor(options: WorkflowAttemptOptions) {
-    const { run, owner, ask, signal, log, saved, journal, suspender } = options;
+    const { run, owner, ask, signal, log, saved, save, journal, suspender } = options;
     this.#options = options;
     this.#state = new WorkflowState(run, owner.schedule);
     this.#usage = findUsage(run.workflow);
@@ -118,10 +100,10 @@ export class WorkflowAttempt {
     const requester = new RetryingRequester({ send: ask, signal, onBlocked, suspender });
     this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, requester, log);
     this.#waits = new StepWaits({ journal, suspender, requester, tasks: this.#tasks, redriven: owner.redriven });
-    const checkpoint = saved as Partial<HaltCheckpoint> | null | undefined;
-    // The checkpoint may belong to an earlier run.
-    if (checkpoint?.run !== owner.redriven) return;
-    this.#cancelCause = checkpoint.cause;
+    this.#record = new RunRecord({ redriven: owner.redriven, saved, save, onTooLarge: () => suspender.stay() });
+    const { halt } = this.#record;
+    if (halt === undefined) return;
+    this.#cancelCause = halt.cause;
     this.#state.halt();
     this.#halted.abort();
   }
@@ -137,6 +119,8 @@ export class WorkflowAttempt {
     if (this.#cancelCause !== undefined) return this.#fail(this.#cancelCause);
     if (this.#firstFailure !== undefined)
       return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
+    // A client of an earlier release can retry the failed task of a step before the workflow has finished.
+    if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });
     try {
       return { kind: 'succeeded', result: resolveResult(this.#options.run.workflow.result, this.#state.scope) };
     } catch (error) {
@@ -162,13 +146,12 @@ export class WorkflowAttempt {
   #halt(): void {
     this.#state.halt();
     this.#halted.abort();
-    const { save, owner } = this.#options;
-    this.#haltSaved = save({ run: owner.redriven, ...(this.#cancelCause && { cause: this.#cancelCause }) });
+    this.#record.setHalt({ cause: this.#cancelCause });
   }
 
   /** Starts the ready steps. Resolves when they and all their dependents have finished. */
   async #advance(): Promise<void> {
-    await this.#haltSaved;
+    await this.#record.saved();
     const started: Promise<void>[] = [];
     for (const ready of this.#state.takeReady()) {
       const { name, skip } = ready;
@@ -183,12 +166,20 @@ export class WorkflowAttempt {
   /** After a halt, a step still runs to completion if an earlier attempt started it. */
   async #skipUnlessStarted(ready: ReadyStep): Promise<void> {
     const { name, step } = ready;
-    if (isWaitStep(step)) return this.#runStep(ready);
-    const first = step.each === undefined ? undefined : orUndefined(() => selectItems(step, this.#state.scope)[0]);
-    if (await this.#tasks.exists(this.#lookup(name, step, first))) return this.#runStep(ready);
+    if (isWaitStep(step) || (await this.#hasStarted(name, step))) return this.#runStep(ready);
     this.#options.log(`${name} skipped: ${SKIP_MESSAGES.stopped}`);
     this.#state.finish(name, { kind: 'skipped', why: 'stopped' });
     return this.#advance();
+  }
+
+  /** Also true if the step has its outcome without a new task, because later steps may then have started. */
+  async #hasStarted(name: StepName, step: Step): Promise<boolean> {
+    if (this.#record.hasFailure(name)) return true;
+    if (step.each === undefined) return this.#tasks.exists(this.#lookup(name, step, undefined));
+    const items = orUndefined(() => selectItems(step, this.#state.scope));
+    if (items === undefined) return false;
+    if (items.length === 0 || (await this.#tasks.exists(this.#lookup(name, step, items[0])))) return true;
+    return this.#hasSucceededBefore(name, step, items);
   }
 
   async #runStep(ready: ReadyStep): Promise<void> {
@@ -209,7 +200,9 @@ export class WorkflowAttempt {
   }
 
   async #execute({ name, step, error }: ReadyStep): Promise<StepOutcome> {
-    if (error !== undefined) return this.#failStep(name, [failedToStart(name, error)]);
+    const recorded = this.#recallFailure(name);
+    if (recorded !== undefined) return this.#failStep(name, [recorded]);
+    if (error !== undefined) return this.#failToStart(name, error);
     if (isWaitStep(step)) return this.#runWait(name, step);
     if (step.each !== undefined) return this.#runFanOut(name, step);
     const outcome = await this.#runTask(name, step);
@@ -230,7 +223,7 @@ export class WorkflowAttempt {
       return this.#failStep(name, [{ ...failedToStart(name, describeTimeout(entry)), started: true }]);
     } catch (error) {
       this.#options.signal.throwIfAborted();
-      return this.#failStep(name, [failedToStart(name, error)]);
+      return this.#failToStart(name, error);
     }
   }
 
@@ -245,21 +238,22 @@ export class WorkflowAttempt {
     try {
       items = selectItems(step, this.#state.scope);
     } catch (error) {
-      return this.#failStep(name, [failedToStart(name, error)]);
+      return this.#failToStart(name, error);
     }
     const failuresMax = failuresAllowed(step, items.length);
-    const failsFast = this.#options.run.workflow.onFailure !== 'continue';
-    if (failuresMax > 0 && (await this.#hasSucceededBefore(name, step, items))) this.#kept.add(name);
+    const failsFast = this.#options.run.workflow.onFailure !== 'continue' && !isCleanupStep(step);
+    if (await this.#hasSucceededBefore(name, step, items)) this.#kept.add(name);
     const failures: TaskFailure[] = [];
     let finished = 0;
     const outcomes = await fanOut(items, {
       parallel: step.parallel ?? PARALLEL_DEFAULT,
       mayStart: (item) => {
         const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
-        return !isStopped || this.#kept.has(name) || this.#tasks.exists(this.#lookup(name, step, item));
+        if (!isStopped || this.#kept.has(name) || this.#record.findFailure(name, item.index)) return true;
+        return this.#tasks.exists(this.#lookup(name, step, item));
       },
       run: async (item) => {
-        const outcome = await this.#runTask(name, step, item);
+        const outcome = this.#recallFailure(name, item) ?? (await this.#runTask(name, step, item));
         if (outcome.kind === 'failed') failures.push(outcome);
         if (failures.length > failuresMax) this.#applyFailurePolicy(failures[0]);
         finished += 1;
@@ -268,7 +262,11 @@ export class WorkflowAttempt {
       },
     });
     const started = outcomes.some((outcome) => outcome.kind === 'succeeded' || outcome.started);
-    if (failures.length > failuresMax) return { ...this.#failStep(name, failures), started };
+    const stopped = failures.filter(({ isStopped }) => isStopped).length;
+    // The primary can stop an item before this worker learns of the workflow's cancellation.
+    if (failures.length > failuresMax || (stopped > 0 && !this.isHalted))
+      return { ...this.#failStep(name, failures), started };
+    finished -= stopped;
     if (finished === items.length) {
       this.#logFailures(failures);
       const results = this.#usage.results.has(name) ? combineResults(outcomes) : {};
@@ -282,8 +280,8 @@ export class WorkflowAttempt {
 
   /** A rerun of the items whose failure was tolerated would repeat every later step. */
   async #hasSucceededBefore(name: StepName, step: Step, items: readonly Item[]): Promise<boolean> {
-    if ((await this.#tasks.listRuns()).length === 1) return false;
     let failuresLeft = failuresAllowed(step, items.length);
+    if (failuresLeft === 0 || (await this.#tasks.listRuns()).length === 1) return false;
     await eachLimited(items, PARALLEL_DEFAULT, async (item) => {
       const status = failuresLeft < 0 ? undefined : await this.#tasks.findEarlierStatus(this.#lookup(name, step, item));
       if (status === undefined || findCanceller(status) === 'parent') failuresLeft = -1;
@@ -308,22 +306,25 @@ export class WorkflowAttempt {
       });
     } catch (error) {
       this.#options.signal.throwIfAborted();
-      return failedToStart(lookup.key, error);
+      const isStopped = this.#chooseMode(step) === 'cancel';
+      return this.#record.addFailure(name, { ...failedToStart(lookup.key, error), isStopped }, item?.index);
     }
-    const { taskId, status, run } = task;
+    const { taskId, status, run, isJoined } = task;
     this.#extendSpan(name, status);
-    this.#lastRun.set(name, Math.max(run, this.#lastRun.get(name) ?? run));
+    this.#countRun(name, run);
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
     const failure = (message: string): TaskFailure => {
-      const started = status.attempts > 0;
-      return {
+      const failed: TaskFailure = {
         kind: 'failed',
         key: lookup.key,
         taskId,
         message,
-        started,
+        started: status.attempts > 0,
+        run,
         diagnostics: { ...diagnostics, error: message },
+        isStopped: !isJoined && findCanceller(status) === 'parent',
       };
+      return isJoined ? this.#record.addFailure(name, failed, item?.index) : failed;
     };
     if (status.outcome !== 'succeeded') return failure(status.error?.message ?? status.outcome);
     try {
@@ -332,6 +333,16 @@ export class WorkflowAttempt {
     } catch (error) {
       return failure(messageOf(error));
     }
+  }
+
+  #recallFailure(name: StepName, item?: Item): TaskFailure | undefined {
+    const failure = this.#record.findFailure(name, item?.index);
+    if (failure?.run !== undefined) this.#countRun(name, failure.run);
+    return failure;
+  }
+
+  #countRun(name: StepName, run: number): void {
+    this.#lastRun.set(name, Math.max(run, this.#lastRun.get(name) ?? run));
   }
 
   /** Drops a result that nothing references. @throws StepError */
@@ -361,6 +372,10 @@ export class WorkflowAttempt {
 
   #isStopped(step: Step): boolean {
     return this.isHalted && !isCleanupStep(step);
+  }
+
+  #failToStart(name: StepName, error: unknown): StepOutcome {
+    return this.#failStep(name, [this.#record.addFailure(name, failedToStart(name, error))]);
   }
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {

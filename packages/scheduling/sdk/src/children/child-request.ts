@@ -27,6 +27,8 @@ export type ChildRequest =
       readonly ifTaken?: 'refuse';
       readonly ignoresQuota?: boolean;
       readonly shard?: Shard;
+      /** Ends the wait for a full coordinator or for the blob store. Workflows run in the worker's own process. */
+      readonly isUnwanted?: () => boolean;
     }
   /** Answers the id of the task that the workflow `taskId` has joined instead of submitting `childId`, if any. */
   | { readonly do: 'find_joined'; readonly taskId: TaskId; readonly childId: TaskId }

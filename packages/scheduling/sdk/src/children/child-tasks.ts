@@ -57,6 +57,7 @@ interface Submission {
   readonly cleanUp?: true;
   readonly ifTaken?: 'refuse';
   readonly ignoresQuota?: boolean | undefined;
+  readonly isUnwanted?: () => boolean;
 }
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
@@ -192,7 +193,7 @@ export class ChildTasks {
 
   #submit(
     parent: RequestingParent,
-    { do: verb, task, mark, trace, schedule, attached, cleanUp, ifTaken, ignoresQuota, shard }: Submission,
+    { do: verb, task, mark, trace, schedule, attached, cleanUp, ifTaken, ignoresQuota, shard, isUnwanted }: Submission,
     signal: AbortSignal,
   ): Promise<ChildAnswer> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
@@ -202,6 +203,7 @@ export class ChildTasks {
       inherited: parent,
       signal,
       onRefused,
+      isUnwanted,
       child,
       replaces: mark && parent.redriven > 0 ? listEarlierChildIds(parent, mark) : undefined,
       trace,

@@ -44,7 +44,7 @@ export class TaskRetrier {
     const generations = parent === undefined ? [] : await this.#findDescendants(parent, { ...options, fresh });
     if (!fresh && generations.length > 0) {
       await this.#requireResumable(taskId, options);
-      await this.#check(root, { ...options, finishedUntil });
+      await this.#check(root, { ...options, retried, finishedUntil });
       await this.#retryDescendants(generations, retried, options);
     }
     await this.#redrive(root, { ...options, retried, fresh, finishedUntil });
@@ -92,10 +92,10 @@ export class TaskRetrier {
     return this.#connection.run((client, request) => requireResumable({ client, layout }, taskId, request), options);
   }
 
-  #check({ taskId, run }: Run, { finishedUntil, ...options }: Omit<RetryRequest, 'retried'>): Promise<void> {
+  #check({ taskId, run }: Run, { retried, finishedUntil, ...options }: Partial<RetryRequest>): Promise<void> {
     return this.#connection.run(
       (client, request) =>
-        new TaskChangesStore(client, this.#layout).checkRedrive(taskId, { ...request, run, finishedUntil }),
+        new TaskChangesStore(client, this.#layout).checkRedrive(taskId, { ...request, run, retried, finishedUntil }),
       options,
     );
   }

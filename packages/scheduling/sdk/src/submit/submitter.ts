@@ -59,6 +59,8 @@ export interface ChildPlan extends Pick<MarkedTask, 'replaces'>, Pick<Applicant,
   readonly shard?: TaskSpec['shard'] | undefined;
   /** Aborted when the parent's attempt ends. That ends the wait for room in a full coordinator. */
   readonly signal: AbortSignal;
+  /** Ends that wait too, after the current try. */
+  readonly isUnwanted?: (() => boolean) | undefined;
   /** Called when a full coordinator has refused the child. Throws if waiting cannot help. */
   readonly onRefused: () => Promise<void>;
 }
@@ -140,7 +142,7 @@ export class Submitter {
       throw error;
     };
     const onError = (error: unknown) => {
-      if (!mayLackRoom(error) || signal.aborted) throw error;
+      if (!mayLackRoom(error) || signal.aborted || plan.isUnwanted?.()) throw error;
     };
     return submit().catch(async (error: unknown) => {
       await rethrow(error).catch(onError);

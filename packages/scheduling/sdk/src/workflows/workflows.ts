@@ -130,12 +130,10 @@ export class Workflows {
     const { connection, layout } = this.#options;
     const { chooseTagNames, readStepTags, readKeyStep } = await import('@reeve/workflows');
     const tagNames = chooseTagNames(workflow);
+    const children = (await Promise.all(parents.map((parent) => this.#listChildren(parent, options)))).flat();
+    const ofStep = children.filter(({ tags = {} }) => readStepTags(tags, tagNames).step === name);
+    await this.#remove(ofStep, name, options);
     for (const parent of parents) {
-      const children = await this.#listChildren(parent, options);
-      await this.#remove(
-        children.filter(({ tags = {} }) => readStepTags(tags, tagNames).step === name),
-        options,
-      );
       await connection.run(
         (client, request) => new JoinStore(client, layout).forget(parent, (key) => readKeyStep(key) === name, request),
         options,
@@ -150,12 +148,23 @@ export class Workflows {
     if (parent !== undefined) await children.find(parent, options);
   }
 
-  async #remove(tasks: readonly ChildTask[], options: CallOptions): Promise<void> {
+  /** @throws ReeveError `task_not_finished`, before any task is deleted */
+  async #remove(tasks: readonly ChildTask[], step: string, options: CallOptions): Promise<void> {
     const { connection, layout } = this.#options;
-    for (const taskIds of chunk(
+    const pages = chunk(
       tasks.map(({ taskId }) => taskId),
       PAGE_SIZE,
-    ))
+    );
+    for (const taskIds of pages) {
+      const [taskId] = await connection.run(
+        (client, request) => new TaskChangesStore(client, layout).findNeeded(taskIds, request),
+        options,
+      );
+      if (taskId === undefined) continue;
+      const message = `Cannot retry from step "${step}": its task ${taskId} is unfinished, or an unfinished task has joined it.`;
+      throw new ReeveError({ code: 'task_not_finished', taskId, advice: 'Wait for that task, or cancel it.' }, message);
+    }
+    for (const taskIds of pages)
       await connection.runGuarded(
         (client, request) => new TaskChangesStore(client, layout).remove(taskIds, { ...request, isRerun: true }),
         options,

@@ -57,9 +57,11 @@ export function sleep(ms: number, { signal, ref = true }: SleepOptions = {}): Pr
   });
 }
 
-/** Like `AbortSignal.timeout`, for any delay. It does not keep the process alive. */
+/**
+ * Like `AbortSignal.timeout`, for any delay. It does not keep the process alive. Node's own signal never fires once it is
+ * garbage, which it is when only `AbortSignal.any` refers to it.
+ */
 export function timeoutSignal(ms: number): AbortSignal {
-  if (ms <= LAP_MS_MAX) return AbortSignal.timeout(Math.ceil(ms));
   const controller = new AbortController();
   const expire = () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
   setTimeout(expire, ms).unref();

@@ -1,4 +1,7 @@
 import { getEventListeners } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { setInterval, setTimeout, sleep, timeoutSignal } from '@reeve/base/timers';
 
@@ -72,6 +75,15 @@ test('timeoutSignal() aborts after a month with a TimeoutError', () => {
   expect(signal.aborted).toBe(false);
   jest.advanceTimersByTime(DAY + 10);
   expect(signal.reason).toMatchObject({ name: 'TimeoutError' });
+});
+
+test('timeoutSignal() aborts a combined signal after a garbage collection', async () => {
+  const combined = AbortSignal.any([new AbortController().signal, timeoutSignal(60 * SECOND)]);
+  await setImmediate();
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  jest.advanceTimersByTime(60 * SECOND);
+  expect(combined.aborted).toBe(true);
 });
 
 test('many sleeps share one listener on their signal', async () => {

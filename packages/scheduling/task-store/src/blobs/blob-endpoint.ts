@@ -7,6 +7,9 @@ import { BlobTransport } from './blob-transport.ts';
 
 /** After a failure, calls fail at once for this long, and then while one of them tries the store. */
 const REST_MS = 200;
+const SILENCE_MS_MAX = 15_000;
+/** While another process is left to try, so that a call reaches it within the default timeout of 30 seconds. */
+const SILENCE_MS_BEFORE_NEXT = 5_000;
 
 export interface BlobEndpointOptions {
   /** Runs requests to the coordinator. */
@@ -67,10 +70,12 @@ export class BlobEndpoint {
     addresses.sort((a, b) => Number(b === this.#preferred) - Number(a === this.#preferred));
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
     let reason = 'no history process of version 1.2 or later is running';
-    for (const address of addresses) {
+    for (const [at, address] of addresses.entries()) {
+      const next = addresses[at + 1];
+      const silenceMsMax = next === undefined ? SILENCE_MS_MAX : SILENCE_MS_BEFORE_NEXT;
       const request = call.do === 'get' ? call : { ...call, permit: await this.#ensurePermit(token) };
       const response = await this.#transport
-        .send(address, { ...request, namespace, token }, signal)
+        .send(address, { ...request, namespace, token }, { signal, silenceMsMax })
         .catch((error: unknown) => ({ status: 0, body: Buffer.from(messageOf(error) || `${codeOf(error)}`) }));
       if (response.status === BLOB_STATUS.ok || (response.status === BLOB_STATUS.missing && call.do === 'get')) {
         this.#preferred = address;
@@ -81,6 +86,8 @@ export class BlobEndpoint {
         this.#forget();
         return this.#tryServers(call, signal);
       }
+      // This call may end before the next process has answered.
+      if (signal?.aborted !== true) this.#preferred = next;
       reason = `${address}: ${response.body.toString('utf8', 0, 300)}`;
     }
     throw toUnavailableError(reason);

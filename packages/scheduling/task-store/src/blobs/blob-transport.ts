@@ -5,12 +5,16 @@ import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { toHistoryTlsOptions } from '../history-tls.ts';
 import { type BlobRequest, type BlobResponse, toUnavailableError } from './blob-protocol.ts';
 
-/** A history process that is silent for this long counts as unreachable. */
-const SILENCE_MS_MAX = 15_000;
 /** Shorter than the five seconds after which the server closes an idle connection. */
 const IDLE_MS_MAX = 2_000;
 /** One per process, so that a console needs one permit for an HTTP worker, however often that session returns to it. */
 let secret: string | undefined;
+
+export interface SendOptions {
+  readonly signal: AbortSignal | undefined;
+  /** A process that is silent for this long counts as unreachable. Node.js waits twice as long if a write was in progress. */
+  readonly silenceMsMax: number;
+}
 
 /** Sends blob requests over HTTP. */
 export class BlobTransport {
@@ -27,7 +31,7 @@ export class BlobTransport {
     return `${secret}-${sessionId}`;
   }
 
-  async send(address: string, request: BlobRequest, signal: AbortSignal | undefined): Promise<BlobResponse> {
+  async send(address: string, request: BlobRequest, { signal, silenceMsMax }: SendOptions): Promise<BlobResponse> {
     const http = address.startsWith('https:') ? await import('node:https') : await import('node:http');
     const agent = this.#agents.get(http.Agent) ?? new http.Agent({ keepAlive: true, timeout: IDLE_MS_MAX });
     this.#agents.set(http.Agent, agent);
@@ -38,14 +42,14 @@ export class BlobTransport {
     const options: RequestOptions = {
       method: isUpload ? 'POST' : 'GET',
       headers: { authorization: `Bearer ${request.token}`, ...(isUpload && { 'reeve-permit': request.permit }) },
-      timeout: SILENCE_MS_MAX,
+      timeout: silenceMsMax,
       agent,
       signal,
       ...(this.#tls && (await toHistoryTlsOptions(this.#tls))),
     };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const sent = http.request(`${address}/v1/namespaces/${request.namespace}/blobs?${query}`, options, resolve);
-      sent.on('timeout', () => sent.destroy(toUnavailableError(`no response within ${SILENCE_MS_MAX} ms`)));
+      sent.on('timeout', () => sent.destroy(toUnavailableError(`no response within ${silenceMsMax} ms`)));
       sent.on('error', reject).end(isUpload ? request.data : undefined);
     });
     const chunks: Buffer[] = [];

@@ -1,0 +1,34 @@
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { Layout } from '@reeve/tasks';
+import { BlobEndpoint } from '../src/blobs/blob-endpoint.ts';
+import { BLOB_STATUS } from '../src/blobs/blob-protocol.ts';
+import { BlobTransport } from '../src/blobs/blob-transport.ts';
+import { HistoryStore } from '../src/history-store.ts';
+
+const DOWNLOAD = { do: 'get', id: 'id', bytes: 1, sha256: '', preview: '' } as const;
+
+afterEach(() => {
+  jest.restoreAllMocks();
+});
+
+test('BlobEndpoint leaves a silent process sooner while another is left, and starts the next call there', async () => {
+  const servers = ['frozen', 'healthy'].map((address) => ({ address, blobs: 'files' }));
+  jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers } as never);
+  const deadline = new AbortController();
+  const tries: unknown[] = [];
+  jest.spyOn(BlobTransport.prototype, 'send').mockImplementation(async (address, _, { signal, silenceMsMax }) => {
+    tries.push([address, silenceMsMax]);
+    if (address === 'frozen') throw new RangeError('no response');
+    deadline.abort();
+    signal?.throwIfAborted();
+    return { status: BLOB_STATUS.ok, body: Buffer.alloc(1) };
+  });
+  const endpoint = new BlobEndpoint({ run: (work) => work({} as never), layout: new Layout() });
+  await expect(endpoint.send(DOWNLOAD, deadline.signal)).rejects.toMatchObject({ code: 'blob_store_unavailable' });
+  await endpoint.send(DOWNLOAD, undefined);
+  expect(tries).toEqual([
+    ['frozen', 5_000],
+    ['healthy', 15_000],
+    ['healthy', 5_000],
+  ]);
+});

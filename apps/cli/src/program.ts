@@ -59,7 +59,7 @@ export async function run(argv: readonly string[], { version, stop }: RunOptions
     return exitCode;
   } catch (error) {
     // An abort after a stop signal is an interrupt, not a failure.
-    const isInterrupt = stop.aborted && codeOf(error) === 'aborted';
+    const isInterrupt = stop.aborted && (error === stop.reason || codeOf(error) === 'aborted');
     return fail(
       isInterrupt ? interrupted(error instanceof CodedError ? errorDetails(error.facts) : {}) : error,
       options,

@@ -79,7 +79,8 @@ async function queryServer(
     if (response.statusCode === 200) return { ...server, status: body as HistoryStatus };
     return { ...server, error: (body as HistoryFailure).message };
   } catch (error) {
-    return { ...server, error: messageOf(error) };
+    const silence = `no answer within ${ANSWER_MS_MAX / 1_000} s; check the process and its database`;
+    return { ...server, error: signal.aborted ? silence : messageOf(error) };
   }
 }
 

@@ -69,7 +69,7 @@ async function updateFiles(directory: string, hosts: readonly string[]): Promise
 
 function describeUpdate(name: string, files: readonly string[]): string {
   if (files.length === 0) return `Nothing to change in ${name}.`;
-  return `Updated ${name}. Change the ensemble with "reeve coordinator members" before you copy the files to its current members.`;
+  return `Updated ${name}. If the hosts have changed, run "reeve coordinator members" before you copy the files to the current members.`;
 }
 
 function nextSteps(name: string, [host = '']: readonly string[]): string {

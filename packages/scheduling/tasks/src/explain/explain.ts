@@ -132,7 +132,7 @@ function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: num
   if (task.primary !== undefined && toSpecVersion(task.spec) > toSpecVersionMax(task.primary))
     return {
       code: 'primary_outdated',
-      message: 'the primary master runs version 1.0, which skips this task; upgrade the masters',
+      message: 'the primary master runs an earlier release, which skips this task; upgrade the masters',
     };
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')

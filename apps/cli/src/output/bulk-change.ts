@@ -73,7 +73,7 @@ function spanText(by: readonly TaskGroup[]): string {
  * Formats the progress or result of a bulk change: `retried 812 of 2,318 tasks; 3 skipped because their state changed`.
  */
 export function outcomeText(what: Change, { done, skipped, failed, tasks }: ChangeProgress): string {
-  const other = what === 'delete' ? ' or an unfinished task needs them' : '';
+  const other = what === 'delete' || what === 'retry' ? ' or an unfinished task needs them' : '';
   const isComplete = done + skipped + failed >= tasks;
   return [
     `${DONE[what]} ${isComplete ? '' : `${withThousands(done)} of `}${count(isComplete ? done : tasks, 'task')}`,

@@ -267,6 +267,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'graphs',
     rules: ['workflow'],
   },
+  'resumption-outlives-attempt': {
+    bug: "the retry of a durable step outlasts its cancelled workflow, and runs beside that workflow's fresh retry",
+    patches: [{ find: 'resumedBy }, signal });', replace: 'resumedBy } });' }],
+    plan: 'resume-after-force.plan',
+    rules: ['workflow'],
+  },
   'step-outlives-attempt': {
     bug: 'a step whose upload outlasts its cancelled workflow is submitted during the retry, and runs twice',
     patches: [remove('if (attached || cleanUp) Object.assign(own, { abandoned: signal });')],

@@ -261,7 +261,7 @@ describe('the retry of a workflow', () => {
       return ran.toSorted();
     };
     const findFirst = async () => (await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string;
-    return { reeve, retry, findFirst };
+    return { reeve, run, retry, findFirst };
   }
   const task = (payload: string, options = {}) => ({ handler: 'step', payload, ...options });
 
@@ -273,6 +273,34 @@ describe('the retry of a workflow', () => {
     broken.delete('x');
     expect(await retry()).toEqual(['mail', 'pay', 'x', 'y']);
     expect(await retry()).toEqual(['mail']);
+  });
+
+  test.each([
+    ['was deleted', { name: 'x' }],
+    ['never had a task', {}],
+  ])('keeps the tolerated failures of a step with an item that %s', async (_, item) => {
+    const each = [item, { name: 'y' }, { name: 'z' }];
+    const name = { $from: 'item.name' };
+    const all = { each, failuresMax: 2, task: { handler: 'step', payload: name, tags: { name } } };
+    const steps = { all, pay: { after: 'all', task: task('pay') }, mail: { after: 'pay', task: task('mail') } };
+    const { reeve, retry } = await fail(steps, new Set(['x', 'y', 'mail']));
+    await reeve.tasks.delete({ tags: { name: 'x' } });
+    expect(await retry()).toEqual(['mail']);
+  });
+
+  test('reruns the clean-up of a step that fails again without a task', async () => {
+    const pay = { task: { handler: 'step', payload: { $from: 'input.missing' } } };
+    const { retry } = await fail({ pay, alert: { after: 'pay', run: 'unsuccessful', task: task('alert') } }, new Set());
+    expect(await retry()).toEqual(['alert']);
+  });
+
+  test('from a step keeps the old parts of that step out of a bulk retry', async () => {
+    const broken = new Set(['bill']);
+    const { reeve, run } = await fail({ bill: { task: task('bill', { shards: 2 }) } }, broken);
+    broken.clear();
+    await reeve.workflows.retry(run.taskId, { from: 'bill' });
+    await run.result();
+    expect(await reeve.tasks.retry({ state: 'failed' })).toMatchObject({ done: 0 });
   });
 
   test('reruns the clean-up of a failed step that was retried by hand, once', async () => {

@@ -586,3 +586,22 @@ test('a cancellation ends the wait for a full coordinator or the blob store', as
   await outcome;
   expect([isUnwanted('work'), isUnwanted('tidy')]).toEqual([true, false]);
 });
+
+test('a failure gives up the submits that wait for room', async () => {
+  const world = new World({ bad: 'lasts' });
+  const steps = { first: { task }, bad: { task }, late: { task, after: 'first' } };
+  const { outcome } = world.begin({ steps });
+  while (world.asked.length < 2) await new Promise(setImmediate);
+  Object.assign(world, { obstacle: 'namespace_full', absent: 1 });
+  while (world.refused === 0) await new Promise(setImmediate);
+  await world.ask({ do: 'cancel', taskId: 'bad' as TaskId });
+  expect(await outcome).toMatchObject({ error: { code: 'step_failed' } });
+  expect(world.asked).toEqual(['first', 'bad']);
+});
+
+test('the error names the step that failed, although a replay first meets one that was stopped for it', async () => {
+  const world = new World({ other: 'lasts', bad: 'fails' });
+  world.cancelled.add('other');
+  const { outcome } = world.begin({ onFailure: 'cancel', steps: { other: { task }, bad: { task } } });
+  expect(await outcome).toMatchObject({ error: { message: expect.stringMatching(/^step bad/) } });
+});

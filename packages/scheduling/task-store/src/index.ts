@@ -35,6 +35,7 @@ export { TaskChangesStore } from './task-changes-store.ts';
 export * from './task-store.ts';
 export * from './task-store-error.ts';
 export * from './throttle-store.ts';
+export { ToleranceStore, type WorkflowStep } from './tolerance-store.ts';
 export * from './unique-store.ts';
 export { WaitChecker } from './wait-checker.ts';
 export { recordWorkerStop, type WorkerStop } from './worker-stops.ts';

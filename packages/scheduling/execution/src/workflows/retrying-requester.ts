@@ -60,8 +60,10 @@ export class RetryingRequester {
 
   #sendWithRetries<T>(request: ChildRequest, quota: QuotaPolicy | undefined): Promise<T> {
     const { send, signal, onBlocked } = this.#options;
+    let refusal: ReeveError | undefined;
     const sendOnce = async () => {
       signal.throwIfAborted();
+      if (refusal !== undefined && quota?.() === 'give_up') throw refusal;
       const ignoresQuota = request.do === 'submit_step' && quota?.() === 'ignore';
       const answer = await send(ignoresQuota ? { ignoresQuota, ...request } : request);
       signal.throwIfAborted();
@@ -73,7 +75,8 @@ export class RetryingRequester {
       signal,
       onError: (error, { failures }) => {
         if (!(error instanceof ReeveError && TRANSIENT_CODES.has(error.code))) throw error;
-        if (NO_ROOM_CODES.has(error.code) && quota?.() === 'give_up') throw error;
+        refusal = NO_ROOM_CODES.has(error.code) ? error : undefined;
+        if (refusal !== undefined && quota?.() === 'give_up') throw error;
         if (failures !== FAILURES_BEFORE_REPORT || this.#reportedCodes.has(error.code)) return;
         this.#reportedCodes.add(error.code);
         onBlocked(error.message);

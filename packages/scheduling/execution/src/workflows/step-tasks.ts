@@ -58,6 +58,8 @@ export interface FinishedTask {
 
 interface PendingTask {
   mode: StepTaskRequest['mode'];
+  /** Whether its submit gives up if there is no room for the task. */
+  isUnwanted: boolean;
   /** Resolves when the mode becomes `cancel`. */
   readonly cancelled: Deferred<undefined>;
 }
@@ -91,7 +93,7 @@ export class StepTasks {
   }
 
   async #run(request: StepTaskRequest, getStep: () => StepRun<FinishedTask>): Promise<FinishedTask> {
-    const pending: PendingTask = { mode: request.mode, cancelled: deferred() };
+    const pending: PendingTask = { mode: request.mode, isUnwanted: request.mode === 'cancel', cancelled: deferred() };
     if (pending.mode === 'cancel') pending.cancelled.resolve(undefined);
     this.#pending.add(pending);
     try {
@@ -104,6 +106,7 @@ export class StepTasks {
         );
       // Repeating the submit finds this run's own task, but not one that it has joined.
       const earlier = await this.#findLatest(request, request.mayJoin ? redriven : redriven - 1);
+      if (earlier === undefined && request.keepsFailure) throw missingTaskError();
       if (earlier !== undefined) {
         const task = await this.#awaitEarlier(earlier, pending);
         const { status } = task;
@@ -142,10 +145,26 @@ export class StepTasks {
   }
 
   /** Returns the status of the task that an earlier run has left, unless this run has started one. */
-  async findEarlierStatus(lookup: TaskLookup): Promise<TaskStatus | undefined> {
+  async findEarlierStatus(lookup: TaskLookup): Promise<TaskStatus | 'missing' | undefined> {
     const { redriven } = this.#owner;
     const found = await this.#findLatest(lookup, redriven);
-    return found?.run === redriven ? undefined : found?.report.status;
+    if (found === undefined) return 'missing';
+    return found.run === redriven ? undefined : found.report.status;
+  }
+
+  /** Records that a step has succeeded although some of its items failed. */
+  async markTolerated(step: string): Promise<void> {
+    await this.#requester.request({ do: 'mark_tolerated', step });
+  }
+
+  /** Whether an earlier run, from `sinceRun` on, has recorded that. */
+  async wasTolerated(step: string, sinceRun: number): Promise<boolean> {
+    const earlier = (await this.listRuns()).slice(1).flatMap(([run, id]) => (run < sinceRun ? [] : [id]));
+    for (const taskId of new Set(earlier.map((id) => id.taskId))) {
+      const runs = await this.#requester.request<readonly number[]>({ do: 'list_tolerated', taskId, step });
+      if (earlier.some((id) => id.taskId === taskId && runs.includes(id.redriven))) return true;
+    }
+    return false;
   }
 
   /** Ends the task of a step without its clean-up, because no worker is left to run it. */
@@ -154,8 +173,14 @@ export class StepTasks {
     if (found !== undefined) await this.#cancel(found.taskId, { reason, force: true });
   }
 
+  /** Gives up the submits that wait for room, except those of clean-up steps. */
+  halt(): void {
+    for (const pending of this.#pending) pending.isUnwanted ||= pending.mode === 'run';
+  }
+
   /** Cancels all unfinished tasks except those of clean-up steps. */
   cancelAll(): void {
+    this.halt();
     for (const pending of this.#pending) {
       if (pending.mode !== 'run') continue;
       pending.mode = 'cancel';
@@ -201,12 +226,12 @@ export class StepTasks {
     const { schedule } = this.#owner;
     const resumes = earlier && isWorkflow(earlier.report.spec) ? await this.#listResumed(earlier) : undefined;
     const task = withResumedRuns(build(), resumes) as unknown as TaskRequest;
-    const placement = await this.#requester.request<ChildPlacement>(
+    const submitted = this.#requester.request<ChildPlacement>(
       {
         do: 'submit_step',
         task,
         mark: { key },
-        isUnwanted: () => pending.mode === 'cancel',
+        isUnwanted: () => pending.isUnwanted,
         ...(schedule && { schedule }),
         ...(shard && { shard }),
         // A join would abandon the work of the predecessor, and a later run would repeat it.
@@ -215,6 +240,12 @@ export class StepTasks {
       },
       () => this.#decideQuota(pending),
     );
+    const placement = await submitted.catch(async (error: unknown): Promise<ChildPlacement> => {
+      // A full coordinator also throttles the repeated submit of a task that exists.
+      const taskId = childId(this.#owner, { key });
+      if (!pending.isUnwanted || (await this.#describe(taskId)) === undefined) throw error;
+      return { taskId, how: 'found' };
+    });
     return this.#awaitTask(pending, placement);
   }
 
@@ -234,7 +265,7 @@ export class StepTasks {
 
   /** Workflows count towards the quota themselves. If they fill it, only their progress makes room. */
   #decideQuota(pending: PendingTask): ReturnType<QuotaPolicy> {
-    if (pending.mode === 'cancel') return 'give_up';
+    if (pending.isUnwanted) return 'give_up';
     this.#exempt ??= pending;
     return this.#exempt === pending ? 'ignore' : 'wait';
   }
@@ -325,6 +356,10 @@ function withResumedRuns(given: TaskTemplate, resumes: readonly RunId[] | undefi
   if (!isWorkflow({ work: task }) || !isRecord(task.payload)) return task;
   const { resumes: _, ...payload } = task.payload;
   return { ...task, payload: { ...payload, ...(resumes && { resumes }) } };
+}
+
+function missingTaskError(): ReeveError {
+  return new ReeveError({ code: 'task_unknown' }, 'The item failed in an earlier run, and has no task.');
 }
 
 function hasCode(error: unknown, ...codes: readonly string[]): boolean {

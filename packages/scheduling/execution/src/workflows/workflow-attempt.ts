@@ -146,6 +146,7 @@ export class WorkflowAttempt {
   #halt(): void {
     this.#state.halt();
     this.#halted.abort();
+    this.#tasks.halt();
     this.#record.setHalt({ cause: this.#cancelCause });
   }
 
@@ -269,6 +270,7 @@ export class WorkflowAttempt {
     finished -= stopped;
     if (finished === items.length) {
       this.#logFailures(failures);
+      if (failures.length > 0 && !this.#kept.has(name)) await this.#tasks.markTolerated(name);
       const results = this.#usage.results.has(name) ? combineResults(outcomes) : {};
       return { kind: 'succeeded', ...results, diagnostics: failures[0]?.diagnostics };
     }
@@ -282,12 +284,15 @@ export class WorkflowAttempt {
   async #hasSucceededBefore(name: StepName, step: Step, items: readonly Item[]): Promise<boolean> {
     let failuresLeft = failuresAllowed(step, items.length);
     if (failuresLeft === 0 || (await this.#tasks.listRuns()).length === 1) return false;
+    let isItemMissing = false;
     await eachLimited(items, PARALLEL_DEFAULT, async (item) => {
       const status = failuresLeft < 0 ? undefined : await this.#tasks.findEarlierStatus(this.#lookup(name, step, item));
-      if (status === undefined || findCanceller(status) === 'parent') failuresLeft = -1;
-      else if (status.outcome !== 'succeeded') failuresLeft -= 1;
+      isItemMissing ||= status === 'missing';
+      if (status === undefined || (status !== 'missing' && findCanceller(status) === 'parent')) failuresLeft = -1;
+      else if (status === 'missing' || status.outcome !== 'succeeded') failuresLeft -= 1;
     });
-    return failuresLeft >= 0;
+    // An item without a task has either failed or never started.
+    return failuresLeft >= 0 && (!isItemMissing || this.#tasks.wasTolerated(name, this.#sinceRun(name)));
   }
 
   /** Rejects only if the attempt is aborted. */
@@ -306,8 +311,10 @@ export class WorkflowAttempt {
       });
     } catch (error) {
       this.#options.signal.throwIfAborted();
-      const isStopped = this.#chooseMode(step) === 'cancel';
-      return this.#record.addFailure(name, { ...failedToStart(lookup.key, error), isStopped }, item?.index);
+      const failure = failedToStart(lookup.key, error);
+      // The failure of an earlier run is tolerated again, even after a halt.
+      if (this.#kept.has(name)) return failure;
+      return this.#record.addFailure(name, { ...failure, isStopped: this.#isStopped(step) }, item?.index);
     }
     const { taskId, status, run, isJoined } = task;
     this.#extendSpan(name, status);
@@ -380,6 +387,8 @@ export class WorkflowAttempt {
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
     const [first] = failures;
+    // Its clean-up steps run again, as after a task that has failed again.
+    if (failures.some(({ taskId }) => taskId === undefined)) this.#countRun(name, this.#options.owner.redriven);
     this.#logFailures(failures);
     if (first !== undefined) this.#recordError(name, first.message);
     this.#applyFailurePolicy(first);
@@ -398,6 +407,8 @@ export class WorkflowAttempt {
 
   /** Called as soon as a step is certain to fail, even while some of its items still run. */
   #applyFailurePolicy(failure: TaskFailure | undefined): void {
+    // A replay can meet a task that the halt has stopped before the failure that caused the halt.
+    if (this.#firstFailure?.isStopped === true && failure?.isStopped !== true) this.#firstFailure = failure;
     this.#firstFailure ??= failure;
     const { onFailure } = this.#options.run.workflow;
     if (onFailure !== 'continue' && !this.isHalted) this.#halt();

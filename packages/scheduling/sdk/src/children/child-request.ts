@@ -32,6 +32,10 @@ export type ChildRequest =
     }
   /** Answers the id of the task that the workflow `taskId` has joined instead of submitting `childId`, if any. */
   | { readonly do: 'find_joined'; readonly taskId: TaskId; readonly childId: TaskId }
+  /** Records that a step of the asking workflow has succeeded although some of its items failed. */
+  | { readonly do: 'mark_tolerated'; readonly step: string }
+  /** Answers the runs of the workflow `taskId` that have recorded that. */
+  | { readonly do: 'list_tolerated'; readonly taskId: TaskId; readonly step: string }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
   /** Answers how many runs a task has had. */

@@ -1,7 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { type Join, JoinStore } from '@reeve/task-store';
+import { type Join, JoinStore, ToleranceStore } from '@reeve/task-store';
 import { Layout, type ScheduleTick, type Shard, type TaskId, type TaskStatus, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
@@ -120,6 +120,17 @@ export class ChildTasks {
             new JoinStore(client, this.#handles.layout).findJoined(request.taskId, request.childId, options),
           {},
         );
+      case 'mark_tolerated':
+        return this.#connection.run((client) =>
+          new ToleranceStore(client, this.#handles.layout).mark(
+            { taskId: parent.taskId, step: request.step },
+            parent.redriven,
+          ),
+        );
+      case 'list_tolerated':
+        return this.#connection.run((client, options) =>
+          new ToleranceStore(client, this.#handles.layout).listRuns(request, options),
+        );
       case 'read_waits':
         return readWaits(this.#handles, request.taskId, signal);
       case 'count_runs':
@@ -133,7 +144,7 @@ export class ChildTasks {
         return this.#handle(taskId).retry(options);
       }
       case 'resume_step':
-        return resumeStep(this.#handles, { taskId: request.taskId, workflow: parent });
+        return resumeStep(this.#handles, { taskId: request.taskId, workflow: parent, signal });
       case 'cancel': {
         const { taskId, do: _, canceller = 'handler', ...options } = request;
         return this.#handle(taskId).cancelAs(canceller, options);

@@ -7,13 +7,20 @@ import { ReeveError } from '../reeve-error.ts';
 import type { HandleContext } from '../results/submitted-task.ts';
 import type { Parent } from './child-id.ts';
 
+interface StepResumption {
+  readonly taskId: TaskId;
+  readonly workflow: Parent;
+  /** Aborted when the workflow's attempt ends. A late retry would run beside the steps of its next run. */
+  readonly signal: AbortSignal;
+}
+
 /**
  * Retries the task of a workflow step under its own id, so that it keeps its steps, children and idempotency keys.
  * Idempotent within a run of the workflow. Returns false unless it is a durable handler: a new task replaces any other.
  */
 export async function resumeStep(
   context: Pick<HandleContext, 'connection' | 'layout'>,
-  { taskId, workflow }: { readonly taskId: TaskId; readonly workflow: Parent },
+  { taskId, workflow, signal }: StepResumption,
 ): Promise<boolean> {
   const { connection, layout } = context;
   const task = await connection.run(async (client, request) => {
@@ -24,7 +31,7 @@ export async function resumeStep(
   const resumedBy = { taskId: workflow.taskId, redriven: workflow.redriven };
   if (isDeepStrictEqual(task.retried?.resumedBy, resumedBy)) return true;
   try {
-    await new TaskRetrier(context).retry(taskId, { retried: { at: Date.now(), resumedBy } });
+    await new TaskRetrier(context).retry(taskId, { retried: { at: Date.now(), resumedBy }, signal });
   } catch (error) {
     if (error instanceof ReeveError && error.facts.reason === 'no_auth') {
       const message = `only an operator may resume the durable task ${taskId}. Retry that task, and then the workflow.`;

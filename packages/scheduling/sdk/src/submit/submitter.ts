@@ -146,7 +146,8 @@ export class Submitter {
     };
     return submit().catch(async (error: unknown) => {
       await rethrow(error).catch(onError);
-      return retry(() => submit().catch(rethrow), { backoff: ROOM_BACKOFF, signal, onError });
+      const submitAgain = () => (plan.isUnwanted?.() ? Promise.reject(error) : submit().catch(rethrow));
+      return retry(submitAgain, { backoff: ROOM_BACKOFF, signal, onError });
     });
   }
 

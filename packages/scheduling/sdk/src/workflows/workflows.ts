@@ -1,5 +1,5 @@
-import { chunk, ignoreCodes } from '@reeve/base';
-import { JoinStore, requireResumable, TaskChangesStore } from '@reeve/task-store';
+import { ignoreCodes } from '@reeve/base';
+import { requireResumable, TaskChangesStore } from '@reeve/task-store';
 import { classifyWork, type Layout, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
 import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
@@ -12,6 +12,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { DurableTaskHandle, RetryOptions, TaskReport, TaskSteps } from '../results/task-handle.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
+import { forgetStep } from './forget-step.ts';
 import type { CheckedSteps, WorkflowDefinition, WorkflowInput } from './workflow-definition.ts';
 import { checkedWorkflow } from './workflow-request.ts';
 
@@ -125,20 +126,14 @@ export class Workflows {
     }, options);
   }
 
-  /** A step runs again if it has neither tasks nor joins. */
   async #forgetStep({ workflow, parents }: Definition, name: string, options: CallOptions): Promise<void> {
-    const { connection, layout } = this.#options;
-    const { chooseTagNames, readStepTags, readKeyStep } = await import('@reeve/workflows');
+    const { chooseTagNames, readStepTags } = await import('@reeve/workflows');
     const tagNames = chooseTagNames(workflow);
     const children = (await Promise.all(parents.map((parent) => this.#listChildren(parent, options)))).flat();
-    const ofStep = children.filter(({ tags = {} }) => readStepTags(tags, tagNames).step === name);
-    await this.#remove(ofStep, name, options);
-    for (const parent of parents) {
-      await connection.run(
-        (client, request) => new JoinStore(client, layout).forget(parent, (key) => readKeyStep(key) === name, request),
-        options,
-      );
-    }
+    const taskIds = children.flatMap(({ taskId, tags = {} }) =>
+      readStepTags(tags, tagNames).step === name ? taskId : [],
+    );
+    await forgetStep(this.#options, { name, taskIds, parents }, options);
   }
 
   /** Only a finished task of a step can be removed. @throws ReeveError `task_not_finished` */
@@ -146,29 +141,6 @@ export class Workflows {
     const children = new FailedChildren(this.#options.connection, this.#options.layout);
     const parent = await children.readParent(taskId, options);
     if (parent !== undefined) await children.find(parent, options);
-  }
-
-  /** @throws ReeveError `task_not_finished`, before any task is deleted */
-  async #remove(tasks: readonly ChildTask[], step: string, options: CallOptions): Promise<void> {
-    const { connection, layout } = this.#options;
-    const pages = chunk(
-      tasks.map(({ taskId }) => taskId),
-      PAGE_SIZE,
-    );
-    for (const taskIds of pages) {
-      const [taskId] = await connection.run(
-        (client, request) => new TaskChangesStore(client, layout).findNeeded(taskIds, request),
-        options,
-      );
-      if (taskId === undefined) continue;
-      const message = `Cannot retry from step "${step}": its task ${taskId} is unfinished, or an unfinished task has joined it.`;
-      throw new ReeveError({ code: 'task_not_finished', taskId, advice: 'Wait for that task, or cancel it.' }, message);
-    }
-    for (const taskIds of pages)
-      await connection.runGuarded(
-        (client, request) => new TaskChangesStore(client, layout).remove(taskIds, { ...request, isRerun: true }),
-        options,
-      );
   }
 
   async #listChildren(

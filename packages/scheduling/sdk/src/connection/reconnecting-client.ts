@@ -23,6 +23,9 @@ export interface ReconnectingClientOptions {
 
 const backoff: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
 
+/** Thousands of large writes can wait for a full coordinator. Repeated at once, they would delay the session's heartbeats. */
+const THROTTLED_GAP_MS = 10;
+
 /** Retryable errors: a lost connection or session, throttling, or a request timeout before the operation's deadline. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'deadline_exceeded',
@@ -47,6 +50,8 @@ export class ReconnectingClient {
   readonly #options: ReconnectingClientOptions;
   readonly #closing = new AbortController();
   #client: Coordination | undefined;
+  /** When the last scheduled retry of a throttled operation is due. */
+  #throttledUntilMs = 0;
   #opening: Promise<Coordination> | undefined;
 
   constructor(options: ReconnectingClientOptions) {
@@ -117,7 +122,8 @@ export class ReconnectingClient {
         if (isQuotaError(error) && this.#client !== undefined)
           throw (await toCoordinatorFull(this.#client, error, call.request)) ?? this.#toFinalError(error, call);
         if (!TRANSIENT_CODES.has(codeOf(error) ?? '')) throw this.#toFinalError(error, call);
-        await call.pause(backoffMs(backoff, failures, Math.random));
+        const turnMs = codeOf(error) === 'throttled_op' ? this.#takeThrottledTurn() : 0;
+        await call.pause(Math.max(turnMs, backoffMs(backoff, failures, Math.random)));
         call.check(this.#obstacle(error));
       }
     }
@@ -127,6 +133,14 @@ export class ReconnectingClient {
     this.#closing.abort();
     await this.#opening?.catch(() => undefined);
     if (this.#options.client === undefined) await this.#client?.close();
+  }
+
+  /** Returns the time until this operation may repeat its request. Turns are reserved for at most one timeout ahead. */
+  #takeThrottledTurn(): number {
+    const nowMs = performance.now();
+    const waitMs = Math.min(Math.max(0, this.#throttledUntilMs - nowMs) + THROTTLED_GAP_MS, this.timeoutMs);
+    this.#throttledUntilMs = nowMs + waitMs;
+    return waitMs;
   }
 
   /** If the request was aborted because the operation ended, reports the reason for that instead. */

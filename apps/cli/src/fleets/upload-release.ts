@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { messageOf } from '@reeve/base';
-import { timeoutSignal } from '@reeve/base/timers';
+import { sleep, timeoutSignal } from '@reeve/base/timers';
 import type { FleetStore } from '@reeve/task-store/fleets';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -11,11 +11,16 @@ import type { PackedRelease } from './pack.ts';
 const COPIES = 2;
 const REQUEST_MS_MAX = 10_000;
 const SEND_MS_MAX = 10 * 60_000;
+/** `reeve up` reports that it is ready before its agent has registered. */
+const AGENT_WAIT = { tries: 25, pauseMs: 200 };
 
 /** Uploads a release to a few agents, from which the others download it. Skips agents that already have it. */
 export async function uploadRelease(store: FleetStore, release: PackedRelease): Promise<void> {
+  const listAgents = async () => (await store.hosts()).flatMap(({ agent }) => agent ?? []);
+  let agents = await listAgents();
+  for (let tries = 0; agents.length === 0 && tries < AGENT_WAIT.tries; tries += 1)
+    agents = await sleep(AGENT_WAIT.pauseMs).then(listAgents);
   const token = (await store.token()) ?? '';
-  const agents = (await store.hosts()).flatMap(({ agent }) => agent ?? []);
   if (agents.length === 0) {
     const advice = 'Run "reeve agent" on each machine that should run workers. "reeve up" includes an agent.';
     throw new CliError(

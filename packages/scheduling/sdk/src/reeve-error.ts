@@ -77,7 +77,7 @@ export interface ReeveFacts {
   readonly status?: TaskStatus;
   /** The connect string, for `unreachable`. */
   readonly connect?: string;
-  /** The underlying error code, for `refused`. */
+  /** The underlying error code, for `refused`; `retry_in_doubt` for a `task_unknown` whose retry may have run. */
   readonly reason?: string;
   /** Present if the same request can succeed later: the suggested wait in milliseconds. */
   readonly retryAfterMs?: number;

@@ -121,7 +121,7 @@ export class TaskChangesStore {
   /**
    * Starts a new run of a finished task.
    *
-   * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`
+   * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, { retried, fresh, ...options }: RedriveOptions = {}): Promise<void> {
     const plan: RunChange['plan'] = async ([run]) => {
@@ -139,7 +139,12 @@ export class TaskChangesStore {
       const journals = await this.#planJournalDeletes([run], options);
       return [{ run, parts: [...keepJoiners(journals.get(taskId) ?? [], this.#layout.signalsOf(taskId)), ...parts] }];
     };
-    const changed = await this.#change([taskId], { plan, isDone: isRunOver }, options);
+    const isDone: RunChange['isDone'] = (before, now) => {
+      // Retention deletes a task whether or not it was retried first.
+      if (now === undefined) throw new TaskStoreError({ code: 'retry_in_doubt', taskId });
+      return !isSameRun(before, now);
+    };
+    const changed = await this.#change([taskId], { plan, isDone }, options);
     if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });
   }
 

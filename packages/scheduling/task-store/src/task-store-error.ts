@@ -16,6 +16,8 @@ export type TaskStoreFacts =
   | { readonly code: 'task_unknown'; readonly taskId: TaskId }
   /** Only a finished task can be retried, and only after the `parent` or joiner that replays its outcome has finished too. */
   | { readonly code: 'task_not_finished'; readonly taskId: TaskId; readonly parent?: TaskId }
+  /** The reply to a retry was lost, and the task has been deleted since. */
+  | { readonly code: 'retry_in_doubt'; readonly taskId: TaskId }
   /** A child that the task needs to resume was deleted. */
   | { readonly code: 'task_not_resumable'; readonly taskId: TaskId }
   /** The id is not a UUIDv7, so it maps to no bucket. */
@@ -65,6 +67,8 @@ function formatMessage(facts: TaskStoreFacts): string {
       return facts.parent === undefined
         ? `Task ${facts.taskId} has not finished. Only a finished task can be retried.`
         : `Task ${facts.taskId} cannot be retried, because task ${facts.parent} has not finished and replays its outcome. Wait for that task, or submit a new one.`;
+    case 'retry_in_doubt':
+      return `Task ${facts.taskId} was deleted while the connection was lost, so it is unknown whether its retry has run. Check its history before you retry it again.`;
     case 'task_not_resumable':
       return `Task ${facts.taskId} cannot resume, because a finished child was deleted and would run again. To start over, retry it with \`fresh\` (--fresh).`;
     case 'task_id_invalid':

@@ -54,6 +54,10 @@ function fromStore(error: TaskStoreError): ReeveError {
     case 'task_not_resumable':
     case 'key_taken':
       return new ReeveError({ code: facts.code, taskId: facts.taskId }, error.message, { cause: error });
+    case 'retry_in_doubt':
+      return new ReeveError({ code: 'task_unknown', taskId: facts.taskId, reason: facts.code }, error.message, {
+        cause: error,
+      });
     case 'not_initialised':
       return new ReeveError({ code: facts.code }, error.message, { cause: error });
     case 'spec_too_large':

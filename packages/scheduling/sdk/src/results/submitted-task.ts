@@ -168,6 +168,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
       await new TaskRetrier(this.#context).retry(this.taskId, { ...options, retried });
       return this;
     } catch (error) {
+      if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
       const run = await this.#findArchived(error, options);
       if (options.fresh !== true) refuseRecordedWork(run);
       const spec = toRetrySpec(run, { now: retried.at, ...shortText(by, 'by') });

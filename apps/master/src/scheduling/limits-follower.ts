@@ -30,6 +30,9 @@ import {
   weightSettings,
 } from '@reeve/tasks';
 
+/** Each change logs the weights, and a cluster may have thousands. */
+const WEIGHTS_LOGGED_MAX = 100;
+
 const LOGGED_MAX = 100;
 
 export interface LimitsFollowerOptions {
@@ -159,7 +162,8 @@ export class LimitsFollower {
   #applyWeights(settings: Readonly<Record<string, unknown>>): void {
     const weights = parseWeights(settings);
     const { logger } = this.#options;
-    logger.info({ event: 'weights_applied', weights: Object.fromEntries(weights) }, 'fairness weights applied');
+    const logged = Object.fromEntries([...weights].slice(0, WEIGHTS_LOGGED_MAX));
+    logger.info({ event: 'weights_applied', count: weights.size, weights: logged }, 'fairness weights applied');
     this.#apply({ ...this.#limits, weights });
   }
 

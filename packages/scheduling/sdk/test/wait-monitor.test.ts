@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
-import type { Reeve, SubmitHandlerOptions, TaskHandle } from '../src/index.ts';
+import { newTaskId, type Reeve, type SubmitHandlerOptions, type TaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -18,6 +18,13 @@ function submitChild(parent: TaskHandle, options: SubmitHandlerOptions) {
   setCurrentTaskProvider(() => parent.taskId);
   return reeve.submit('sync', null, options);
 }
+
+test('result() rejects with task_unknown for an id that a restore may have lost', async () => {
+  const lost = newTaskId();
+  await stage.client.create(stage.layout.restored, null);
+  await expect(reeve.task(lost).result()).rejects.toMatchObject({ code: 'task_unknown' });
+  await stage.client.delete(stage.layout.restored);
+});
 
 test('result() rejects with task_unknown for a task that was deleted', async () => {
   const task = await reeve.submit('sync');

@@ -1,7 +1,7 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { existAll } from '@reeve/task-store';
-import { bucketOf, type Layout, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { bucketOf, type Layout, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -123,9 +123,14 @@ export class WaitMonitor {
     }
   }
 
-  /** `cversion` counts created and deleted children. Without a deletion in its bucket, the task is yet to be submitted. */
+  /**
+   * `cversion` counts created and deleted children. Without a deletion in its bucket, or a restore since its id was made,
+   * the task is yet to be submitted.
+   */
   async #mayBeDeleted(client: Coordination, taskId: TaskId, request: RequestOptions): Promise<boolean> {
     const bucket = await client.exists(`${this.#layout.tasks}/${bucketOf(taskId)}`, request);
-    return bucket !== undefined && bucket.cversion > bucket.numChildren;
+    if (bucket !== undefined && bucket.cversion > bucket.numChildren) return true;
+    const restore = await client.exists(this.#layout.restored, request);
+    return restore !== undefined && taskIdTime(taskId) <= restore.mtime;
   }
 }

@@ -198,7 +198,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'workflow-halt-not-saved': {
     bug: 'the next attempt of a failed workflow starts steps that the last one had skipped',
-    patches: [{ find: 'if (checkpoint?.run !== owner.redriven) return;', replace: 'return;' }],
+    patches: [remove('if (run === redriven) this.#halt = { cause };')],
     profile: 'workflows',
     rules: ['workflow'],
   },

@@ -17,7 +17,7 @@ export interface TaskFailure {
 }
 
 /** The part of a workflow's checkpoint that `RunRecord` owns. */
-export interface RunCheckpoint {
+interface RunCheckpoint {
   /** The run that is halted. Earlier releases read only this and `cause`. */
   readonly run?: number;
   readonly cause?: TaskError;

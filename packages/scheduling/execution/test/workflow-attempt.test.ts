@@ -34,6 +34,8 @@ class World {
   resumes: readonly RunId[] = [];
   schedule: Owner['schedule'];
   readonly left = new Map<string, TaskStatus | 'running'>();
+  /** Those that were retried by their id after the first run. */
+  readonly retried = new Set<string>();
   /** The number of requests that fail with `obstacle`. */
   absent = 0;
   refused = 0;
@@ -80,7 +82,10 @@ class World {
       const status = this.left.get(taskId);
       if (status === undefined && !this.there.has(taskId))
         return { kind: 'failed', facts: { code: 'task_unknown' }, message: 'there is none' };
-      return { kind: 'done', value: status === undefined || status === 'running' ? { spec } : { spec, status } };
+      const report = this.retried.has(taskId)
+        ? { spec: { ...spec, parent: OWNER.taskId }, retried: { at: 0, failedInRun: 0 } }
+        : { spec };
+      return { kind: 'done', value: status === undefined || status === 'running' ? report : { ...report, status } };
     }
     if (request.do === 'cancel') {
       this.cancelled.add(taskId);
@@ -371,6 +376,40 @@ test('clean-up steps of a cancelled retry see the results of earlier runs', asyn
   const remove = { task, run: 'finished', when: { value, equals: 'made' } } as const;
   await world.begin({ steps: { make: { task }, remove } }, undefined, 'cancelled').outcome;
   expect(world.asked).toEqual(['remove']);
+});
+
+describe('a halted retry whose step was retried by its id', () => {
+  const steps = { pay: { task }, refund: { task, after: 'pay', run: 'failed' } } as const;
+  const pay = childId(OWNER, { key: 'pay' });
+  const ended = { attempts: 1, finishedAt: 0 };
+
+  function retry(state: TaskStatus | 'running'): World {
+    const world = new World({ [pay]: 'lasts', pay: 'fails' });
+    world.redriven = 1;
+    world.left.set(pay, state).set(childId(OWNER, { key: 'refund' }), { ...ended, outcome: 'succeeded' });
+    world.retried.add(pay);
+    return world;
+  }
+
+  test.each([
+    ['is running', 'running'],
+    ['has been cancelled', { ...ended, outcome: 'cancelled' }],
+  ] as const)('cleans up again if that task %s', async (_, state) => {
+    const world = retry(state);
+    await world.begin({ steps }, undefined, 'cancelled').outcome;
+    expect(world.asked).toEqual(['refund']);
+  });
+
+  test.each([
+    ['does not replace that task', false, ['refund']],
+    ['awaits the task that has replaced it', true, ['pay', 'refund']],
+  ])('%s', async (_, isReplaced, asked) => {
+    const world = retry({ ...ended, outcome: 'failed' });
+    world.saved = { run: 1 };
+    if (isReplaced) world.there.add(childId({ ...OWNER, redriven: 1 }, { key: 'pay' }));
+    await world.begin({ steps }).outcome;
+    expect(world.asked).toEqual(asked);
+  });
 });
 
 test('a workflow retries and logs while the coordinator is unreachable', async () => {

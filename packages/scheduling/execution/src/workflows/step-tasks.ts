@@ -58,7 +58,7 @@ export interface FinishedTask {
 
 interface PendingTask {
   mode: StepTaskRequest['mode'];
-  /** Whether its submit gives up if there is no room for the task. */
+  /** Set by a halt. Its submit then gives up if there is no room for the task. */
   isUnwanted: boolean;
   /** Resolves when the mode becomes `cancel`. */
   readonly cancelled: Deferred<undefined>;
@@ -78,6 +78,7 @@ export class StepTasks {
   readonly #owners = new StepOwners<FinishedTask>();
   /** The one task that a full namespace admits. */
   #exempt: PendingTask | undefined;
+  #isHalted = false;
   #runs: Promise<readonly (readonly [number, RunId])[]> | undefined;
 
   constructor(owner: Owner, requester: RetryingRequester, log: (line: string) => void) {
@@ -93,7 +94,8 @@ export class StepTasks {
   }
 
   async #run(request: StepTaskRequest, getStep: () => StepRun<FinishedTask>): Promise<FinishedTask> {
-    const pending: PendingTask = { mode: request.mode, isUnwanted: request.mode === 'cancel', cancelled: deferred() };
+    const { mode } = request;
+    const pending: PendingTask = { mode, isUnwanted: this.#isHalted && mode !== 'cleanup', cancelled: deferred() };
     if (pending.mode === 'cancel') pending.cancelled.resolve(undefined);
     this.#pending.add(pending);
     try {
@@ -111,10 +113,13 @@ export class StepTasks {
         const task = await this.#awaitEarlier(earlier, pending);
         const { status } = task;
         const isOwn = earlier.how !== 'joined';
+        const run = await this.#findRunOfOutcome(earlier);
         if (status.outcome === 'succeeded' ? request.isUsable(status.result) : isOwn && isSettledChild(status))
-          return { ...task, run: await this.#findRunOfOutcome(earlier) };
-        if (request.keepsFailure) return task;
-        if (earlier.run === redriven || (earlier.report.status === undefined && pending.mode === 'cancel')) return task;
+          return { ...task, run };
+        if (request.keepsFailure || earlier.run === redriven) return task;
+        // A halted run replaces no task that was retried for it, or that it has cancelled.
+        const isFinal = run === redriven ? pending.isUnwanted : !earlier.report.status && pending.mode === 'cancel';
+        if (isFinal && !(await this.#hasSubmitted(request))) return { ...task, run };
         if (!isOwn) {
           const isSibling = earlierRuns.some(({ taskId }) => taskId === earlier.report.spec.parent);
           const shared =
@@ -139,9 +144,9 @@ export class StepTasks {
   async exists(lookup: TaskLookup): Promise<boolean> {
     const { redriven } = this.#owner;
     const found = await this.#findLatest(lookup, redriven);
-    return (
-      found !== undefined && (found.run === redriven || (found.report.status?.outcome ?? 'succeeded') === 'succeeded')
-    );
+    if (found === undefined) return false;
+    const { outcome = 'succeeded' } = found.report.status ?? {};
+    return outcome === 'succeeded' || (await this.#findRunOfOutcome(found)) === redriven;
   }
 
   /** Returns the status of the task that an earlier run has left, unless this run has started one. */
@@ -175,6 +180,7 @@ export class StepTasks {
 
   /** Gives up the submits that wait for room, except those of clean-up steps. */
   halt(): void {
+    this.#isHalted = true;
     for (const pending of this.#pending) pending.isUnwanted ||= pending.mode === 'run';
   }
 
@@ -212,10 +218,14 @@ export class StepTasks {
   }
 
   /** Retries a durable task in place, because a new task would repeat its steps. Returns false for any other task. */
-  async #resume({ key }: TaskLookup, { taskId }: ExistingTask): Promise<boolean> {
+  async #resume(lookup: TaskLookup, { taskId }: ExistingTask): Promise<boolean> {
     // A worker of an earlier release may have replaced it already.
-    if ((await this.#describe(childId(this.#owner, { key }))) !== undefined) return false;
+    if (await this.#hasSubmitted(lookup)) return false;
     return (await this.#requester.request({ do: 'resume_step', taskId })) === true;
+  }
+
+  async #hasSubmitted({ key }: TaskLookup): Promise<boolean> {
+    return (await this.#describe(childId(this.#owner, { key }))) !== undefined;
   }
 
   async #submit(

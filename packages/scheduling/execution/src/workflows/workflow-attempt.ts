@@ -104,8 +104,7 @@ export class WorkflowAttempt {
     const { halt } = this.#record;
     if (halt === undefined) return;
     this.#cancelCause = halt.cause;
-    this.#state.halt();
-    this.#halted.abort();
+    this.#stopSteps();
   }
 
   /** Whether only clean-up steps may still start. */
@@ -144,10 +143,14 @@ export class WorkflowAttempt {
   }
 
   #halt(): void {
+    this.#stopSteps();
+    this.#record.setHalt({ cause: this.#cancelCause });
+  }
+
+  #stopSteps(): void {
     this.#state.halt();
     this.#halted.abort();
     this.#tasks.halt();
-    this.#record.setHalt({ cause: this.#cancelCause });
   }
 
   /** Starts the ready steps. Resolves when they and all their dependents have finished. */

@@ -101,8 +101,8 @@ export class ChildAnswers {
       request.do === 'submit_step' ||
       request.do === 'resume_step' ||
       request.do === 'find_joined' ||
-      request.do === 'mark_tolerated' ||
-      request.do === 'list_tolerated' ||
+      request.do === 'add_step_fact' ||
+      request.do === 'list_step_facts' ||
       request.do === 'read_waits' ||
       request.do === 'count_runs' ||
       request.do === 'list_hosts'

@@ -91,6 +91,7 @@ class World {
       this.cancelled.add(taskId);
       this.#onCancel.get(taskId)?.();
     }
+    if (request.do === 'list_step_facts') return { kind: 'done', value: [] };
     if (request.do !== 'finished') return { kind: 'done', value: {} };
     if (this.#fates[taskId] === 'deadlocks')
       return { kind: 'failed', facts: { code: 'task_deadlock' }, message: 'Deadlock' };

@@ -1,19 +1,11 @@
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
-import {
-  classifyWork,
-  decodeStatus,
-  isSettledChild,
-  isWorkflow,
-  type Layout,
-  type TaskId,
-  type TaskSpec,
-  taskIdTime,
-} from '@reeve/tasks';
+import { classifyWork, decodeStatus, isSettledChild, isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { JoinStore } from './join-store.ts';
 import { toMarkerFolders } from './markers.ts';
 import { OnceStore } from './once-store.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { findActiveReaders, findOuter, isReplayed } from './readers.ts';
 import type { TaskRun } from './run-guard.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
@@ -59,25 +51,41 @@ export async function planResumableCheck(
  * @throws TaskStoreError `task_not_finished` if an unfinished parent or joiner replays the outcome of the task
  */
 export async function requireUnneededOutcome(target: Target, run: TaskRun, options?: RequestOptions): Promise<void> {
-  const { client, layout } = target;
-  const { taskId, spec, znode } = run;
+  const { taskId, znode } = run;
+  const { readers, parent, hasSucceeded } = await readReaders(target, run, options);
+  for (const [reader, { spec, journal, unfinished }] of await findActiveReaders(target, readers, options)) {
+    const work = classifyWork(spec.work);
+    const isNeeded =
+      work.kind === 'workflow'
+        ? work.fanOut === undefined && (hasSucceeded || reader === parent)
+        : hasSucceeded && isJournalOf(journal, reader === parent ? znode.stat.czxid : Infinity);
+    if (isNeeded) throw new TaskStoreError({ code: 'task_not_finished', taskId, parent: unfinished });
+  }
+}
+
+/** Call it before the retry of a task. If a succeeded step then fails, its workflow's retry reruns the later steps. */
+export async function markReopenedReaders(target: Target, run: TaskRun, options?: RequestOptions): Promise<void> {
+  const { readers, hasSucceeded } = await readReaders(target, run, options);
+  for (const reader of hasSucceeded ? readers : [])
+    await new OnceStore(target.client, target.layout).markReopened(reader, options);
+}
+
+async function readReaders(
+  { client, layout }: Target,
+  { taskId, spec }: TaskRun,
+  options: RequestOptions | undefined,
+): Promise<{
+  readonly readers: readonly TaskId[];
+  readonly parent?: TaskId | undefined;
+  readonly hasSucceeded: boolean;
+}> {
   const parent = spec && isReplayed(taskId, spec) ? spec.parent : undefined;
   const joiners = spec?.unique && (await new JoinStore(client, layout).listJoiners([taskId])).get(taskId);
   const readers = [...(parent === undefined ? [] : [parent]), ...(joiners ?? [])];
-  if (readers.length === 0) return;
-  const paths = readers.flatMap((reader) => [layout.task(reader), layout.stepsOf(reader), layout.status(reader)]);
-  const [end, ...records] = await readAll(client, [layout.status(taskId), ...paths], options);
+  if (readers.length === 0) return { readers, hasSucceeded: false };
+  const [end] = await readAll(client, [layout.status(taskId)], options);
   const status = toRecordResult('status', end, decodeStatus);
-  const hasSucceeded = status.kind === 'found' && status.value.outcome === 'succeeded';
-  const reader = readers.find((one, at) => {
-    const [task, journal, readerEnd] = records.slice(3 * at);
-    const found = toSpecResult(task);
-    if (found.kind !== 'found' || readerEnd?.ok === true) return false;
-    const work = classifyWork(found.value.work);
-    if (work.kind === 'workflow') return work.fanOut === undefined && (hasSucceeded || one === parent);
-    return hasSucceeded && isJournalOf(journal, one === parent ? znode.stat.czxid : Infinity);
-  });
-  if (reader !== undefined) throw new TaskStoreError({ code: 'task_not_finished', taskId, parent: reader });
+  return { readers, parent, hasSucceeded: status.kind === 'found' && status.value.outcome === 'succeeded' };
 }
 
 /** An older child belongs to a journal that a fresh retry has discarded. */
@@ -97,22 +105,13 @@ export async function dropNeeded(
   const unique = runs.filter(({ spec }) => spec?.unique !== undefined).map(({ taskId }) => taskId);
   const joiners = await new JoinStore(client, layout).listJoiners(unique);
   const findParent = ({ taskId, spec }: TaskRun) => (spec && isReplayed(taskId, spec) ? spec.parent : undefined);
-  const readers = [...new Set([...runs.flatMap((run) => findParent(run) ?? []), ...[...joiners.values()].flat()])];
-  const statuses = readers.map((taskId) => layout.status(taskId));
-  const isFinished = await existAll(client, statuses, options);
-  const open = readers.filter((_, at) => isFinished[at] !== true);
-  const paths = open.flatMap((taskId) => [layout.task(taskId), layout.stepsOf(taskId)]);
-  const records = await readAll(client, paths, options);
-  const unfinished = new Map<TaskId | undefined, 'resumable' | 'plain'>();
-  for (const [at, taskId] of open.entries()) {
-    const spec = toSpecResult(records[2 * at]);
-    if (spec.kind === 'found')
-      unfinished.set(taskId, records[2 * at + 1]?.ok || isWorkflow(spec.value) ? 'resumable' : 'plain');
-  }
+  const readers = [...runs.flatMap((run) => findParent(run) ?? []), ...[...joiners.values()].flat()];
+  const active = await findActiveReaders({ client, layout }, readers, options);
   return runs.filter((run) => {
-    const parent = unfinished.get(findParent(run));
-    if (parent === 'resumable' || (parent === 'plain' && run.spec?.repeat === 'once')) return false;
-    return !joiners.get(run.taskId)?.some((joiner) => unfinished.has(joiner));
+    const parentId = findParent(run);
+    const parent = parentId && active.get(parentId);
+    if (parent && (parent.journal?.ok || isWorkflow(parent.spec) || run.spec?.repeat === 'once')) return false;
+    return !joiners.get(run.taskId)?.some((joiner) => active.has(joiner));
   });
 }
 
@@ -161,15 +160,9 @@ export async function planIncompleteMarks(
     const hasRecords = records[2 * at + 1]?.ok === true || isWorkflow(spec);
     if (!hasRecords && status.kind === 'found' && !isSettledChild(status.value)) continue;
     const own = await marks.plan(parent, czxid);
-    // A parent that has been retried meanwhile needs its child.
-    if (own.length > 0) parts.set(taskId, [{ op: 'check', path: layout.status(parent) }, ...own]);
+    if (own.length > 0) parts.set(taskId, own);
   }
   return parts;
-}
-
-/** Whether a replay of the parent submits this child again. It skips a task that was submitted inside a step. */
-function isReplayed(taskId: TaskId, { parent, attached }: TaskSpec): boolean {
-  return attached !== undefined || (parent !== undefined && taskIdTime(taskId) === taskIdTime(parent) + 1);
 }
 
 /** The marks of one round of deletions. */
@@ -195,13 +188,12 @@ class IncompleteMarks {
     this.#planned.add(taskId);
     if (isNew) await addPlainFolders(client, toMarkerFolders(layout, taskId));
     const part: TransactionPart = isNew ? { op: 'create', path, data: null } : { op: 'check', path };
-    // A nested workflow is not retried itself: the retry of the outer one submits a successor that reuses its steps.
     const status = toRecordResult('status', end, decodeStatus);
-    const { parent } = spec.value;
+    const outer = findOuter(taskId, spec.value);
     const hasSucceeded = status.kind === 'found' && status.value.outcome === 'succeeded';
-    if (parent === undefined || hasSucceeded || !isWorkflow(spec.value) || taskIdTime(parent) >= taskIdTime(taskId))
-      return [part];
-    return [part, ...(await this.plan(parent, spec.czxid))];
+    // A parent that has been retried meanwhile needs its child.
+    const own: readonly TransactionPart[] = [{ op: 'check', path: layout.status(taskId) }, part];
+    return outer === undefined || hasSucceeded ? own : [...own, ...(await this.plan(outer, spec.czxid))];
   }
 
   async #read(taskId: TaskId): Promise<readonly ReadResult[]> {

@@ -2,8 +2,11 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
 import { addMarkers } from './markers.ts';
 import { existAll, readAll, toSpecResult } from './read-records.ts';
+import { findOuter } from './readers.ts';
 
-const MARKER = '~once';
+/** `reopened`: a succeeded step of the workflow was retried by its id, so the steps after it may run again. */
+type Mark = 'once' | 'reopened';
+
 /** Deleting and resubmitting ids can form a cycle, and a task that submits its successor forms an endless chain. */
 const ANCESTORS_MAX = 100;
 
@@ -23,7 +26,7 @@ export class OnceStore {
     const unmarked: TaskId[] = [];
     let next: TaskId | undefined = parent;
     for (let depth = 0; next !== undefined && depth < ANCESTORS_MAX; depth += 1) {
-      const [task, marker] = await readAll(this.#client, [layout.task(next), this.#toPath(next)], options);
+      const [task, marker] = await readAll(this.#client, [layout.task(next), this.#toPath(next, 'once')], options);
       const spec = toSpecResult(task);
       if (spec.kind !== 'found' || marker?.ok === true) break;
       // Until a workflow's own step is deleted, its outcome shows whether a retry would repeat it.
@@ -31,17 +34,30 @@ export class OnceStore {
       next = spec.value.parent;
     }
     // From the top, so that the ancestors of a marked task are always marked.
-    const markers = unmarked.map((taskId) => ({ taskId, path: this.#toPath(taskId) }));
+    const markers = unmarked.map((taskId) => ({ taskId, path: this.#toPath(taskId, 'once') }));
     await addMarkers({ client: this.#client, layout }, markers);
   }
 
-  async findMarked(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly TaskId[]> {
-    const paths = taskIds.map((taskId) => this.#toPath(taskId));
+  /** Marks a workflow and those around it. Does nothing for another task. Idempotent. A refusal is no error. */
+  async markReopened(workflow: TaskId, options?: RequestOptions): Promise<void> {
+    const markers: { readonly taskId: TaskId; readonly path: string }[] = [];
+    for (let next: TaskId | undefined = workflow; next !== undefined; ) {
+      const [task] = await readAll(this.#client, [this.#layout.task(next)], options);
+      const spec = toSpecResult(task);
+      if (spec.kind !== 'found' || !isWorkflow(spec.value)) break;
+      markers.push({ taskId: next, path: this.#toPath(next, 'reopened') });
+      next = findOuter(next, spec.value);
+    }
+    if (markers.length > 0) await addMarkers({ client: this.#client, layout: this.#layout }, markers);
+  }
+
+  async findMarked(taskIds: readonly TaskId[], mark: Mark, options?: RequestOptions): Promise<readonly TaskId[]> {
+    const paths = taskIds.map((taskId) => this.#toPath(taskId, mark));
     const exists = await existAll(this.#client, paths, options);
     return taskIds.filter((_, at) => exists[at]);
   }
 
-  #toPath(taskId: TaskId): string {
-    return `${this.#layout.signalsOf(taskId)}/${MARKER}`;
+  #toPath(taskId: TaskId, mark: Mark): string {
+    return `${this.#layout.signalsOf(taskId)}/~${mark}`;
   }
 }

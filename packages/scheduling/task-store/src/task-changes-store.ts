@@ -21,6 +21,7 @@ import { readFailedStep } from './failed-step.ts';
 import {
   dropNeeded,
   markOnceAncestors,
+  markReopenedReaders,
   planIncompleteMarks,
   planResumableCheck,
   requireResumable,
@@ -134,6 +135,7 @@ export class TaskChangesStore {
       const step = retried && retried.resumedBy === undefined && (await readFailedStep(target, run, options));
       const record = retried && { ...retried, ...finished, ...step, ...(freshRun !== undefined && { freshRun }) };
       const { parts } = await this.#planRedrive(run, record, options);
+      if (retried?.resumedBy === undefined) await markReopenedReaders(target, run, options);
       // The check comes last, because the first operation that is denied names the missing role.
       if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, run, options))] }];
       const journals = await this.#planJournalDeletes([run], options);

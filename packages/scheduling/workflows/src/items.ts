@@ -1,6 +1,9 @@
+import { hash32 } from '@reeve/base';
 import { isConditionMet, isItemCondition } from './condition.ts';
 import { resolve, type Scope } from './reference.ts';
 import { ITEMS_MAX, type Step, StepError } from './workflow.ts';
+
+const DIGEST_SEEDS = [0x9e3779b9, 0x3c6ef372, 0xdaa66d2b];
 
 /** One item of a fan-out. */
 export interface Item {
@@ -32,4 +35,10 @@ export function selectItems({ each, when }: Step, scope: Scope): readonly Item[]
 /** Returns how many items may fail without failing the step. */
 export function failuresAllowed({ failuresMax = 0 }: Step, items: number): number {
   return typeof failuresMax === 'number' ? failuresMax : Math.floor((Number.parseInt(failuresMax, 10) * items) / 100);
+}
+
+/** Returns a hexadecimal digest of an item or a list. It is stored, so it must not change. */
+export function digestValue(value: unknown): string {
+  const json = JSON.stringify(value ?? null);
+  return DIGEST_SEEDS.map((seed) => hash32(json, seed).toString(16).padStart(8, '0')).join('');
 }

@@ -1,7 +1,7 @@
-import { hash32 } from '@reeve/base';
 import type { Tags } from '@reeve/tasks';
 import type { OutputStream } from './dependencies.ts';
 import type { Item } from './items.ts';
+import { digestValue } from './items.ts';
 import {
   isReference,
   lacksResult,
@@ -41,8 +41,6 @@ const KEEP_VARIABLES = { stdout: 'REEVE_KEEP_STDOUT', stderr: 'REEVE_KEEP_STDERR
 
 /** Linux refuses to start a program with a longer argument or environment variable. */
 const ARGUMENT_BYTES_MAX = 128 * 1024 - 1;
-
-const DIGEST_SEEDS = [0x9e3779b9, 0x3c6ef372, 0xdaa66d2b];
 
 /** Identifies a task within its workflow: `resize`, or `resize[3]` for an item. */
 export function taskKey(name: StepName, index?: number | string): string {
@@ -127,7 +125,6 @@ function stringify(value: unknown): string {
 
 /** With one key for the whole fan-out, every item would join the task of the first. */
 function uniquePerItem(unique: unknown, item: unknown): unknown {
-  const json = JSON.stringify(item ?? null);
-  const digest = DIGEST_SEEDS.map((seed) => hash32(json, seed).toString(16).padStart(8, '0')).join('');
+  const digest = digestValue(item);
   return isRecord(unique) ? { ...unique, key: `${String(unique.key)}/${digest}` } : `${String(unique)}/${digest}`;
 }

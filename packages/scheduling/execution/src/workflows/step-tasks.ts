@@ -157,21 +157,6 @@ export class StepTasks {
     return found.run === redriven ? undefined : found.report.status;
   }
 
-  /** Records that a step has succeeded although some of its items failed. */
-  async markTolerated(step: string): Promise<void> {
-    await this.#requester.request({ do: 'mark_tolerated', step });
-  }
-
-  /** Whether an earlier run, from `sinceRun` on, has recorded that. */
-  async wasTolerated(step: string, sinceRun: number): Promise<boolean> {
-    const earlier = (await this.listRuns()).slice(1).flatMap(([run, id]) => (run < sinceRun ? [] : [id]));
-    for (const taskId of new Set(earlier.map((id) => id.taskId))) {
-      const runs = await this.#requester.request<readonly number[]>({ do: 'list_tolerated', taskId, step });
-      if (earlier.some((id) => id.taskId === taskId && runs.includes(id.redriven))) return true;
-    }
-    return false;
-  }
-
   /** Ends the task of a step without its clean-up, because no worker is left to run it. */
   async abandon(lookup: TaskLookup, reason: string): Promise<void> {
     const found = await this.#findLatest(lookup, this.#owner.redriven);

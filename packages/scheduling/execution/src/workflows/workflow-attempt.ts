@@ -38,6 +38,7 @@ import type { Suspender } from '../durable/suspender.ts';
 import { fanOut } from './fan-out.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import { RunRecord, type RunRecordOptions, type TaskFailure } from './run-record.ts';
+import { StepFacts } from './step-facts.ts';
 import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks, type TaskLookup } from './step-tasks.ts';
 import { StepWaits } from './step-waits.ts';
 
@@ -72,6 +73,7 @@ export class WorkflowAttempt {
   readonly #options: WorkflowAttemptOptions;
   readonly #state: WorkflowState;
   readonly #tasks: StepTasks;
+  readonly #facts: StepFacts;
   readonly #waits: StepWaits;
   readonly #record: RunRecord;
   readonly #halted = new AbortController();
@@ -99,6 +101,7 @@ export class WorkflowAttempt {
     const onBlocked = (reason: string) => log(`waiting: ${reason}`);
     const requester = new RetryingRequester({ send: ask, signal, onBlocked, suspender });
     this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, requester, log);
+    this.#facts = new StepFacts(requester, this.#tasks);
     this.#waits = new StepWaits({ journal, suspender, requester, tasks: this.#tasks, redriven: owner.redriven });
     this.#record = new RunRecord({ redriven: owner.redriven, saved, save, onTooLarge: () => suspender.stay() });
     const { halt } = this.#record;
@@ -240,8 +243,9 @@ export class WorkflowAttempt {
   async #runFanOut(name: StepName, step: Step): Promise<StepOutcome> {
     let items: readonly Item[];
     try {
-      items = selectItems(step, this.#state.scope);
+      items = await this.#selectItems(name, step);
     } catch (error) {
+      this.#options.signal.throwIfAborted();
       return this.#failToStart(name, error);
     }
     const failuresMax = failuresAllowed(step, items.length);
@@ -273,7 +277,7 @@ export class WorkflowAttempt {
     finished -= stopped;
     if (finished === items.length) {
       this.#logFailures(failures);
-      if (failures.length > 0 && !this.#kept.has(name)) await this.#tasks.markTolerated(name);
+      if (failures.length > 0 && !this.#kept.has(name)) await this.#facts.markTolerated(name);
       const results = this.#usage.results.has(name) ? combineResults(outcomes) : {};
       return { kind: 'succeeded', ...results, diagnostics: failures[0]?.diagnostics };
     }
@@ -281,6 +285,15 @@ export class WorkflowAttempt {
     this.#options.log(`${name} ${error}`);
     this.#recordError(name, error);
     return { kind: 'failed', started, diagnostics: { cancelled: true, error } };
+  }
+
+  /** The list changes if the succeeded task that returned it is retried by its id. @throws StepError */
+  async #selectItems(name: StepName, step: Step): Promise<readonly Item[]> {
+    const items = selectItems(step, this.#state.scope);
+    const isFixed = this.#state.dependencies.get(name)?.length === 0;
+    if (isFixed || (await this.#facts.confirmItems(name, this.#sinceRun(name), items))) return items;
+    const message = `The list of "each" has changed since the step began. To run all its items, retry with --from ${name}.`;
+    throw new StepError({ code: 'value_invalid' }, message);
   }
 
   /** A rerun of the items whose failure was tolerated would repeat every later step. */
@@ -295,7 +308,7 @@ export class WorkflowAttempt {
       else if (status === 'missing' || status.outcome !== 'succeeded') failuresLeft -= 1;
     });
     // An item without a task has either failed or never started.
-    return failuresLeft >= 0 && (!isItemMissing || this.#tasks.wasTolerated(name, this.#sinceRun(name)));
+    return failuresLeft >= 0 && (!isItemMissing || this.#facts.wasTolerated(name, this.#sinceRun(name)));
   }
 
   /** Rejects only if the attempt is aborted. */

@@ -55,6 +55,8 @@ export class RetryScope {
   readonly #originals = new Set<TaskId>();
   /** Tasks that have had at-most-once descendants, which may be deleted by now. */
   readonly #onceAncestors = new Set<TaskId>();
+  /** Workflows with a succeeded step that was retried by its id. */
+  readonly #reopened = new Set<TaskId>();
 
   constructor(session: ReeveSession, selection: Selection) {
     this.#session = session;
@@ -76,6 +78,7 @@ export class RetryScope {
     const leftOut = new Map<TaskId, LeftOutTask>();
     await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
     await this.#readMarkers(selected, signal);
+    await this.#readReopened(signal);
     const replaced: TaskId[] = [];
     if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
     await this.#readWithAncestors([...replaced, ...this.#onceAncestors], signal);
@@ -135,10 +138,23 @@ export class RetryScope {
       for (const taskId of replaced) this.#originals.add(taskId);
       if (this.#selection.includeOnce) continue;
       const marked = await connection.run(
-        (client, request) => new OnceStore(client, layout).findMarked(taskIds, request),
+        (client, request) => new OnceStore(client, layout).findMarked(taskIds, 'once', request),
         { signal },
       );
       for (const taskId of marked) this.#onceAncestors.add(taskId);
+    }
+  }
+
+  async #readReopened(signal: AbortSignal): Promise<void> {
+    const { connection, layout } = this.#session;
+    const workflows =
+      this.#once.size === 0 ? [] : [...this.#members].flatMap(([id, one]) => (one?.isWorkflow ? id : []));
+    for (const taskIds of chunk(workflows, READ_MAX)) {
+      const marked = await connection.run(
+        (client, request) => new OnceStore(client, layout).findMarked(taskIds, 'reopened', request),
+        { signal },
+      );
+      for (const taskId of marked) this.#reopened.add(taskId);
     }
   }
 
@@ -162,7 +178,7 @@ export class RetryScope {
     let isKept = hasSucceeded && this.#selection.fresh !== true;
     let child = this.#members.get(taskId);
     for (const [ancestor, member] of this.#ancestors(taskId)) {
-      isKept &&= !member.mayRerun(child?.spec.tags ?? {});
+      isKept &&= !this.#reopened.has(ancestor) && !member.mayRerun(child?.spec.tags ?? {});
       child = member;
       if (!isKept) yield [ancestor, member];
     }

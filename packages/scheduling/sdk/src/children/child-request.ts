@@ -1,3 +1,4 @@
+import type { StepFact } from '@reeve/task-store';
 import type { ScheduleTick, Shard, TaskId, TraceContext } from '@reeve/tasks';
 import type { ReeveFacts } from '../reeve-error.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
@@ -32,10 +33,10 @@ export type ChildRequest =
     }
   /** Answers the id of the task that the workflow `taskId` has joined instead of submitting `childId`, if any. */
   | { readonly do: 'find_joined'; readonly taskId: TaskId; readonly childId: TaskId }
-  /** Records that a step of the asking workflow has succeeded although some of its items failed. */
-  | { readonly do: 'mark_tolerated'; readonly step: string }
-  /** Answers the runs of the workflow `taskId` that have recorded that. */
-  | { readonly do: 'list_tolerated'; readonly taskId: TaskId; readonly step: string }
+  /** Records a fact about a step of the asking workflow. */
+  | { readonly do: 'add_step_fact'; readonly step: string; readonly fact: StepFact }
+  /** Answers what the runs of the workflow `taskId` have recorded about the step. */
+  | { readonly do: 'list_step_facts'; readonly taskId: TaskId; readonly step: string }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
   /** Answers how many runs a task has had. */

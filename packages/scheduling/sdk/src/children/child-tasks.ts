@@ -1,7 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { type Join, JoinStore, ToleranceStore } from '@reeve/task-store';
+import { type Join, JoinStore, StepFactsStore } from '@reeve/task-store';
 import { Layout, type ScheduleTick, type Shard, type TaskId, type TaskStatus, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
@@ -120,16 +120,16 @@ export class ChildTasks {
             new JoinStore(client, this.#handles.layout).findJoined(request.taskId, request.childId, options),
           {},
         );
-      case 'mark_tolerated':
+      case 'add_step_fact':
         return this.#connection.run((client) =>
-          new ToleranceStore(client, this.#handles.layout).mark(
+          new StepFactsStore(client, this.#handles.layout).add(
             { taskId: parent.taskId, step: request.step },
-            parent.redriven,
+            { run: parent.redriven, fact: request.fact },
           ),
         );
-      case 'list_tolerated':
+      case 'list_step_facts':
         return this.#connection.run((client, options) =>
-          new ToleranceStore(client, this.#handles.layout).listRuns(request, options),
+          new StepFactsStore(client, this.#handles.layout).list(request, options),
         );
       case 'read_waits':
         return readWaits(this.#handles, request.taskId, signal);

@@ -1,7 +1,7 @@
 /* A retry from a step removes what the step has left, because a workflow runs exactly the steps that have left nothing. */
 
 import { chunk } from '@reeve/base';
-import { JoinStore, RerunStore, TaskChangesStore, TaskStore, ToleranceStore } from '@reeve/task-store';
+import { JoinStore, RerunStore, StepFactsStore, TaskChangesStore, TaskStore } from '@reeve/task-store';
 import { findValue, type Layout, type TaskId, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
@@ -31,7 +31,7 @@ export async function forgetStep(place: Place, step: ForgottenStep, options: Cal
   await markChildrenReplaced(place, step.taskIds, options);
   for (const taskId of step.parents) {
     await connection.run(async (client, request) => {
-      await new ToleranceStore(client, layout).forget({ taskId, step: step.name }, request);
+      await new StepFactsStore(client, layout).forget({ taskId, step: step.name }, request);
       await new JoinStore(client, layout).forget(taskId, (key) => readKeyStep(key) === step.name, request);
     }, options);
   }

@@ -78,8 +78,11 @@ export class UniqueStore {
     const winners = await this.#winners(late, keys, options);
     for (const [at, task] of tasks.entries()) if (isLate(at)) holders[at] = winners.get(task.taskId);
     for (const at of await this.#submittedBefore(tasks, holders, options)) existing.add(at);
-    return holders.map((by, at) => {
-      if (existing.has(at)) return { kind: 'submitted' };
+    return tasks.map((task, at) => {
+      const [by, found] = [holders[at], keys.get(keyHash(task))];
+      // An earlier attempt has taken the key. Its task may have been deleted since the key was read.
+      const isOwn = by === task.taskId && !(found?.taskId === by && found.task === 'gone');
+      if (existing.has(at) || isOwn) return { kind: 'submitted' };
       return by === undefined ? { kind: 'open' } : { kind: 'taken', by };
     });
   }

@@ -34,6 +34,15 @@ const game = fc.record({
   may: fc.constantFrom('write statuses', 'write no statuses'),
 });
 
+/** A task is deleted while its submit is repeated after a lost reply. */
+const DELETED_DURING_REPEAT = {
+  seed: 2_035_250_570,
+  while: undefined,
+  submitters: ['replace' as const, ...Array.from({ length: 5 }, () => undefined)],
+  lossOdds: 0.2 as const,
+  may: 'write no statuses' as const,
+};
+
 test('under concurrent submits and crashes, a key has at most one unfinished task and every submit is served', async () => {
   let replaced = 0;
   let joined = 0;
@@ -70,7 +79,7 @@ test('under concurrent submits and crashes, a key has at most one unfinished tas
       }
       replaced += replacedIn(clients.tree.moments.at(-1) as Moment).length;
     }),
-    { numRuns: 40 },
+    { numRuns: 40, examples: [[DELETED_DURING_REPEAT]] },
   );
   expect(replaced).toBeGreaterThan(0);
   expect(joined).toBeGreaterThan(0);

@@ -14,7 +14,7 @@ jest.setTimeout(60_000);
 const SERIAL = 'serial:account';
 const VERSION_11 = MASTER_FEATURES.filter((feature) => feature !== 'kept_keys');
 const NEVER = new AbortController().signal;
-const sleeping: Suspension = { taskId: idOf(1), wake: {}, keptKeys: [], isCleaningUp: false };
+const sleeping: Suspension = { taskId: idOf(1), kind: 'handler', wake: {}, keptKeys: [], isCleaningUp: false };
 
 let client: Coordination;
 
@@ -83,6 +83,7 @@ describe('SuspensionGate', () => {
       kind: 'deadlock',
       message: expect.stringContaining(SERIAL),
     });
+    expect(await gate.check({ ...suspension, kind: 'workflow' }, NEVER)).toEqual({ kind: 'resume' });
     await client.create(layout.status(child), encodeStatus({ outcome: 'cancelled', attempts: 0, finishedAt: 1 }));
     expect(await gate.check(suspension, NEVER)).toEqual({ kind: 'suspend' });
   });

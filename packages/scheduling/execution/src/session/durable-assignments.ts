@@ -171,8 +171,9 @@ export class DurableAssignments {
   }
 
   #toSuspension(active: ActiveAssignment, task: DurableTask, wake: WakeConditions): Suspension {
-    const keptKeys = findKeepableKeys(active.keys ?? [], toKind(active));
-    return { taskId: active.taskId, parent: active.parent, wake, keptKeys, isCleaningUp: isCleaningUp(task) };
+    const { taskId, parent, keys = [] } = active;
+    const kind = toKind(active);
+    return { taskId, parent, kind, wake, keptKeys: findKeepableKeys(keys, kind), isCleaningUp: isCleaningUp(task) };
   }
 
   #force(active: ActiveAssignment, task: DurableTask): void {

@@ -3,6 +3,7 @@ import { retry } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { WaitChecker } from '@reeve/task-store';
 import {
+  type DurableKind,
   type Feature,
   isSerialKey,
   type KeyDeadlock,
@@ -26,12 +27,13 @@ export interface SuspensionGateOptions {
 export interface Suspension {
   readonly taskId: TaskId;
   readonly parent?: TaskId | undefined;
+  readonly kind: DurableKind;
   readonly wake: WakeConditions;
   readonly keptKeys: readonly string[];
   readonly isCleaningUp: boolean;
 }
 
-/** `resume`: the wait is over or was aborted. `deadlock`: the awaited task is an ancestor, or needs a key that this one keeps. */
+/** `resume`: the task runs again at once. `deadlock`: the awaited task is an ancestor, or needs a key that this one keeps. */
 export type Verdict =
   | { readonly kind: 'suspend'; readonly blockedSince?: number | undefined }
   | { readonly kind: 'resume' }
@@ -61,7 +63,8 @@ export class SuspensionGate {
     const retrying = { backoff: retryBackoff, signal };
     try {
       const verdict = await retry(() => this.#checkWaits(suspension), retrying);
-      if (verdict.kind === 'deadlock') return verdict;
+      // A workflow must run its clean-up steps. The wait of its next attempt finds the deadlock, and fails only the step.
+      if (verdict.kind === 'deadlock') return suspension.kind === 'workflow' ? { kind: 'resume' } : verdict;
       const isSupported = async () =>
         (await retry(() => this.masters.read(), retrying)).includes(toFeature(suspension));
       if (await isSupported()) return verdict;

@@ -43,9 +43,11 @@ export function findTarget(path: string, { steps }: Workflow): PathTarget | unde
   return root === 'input' || root === 'item' || root === 'schedule' ? undefined : { step: root, part: 'result', keys };
 }
 
-/** Returns the field of a command's result that a path reads, past the index of a fan-out. */
-export function commandField({ keys }: PathTarget, { each }: AnyStep): string | undefined {
-  return keys[each === undefined ? 0 : 1];
+/** Returns the field of a command's result that a path reads, past the item, and past the shard or `HOST.result`. */
+export function commandField({ keys }: PathTarget, { each, task = {} }: AnyStep): string | undefined {
+  const [first, second, third] = keys.slice(each === undefined ? 0 : 1);
+  if (task.eachHost === true) return second === 'result' ? third : second;
+  return task.shards === undefined ? first : second;
 }
 
 /** A step depends on the steps in its `after` and on those that it references. */

@@ -86,8 +86,10 @@ export function isFanOutTask({ task = {} }: AnyStep): boolean {
 
 /** Converts the result of a succeeded task into the result of its step. @throws StepError */
 export function toStepResult(step: Step, result: unknown): StepResult {
-  if (!isCommandStep(step) || isFanOutTask(step) || !isRecord(result)) return { result };
-  const truncated = (['stdout', 'stderr'] as const).filter((stream) => isTruncated(result, stream));
+  if (!isCommandStep(step)) return { result };
+  if (isFanOutTask(step)) return { result, truncated: listTruncatedParts(result) };
+  if (!isRecord(result)) return { result };
+  const truncated = listTruncated(result);
   if (step.output !== 'json') return { result, truncated };
   if (truncated.includes('stdout')) throw truncatedOutput('Cannot parse the output as JSON');
   const parsed = readJson(String(result.stdout).replace(/^\uFEFF/, ''));
@@ -103,6 +105,21 @@ export function truncatedOutput(problem: string): StepError {
     { code: 'output_truncated' },
     `${problem}: the command's output exceeded the worker's result limit and was truncated. Write it to a file and pass the path.`,
   );
+}
+
+function listTruncated(result: unknown): readonly string[] {
+  return isRecord(result) ? ['stdout' as const, 'stderr' as const].filter((stream) => isTruncated(result, stream)) : [];
+}
+
+/** Takes the list of the shards' results, or the outcomes of the hosts. */
+function listTruncatedParts(parts: unknown): readonly string[] {
+  const results = Array.isArray(parts)
+    ? [...parts.entries()]
+    : Object.entries(isRecord(parts) ? parts : {}).map(([host, one]) => [
+        `${host}.result`,
+        isRecord(one) && one.result,
+      ]);
+  return results.flatMap(([path, result]) => listTruncated(result).map((stream) => `${path}.${stream}`));
 }
 
 const LEGACY_TAIL_BYTES = 8 * 1024;

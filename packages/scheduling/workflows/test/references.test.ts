@@ -99,6 +99,28 @@ test('findUsage() keeps only the output streams that are read', () => {
   });
 });
 
+describe.each([
+  ['shards', { shards: 2 }, '1', (result: unknown) => [{}, result]],
+  ['hosts', { eachHost: true }, 'web.result', (result: unknown) => ({ web: { outcome: 'succeeded', result } })],
+])('a command on several %s', (_, options, part, collect) => {
+  const all = { task: { ...command.task, ...options } };
+
+  test.each([
+    ['stdout', ['stdout']],
+    ['exitCode', []],
+  ])('whose %s is read keeps %j', (field, kept) => {
+    const { streams } = findUsage({ steps: { all }, result: { $from: `all.${part}.${field}` } });
+    expect([...(streams.get('all') ?? [])]).toEqual(kept);
+  });
+
+  test('fails a reference to truncated output', () => {
+    const result = toStepResult(all, collect({ stdout: 'end', stdoutTruncated: true, exitCode: 0 }));
+    const steps = new Map<string, StepOutcome>([['all', { kind: 'succeeded', ...result }]]);
+    expect(resolve({ $from: `all.${part}.exitCode` }, { steps })).toBe(0);
+    expect(() => resolve({ $from: `all.${part}.stdout` }, { steps })).toThrow(withCode('output_truncated'));
+  });
+});
+
 test('selectItems() takes the elements of a list or the lines of a string', () => {
   const values = (each: unknown) => selectItems({ ...command, each }, scope).map(({ value }) => value);
   expect(values({ $from: 'list.files' })).toEqual(['x', 'y']);

@@ -1,6 +1,7 @@
 import { hash32 } from '@reeve/base';
 import { isConditionMet, isItemCondition } from './condition.ts';
-import { resolve, type Scope } from './reference.ts';
+import { isReference, resolve, type Scope } from './reference.ts';
+import { isFullTail } from './step-outcome.ts';
 import { ITEMS_MAX, type Step, StepError } from './workflow.ts';
 
 const DIGEST_SEEDS = [0x9e3779b9, 0x3c6ef372, 0xdaa66d2b];
@@ -15,6 +16,7 @@ export interface Item {
 /** Lists the items that a fan-out runs: list elements or non-blank lines that pass its `when`. @throws StepError */
 export function selectItems({ each, when }: Step, scope: Scope): readonly Item[] {
   const resolved = resolve(each, scope) ?? [];
+  if (typeof resolved === 'string') requireWholeText(each, resolved, scope);
   const values = typeof resolved === 'string' ? resolved.split(/\r?\n/).filter((line) => line.trim() !== '') : resolved;
   if (!Array.isArray(values)) {
     throw new StepError(
@@ -30,6 +32,13 @@ export function selectItems({ each, when }: Step, scope: Scope): readonly Item[]
   if (items.length <= ITEMS_MAX) return items;
   const message = `"each" has ${items.length} items; the limit is ${ITEMS_MAX}. Pass a batch of items to each task.`;
   throw new StepError({ code: 'too_wide' }, message);
+}
+
+function requireWholeText(each: unknown, text: string, scope: Scope): void {
+  const [, path] = (isReference(each) && /^steps\.(.+\.std(?:out|err))$/.exec(each.$from)) || [];
+  if (path === undefined || scope.steps.has('steps') || !isFullTail(text)) return;
+  const message = `"each" reads steps.${path}, which has only the last 8 KiB of the output. Use ${path}.`;
+  throw new StepError({ code: 'output_truncated' }, message);
 }
 
 /** Returns how many items may fail without failing the step. */

@@ -122,6 +122,11 @@ function listTruncatedParts(parts: unknown): readonly string[] {
   return results.flatMap(([path, result]) => listTruncated(result).map((stream) => `${path}.${stream}`));
 }
 
+/** Whether the output in `steps.NAME` may have lost its beginning. A split character takes up to 3 bytes. */
+export function isFullTail(text: string): boolean {
+  return Buffer.byteLength(text) >= TAIL_CHARACTERS - 3;
+}
+
 const LEGACY_TAIL_BYTES = 8 * 1024;
 
 function isTruncated(result: Readonly<Record<string, unknown>>, stream: 'stdout' | 'stderr'): boolean {

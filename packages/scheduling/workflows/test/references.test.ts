@@ -121,6 +121,15 @@ describe.each([
   });
 });
 
+test('selectItems() refuses the tail of a long output', () => {
+  const select = (stdout: string) => {
+    const steps = new Map<string, StepOutcome>([['list', { kind: 'succeeded', diagnostics: { stdout } }]]);
+    return selectItems({ ...command, each: { $from: 'steps.list.stdout' } }, { steps });
+  };
+  expect(select('a\nb\n')).toHaveLength(2);
+  expect(() => select('a\n'.repeat(4_096))).toThrow('Use list.stdout');
+});
+
 test('selectItems() takes the elements of a list or the lines of a string', () => {
   const values = (each: unknown) => selectItems({ ...command, each }, scope).map(({ value }) => value);
   expect(values({ $from: 'list.files' })).toEqual(['x', 'y']);

@@ -125,6 +125,18 @@ describe('an API key', () => {
     expect(await replace('pictures')).toMatchObject({ status: 201 });
   });
 
+  test('for one queue cannot submit a step that may join or replace a task of another', async () => {
+    const key = await keyOf('joiner', '--may', 'submit', '--queue', 'pictures');
+    const submit = (options: object) => {
+      const workflow = { steps: { a: { task: { handler: 'nobody', queue: 'pictures', ...options } } } };
+      return answerTo(key, ['POST', '/workflows', { name: 'album', queue: 'pictures', workflow }]);
+    };
+    for (const options of [{ unique: 'free' }, { debounce: { key: 'free', wait: '1s' } }])
+      expect(await submit(options)).toMatchObject({ status: 403, json: { code: 'not_allowed' } });
+    // biome-ignore lint/suspicious/noThenProperty: the option of the SDK has this name, and is never a function.
+    expect(await submit({ unique: { key: 'free', then: 'refuse' } })).toMatchObject({ status: 201 });
+  });
+
   test('that is revoked closes its event streams and bulk changes', async () => {
     const lines = Array.from({ length: 30 }, () => it.ask('/tasks', { handler: 'nobody', queue: 'slow' }));
     await Promise.all(lines);

@@ -7,7 +7,7 @@ import { mergeDefaults } from '../src/options/handler-defaults.ts';
 import { toRerunOptions } from '../src/options/task-options.ts';
 import { buildSchedule } from '../src/schedules/schedule-request.ts';
 import { buildSpec, type TaskRequest } from '../src/submit/task-request.ts';
-import { checkedWorkflow, listStepRequests } from '../src/workflows/workflow-request.ts';
+import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
 import { Stage } from './stage.ts';
 
 const debounce = { key: 'k', wait: '5s', maxWait: '20s' };
@@ -57,7 +57,6 @@ describe('debounce', () => {
     const step = { task: { handler: 'h', debounce }, each: [1, 2] };
     const workflow = await checkedWorkflow('w', { steps: { step } });
     expect(workflow.version).toBe(2);
-    expect(await listStepRequests('w', workflow)).toMatchObject([{ hasDynamicUniqueKey: true }]);
     const context = { name: 'step', scope: { input: 'u', steps: new Map() }, tagNames: chooseTagNames(workflow) };
     const [first, second] = [0, 1].map(
       (index) => buildTask(step, { ...context, item: { index, value: index } }).debounce,

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { checkedWorkflow, checkSchedules, listStepRequests } from '@reeve/sdk/requests';
+import { checkedWorkflow, checkSchedules } from '@reeve/sdk/requests';
 
 const withTask = (task: object) => ({ steps: { a: { task } } });
 const nested = (task: object) => withTask({ handler: 'workflow:inner', payload: { workflow: withTask(task) } });
@@ -20,13 +20,3 @@ test.each([{ argv: ['a'], timout: '5m' }, { argv: ['a'], keys: [{ $concat: ['no 
     });
   },
 );
-
-test('listStepRequests() flags unique keys that are computed at run time', async () => {
-  const task = { handler: 'h', unique: 'k' };
-  const steps = {
-    fixed: { task },
-    each: { task, each: [1] },
-    reference: { task: { ...task, unique: { $from: 'input' } } },
-  };
-  expect((await listStepRequests('w', { steps })).map((step) => step.hasDynamicUniqueKey)).toEqual([false, true, true]);
-});

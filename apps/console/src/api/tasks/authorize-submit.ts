@@ -5,6 +5,7 @@ import { buildSpec, listStepRequests, type StepRequest } from '@reeve/sdk/reques
 import { readKeys, TaskStore } from '@reeve/task-store';
 import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
 import { type Caller, rejectReservedQueue, requireAllQueues, requireQueue, requireRight } from '../../auth/caller.ts';
+import { ApiError } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
 
 type SubmitContext = Pick<RequestContext<unknown, unknown>, 'state' | 'caller' | 'signal'>;
@@ -25,11 +26,21 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   // Submitting a workflow requires the rights to submit each of its steps.
   const steps = depth < DEPTH_MAX ? await listStepTasks(name, request) : undefined;
   if (steps === undefined) requireUnrestricted(caller);
-  for (const { request: step, hasDynamicUniqueKey } of steps ?? []) {
-    // A key that is computed later could replace a task in any queue.
-    if (hasDynamicUniqueKey && buildSpec(step, 0).unique?.ifTaken === 'replace') requireAllQueues(caller);
-    await authorizeSubmit(context, step, depth + 1);
+  for (const step of steps ?? []) {
+    if (caller.queues !== undefined) rejectSharedKey(step);
+    await authorizeSubmit(context, step.request, depth + 1);
   }
+}
+
+/** When the step starts, a task in any queue may hold its key. The step would read that task's result, or replace it. */
+function rejectSharedKey({ name, request }: StepRequest): void {
+  const isRefusing = typeof request.unique === 'object' && request.unique.then === 'refuse';
+  if (isRefusing || buildSpec(request, 0).unique === undefined) return;
+  const advice = 'Put the deduplication key on the workflow, set then: "refuse", or use an API key for all queues.';
+  throw new ApiError(
+    { code: 'not_allowed', advice },
+    `The deduplication key of step ${name} could join or replace a task in a queue that this API key cannot access.`,
+  );
 }
 
 /** Returns a workflow's tasks, or `undefined` if they are unknown. A nested workflow may be computed at run time. */

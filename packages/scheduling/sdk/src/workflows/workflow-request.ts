@@ -17,8 +17,6 @@ const UNIQUE_KEYS: readonly (keyof UniqueOptions)[] = ['key', 'scope', 'while', 
 export interface StepRequest {
   readonly name: string;
   readonly request: TaskRequest;
-  /** Whether the real unique key depends on a reference or on the item. */
-  readonly hasDynamicUniqueKey: boolean;
 }
 
 /**
@@ -52,14 +50,10 @@ export async function withCheckedWorkflow<Task extends object>(task: Task): Prom
 /** Validates a workflow and lists the tasks of its own steps. @throws ReeveError `invalid_task` */
 export async function listStepRequests(name: string, workflow: unknown): Promise<readonly StepRequest[]> {
   const { steps } = await checkedWorkflow(name, workflow);
-  const { withPlaceholders, listPaths } = await import('@reeve/workflows');
-  return Object.entries(steps).flatMap(([name, { task, each }]) => {
-    if (task === undefined) return [];
-    const hasDynamicUniqueKey = [task.unique, task.debounce].some(
-      (key) => key !== undefined && (each !== undefined || listPaths(key).length > 0),
-    );
-    return [{ name, request: withPlaceholders(task) as unknown as TaskRequest, hasDynamicUniqueKey }];
-  });
+  const { withPlaceholders } = await import('@reeve/workflows');
+  return Object.entries(steps).flatMap(([name, { task }]) =>
+    task === undefined ? [] : [{ name, request: withPlaceholders(task) as unknown as TaskRequest }],
+  );
 }
 
 /** Validates the task of each step. Aliases such as `timeout` are replaced, because older workers would ignore them. */

@@ -125,6 +125,15 @@ describe('an API key', () => {
     expect(await replace('pictures')).toMatchObject({ status: 201 });
   });
 
+  test('for one queue cannot take the retries from a debounced task of another', async () => {
+    const key = await keyOf('debouncer', '--may', 'submit,commands', '--queue', 'pictures');
+    const task = { argv: ['false'], debounce: { key: 'index', wait: '1ms' }, retries: 1, backoff: '1h' };
+    const { taskId } = await it.ask('/tasks', task);
+    const hasFailed = async () => JSON.stringify(await it.ask(`/tasks/${taskId}`)).includes('"exitCode":1');
+    await eventually(hasFailed, { what: 'the first attempt fails' });
+    expect(await answerTo(key, ['POST', '/tasks', { ...task, queue: 'pictures' }])).toMatchObject({ status: 403 });
+  });
+
   test('for one queue cannot submit a step that may join or replace a task of another', async () => {
     const key = await keyOf('joiner', '--may', 'submit', '--queue', 'pictures');
     const submit = (options: object) => {

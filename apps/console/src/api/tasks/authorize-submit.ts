@@ -3,7 +3,7 @@ import { ReeveError, type TaskRequest } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { buildSpec, listStepRequests, type StepRequest } from '@reeve/sdk/requests';
 import { readKeys, TaskStore } from '@reeve/task-store';
-import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
+import { findValue, isDebounced, parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
 import { type Caller, rejectReservedQueue, requireAllQueues, requireQueue, requireRight } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
@@ -64,12 +64,16 @@ function requireUnrestricted(caller: Caller): void {
 /** Deduplication keys span all queues, so a restricted caller must not replace a task in another queue. */
 async function checkReplaced({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
   const { unique } = buildSpec(request, 0);
-  if (unique?.ifTaken !== 'replace') return;
+  if (unique === undefined) return;
   const { connection, layout } = getSession(state.reeve);
   const read = async (client: Coordination, options: RequestOptions) => {
     const holder = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
-    return holder?.task === 'waiting' ? new TaskStore(client, layout).readSpecs([holder.taskId], options) : [];
+    const isReplacing = holder?.task === 'waiting' && unique.ifTaken === 'replace';
+    if (holder === undefined || !(isReplacing || holder.task === 'started')) return undefined;
+    const spec = findValue((await new TaskStore(client, layout).readSpecs([holder.taskId], options))[0]);
+    // A debounced task that has started loses its retries to the next task with its key.
+    return spec !== undefined && (isReplacing || isDebounced(spec)) ? spec : undefined;
   };
-  const [replaced] = await connection.run(read, { signal });
-  if (replaced?.kind === 'found') requireQueue(caller, replaced.value.queue);
+  const replaced = await connection.run(read, { signal });
+  if (replaced !== undefined) requireQueue(caller, replaced.queue);
 }

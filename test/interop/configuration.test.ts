@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { type Client, connect, createClient } from '@reeve/client';
 import {
   type ConfigEvent,
@@ -170,6 +170,33 @@ describe.each(engineKinds)('configuration on $name', ({ start }) => {
       await Promise.all(all);
       const versions = await new ConfigHistory(witness, { path }).list('billing');
       expect(versions.map(({ version }) => version)).toEqual(Array.from({ length: 40 }, (_, i) => 40 - i));
+    });
+
+    test('takes one transaction, in the order of the calls, among concurrent publishes of one client', async () => {
+      const own = await open(engine.address);
+      const multi = jest.spyOn(own, 'multi');
+      const values = Array.from({ length: 20 }, (_, n) => n);
+      const published = await Promise.all(
+        values.map((n) => new ConfigPublisher(own, { path }).publish({ set: { n } })),
+      );
+      expect(published.map(({ revision }) => revision - 1)).toEqual(values);
+      expect(multi).toHaveBeenCalledTimes(values.length);
+    });
+
+    test('is not written after its caller has given up', async () => {
+      const own = await open(engine.address);
+      const giveUp = new AbortController();
+      const multiRead = own.multiRead.bind(own);
+      jest.spyOn(own, 'multiRead').mockImplementationOnce((parts) => {
+        giveUp.abort();
+        return multiRead(parts);
+      });
+      const one = new ConfigPublisher(own, { path });
+      await expect(one.publish({ set: { a: 1 } }, { signal: giveUp.signal })).rejects.toMatchObject({
+        code: 'aborted',
+      });
+      await one.publish({ set: { a: 2 } });
+      expect(await new ConfigHistory(witness, { path }).list('a')).toMatchObject([{ version: 1, value: 2 }]);
     });
 
     test('is applied exactly once while the connection is cut repeatedly', async () => {

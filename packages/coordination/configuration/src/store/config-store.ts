@@ -22,6 +22,9 @@ const TRANSACTION_BYTES_MAX = 960 * 1024;
 /** A transaction that conflicts this many times at the same revision fails permanently. */
 const CONFLICTS_MAX = 3;
 
+/** The end of each client's latest change. Concurrent changes all conflict, so n of them would take n² transactions. */
+const lastChanges = new WeakMap<Coordination, Promise<unknown>>();
+
 /** Builds the operations of a change for the given revision. Called again after a conflict. */
 export type BuildChange = (revision: number) => Promise<readonly TransactionPart[]>;
 
@@ -64,12 +67,20 @@ export class ConfigStore {
 
   /**
    * Commits a change atomically and returns its revision. Retries after connection loss or a conflict. A commit whose
-   * response was lost is recognized by its id and not repeated.
+   * response was lost is recognized by its id and not repeated. A client's changes are made in the order of the calls.
    */
   async change(build: BuildChange, wait: WaitOptions): Promise<number> {
+    const stopped = toAbortSignal(wait);
+    const earlier = lastChanges.get(this.#client) ?? Promise.resolve();
+    const changed = earlier.then(() => this.#changeUntil(stopped, build));
+    lastChanges.set(this.#client, Promise.allSettled([changed]));
+    return await raceWithAbort(stopped, this.layout.root, changed);
+  }
+
+  #changeUntil(stopped: AbortSignal, build: BuildChange): Promise<number> {
     const id = randomUUID().slice(0, 13);
     const refusals = { revision: -1, count: 0 };
-    return this.withRetry(wait, async () => {
+    return retrying({ client: this.#client, path: this.layout.root, stopped }, async () => {
       for (;;) {
         // Sync so that the change is based on all acknowledged writes, including those made through other servers.
         await this.#client.sync(this.layout.root);
@@ -79,6 +90,8 @@ export class ConfigStore {
         const revision = found.record.revision + 1;
         try {
           const parts = await build(revision);
+          // The caller has been told that the change failed, and may have made a newer one.
+          stopped.throwIfAborted();
           await this.#commit(found, { id, revision }, parts);
           return revision;
         } catch (error) {

@@ -103,7 +103,7 @@ export function toStepResult(step: Step, result: unknown): StepResult {
 export function truncatedOutput(problem: string): StepError {
   return new StepError(
     { code: 'output_truncated' },
-    `${problem}: the command's output exceeded the worker's result limit and was truncated. Write it to a file and pass the path.`,
+    `${problem}: the command's output was truncated, because it exceeded the worker's result limit or the step joined a command from outside the workflow. Write it to a file and pass the path.`,
   );
 }
 

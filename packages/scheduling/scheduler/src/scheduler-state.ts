@@ -28,6 +28,7 @@ import type { QueueLimits } from './gates/concurrency-gate.ts';
 import { Gates } from './gates/gates.ts';
 import type { RateGate } from './gates/rate-gate.ts';
 import { PendingRepairs } from './pending-repairs.ts';
+import { LastStarts } from './placement/last-starts.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
 import { ResourceLedger } from './placement/resource-plan.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
@@ -100,6 +101,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly #preloaded: PreloadedSpecs;
   #arrivals = 0;
   #now: number;
+  readonly #lastStarts = new LastStarts();
   #room: Plan['room'] = 'none';
   /** Whether the last plan reached its bound before it had decided anything. */
   #isPlanUnfinished = false;
@@ -208,6 +210,7 @@ export class SchedulerState implements ClusterStateListener {
       gates: this.#gates,
       shares,
       resources,
+      lastStarts: this.#lastStarts,
       holdBack: this.#holdBack,
     };
     const decided = plan(input, limits, now);

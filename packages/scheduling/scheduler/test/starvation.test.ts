@@ -127,6 +127,59 @@ describe('a task with two limits', () => {
   );
 });
 
+describe('a task that waits behind a long task', () => {
+  const shared: Limit[] = ['a rate of a key', 'the rate of a queue', 'the rate of a handler'];
+  const taken: Limit[] = ['resources', 'a busy worker', 'a concurrency key'];
+
+  test.each(shared.flatMap((a) => taken.map((b) => [a, b] as const)))(
+    'leaves %s to others while it lacks %s',
+    (a, b) => {
+      const stage = new Stage();
+      const long = [stage.add(LIMITS[b]), ...(b === 'resources' ? [stage.add(LIMITS[b])] : [])];
+      stage.runMs = (taskId) => (long.includes(taskId) ? 200_000 : 100);
+      stage.add(LIMITS[a]);
+      stage.run(500);
+      const waiting = [stage.add(LIMITS[a], LIMITS[b]), stage.add(LIMITS[a], LIMITS[b], { needs: { gpu: 0.5 } })];
+      const others = Array.from({ length: 60 }, () => stage.add(LIMITS[a]));
+      stage.run(152_000);
+      expect(others.filter((taskId) => stage.starts.has(taskId))).toHaveLength(30);
+      stage.run(70_000);
+      expect(waiting.map((taskId) => stage.starts.has(taskId))).toEqual([true, true]);
+    },
+  );
+
+  test('leaves the limit of a queue to others while it lacks resources', () => {
+    const stage = new Stage();
+    const [limit, needs] = [LIMITS['the limit of a queue'], LIMITS.resources];
+    const long = [stage.add(needs), stage.add(needs)];
+    stage.runMs = (taskId) => (long.includes(taskId) ? Infinity : 2_000);
+    stage.add(limit);
+    stage.run(500);
+    stage.add(limit, needs);
+    const others = Array.from({ length: 20 }, () => stage.add(limit));
+    stage.run(45_000);
+    expect(others.filter((taskId) => stage.starts.has(taskId))).toHaveLength(20);
+  });
+
+  test('leaves a rate to others while it has a reservation and lacks a concurrency key', () => {
+    const stage = new Stage();
+    const [rate, a, b] = [
+      LIMITS['the rate of a queue'],
+      LIMITS['a concurrency key'],
+      LIMITS['another concurrency key'],
+    ];
+    const holders = [stage.add(a), stage.add(b)];
+    stage.runMs = (taskId) => [6_000, Infinity][holders.indexOf(taskId)] ?? 100;
+    stage.add(rate);
+    stage.run(500);
+    const waiting = stage.add(rate, a, b);
+    const others = Array.from({ length: 60 }, () => stage.add(rate));
+    stage.run(52_000);
+    expect(stage.cluster.task(waiting)?.pending?.setbacks).toBeGreaterThanOrEqual(3);
+    expect(others.filter((taskId) => stage.starts.has(taskId))).toHaveLength(10);
+  });
+});
+
 test('with random combinations of limits, every task starts', () => {
   const random = seededRandom(TEST_SEED);
   for (let round = 0; round < 10; round += 1) {

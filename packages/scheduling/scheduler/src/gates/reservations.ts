@@ -11,6 +11,8 @@ const SETBACKS_MIN = 3;
  * task that needs a reserved one. It doubles with each lapse, so that it outlasts tasks of any length.
  */
 const SPAN_MS = 60_000;
+/** Stands for the limit of a task that lacks a worker. */
+const WORKER = 'worker';
 /** Bounds the work per decision. Later tasks get their reservations once these have started. */
 const PER_LIMIT_MAX = 16;
 
@@ -22,13 +24,20 @@ export interface Setback {
   readonly waitMs?: number | undefined;
 }
 
-interface Reservation {
+/** A task at the moment when it reserved its limits, or was given a worker. */
+export interface Turn {
   readonly task: PendingTask;
-  readonly limits: readonly string[];
+  /** The number of reservations that were made before. */
   readonly sequence: number;
+}
+
+interface Reservation extends Turn {
+  readonly limits: readonly string[];
   /** The earliest time at which the task can start. */
   dueAt: number;
   spanMs: number;
+  /** Whether it waits for a running task to leave a concurrency limit. */
+  awaitsSlot: boolean;
 }
 
 export interface ReservationsOptions {
@@ -65,6 +74,11 @@ export class Reservations {
     return this.#timers.dueAt;
   }
 
+  /** Returns the turn of a task that is given a worker now, unless no task has a reservation. */
+  toTurn(task: PendingTask): Turn | undefined {
+    return this.#byTask.size === 0 ? undefined : { task, sequence: this.#sequence };
+  }
+
   /** Starts a plan at `now`. */
   wake(now: number): void {
     this.#now = now;
@@ -75,15 +89,27 @@ export class Reservations {
   }
 
   /** Records why the first task of a ready queue cannot start. Staying behind the same limit is no new setback. */
-  noteSetback(task: PendingTask, { by, waitMs = 0 }: Setback): void {
+  noteSetback(task: PendingTask, { by, waitMs }: Setback): void {
     if (task.blockedBy !== by) task.addSetback(by);
     else if (task.stage !== 'parked') return;
     if (task.setbacks < SETBACKS_MIN) return;
     const reservation = this.#byTask.get(task) ?? this.#add(task);
     if (reservation === undefined) return;
-    reservation.dueAt = this.#now + waitMs;
+    reservation.dueAt = this.#now + (waitMs ?? 0);
+    reservation.awaitsSlot = waitMs === undefined && by !== WORKER;
     reservation.spanMs = SPAN_MS * 2 ** (this.#lapses.get(task) ?? 0);
     this.#timers.push(reservation, lapsesAt(reservation));
+  }
+
+  /**
+   * Records that the first task of a ready queue has no worker. Reserved room would stay unused for as long as the running
+   * tasks take, so the task keeps it only if a later task has taken a worker from it.
+   */
+  noteNoWorker(task: PendingTask, wasOvertaken: (reservation: Turn) => boolean): void {
+    const reservation = this.#byTask.get(task);
+    if (reservation !== undefined && wasOvertaken(reservation)) return this.noteSetback(task, { by: WORKER });
+    if (task.blockedBy !== WORKER) task.addSetback(WORKER);
+    this.remove(task);
   }
 
   /** Ends a task's reservation, if it has one. */
@@ -113,9 +139,11 @@ export class Reservations {
   countTokens(task: PendingTask, bucket: RateBucket, gate: Gate): number {
     if (this.#byTask.size === 0) return 0;
     const { kind, name, rate } = bucket;
-    const needs = this.#listAhead(task, bucket).map(({ task: other, dueAt }) => {
+    const needs = this.#listAhead(task, bucket).map(({ task: other, dueAt, spanMs, awaitsSlot }) => {
       const cost = kind === 'key' ? Math.min(costOfKey(other.cost, name), rate.burst) : 1;
-      return isInLine(other, gate, name) ? 0 : cost - (Math.max(0, dueAt - this.#now) * rate.limit) / rate.periodMs;
+      // A slot that becomes free stays reserved for a span, in which the tokens can refill.
+      const refillMs = awaitsSlot ? spanMs : Math.max(0, dueAt - this.#now);
+      return isInLine(other, gate, name) ? 0 : cost - (refillMs * rate.limit) / rate.periodMs;
     });
     return Math.max(0, ...needs);
   }
@@ -146,6 +174,7 @@ export class Reservations {
       sequence: this.#sequence++,
       dueAt: 0,
       spanMs: 0,
+      awaitsSlot: false,
     };
     const findLast = (limit: string) => this.#byLimit.get(limit)?.[PER_LIMIT_MAX - 1];
     if (reservation.limits.map(findLast).some((last) => last !== undefined && isAhead(last, reservation)))
@@ -178,7 +207,7 @@ function listLimits({ requirements, keys }: PendingTask): readonly RateTarget[] 
   ];
 }
 
-function isAhead(a: Pick<Reservation, 'task' | 'sequence'>, b: Pick<Reservation, 'task' | 'sequence'>): boolean {
+function isAhead(a: Turn, b: Turn): boolean {
   return goesFirst(a.task, b.task) || (!goesFirst(b.task, a.task) && a.sequence < b.sequence);
 }
 

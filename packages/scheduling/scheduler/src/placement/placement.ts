@@ -5,7 +5,9 @@ import { Contenders } from '../fairness/contenders.ts';
 import type { FairShares } from '../fairness/fair-shares.ts';
 import type { Account, Pool, Tenant } from '../fairness/pool.ts';
 import type { Gates } from '../gates/gates.ts';
+import type { Turn } from '../gates/reservations.ts';
 import { type Decision, toDecision } from './decision.ts';
+import type { LastStarts } from './last-starts.ts';
 import { LeastLoaded } from './least-loaded.ts';
 import type { PrefetchLimits } from './prefetch.ts';
 import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
@@ -28,6 +30,7 @@ export interface PlacementInput {
   readonly gates: Gates;
   readonly shares: FairShares;
   readonly resources: ResourceLedger;
+  readonly lastStarts: LastStarts;
   /** Removes a task from its ready queue if it may be about to be cancelled. Returns whether it has done so. */
   readonly holdBack: (task: PendingTask) => boolean;
 }
@@ -148,19 +151,36 @@ class Placement {
 
   #awaitWorker(readyQueue: ReadyQueue, head: PendingTask): void {
     const { workers, gates } = this.#input;
+    if (head.setbacks > 0) gates.reservations.noteNoWorker(head, (turn) => this.#wasOvertaken(turn, readyQueue));
     // A task that is not prefetched would never get a free slot while later tasks keep being queued at its workers.
     if (readyQueue.requirements.needs) for (const load of this.#resources.block(readyQueue, head)) load.stopPrefetch();
     else for (const group of readyQueue.groups) group.stopPrefetch();
-    if (head.setbacks > 0) gates.reservations.noteSetback(head, { by: 'worker' });
     workers.awaitRoom(readyQueue);
     this.#contenders.remove(readyQueue);
   }
 
+  /** Whether later tasks have taken all that some worker lacks for the task of a reservation. */
+  #wasOvertaken(reservation: Turn, { groups, requirements: { needs } }: ReadyQueue): boolean {
+    const { lastStarts } = this.#input;
+    return groups.some((group) => {
+      const tookSlot = lastStarts.tookSlot(reservation, group);
+      if (needs === undefined) return tookSlot;
+      return [...group.members].some((load) => {
+        const lacking = this.#resources.listLacking(load, needs);
+        return lacking.length === 0
+          ? tookSlot
+          : lacking.every((name) => lastStarts.tookResource(reservation, load, name));
+      });
+    });
+  }
+
   #start(readyQueue: ReadyQueue, load: WorkerLoad): void {
-    const { gates, shares } = this.#input;
+    const { gates, shares, lastStarts } = this.#input;
     const { needs } = readyQueue.requirements;
     const task = readyQueue.take() as PendingTask;
     if (needs) this.#resources.take(task, load, needs);
+    const turn = gates.reservations.toTurn(task);
+    if (turn !== undefined) lastStarts.add(turn, load, needs);
     task.reservedFor = load;
     load.reserve();
     shares.serve(task);

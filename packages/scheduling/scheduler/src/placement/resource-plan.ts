@@ -78,6 +78,12 @@ export class ResourcePlan {
     this.#ledger.add(task);
   }
 
+  /** Lists the needed resources of which a worker has too little left. */
+  listLacking(load: WorkerLoad, needs: Resources): readonly string[] {
+    const budget = this.#budget(load);
+    return Object.entries(needs).flatMap(([name, amount]) => (budget?.fits({ [name]: amount }) === true ? [] : [name]));
+  }
+
   /** Handles a task for which `pick` found no worker. Returns the prefetching workers on which it lacks only a slot. */
   block(readyQueue: ReadyQueue, task: PendingTask): readonly WorkerLoad[] {
     const { workers, requirements } = readyQueue;

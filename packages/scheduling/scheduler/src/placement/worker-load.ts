@@ -43,7 +43,7 @@ export class WorkerLoad {
   prefetch = 0;
   readonly #estimate = new PrefetchEstimate();
   /** Its place in each of its groups. Maintained by `WorkerGroup`. */
-  ranks: { reorder(): void }[] = [];
+  ranks: { readonly group: object; reorder(): void }[] = [];
   readonly #tracker: LoadTracker;
   #refreshedFor: LoadTracker['plan'] | undefined = undefined;
   #isChanged = false;

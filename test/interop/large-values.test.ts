@@ -192,6 +192,10 @@ test('an outage of the store delays only large values, and repeats no at-most-on
   });
   const writer = await reeve.submit('produce', null, { repeat: 'once' });
   await eventually(() => produced === 1, { what: 'the result is ready' });
+  const discarded = await reeve.submit('produce');
+  await eventually(() => produced === 2, { what: 'the second result is ready' });
+  await discarded.cancel();
+  expect((await discarded.finished()).error?.message).toMatch(/^The handler had returned/);
   expect(await (await thrifty.submit('echo', medium, { repeat: 'once' })).result()).toBe(medium);
   await expect(reeve.submitAll([{ handler: 'echo', payload: LARGE }], { timeoutMs: 500 })).rejects.toMatchObject({
     code: 'blob_store_unavailable',

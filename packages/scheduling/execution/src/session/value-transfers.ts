@@ -3,7 +3,7 @@ import { retry } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
 import { isFinalBlobError } from '@reeve/task-store';
 import { estimateJsonSize, type TaskError } from '@reeve/tasks';
-import { type AttemptResult, abortError, toFailure } from '../attempt/attempt-result.ts';
+import { type AttemptResult, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import type { ActiveAssignment } from './active-assignment.ts';
@@ -15,6 +15,12 @@ const HOLD_MS_MAX = 5_000;
 /** Beyond these, a transfer that waits for the store keeps its slot, which bounds the worker's memory. */
 const STALLED_MAX = 1_000;
 const STALLED_BYTES_MAX = 128 * 1024 * 1024;
+
+/** No clean-up has run, so the message has to say that the work was done. */
+const RESULT_DISCARDED: TaskError = {
+  code: 'cancelled',
+  message: 'The handler had returned, and its result was waiting for the blob store when the task was cancelled',
+};
 
 /** What to do with an assignment after its download. */
 type DownloadEnd =
@@ -99,7 +105,7 @@ export class ValueTransfers {
         return stored;
       } catch (error) {
         signal.throwIfAborted();
-        if (active.assignment.cancel === 'requested') return { ...result, ...toFailure(abortError('cancelled')) };
+        if (active.assignment.cancel === 'requested') return { ...result, ...toFailure(RESULT_DISCARDED) };
         this.#noteFailure('upload', error);
         this.#lendSlot(active, estimateJsonSize(result) + estimateJsonSize(spec.work));
         throw error;

@@ -187,11 +187,12 @@ describe('an API key', () => {
     expect(counted.json).toMatchObject({ tasks: 0 });
   });
 
-  test('cannot submit to the notification queue', async () => {
+  test('cannot submit to the notification queue, or work on it', async () => {
     const task = { handler: 'reeve.notify', payload: { to: 'https://example.com/', event: {} } };
     const orders = [
       ['/tasks', { ...task, queue: 'reeve-notify' }],
       ['/tasks/change', { do: 'move', to: 'reeve-notify', filter: {} }],
+      ['/workers', { handlers: ['reeve.notify'], queues: ['reeve-notify'] }],
     ] as const;
     for (const [path, order] of orders) expect(await it.ask(path, order)).toMatchObject({ code: 'not_allowed' });
   });

@@ -1,6 +1,6 @@
 import { scopedKey } from '../api/idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../api/route.ts';
-import { requireQueue } from '../auth/caller.ts';
+import { rejectReservedQueue, requireQueue } from '../auth/caller.ts';
 import * as schemas from './turn-schemas.ts';
 
 /** Fits 50 results of the maximum size. */
@@ -26,7 +26,10 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     },
     run: async (context) => {
       const { state, caller, body } = context;
-      for (const queue of body.queues) requireQueue(caller, queue);
+      for (const queue of body.queues) {
+        rejectReservedQueue(queue);
+        requireQueue(caller, queue);
+      }
       const register = () => state.turnWorkers.register(body);
       const key = scopedKey(context);
       if (key === undefined) return register();

@@ -4,6 +4,7 @@ import { COLLECTION_MS, type SimulatedStore, STORE_FAULTS } from './blobs/simula
 import { checkHistory } from './checkers/check-history.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
+import { checkNotices } from './checkers/notices.ts';
 import { checkHandlerStarts, checkRates } from './checkers/rates.ts';
 import { checkRetain } from './checkers/retain.ts';
 import { checkSignalAudit } from './checkers/signal-audit.ts';
@@ -71,6 +72,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
   for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
+  for (const violation of checkNotices(history.commits)) recorder.report(violation);
   for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
   const evidence = run.collectEvidence(plan.steps);
   for (const violation of checkSwarm(evidence)) recorder.report(violation);

@@ -216,7 +216,9 @@ class World {
     await watcher.sync();
     const keys = { tasksDeleted: async () => {} } as unknown as KeySweeper;
     const state = new SchedulerState(cluster, Date.now());
-    return { watcher, janitor: new Janitor({ state, store, keys, clock: Date, logger: silent, retention: RETENTION }) };
+    const notices = { flush: async () => {} } as never;
+    const janitor = new Janitor({ state, store, keys, notices, clock: Date, logger: silent, retention: RETENTION });
+    return { watcher, janitor };
   }
 
   async #startArchiver(): Promise<NamespaceArchiver> {

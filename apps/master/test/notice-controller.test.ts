@@ -3,7 +3,7 @@ import { buckets, NOTICE_QUEUE, type Notice, SUBSCRIPTION_HASH_DIGITS, type Task
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
-test('NoticeController notifies the webhook of a task and of each submit that joined it, once each', async () => {
+test('NoticeController notifies the webhook of a task and of each submit that joined it, once each, with its host as the tenant', async () => {
   const coordinator = new RestartableCoordinator();
   await coordinator.start();
   atTestEnd(() => coordinator.stop());
@@ -29,8 +29,8 @@ test('NoticeController notifies the webhook of a task and of each submit that jo
   await eventually(async () => (await list(stage.layout.notices)).length === 0, { what: 'the removal of all markers' });
   const urls = (await stage.store.readSpecs(await list(stage.layout.tasks))).flatMap((spec) =>
     spec.kind === 'found' && spec.value.queue === NOTICE_QUEUE && spec.value.work.kind === 'handler'
-      ? [(spec.value.work.payload as Notice).to]
+      ? [`${spec.value.fairnessKey} ${(spec.value.work.payload as Notice).to}`]
       : [],
   );
-  expect(urls.toSorted()).toEqual(['a', 'b', 'c'].map((name) => `https://example.com/${name}`));
+  expect(urls.toSorted()).toEqual(['a', 'b', 'c'].map((name) => `example.com https://example.com/${name}`));
 });

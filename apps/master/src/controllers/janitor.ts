@@ -3,6 +3,7 @@ import type { FinishedParent, Retention, SchedulerState, TaskView } from '@reeve
 import { type PrimaryStore, runNumber } from '@reeve/task-store';
 import { isUndone, isWorkflow, type RecordResult, type TaskId, type TaskStatus } from '@reeve/tasks';
 import type { KeySweeper } from './key-sweeper.ts';
+import type { NoticeController } from './notice-controller.ts';
 
 const SWEEP_TASKS_MAX = 500;
 /** Above this multiple of the retention limit, deletion takes priority over scheduling. */
@@ -21,6 +22,7 @@ export interface JanitorOptions {
   readonly logger: Logger;
   readonly retention: Retention;
   readonly keys: KeySweeper;
+  readonly notices: NoticeController;
 }
 
 /** Deletes finished tasks past their retention once history has archived them, and the folders of departed workers. */
@@ -169,7 +171,8 @@ export class Janitor {
 
   async #delete(overdue: readonly TaskView[]): Promise<void> {
     if (overdue.length === 0) return;
-    const { store, logger } = this.#options;
+    const { store, notices, logger } = this.#options;
+    await notices.flush(overdue);
     await store.sweep(overdue);
     logger.debug({ count: overdue.length, epoch: store.epoch }, 'finished tasks deleted');
   }

@@ -1,4 +1,4 @@
-import type { Clock } from '@reeve/base';
+import { type Clock, chunk } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import { type PrimaryStore, readAll, TaskStore } from '@reeve/task-store';
 import {
@@ -40,8 +40,10 @@ export class NoticeController implements Controller {
   /** The names of the markers of unfinished tasks. */
   readonly #awaited = new Map<TaskId, Set<string>>();
   /** The names of the markers of finished or deleted tasks. */
-  readonly #due = new Set<string>();
-  #phase: 'never read' | 'idle' | 'busy' = 'never read';
+  readonly #due = new Map<TaskId, Set<string>>();
+  /** The end of the latest read or write. They run one after another. */
+  #latest: Promise<void> | undefined;
+  #isBusy = false;
 
   constructor(options: NoticeControllerOptions) {
     this.#options = options;
@@ -58,14 +60,25 @@ export class NoticeController implements Controller {
   }
 
   work(): (() => Promise<void>) | undefined {
-    if (this.#phase === 'busy' || (this.#phase === 'idle' && this.#due.size === 0)) return undefined;
-    const isNew = this.#phase === 'never read';
-    this.#phase = 'busy';
+    if (this.#isBusy || (this.#latest !== undefined && this.#due.size === 0)) return undefined;
+    this.#isBusy = true;
     return async () => {
-      if (isNew) await this.#load();
-      else await this.#notify([...this.#due].slice(0, COMPLETIONS_MAX));
-      this.#phase = 'idle';
+      await this.#notifyInTurn(() => [...this.#due.keys()].slice(0, COMPLETIONS_MAX));
+      this.#isBusy = false;
     };
+  }
+
+  /** Creates the notifications of finished tasks now. Call it before their statuses are deleted. */
+  flush(tasks: readonly { readonly taskId: TaskId }[]): Promise<void> {
+    return this.#notifyInTurn(() => tasks.map(({ taskId }) => taskId));
+  }
+
+  #notifyInTurn(choose: () => readonly TaskId[]): Promise<void> {
+    this.#latest = (this.#latest ?? this.#load()).then(async () => {
+      const names = choose().flatMap((taskId) => [...(this.#due.get(taskId) ?? [])]);
+      for (const some of chunk(names, COMPLETIONS_MAX)) await this.#notify(some);
+    });
+    return this.#latest;
   }
 
   #await(name: string): void {
@@ -78,15 +91,16 @@ export class NoticeController implements Controller {
     const names = this.#awaited.get(taskId);
     if (names === undefined || this.#options.isUnfinished(taskId)) return;
     this.#awaited.delete(taskId);
-    for (const name of names) this.#due.add(name);
+    this.#due.set(taskId, new Set([...(this.#due.get(taskId) ?? []), ...names]));
   }
 
   #forget(name: string): void {
     const { taskId } = parseMarkName(name);
-    const names = this.#awaited.get(taskId);
-    names?.delete(name);
-    if (names?.size === 0) this.#awaited.delete(taskId);
-    this.#due.delete(name);
+    for (const markers of [this.#awaited, this.#due]) {
+      const names = markers.get(taskId);
+      names?.delete(name);
+      if (names?.size === 0) markers.delete(taskId);
+    }
   }
 
   async #load(): Promise<void> {

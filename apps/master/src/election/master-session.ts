@@ -360,7 +360,7 @@ export class MasterSession {
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     const accounting = [
       new CountsController({ ...parts, state, logger, retainGraceMs: this.#settings.retainGraceMs }),
-      new ExpiryController({ ...parts, state }),
+      new ExpiryController({ ...parts, state, notices }),
       new BacklogController({ ...parts, state, logger, getMaxBacklogs: () => this.#limits.maxBacklogs }),
       // The default namespace has no quota.
       ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })]),
@@ -379,6 +379,7 @@ export class MasterSession {
       specs: this.#specs,
       controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, audit, ...accounting],
       keys,
+      notices,
       settings: { ...this.#settings, ...retention, clock },
       onFailure,
       onCount: this.#onCount,

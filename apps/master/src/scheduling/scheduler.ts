@@ -17,6 +17,7 @@ import { type Controller, type EventType, isTaskState } from '../controllers/con
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
 import type { KeySweeper } from '../controllers/key-sweeper.ts';
+import type { NoticeController } from '../controllers/notice-controller.ts';
 import type { PrimaryCount } from '../election/master-count.ts';
 import type { MasterSettings } from '../master-options.ts';
 import type { Assigner } from './assigner.ts';
@@ -63,6 +64,7 @@ export interface SchedulerOptions {
   readonly specs: SpecCache;
   readonly controllers: readonly Controller[];
   readonly keys: KeySweeper;
+  readonly notices: NoticeController;
   readonly settings: Retention & Pick<MasterSettings, 'clock' | 'logger' | 'lookahead' | 'prefetchMs' | 'prefetchMax'>;
   readonly onCount: (count: PrimaryCount) => void;
   /** Called once if the term ends because of a failure. */
@@ -97,7 +99,8 @@ export class Scheduler {
   readonly #onFailure: (reason: unknown) => void;
   readonly #onCount: (count: PrimaryCount) => void;
 
-  constructor({ state, store, assigner, specs, controllers, keys, settings, onFailure, onCount }: SchedulerOptions) {
+  constructor(options: SchedulerOptions) {
+    const { state, store, assigner, specs, controllers, keys, notices, settings, onFailure, onCount } = options;
     const { clock, logger, lookahead, prefetchMs, prefetchMax } = settings;
     this.#state = state;
     this.#store = store;
@@ -116,7 +119,7 @@ export class Scheduler {
     this.#onCount = onCount;
     this.#linger = new SubmitLinger(state);
     this.#repairs = new RepairRunner({ state, store, assigner, clock, logger, onCount });
-    this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys });
+    this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys, notices });
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
     this.wake();
   }

@@ -32,6 +32,7 @@ import { keepJoiners } from './join-store.ts';
 import { planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
+import { planOwedNotices } from './owed-notices.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
   changeRuns,
@@ -178,9 +179,11 @@ export class TaskChangesStore {
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
+    const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data: withRetried(znode.data, retried), version: znode.stat.version },
       ...claim,
+      ...(notices.get(taskId) ?? []),
       ...marks.map((mark) => (existing.has(mark.path) ? { op: 'check' as const, path: mark.path } : mark)),
       ...this.#deleteEnd(taskId, existing),
     ];
@@ -276,9 +279,10 @@ export class TaskChangesStore {
     const rerun = new Set(isRerun ? finished.map(({ taskId }) => taskId) : []);
     await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs, rerun }, options), options);
     const journals = await this.#planJournalDeletes(finished, options);
+    const notices = await planOwedNotices(target, finished, options);
     return finished.map((run) => {
       const { taskId, znode } = run;
-      const related = [...(marks?.get(taskId) ?? []), ...(journals.get(taskId) ?? [])];
+      const related = [notices, marks, journals].flatMap((parts) => parts?.get(taskId) ?? []);
       const task = { op: 'delete', path: layout.task(taskId), version: znode.stat.version } as const;
       return { run, parts: [...related, task, ...this.#deleteEnd(taskId, existing)] };
     });

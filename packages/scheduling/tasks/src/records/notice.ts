@@ -1,6 +1,7 @@
 import { measureJson } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import { findRetainMs } from '../lifecycle/retain.ts';
+import { isFairnessKey } from '../limits/fairness.ts';
 import { programName } from '../names/program-name.ts';
 import { NOTICE_QUEUE } from '../names/queue-name.ts';
 import { encodeSpec } from './codec.ts';
@@ -52,6 +53,8 @@ const TIMEOUT_MS = 30_000;
 /** A larger result is omitted. The receiver can fetch it. */
 const RESULT_BYTES_MAX = 16 * 1024;
 const TEXT_CHARACTERS_MAX = 500;
+/** Captures the host and port, without credentials. */
+const URL_HOST = /^https?:\/\/(?:[^/?#]*@)?([^/?#]+)/i;
 /** Makes a notification's id differ from its task's id, whose random bits it reuses. */
 const MASK = 0x55;
 
@@ -126,8 +129,10 @@ export function buildCompletionNotice(
   const notice = buildNoticeTask({ to, event }, { taskId: newTaskId(Math.floor(status.finishedAt), random), now });
   // The notification has a copy of the result.
   const ms = findRetainMs(task.spec, status);
-  if (ms === undefined) return notice;
-  return { ...notice, spec: { ...notice.spec, retainMs: { succeeded: ms, failed: ms, cancelled: ms, lost: ms } } };
+  const retain = ms === undefined ? {} : { retainMs: { succeeded: ms, failed: ms, cancelled: ms, lost: ms } };
+  // Each receiver is a tenant, so that the backlog of one that hangs does not delay the others.
+  const host = URL_HOST.exec(to)?.[1]?.toLowerCase();
+  return { ...notice, spec: { ...notice.spec, ...retain, ...(isFairnessKey(host) && { fairnessKey: host }) } };
 }
 
 function buildCompletionEvent({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent {

@@ -1,0 +1,38 @@
+import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
+import { buildCompletionNotice, decodeStatus, findValue, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
+import { existAll, readAll, toRecordResult } from './read-records.ts';
+import type { TaskRun } from './run-guard.ts';
+
+/**
+ * Plans the notifications that the primary has not yet created for finished runs. A retry or deletion writes them
+ * itself, because it removes the status that they report.
+ */
+export async function planOwedNotices(
+  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  runs: readonly TaskRun[],
+  options: RequestOptions,
+): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
+  const tasks = runs.flatMap(({ taskId, spec }) => (spec?.notify === undefined ? [] : [{ taskId, spec }]));
+  if (tasks.length === 0) return new Map();
+  const markers = tasks.map(({ taskId }) => layout.notice(taskId));
+  const isMarked = await existAll(client, markers, options);
+  const marked = tasks.filter((_, at) => isMarked[at]);
+  const paths = marked.map(({ taskId }) => layout.status(taskId));
+  const statuses = await readAll(client, paths, options);
+  const owed = marked.flatMap((task, at) => {
+    const status = findValue(toRecordResult('status', statuses[at], decodeStatus));
+    const notice = status && buildCompletionNotice(task, { status, now: Date.now() });
+    return notice === undefined ? [] : [{ taskId: task.taskId, notice }];
+  });
+  // A submit that joined the task with the same URL has the same notification.
+  const noticePaths = owed.map(({ notice }) => layout.task(notice.taskId));
+  const exists = await existAll(client, noticePaths, options);
+  return new Map(
+    owed
+      .filter((_, at) => !exists[at])
+      .map(({ taskId, notice }) => [
+        taskId,
+        [{ op: 'check', path: layout.notice(taskId) }, ...newTaskParts(layout, notice)],
+      ]),
+  );
+}

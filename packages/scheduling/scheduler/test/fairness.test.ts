@@ -165,6 +165,17 @@ describe('fair scheduling', () => {
     expect(steps(cluster, 6)).toBe('ababab');
   });
 
+  test('weights hold under a concurrency key whose tasks finish together', () => {
+    const cluster = new Cluster(40, { a: 3 });
+    cluster.tree.state.limitKeys(new Map([['db', { atOnce: 8 }]]));
+    for (const key of 'ab') cluster.submit(key, 50, { keys: ['db:main'] });
+    for (let round = 0; round < 6; round += 1) {
+      expect([...cluster.keysOf(cluster.assign())].sort().join('')).toBe('aaaaaabb');
+      cluster.now += 1_000;
+      for (const taskId of cluster.running.keys()) cluster.finish(taskId);
+    }
+  });
+
   test('tasks on unrelated workers do not count against a tenant', () => {
     const cluster = new Cluster(2);
     cluster.tree.worker('video', { slots: 8, queues: ['video'] });

@@ -124,6 +124,8 @@ export class KeyLine {
       const allowance = this.gate.ofKey?.(task, this.key);
       if (allowance === undefined || !isBlocking(allowance, section.needsRelease ? 0 : promised)) {
         promised += allowance?.cost ?? 0;
+        // Each start changes whose turn it is, and has the line checked again.
+        if (section.soleAccount === undefined) contenders.remove(section);
         this.#release(task, section);
         continue;
       }

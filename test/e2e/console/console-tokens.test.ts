@@ -134,6 +134,18 @@ describe('an API key', () => {
     expect(await answerTo(key, ['POST', '/tasks', { ...task, queue: 'pictures' }])).toMatchObject({ status: 403 });
   });
 
+  test('for one queue gets no webhook for a task of another, and cannot mark it as rerun', async () => {
+    const key = await keyOf('listener', '--may', 'submit', '--queue', 'pictures');
+    const task = { handler: 'nobody', unique: 'payroll' };
+    const { taskId } = await it.ask('/tasks', task);
+    const submit = async (options: object) =>
+      (await answerTo(key, ['POST', '/tasks', { ...task, queue: 'pictures', ...options }])).status;
+    const notify = 'http://127.0.0.1:9/hook';
+    expect([await submit({ notify }), await submit({ unique: 'other', retryOf: taskId })]).toEqual([403, 403]);
+    const own = { unique: 'own', notify };
+    expect([await submit({}), await submit(own), await submit(own)]).toEqual([201, 201, 201]);
+  });
+
   test('for one queue cannot submit a step that may join or replace a task of another', async () => {
     const key = await keyOf('joiner', '--may', 'submit', '--queue', 'pictures');
     const submit = (options: object) => {

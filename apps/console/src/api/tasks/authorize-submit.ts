@@ -3,7 +3,16 @@ import { ReeveError, type TaskRequest } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { buildSpec, listStepRequests, type StepRequest } from '@reeve/sdk/requests';
 import { readKeys, TaskStore } from '@reeve/task-store';
-import { findValue, isDebounced, parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
+import {
+  decideClaim,
+  findValue,
+  isDebounced,
+  type KeyHolder,
+  parseWorkflowName,
+  SPEC_DEFAULTS,
+  type TaskId,
+  type TaskSpec,
+} from '@reeve/tasks';
 import { type Caller, rejectReservedQueue, requireAllQueues, requireQueue, requireRight } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
@@ -20,7 +29,7 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   const { queue = SPEC_DEFAULTS.queue } = request;
   rejectReservedQueue(queue);
   requireQueue(caller, queue);
-  if (caller.queues !== undefined) await checkReplaced(context, request);
+  if (caller.queues !== undefined) await checkReached(context, request);
   const name = 'handler' in request ? parseWorkflowName(request.handler) : undefined;
   if (name === undefined) return;
   // Submitting a workflow requires the rights to submit each of its steps.
@@ -28,6 +37,8 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   if (steps === undefined) requireUnrestricted(caller);
   for (const step of steps ?? []) {
     if (caller.queues !== undefined) rejectSharedKey(step);
+    // The id may be computed when the step starts.
+    if (step.request.retryOf !== undefined) requireAllQueues(caller);
     await authorizeSubmit(context, step.request, depth + 1);
   }
 }
@@ -61,19 +72,32 @@ function requireUnrestricted(caller: Caller): void {
   requireAllQueues(caller);
 }
 
-/** Deduplication keys span all queues, so a restricted caller must not replace a task in another queue. */
-async function checkReplaced({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
-  const { unique } = buildSpec(request, 0);
-  if (unique === undefined) return;
+/** Ids and deduplication keys span all queues, so a submit can affect or reveal a task that the caller cannot access. */
+async function checkReached({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
+  const spec = buildSpec(request, Date.now());
+  const { unique, retryOf } = spec;
+  if (unique === undefined && retryOf === undefined) return;
   const { connection, layout } = getSession(state.reeve);
-  const read = async (client: Coordination, options: RequestOptions) => {
-    const holder = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
-    const isReplacing = holder?.task === 'waiting' && unique.ifTaken === 'replace';
-    if (holder === undefined || !(isReplacing || holder.task === 'started')) return undefined;
-    const spec = findValue((await new TaskStore(client, layout).readSpecs([holder.taskId], options))[0]);
-    // A debounced task that has started loses its retries to the next task with its key.
-    return spec !== undefined && (isReplacing || isDebounced(spec)) ? spec : undefined;
+  const listReached = async (client: Coordination, options: RequestOptions) => {
+    const holder = unique && (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
+    const [held, original] = await Promise.all(
+      [holder?.taskId, retryOf as TaskId | undefined].map(
+        async (taskId) => taskId && findValue((await new TaskStore(client, layout).readSpecs([taskId], options))[0]),
+      ),
+    );
+    return [holder && held && reachesHolder(spec, { holder, held }) ? held : undefined, original];
   };
-  const replaced = await connection.run(read, { signal });
-  if (replaced !== undefined) requireQueue(caller, replaced.queue);
+  for (const reached of await connection.run(listReached, { signal })) if (reached) requireQueue(caller, reached.queue);
+}
+
+/** Whether a submit does more to the holder of its key than learn its id. */
+function reachesHolder(
+  { unique, notify, submittedAt }: TaskSpec,
+  { holder, held }: { readonly holder: KeyHolder; readonly held: TaskSpec },
+): boolean {
+  const claim = decideClaim({ ...unique }, holder, submittedAt);
+  // The webhook of a join contains the holder's result.
+  if (claim === 'replace' || (claim === 'taken' && notify !== undefined)) return true;
+  // A debounced task that has started loses its retries to the next task with its key.
+  return holder.task === 'started' && isDebounced(held);
 }

@@ -216,8 +216,16 @@ class World {
     await watcher.sync();
     const keys = { tasksDeleted: async () => {} } as unknown as KeySweeper;
     const state = new SchedulerState(cluster, Date.now());
-    const notices = { flush: async () => {} } as never;
-    const janitor = new Janitor({ state, store, keys, notices, clock: Date, logger: silent, retention: RETENTION });
+    const beforeDelete = async () => {};
+    const janitor = new Janitor({
+      state,
+      store,
+      keys,
+      beforeDelete,
+      clock: Date,
+      logger: silent,
+      retention: RETENTION,
+    });
     return { watcher, janitor };
   }
 

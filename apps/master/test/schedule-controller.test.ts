@@ -54,3 +54,23 @@ test('submits each of many due schedules once, during updates and a failover', a
   const known = (await read()).flatMap(({ ticks }) => ticks?.record.unfinished ?? []);
   expect(tasks.toSorted()).toEqual(known.toSorted());
 }, 120_000);
+
+test.each([
+  ['its own retention', { retainMs: { failed: 0 } }, { retainGraceMs: 1 }],
+  ["the master's retention", {}, { retainFinishedMs: 1, retainFailedMs: 1 }],
+])('counts a failure that %s deletes before the next tick, also in a new term', async (name, task, retention) => {
+  const stage = await Stage.open(coordinator, `/${name.replaceAll(/\W/g, '-')}`);
+  const first = await stage.master('first', retention);
+  const worker = await stage.worker('w', { handlers: ['h'] });
+  const schedules = new ScheduleStore(stage.client, stage.layout);
+  const once = onceSoon('once');
+  await schedules.write({ ...once, pauseAfterFailures: 2, task: { ...once.task, ...task } }, undefined);
+  const readTicks = async () => ((await schedules.read(['once']))[0] as StoredSchedule).ticks?.record;
+  const taskId = await eventually(async () => (await readTicks())?.unfinished[0], { what: 'the first tick' });
+  await worker.has(taskId);
+  await first.stop();
+  await worker.end(taskId, { outcome: 'failed', error: { code: 'handler_failed', message: 'no' } });
+  await stage.master('second', retention);
+  await stage.isGone(stage.layout.task(taskId));
+  expect(await readTicks()).toMatchObject({ failures: 1, unfinished: [] });
+});

@@ -1,5 +1,5 @@
 import type { WatchedEvent } from '@reeve/client';
-import type { PathKind } from '@reeve/tasks';
+import type { PathKind, TaskId } from '@reeve/tasks';
 
 export type EventType = WatchedEvent['type'];
 
@@ -21,3 +21,6 @@ export interface Controller {
 export function isTaskState(kind: PathKind['kind'] | undefined): boolean {
   return kind === 'task' || kind === 'status' || kind === 'assignment' || kind === 'retry';
 }
+
+/** Lets the controllers that act on the outcomes of finished tasks do so, before retention deletes those tasks. */
+export type BeforeDelete = (taskIds: readonly TaskId[]) => Promise<unknown>;

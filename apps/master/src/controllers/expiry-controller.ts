@@ -1,8 +1,7 @@
 import type { Clock } from '@reeve/base';
 import type { SchedulerState } from '@reeve/scheduler';
 import type { PrimaryStore } from '@reeve/task-store';
-import type { Controller } from './controller.ts';
-import type { NoticeController } from './notice-controller.ts';
+import type { BeforeDelete, Controller } from './controller.ts';
 
 const TASKS_PER_SWEEP = 500;
 /** Lets the tasks that are due at about the same time share a write. */
@@ -11,7 +10,7 @@ const LINGER_MS = 200;
 export interface ExpiryControllerOptions {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
-  readonly notices: NoticeController;
+  readonly beforeDelete: BeforeDelete;
   readonly clock: Clock;
 }
 
@@ -35,7 +34,7 @@ export class ExpiryController implements Controller {
   }
 
   work(): (() => Promise<void>) | undefined {
-    const { state, store, notices, clock } = this.#options;
+    const { state, store, beforeDelete, clock } = this.#options;
     if ((this.dueAt ?? Infinity) > clock.now()) return undefined;
     this.#isBusy = true;
     return async () => {
@@ -46,7 +45,7 @@ export class ExpiryController implements Controller {
       // Without the lock, a task could be retried and finish again before the write.
       const expired = views.map(({ taskId }) => taskId);
       state.lock(expired);
-      await notices.flush(views);
+      await beforeDelete(expired);
       const joiners = await store.readJoiners(views);
       if (this.#isStopped) return;
       const unneeded = views.filter((view) => !state.expiringTasks.keepFor(view, joiners.get(view.taskId) ?? []));

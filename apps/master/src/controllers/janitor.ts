@@ -2,8 +2,8 @@ import type { Clock, Logger } from '@reeve/base';
 import type { FinishedParent, Retention, SchedulerState, TaskView } from '@reeve/scheduler';
 import { type PrimaryStore, runNumber } from '@reeve/task-store';
 import { isUndone, isWorkflow, type RecordResult, type TaskId, type TaskStatus } from '@reeve/tasks';
+import type { BeforeDelete } from './controller.ts';
 import type { KeySweeper } from './key-sweeper.ts';
-import type { NoticeController } from './notice-controller.ts';
 
 const SWEEP_TASKS_MAX = 500;
 /** Above this multiple of the retention limit, deletion takes priority over scheduling. */
@@ -22,7 +22,7 @@ export interface JanitorOptions {
   readonly logger: Logger;
   readonly retention: Retention;
   readonly keys: KeySweeper;
-  readonly notices: NoticeController;
+  readonly beforeDelete: BeforeDelete;
 }
 
 /** Deletes finished tasks past their retention once history has archived them, and the folders of departed workers. */
@@ -171,8 +171,8 @@ export class Janitor {
 
   async #delete(overdue: readonly TaskView[]): Promise<void> {
     if (overdue.length === 0) return;
-    const { store, notices, logger } = this.#options;
-    await notices.flush(overdue);
+    const { store, beforeDelete, logger } = this.#options;
+    await beforeDelete(overdue.map(({ taskId }) => taskId));
     await store.sweep(overdue);
     logger.debug({ count: overdue.length, epoch: store.epoch }, 'finished tasks deleted');
   }

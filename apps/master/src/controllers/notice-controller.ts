@@ -69,8 +69,8 @@ export class NoticeController implements Controller {
   }
 
   /** Creates the notifications of finished tasks now. Call it before their statuses are deleted. */
-  flush(tasks: readonly { readonly taskId: TaskId }[]): Promise<void> {
-    return this.#notifyInTurn(() => tasks.map(({ taskId }) => taskId));
+  flush(taskIds: readonly TaskId[]): Promise<void> {
+    return this.#notifyInTurn(() => taskIds);
   }
 
   #notifyInTurn(choose: () => readonly TaskId[]): Promise<void> {

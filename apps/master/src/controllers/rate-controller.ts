@@ -2,15 +2,12 @@ import { type Clock, chunk } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { Decision, RateGate } from '@reeve/scheduler';
 import { type PrimaryStore, ThrottleReader } from '@reeve/task-store';
-import { configPath, encodeThrottle, type Layout, RATES, type Refusal, throttlePath } from '@reeve/tasks';
+import { encodeThrottle, type Layout, type Refusal, throttlePath } from '@reeve/tasks';
 import type { Controller } from './controller.ts';
 import type { HoldController } from './hold-controller.ts';
 
 /** Records that are deleted before waiting assignments get a turn. */
 const DELETES_PER_TURN = 500;
-
-/** The longest pause of assignments for a change of the rate limits. A write of an unchanged value is never reported. */
-const SETTINGS_READ_MS_MAX = 250;
 
 type Refusals = readonly (Refusal | undefined)[];
 
@@ -36,20 +33,12 @@ export class RateController implements Controller {
   readonly #options: RateControllerOptions;
   /** The ids of the buckets whose znodes exist. */
   readonly #stored = new Set<string>();
-  readonly #settingsPrefix: string;
   #lastWrite: Promise<unknown> = Promise.resolve();
   #hasStarted = false;
 
   constructor(options: RateControllerOptions) {
     this.#options = options;
-    this.#settingsPrefix = `${configPath(options.layout.root)}/scopes/${RATES}/`;
     options.gate.beginRestore();
-  }
-
-  /** A task that is submitted right after a limit was set must not overtake the read of that limit. */
-  changed(path: string): void {
-    const { gate, clock } = this.#options;
-    if (path.startsWith(this.#settingsPrefix)) gate.awaitLimits(clock.now() + SETTINGS_READ_MS_MAX);
   }
 
   work(): (() => Promise<void>) | undefined {

@@ -277,7 +277,7 @@ export class MasterSession {
     if (this.#isStopped || this.#term !== undefined || !this.#watcher.isSynced) return;
     const { clock, logger } = this.#settings;
     const store = new TaskStore(this.#client, this.#layout);
-    this.#preloader ??= new Preloader({ cluster: this.#cluster, store, clock, logger });
+    this.#preloader ??= new Preloader({ cluster: this.#cluster, store, limitsFollower: this.#limits, clock, logger });
   }
 
   #stopPreloading(): PreloadedSpecs | undefined {
@@ -350,17 +350,12 @@ export class MasterSession {
     const fleets = new FleetController({ ...parts, state, logger });
     const isOpen = (taskId: TaskId) => isUnfinished(this.#cluster.task(taskId));
     const notices = new NoticeController({ ...parts, isUnfinished: isOpen });
-    const schedules = new ScheduleController({
-      ...parts,
-      state,
-      logger,
-      isUnfinished: isOpen,
-      onCount: this.#onCount,
-    });
+    const schedules = new ScheduleController({ ...parts, state, logger, isUnfinished: isOpen, onCount: this.#onCount });
+    const beforeDelete = (ids: readonly TaskId[]) => Promise.all([notices.flush(ids), schedules.flush(ids)]);
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     const accounting = [
       new CountsController({ ...parts, state, logger, retainGraceMs: this.#settings.retainGraceMs }),
-      new ExpiryController({ ...parts, state, notices }),
+      new ExpiryController({ ...parts, state, beforeDelete }),
       new BacklogController({ ...parts, state, logger, getMaxBacklogs: () => this.#limits.maxBacklogs }),
       // The default namespace has no quota.
       ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })]),
@@ -377,9 +372,10 @@ export class MasterSession {
       store,
       assigner,
       specs: this.#specs,
+      limitsFollower: this.#limits,
       controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, audit, ...accounting],
       keys,
-      notices,
+      beforeDelete,
       settings: { ...this.#settings, ...retention, clock },
       onFailure,
       onCount: this.#onCount,

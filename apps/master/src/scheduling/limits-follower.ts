@@ -1,4 +1,5 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { ConfigFollower } from '@reeve/configuration';
 import type { QueueLimits } from '@reeve/scheduler';
@@ -34,6 +35,9 @@ import {
 const WEIGHTS_LOGGED_MAX = 100;
 
 const LOGGED_MAX = 100;
+
+/** Settings that never stop changing must not stop the scheduling. */
+const CATCH_UP_MS_MAX = 5_000;
 
 export interface LimitsFollowerOptions {
   readonly client: Coordination;
@@ -108,6 +112,15 @@ export class LimitsFollower {
     });
     // The subscriber above has already logged the failure.
     await this.#follower.start().catch(() => undefined);
+  }
+
+  /**
+   * Resolves once the limits include the changes that preceded all known tasks, or returns `undefined` if they do. Tasks are
+   * read only then, so that a task that is submitted after a pause or limit was set cannot overtake it.
+   */
+  catchUp(): Promise<unknown> | undefined {
+    const catchingUp = this.#follower.catchUp();
+    return catchingUp && withTimeout(catchingUp, CATCH_UP_MS_MAX);
   }
 
   /** Takes at most two seconds. */

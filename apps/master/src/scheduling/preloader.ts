@@ -3,6 +3,7 @@ import { setInterval, setTimeout } from '@reeve/base/timers';
 import { type ClusterState, type PreloadedSpecs, StandbyState } from '@reeve/scheduler';
 import type { TaskStore } from '@reeve/task-store';
 import type { RecordResult, TaskSpec } from '@reeve/tasks';
+import type { LimitsFollower } from './limits-follower.ts';
 
 const TICK_MS = 1_000;
 const TASKS_PER_READ = 500;
@@ -14,6 +15,7 @@ const BUSY_PAUSE_FACTOR = 19;
 export interface PreloaderOptions {
   readonly cluster: ClusterState;
   readonly store: Pick<TaskStore, 'readSpecs'>;
+  readonly limitsFollower: LimitsFollower;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -54,12 +56,13 @@ export class Preloader {
 
   /** Never rejects. The next tick repeats a read that failed. */
   async #read(state: StandbyState): Promise<void> {
-    const { store, clock, logger } = this.#options;
+    const { store, limitsFollower, clock, logger } = this.#options;
     const views = state.takeUnread(TASKS_PER_READ);
     this.#isReading = views.length > 0;
     if (!this.#isReading) return;
     const startedAt = clock.now();
     try {
+      await limitsFollower.catchUp();
       const specs = await store.readSpecs(views.map(({ taskId }) => taskId));
       if (state !== this.#state) return;
       for (const [at, view] of views.entries()) state.learn(view, specs[at] as RecordResult<TaskSpec>);

@@ -13,15 +13,14 @@ import type {
 import { SubmitLinger, surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import { countSlots, type PathKind, type RecordResult, type WorkerRecord } from '@reeve/tasks';
-import { type Controller, type EventType, isTaskState } from '../controllers/controller.ts';
+import { type BeforeDelete, type Controller, type EventType, isTaskState } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
 import type { KeySweeper } from '../controllers/key-sweeper.ts';
-import type { NoticeController } from '../controllers/notice-controller.ts';
 import type { PrimaryCount } from '../election/master-count.ts';
 import type { MasterSettings } from '../master-options.ts';
 import type { Assigner } from './assigner.ts';
-import type { Limits } from './limits-follower.ts';
+import type { Limits, LimitsFollower } from './limits-follower.ts';
 import { RepairRunner, type UnreadableTask } from './repair-runner.ts';
 
 /** Assignment writes in flight, so that workers read one while the next is written. */
@@ -62,9 +61,10 @@ export interface SchedulerOptions {
   readonly store: PrimaryStore;
   readonly assigner: Assigner;
   readonly specs: SpecCache;
+  readonly limitsFollower: LimitsFollower;
   readonly controllers: readonly Controller[];
   readonly keys: KeySweeper;
-  readonly notices: NoticeController;
+  readonly beforeDelete: BeforeDelete;
   readonly settings: Retention & Pick<MasterSettings, 'clock' | 'logger' | 'lookahead' | 'prefetchMs' | 'prefetchMax'>;
   readonly onCount: (count: PrimaryCount) => void;
   /** Called once if the term ends because of a failure. */
@@ -80,6 +80,7 @@ export class Scheduler {
   readonly #store: PrimaryStore;
   readonly #assigner: Assigner;
   readonly #specs: SpecCache;
+  readonly #limitsFollower: LimitsFollower;
   readonly #controllers: readonly Controller[];
   readonly #taskFollowers: readonly Controller[];
   readonly #clock: Clock;
@@ -100,12 +101,13 @@ export class Scheduler {
   readonly #onCount: (count: PrimaryCount) => void;
 
   constructor(options: SchedulerOptions) {
-    const { state, store, assigner, specs, controllers, keys, notices, settings, onFailure, onCount } = options;
+    const { state, store, assigner, specs, controllers, keys, beforeDelete, settings, onFailure, onCount } = options;
     const { clock, logger, lookahead, prefetchMs, prefetchMax } = settings;
     this.#state = state;
     this.#store = store;
     this.#assigner = assigner;
     this.#specs = specs;
+    this.#limitsFollower = options.limitsFollower;
     this.#controllers = controllers;
     this.#taskFollowers = controllers.filter(({ followsTasks }) => followsTasks);
     this.#clock = clock;
@@ -119,7 +121,7 @@ export class Scheduler {
     this.#onCount = onCount;
     this.#linger = new SubmitLinger(state);
     this.#repairs = new RepairRunner({ state, store, assigner, clock, logger, onCount });
-    this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys, notices });
+    this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys, beforeDelete });
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
     this.wake();
   }
@@ -230,8 +232,9 @@ export class Scheduler {
       const lookahead = this.#reads === 0 ? Number.POSITIVE_INFINITY : this.#lookahead;
       const tasks = this.#state.takeUnread(TASKS_PER_READ, lookahead);
       if (tasks.length === 0) break;
-      const known = this.#specs.getRecords(tasks);
-      if (known === undefined) this.#readFromStore(tasks);
+      const catchingUp = this.#limitsFollower.catchUp();
+      const known = catchingUp === undefined ? this.#specs.getRecords(tasks) : undefined;
+      if (known === undefined) this.#readFromStore(tasks, catchingUp);
       else {
         this.#learn(tasks, known);
         hasCacheHits = true;
@@ -240,9 +243,10 @@ export class Scheduler {
     return hasCacheHits;
   }
 
-  #readFromStore(tasks: readonly PendingTask[]): void {
+  #readFromStore(tasks: readonly PendingTask[], after: Promise<unknown> | undefined): void {
     this.#reads += 1;
     this.#run(async () => {
+      if (after !== undefined) await after;
       this.#learn(tasks, await this.#store.readTasks(tasks));
       this.#reads -= 1;
     });

@@ -197,16 +197,6 @@ test('with random rates and costs, each task starts exactly when a reference tok
   }
 });
 
-test('tasks wait for limits that are being read, but not for ever', () => {
-  const stage = new Stage([]).add(2);
-  stage.state.rates.awaitLimits(START + 250);
-  stage.run(5);
-  stage.limit([['queue', 'default', rateOf('10/s', 1)]]);
-  stage.run(10);
-  stage.state.rates.awaitLimits(START + 250);
-  expect(stage.run(1_000)).toEqual([5, 250]);
-});
-
 test('a hold blocks only its key, until it ends or is removed', () => {
   const stage = new Stage([]);
   for (const value of ['a', 'b', 'c']) stage.add(1, { keys: [`api:${value}`] });

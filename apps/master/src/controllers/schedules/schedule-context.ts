@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import type { QueuedSchedule, TakenKey } from '@reeve/schedules';
+import type { QueuedSchedule, StoredSchedule, TakenKey } from '@reeve/schedules';
 import { readKeys, TaskStore } from '@reeve/task-store';
 import { decideClaim, type FoundKey, type Layout, type TaskId, type TaskStatus, type UniqueKey } from '@reeve/tasks';
 
@@ -12,7 +12,7 @@ export interface ScheduleContext {
   readonly ended: ReadonlyMap<TaskId, TaskStatus>;
 }
 
-interface ReadOptions {
+export interface ReadOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly isUnfinished: (taskId: TaskId) => boolean;
@@ -27,17 +27,20 @@ export async function readScheduleContext(
   const { client, layout } = options;
   const hashes = due.flatMap(({ schedule }) => schedule.task.unique?.hash ?? []);
   const keys = hashes.length === 0 ? new Map() : await readKeys(client, { layout, hashes });
-  return { now, keys, ended: await readEnded(options, due) };
+  return { now, keys, ended: await readEndedTasks(options, due.flatMap(listUncounted)) };
 }
 
-async function readEnded(
+/** Lists the tasks whose outcomes a schedule has yet to count. */
+export function listUncounted({ schedule, ticks }: StoredSchedule): readonly TaskId[] {
+  return (schedule.pauseAfterFailures !== undefined && ticks?.record.unfinished) || [];
+}
+
+/** Reads the statuses of those tasks that have finished. */
+export async function readEndedTasks(
   { client, layout, isUnfinished }: ReadOptions,
-  due: readonly QueuedSchedule[],
+  all: readonly TaskId[],
 ): Promise<ScheduleContext['ended']> {
-  const taskIds = due
-    .filter(({ schedule }) => schedule.pauseAfterFailures !== undefined)
-    .flatMap(({ ticks }) => ticks?.record.unfinished ?? [])
-    .filter((taskId) => !isUnfinished(taskId));
+  const taskIds = all.filter((taskId) => !isUnfinished(taskId));
   if (taskIds.length === 0) return new Map();
   const statuses = await new TaskStore(client, layout).readStatuses(taskIds);
   return new Map(

@@ -30,7 +30,8 @@ import { countFitting, type PrimaryStore, readAll } from '@reeve/task-store';
 import { buildClaimedSpec, buildClaimParts, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
 import type { PrimaryCount, TickResult } from '../../election/master-count.ts';
 import type { Controller } from '../controller.ts';
-import { findKeyHolder, readScheduleContext, type ScheduleContext } from './schedule-context.ts';
+import { FailureCounter } from './failure-counter.ts';
+import { findKeyHolder, listUncounted, readScheduleContext, type ScheduleContext } from './schedule-context.ts';
 import { findAlreadyCreated, type ScheduleWrite, type TickTask, toParts } from './schedule-write.ts';
 
 const RESULT_BY_FIELD = {
@@ -78,19 +79,22 @@ export class ScheduleController implements Controller {
   readonly #paths: SchedulePaths;
   readonly #queue = new ScheduleQueue();
   readonly #dormant = new DormantSchedules();
+  readonly #failures: FailureCounter;
   /** Tasks to cancel because a newer run of their schedule replaces them. */
   readonly #toCancel: TaskId[] = [];
   /** Schedules whose definition must be read again. */
   readonly #changed = new Set<string>();
   /** Whether the last tick was refused, so that each series of refusals is logged once. */
   #isRefused = false;
-  #hasStarted = false;
+  /** The first read of all schedules. */
+  #loaded: Promise<void> | undefined;
   #isReading = false;
   #inFlight = 0;
 
   constructor(options: ScheduleControllerOptions) {
     this.#options = options;
     this.#paths = new SchedulePaths(options.layout.root);
+    this.#failures = new FailureCounter({ ...options, paths: this.#paths });
   }
 
   get dueAt(): number | undefined {
@@ -112,12 +116,10 @@ export class ScheduleController implements Controller {
   }
 
   work(): (() => Promise<void>) | undefined {
-    const isNew = !this.#hasStarted;
-    if (isNew || (!this.#isReading && this.#changed.size > 0)) {
-      this.#hasStarted = true;
+    if (!this.#isReading && (this.#loaded === undefined || this.#changed.size > 0)) {
       this.#isReading = true;
       return async () => {
-        if (isNew) await this.#load();
+        await this.#load();
         await this.#readChanged();
         this.#isReading = false;
       };
@@ -132,7 +134,18 @@ export class ScheduleController implements Controller {
     };
   }
 
-  async #load(): Promise<void> {
+  /** Counts the outcomes of finished tasks now. Call it before their statuses are deleted. */
+  async flush(taskIds: readonly TaskId[]): Promise<void> {
+    await this.#load();
+    for (const name of await this.#failures.count(taskIds)) this.#changed.add(name);
+  }
+
+  #load(): Promise<void> {
+    this.#loaded ??= this.#listAll().then(() => this.#readChanged());
+    return this.#loaded;
+  }
+
+  async #listAll(): Promise<void> {
     const folders = this.#paths.buckets('schedules').map((path) => ({ op: 'getChildren', path }) as const);
     for (const listed of await this.#options.client.multiRead(folders)) {
       if ('children' in listed) for (const name of listed.children) this.#changed.add(name);
@@ -149,10 +162,14 @@ export class ScheduleController implements Controller {
     for (const [at, name] of names.entries()) this.#refresh(name, [found[2 * at], found[2 * at + 1]]);
   }
 
-  /** Keeps a schedule dormant unless it is due. */
+  /** Keeps a schedule dormant unless it is due, or has to count failures. */
   #refresh(name: string, found: FoundSchedule): void {
     this.#dormant.delete(name);
-    if (this.#dormant.addUnlessDue(name, found, this.#options.clock.now())) this.#queue.delete(name);
+    this.#failures.track(name);
+    const [definition] = found;
+    const mayCount =
+      definition !== undefined && 'data' in definition && definition.data?.includes('"pauseAfterFailures"');
+    if (!mayCount && this.#dormant.addUnlessDue(name, found, this.#options.clock.now())) this.#queue.delete(name);
     else this.#activate(name, found);
   }
 
@@ -173,6 +190,7 @@ export class ScheduleController implements Controller {
   }
 
   #enqueue(stored: StoredSchedule): void {
+    this.#failures.track(stored.schedule.name, listUncounted(stored));
     const problem = this.#queue.set(stored, this.#options.clock.now());
     if (problem !== undefined) this.#reportUnusable(stored.schedule.name, problem);
   }

@@ -178,6 +178,14 @@ export class ConfigFollower {
     }
   }
 
+  /**
+   * Resolves once the values include every change that precedes the client's latest event or reply, or the session has
+   * ended. Returns `undefined` if they already do.
+   */
+  catchUp(): Promise<void> | undefined {
+    return this.#watcher?.catchUp();
+  }
+
   /** Stops following, and removes the watches and the status report. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.#state === 'stopped') return;

@@ -47,6 +47,8 @@ export class ConfigWatcher {
   #refreshDone: Promise<void> = Promise.resolve();
   /** State from an earlier session cannot be trusted, so each session starts with a full snapshot. */
   #needsSnapshot = true;
+  /** The callers of `catchUp`, oldest first. */
+  readonly #waiters: (() => void)[] = [];
   #unsubscribe: () => void = () => undefined;
 
   constructor(options: ConfigWatcherOptions) {
@@ -61,6 +63,16 @@ export class ConfigWatcher {
     this.#refreshAll();
   }
 
+  /** See `ConfigFollower.catchUp`. */
+  catchUp(): Promise<void> | undefined {
+    if (!this.#refreshing || this.#stopped.signal.aborted) return undefined;
+    return new Promise((resolve) => this.#waiters.push(resolve));
+  }
+
+  #release(count: number): void {
+    for (const resolve of this.#waiters.splice(0, count)) resolve();
+  }
+
   /** Stops and removes the watches. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.#stopped.signal.aborted) return;
@@ -72,6 +84,7 @@ export class ConfigWatcher {
   #end(): void {
     this.#stopped.abort();
     this.#unsubscribe();
+    this.#release(this.#waiters.length);
   }
 
   #lose(cause: unknown): void {
@@ -105,6 +118,7 @@ export class ConfigWatcher {
 
   async #refreshUntilClean(): Promise<void> {
     do {
+      const earlierWaiters = this.#waiters.length;
       const heads = await this.#retrying(() => this.#readDirtyHeads());
       if (this.#stopped.signal.aborted) break;
       if (this.#applyHeads(heads) === 'gap') {
@@ -113,8 +127,10 @@ export class ConfigWatcher {
         this.#needsSnapshot = false;
         this.#notify({ changes: this.#options.configState.replace(snapshot) });
       }
+      this.#release(earlierWaiters);
     } while (this.#dirtyScopes.size > 0 || this.#scopeListDirty);
     this.#refreshing = false;
+    this.#release(this.#waiters.length);
     if (!this.#stopped.signal.aborted && this.#options.client.state === 'connected') this.#options.onUpToDate();
   }
 

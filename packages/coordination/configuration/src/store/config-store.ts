@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { codeOf, invariant } from '@reeve/base';
+import { chunk, codeOf, invariant } from '@reeve/base';
 import {
   ClientError,
   type Coordination,
@@ -136,11 +136,11 @@ export class ConfigStore {
     }
   }
 
+  /** Sends all its requests at once, so later requests are answered after them. */
   async #readAll(parts: readonly ReadPart[]): Promise<readonly ReadResult[]> {
-    const results: ReadResult[] = [];
-    for (let at = 0; at < parts.length; at += READ_BATCH_SIZE) {
-      results.push(...(await this.#client.multiRead(parts.slice(at, at + READ_BATCH_SIZE))));
-    }
+    const results = (
+      await Promise.all(chunk(parts, READ_BATCH_SIZE).map((some) => this.#client.multiRead(some)))
+    ).flat();
     for (const [i, result] of results.entries()) {
       if (result.ok || result.code === 'no_node') continue;
       throw configError({ code: 'record_unreadable', path: parts[i]?.path ?? '', reason: result.code });

@@ -35,8 +35,6 @@ export class RateGate implements Gate {
   readonly #holds = new Map<string, number>();
   #limits = NO_RATE_LIMITS;
   #hasSharedLimits = false;
-  /** Until when all tasks wait for limits that have changed but are not read yet. */
-  #awaitsLimitsUntil = 0;
   #now: number;
   #isRestoring = false;
 
@@ -59,16 +57,10 @@ export class RateGate implements Gate {
   setLimits(limits: RateLimits): void {
     if (limits === this.#limits) return;
     this.#limits = limits;
-    this.#awaitsLimitsUntil = 0;
     this.#hasSharedLimits = limits.queue.size + limits.handler.size > 0;
     this.buckets.changeRates((target) => this.#findRate(target), this.#now);
     this.#options.blocked.openAllQueues();
     this.#options.blocked.openAllKeys();
-  }
-
-  /** Holds back all tasks until `setLimits` is called with new limits, or at most `until`. */
-  awaitLimits(until: number): void {
-    this.#awaitsLimitsUntil = until;
   }
 
   /** Sets the end of a key's hold, or removes the hold. */
@@ -97,8 +89,6 @@ export class RateGate implements Gate {
   ofQueue(head: PendingTask): readonly Allowance[] {
     const requirements = head.requirements as TaskRequirements;
     const buckets = this.#sharedBuckets(requirements);
-    const awaitsMs = this.#awaitsLimitsUntil - this.#now;
-    if (awaitsMs > 0) return [toClosed('next_in_line', requirements.queue, awaitsMs)];
     if (this.#isRestoring && buckets.length + head.keys.length > 0)
       return [toClosed('next_in_line', requirements.queue)];
     return buckets.length === 0 ? NONE : buckets.map((bucket) => this.#toAllowance(head, bucket, 1));

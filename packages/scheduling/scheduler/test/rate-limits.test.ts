@@ -197,6 +197,16 @@ test('with random rates and costs, each task starts exactly when a reference tok
   }
 });
 
+test('lowering a burst and raising it again adds no tokens', () => {
+  const stage = new Stage([['queue', 'default', rateOf('1/h', 10)]]).add(50);
+  for (const burst of [1, 10, 3, 10, 11]) {
+    stage.run(100);
+    stage.limit([['queue', 'default', rateOf('1/h', burst)]]);
+  }
+  stage.run(100);
+  expect(stage.starts.size).toBe(11);
+});
+
 test('a hold blocks only its key, until it ends or is removed', () => {
   const stage = new Stage([]);
   for (const value of ['a', 'b', 'c']) stage.add(1, { keys: [`api:${value}`] });

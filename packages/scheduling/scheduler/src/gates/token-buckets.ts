@@ -1,4 +1,5 @@
 import {
+  isSameRate,
   type Rate,
   type RateBucket,
   type RateTarget,
@@ -32,6 +33,8 @@ interface Bucket extends RateTarget {
   rate: Rate;
   /** The cost of assignments that are being written. It does not refill until they are settled. */
   inFlight: number;
+  /** The usage that a lower burst has cut off. It counts again if the burst is raised, or each change would add tokens. */
+  forgiven: number;
   /** When to check whether it is full again. */
   expiresAt: number;
 }
@@ -98,7 +101,10 @@ export class TokenBuckets {
   changeRates(findRate: (target: RateTarget) => Rate | undefined, now: number): void {
     for (const bucket of this.#buckets.values()) {
       const rate = findRate(bucket) ?? bucket.rate;
-      bucket.used = usedAt(bucket, rate, bucket.at);
+      if (isSameRate(rate, bucket.rate)) continue;
+      const used = bucket.used + bucket.forgiven;
+      bucket.used = Math.min(used, rate.burst);
+      bucket.forgiven = used - bucket.used;
       bucket.rate = rate;
       if (fullAt(bucket) < bucket.expiresAt) this.#expireAt(bucket, now);
     }
@@ -123,7 +129,8 @@ export class TokenBuckets {
     const known = this.#buckets.get(id);
     if (known !== undefined) return known;
     const { kind, name, rate } = target;
-    const bucket = { id, kind, name, rate, used: this.#inherited(rate, now), at: now, inFlight: 0, expiresAt: 0 };
+    const used = this.#inherited(rate, now);
+    const bucket = { id, kind, name, rate, used, at: now, inFlight: 0, forgiven: 0, expiresAt: 0 };
     this.#buckets.set(id, bucket);
     this.#expireAt(bucket, now);
     return bucket;

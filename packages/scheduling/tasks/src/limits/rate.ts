@@ -63,9 +63,12 @@ export const TOKEN_EPSILON = 1e-7;
 
 /** Returns the tokens that are missing at `now`. After a change of the rate, debt beyond the new burst is forgiven. */
 export function usedAt({ used, at, rate: before }: RateUsage, rate: Rate, now: number): number {
-  const isSame = before.limit === rate.limit && before.periodMs === rate.periodMs && before.burst === rate.burst;
-  const left = (isSame ? used : Math.min(used, rate.burst)) - (Math.max(0, now - at) * rate.limit) / rate.periodMs;
-  return Math.max(0, left);
+  const kept = isSameRate(before, rate) ? used : Math.min(used, rate.burst);
+  return Math.max(0, kept - (Math.max(0, now - at) * rate.limit) / rate.periodMs);
+}
+
+export function isSameRate(a: Rate, b: Rate): boolean {
+  return a.limit === b.limit && a.periodMs === b.periodMs && a.burst === b.burst;
 }
 
 /** Returns the milliseconds until a bucket can pay `cost`. A cost above the burst needs a full bucket. */

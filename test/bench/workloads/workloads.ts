@@ -12,6 +12,7 @@ export interface Workload {
 const CONCURRENCY = 100;
 const NOOP: BenchTask = { handler: 'noop', payload: PAYLOAD };
 const DAY_MS = 86_400_000;
+const URGENT_TASKS = 25;
 
 /** The warm rate of `count` tasks that are submitted to a running worker. */
 function defineRate(count: number, submit: (rig: Rig, count: number) => Promise<unknown>): Workload {
@@ -82,8 +83,12 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       await rig.startWorkers(10);
       await rig.fill(300_000, () => ({ handler: 'wait', payload: { ms: 250 } }));
       await sleep(3_000);
-      await rig.producer.add({ handler: 'timed', payload: { at: preciseNow() }, isUrgent: true });
-      await rig.group.until('the urgent task', () => rig.latenciesMs.length === 1);
+      for (let sent = 1; sent <= URGENT_TASKS; sent += 1) {
+        await rig.producer.add({ handler: 'timed', payload: { at: preciseNow() }, isUrgent: true });
+        await rig.group.until('an urgent task', () => rig.latenciesMs.length === sent);
+        // All slots become free at about the same time, so the submits are spread over the length of a task.
+        await sleep((250 * sent) / URGENT_TASKS);
+      }
       return { value: median(rig.latenciesMs) };
     },
   },

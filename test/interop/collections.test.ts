@@ -14,6 +14,7 @@ import {
 import {
   atTestEnd,
   behind,
+  childrenIn,
   type Engine,
   engineKinds,
   eventually,
@@ -51,7 +52,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
 
   /** Every znode below a path. */
   async function tree(path: string): Promise<readonly string[]> {
-    const names = await witness.getChildren(path);
+    const names = await childrenIn(witness, path);
     const below = await Promise.all(names.map(async (name) => [name, ...(await tree(`${path}/${name}`))]));
     return below.flat();
   }

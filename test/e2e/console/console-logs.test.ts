@@ -5,7 +5,7 @@ import { connect as openSession } from '@reeve/client';
 import { startReeve } from '@reeve/library/testing';
 import { TaskChangesStore } from '@reeve/task-store';
 import { decodeWorker, Layout, type TaskId } from '@reeve/tasks';
-import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { Member } from '../fleet.ts';
@@ -95,10 +95,15 @@ describe('task logs', () => {
     expect(await log.locator('b').count()).toBe(0);
     const lines = async () => ((await log.textContent()) ?? '').trimEnd().split('\n');
     expect((await lines()).length).toBeLessThan(12_000);
-    goOn();
-    await eventually(async () => (await lines()).at(-1) === 'done', { what: 'the page shows the new lines' });
+    // A poll is in flight while the earlier output arrives.
+    const resumePoll = await new Promise<() => Promise<void>>((resolve) => {
+      void page.route(/\/logs\?/, (route) => resolve(() => route.continue()), { times: 1 });
+    });
     await page.getByRole('button', { name: /^Load earlier/ }).click();
     await eventually(async () => (await lines())[0] === '1', { what: 'the beginning is shown' });
-    await eventuallyPasses(async () => expect((await lines()).length).toBe(20_002));
+    goOn();
+    await resumePoll();
+    await eventually(async () => (await lines()).at(-1) === 'done', { what: 'the page shows the new lines' });
+    expect((await lines()).length).toBe(20_002);
   });
 });

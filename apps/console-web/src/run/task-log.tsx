@@ -155,7 +155,8 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
           show(undefined);
           return void poll();
         }
-        show(known === undefined ? later : withLater(known, later));
+        // Earlier output may have been added meanwhile.
+        show(known === undefined ? later : withLater(shown.current ?? known, later));
         if (hasFailed) setErrorText('');
         hasFailed = false;
       } catch (error) {

@@ -128,6 +128,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   schedule_paused: 'Fix the failure in `reason`, then run `reeve schedules resume`.',
   schedule_unusable: 'See `reason`, then put the schedule again. Upgrade the masters if the schedule is newer.',
   setting_ignored: 'See `advice`. If an application uses `key` itself, no action is needed.',
+  settings_outdated:
+    'Change settings less often, or several in one call. Otherwise check the load of the coordinators.',
   signal_audit_stalled: 'Run `reeve access apply` with the CLI of this release.',
   snapshot_damaged: 'Check the disk. The previous snapshot and its logs are used.',
   snapshot_failed: CHECK_DISK,

@@ -1,5 +1,5 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
-import { withTimeout } from '@reeve/base/async';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { ConfigFollower } from '@reeve/configuration';
 import type { QueueLimits } from '@reeve/scheduler';
@@ -118,14 +118,22 @@ export class LimitsFollower {
    * Resolves once the limits include the changes that preceded all known tasks, or returns `undefined` if they do. Tasks are
    * read only then, so that a task that is submitted after a pause or limit was set cannot overtake it.
    */
-  catchUp(): Promise<unknown> | undefined {
+  catchUp(): Promise<void> | undefined {
     const catchingUp = this.#follower.catchUp();
-    return catchingUp && withTimeout(catchingUp, CATCH_UP_MS_MAX);
+    return catchingUp && this.#awaitSettings(catchingUp);
   }
 
   /** Takes at most two seconds. */
   stop(): Promise<void> {
     return this.#follower.stop();
+  }
+
+  async #awaitSettings(catchingUp: Promise<void>): Promise<void> {
+    if ((await withTimeout(catchingUp, CATCH_UP_MS_MAX)) !== TIMED_OUT) return;
+    this.#options.logger.warn(
+      { event: 'settings_outdated', waitedMs: CATCH_UP_MS_MAX },
+      'cannot read the latest settings in time; scheduling new tasks under the previous ones',
+    );
   }
 
   #follow<T extends object>(tree: string, reader: SettingsReader<T>, apply: (settings: T) => void): void {

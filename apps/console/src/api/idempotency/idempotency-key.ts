@@ -19,6 +19,11 @@ export const KEY_HEADER = {
     'Makes the request safe to retry: for 24 hours, repeating it with the same key has no further effect. 1 to 255 ASCII characters, scoped to the caller.',
 };
 
+/** OpenAPI description of the header of a submit. */
+export const SUBMIT_KEY_HEADER = {
+  'Idempotency-Key': `${KEY_HEADER['Idempotency-Key']} For a single task, a UUIDv7 becomes the task id instead, and lasts as long as the task is retained.`,
+};
+
 /** Returns the request's key without the quotes of a structured header. @throws ApiError `invalid_argument` */
 function readKey({ idempotencyKey }: Pick<Context, 'idempotencyKey'>): string | undefined {
   const key = idempotencyKey?.trim().replace(/^"(.*)"$/, '$1');

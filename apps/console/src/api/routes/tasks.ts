@@ -7,7 +7,7 @@ import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
 import { redactTask } from '../../auth/redaction.ts';
 import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { SHARED_HEADER } from '../freshness.ts';
-import { KEY_HEADER, keyLines, requireSame, runOnce } from '../idempotency/idempotency-key.ts';
+import { KEY_HEADER, keyLines, requireSame, runOnce, SUBMIT_KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { cancelFields, retryFields } from '../schemas/change-fields.ts';
@@ -179,7 +179,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     lineResponse: responses.batchLine,
     status: 201,
     about: ({ body }) => summarizeSubmission(body),
-    headers: KEY_HEADER,
+    headers: SUBMIT_KEY_HEADER,
     run: (context) => submitByKey(context, context.body as TaskRequest),
     lines: (input, context) => {
       const { state, caller, signal } = context;

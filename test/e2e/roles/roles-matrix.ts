@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessStore } from '@reeve/access';
+import { runWorker } from '@reeve/library';
 import type { Reeve } from '@reeve/sdk';
 import { getSession, withSender } from '@reeve/sdk/following';
 import { SignalAuditStore } from '@reeve/task-store';
@@ -88,6 +89,11 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
     },
     TEST_MS,
   );
+
+  test('runWorker() without any role names the worker role', async () => {
+    const options = { connect: stage.address, handlers: { nothing() {} }, signals: [] };
+    await expect(runWorker(options)).rejects.toMatchObject({ message: 'This requires the worker role.' });
+  });
 
   test(
     'a task that submits children reports that its worker lacks the role',

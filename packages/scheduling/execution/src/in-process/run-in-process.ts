@@ -54,7 +54,7 @@ export async function runInProcess(
     });
   } catch (error) {
     await stopHooks();
-    throw translateError(error, settings.connect, settings.root);
+    throw translateError(error, settings.connect, settings.root, 'worker');
   }
 }
 

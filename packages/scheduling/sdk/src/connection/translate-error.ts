@@ -5,9 +5,13 @@ import { TaskStoreError } from '@reeve/task-store';
 import { RecordError } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
-/** Converts errors from the client and the store into `ReeveError`s. */
-export function translateError(error: unknown, connect: string, root = '/reeve'): unknown {
-  const missing = missingRole(error, root);
+/**
+ * Converts errors from the client and the store into `ReeveError`s.
+ *
+ * @param role the role that the caller needs, which is advised even if the refused operation needs less
+ */
+export function translateError(error: unknown, connect: string, root = '/reeve', role?: string): unknown {
+  const missing = missingRole(error, root, role);
   if (missing !== undefined) return notAuthorized(error, missing);
   if (error instanceof TaskStoreError) return fromStore(error);
   if (error instanceof ClientError) return fromClient(error, connect);

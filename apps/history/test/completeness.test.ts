@@ -124,11 +124,10 @@ class World {
     this.#now += afterMs;
     try {
       this.#archiver ??= await this.#startArchiver();
-      const { eraser } = this.#archiver;
       if (this.#hasFailed) await this.#writer.claim();
-      await eraser.run();
+      await this.#archiver.eraser.run();
       await this.#writer.prune({ retainMs: DAY_MS, retainBytes: 1e9 }, this.#now);
-      await this.#archiver.archive(() => eraser.mayHaveWork);
+      await this.#archiver.archive(async () => true);
       await this.#archiver.advance();
       this.#hasFailed = false;
     } catch (error) {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 import { AccessRules, AccessStore } from '@reeve/access';
 import { silent } from '@reeve/base';
 import type { Client } from '@reeve/client';
@@ -11,6 +11,7 @@ import { type HistoryOptions, runHistory } from '@reeve/history';
 import { HistoryStore, initialise, NamespaceStore } from '@reeve/task-store';
 import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
+import { LogFetcher } from '../src/archiver/log-fetcher.ts';
 import { Registrar } from '../src/registrar.ts';
 import { finish, startCoordinator } from './cluster.ts';
 import { idOf, makeRun } from './runs.ts';
@@ -22,6 +23,8 @@ let roots = 0;
 beforeAll(async () => {
   ({ client, port } = await startCoordinator());
 });
+
+afterEach(() => void jest.restoreAllMocks());
 
 async function start(changes: Partial<HistoryOptions> = {}) {
   const root = changes.root ?? `/history-${++roots}`;
@@ -65,6 +68,41 @@ test('each namespace is archived, queried with its own token, and erased only by
   await erase({ namespace: 'images' });
   expect(await call('list', { limit: 5 })).toMatchObject({ runs: [{ taskId: idOf(2) }] });
   await images.holds(0);
+});
+
+/** Runs `work` whenever the archiver has read a run, and before it stores the run. */
+function duringEachRead(work: (taskId: string) => Promise<unknown>): void {
+  jest.spyOn(LogFetcher.prototype, 'fetchAll').mockImplementation(async ({ taskId }) => {
+    await work(taskId);
+    // A round trip lets the archiver receive the events of that work.
+    await client.exists('/');
+    return [];
+  });
+}
+
+test('a stream of erasures does not stop the archiving of any namespace', async () => {
+  const { root, open, layout, holds, store } = await start();
+  const namespaces = new NamespaceStore(client, root);
+  await namespaces.create('images');
+  await namespaces.rolesInherited('images');
+  const images = open('images');
+  duringEachRead(() => store.requestErasure({ taskIds: [idOf(9)] }));
+  await finish(client, images.layout, [makeRun(3)]);
+  await images.holds(1);
+  await finish(client, layout, [makeRun(1), makeRun(2)]);
+  await holds(2);
+});
+
+test('a task that is deleted while its run is being read is not archived', async () => {
+  const { layout, call, holds, store } = await start();
+  duringEachRead(async (taskId) => {
+    if (taskId !== idOf(1)) return;
+    await client.multi([layout.status(idOf(1)), layout.task(idOf(1))].map((path) => ({ op: 'delete', path })));
+    await store.requestErasure({ taskIds: [idOf(1)] });
+  });
+  await finish(client, layout, [makeRun(1), makeRun(2), makeRun(3)]);
+  await holds(2);
+  expect(await call('list', { limit: 5 })).toMatchObject({ runs: [{ taskId: idOf(3) }, { taskId: idOf(2) }] });
 });
 
 test('a namespace whose znodes are being deleted is not reported as stalled', async () => {

@@ -4,6 +4,7 @@ import { NAMESPACE_DEFAULT } from '@reeve/tasks';
 import type { ArchiveGuard } from '../archive-guard.ts';
 import { describeFailure } from '../database/open-database.ts';
 import type { RetentionGuard } from '../database/retention-guard.ts';
+import { erasesNamespace } from './eraser.ts';
 import { BATCHES_PER_TURN, NamespaceArchiver } from './namespace-archiver.ts';
 import type { ArchiverContext } from './namespace-context.ts';
 
@@ -98,18 +99,18 @@ export class Archiver {
     const { client, writer, clock, logger } = this.#context;
     const { archiver } = member;
     if (clock.now() < member.retryAt || client.state !== 'connected') return 'done';
-    // The default namespace holds the erasures of whole namespaces.
-    const root = this.#members.get(NAMESPACE_DEFAULT)?.archiver;
-    const waitsForRoot = () => archiver !== root && root?.eraser.mayHaveWork === true;
-    const isBlocked = () => archiver.eraser.mayHaveWork || waitsForRoot();
+    const isRoot = name === NAMESPACE_DEFAULT;
+    const isReady = async () => this.#isBound(name, member) && (await this.#eraseNamespaces(name));
     try {
       if (!this.#hasClaimed || member.failures > 0) await writer.claim();
       this.#hasClaimed = true;
-      if (!waitsForRoot()) await this.#bind(name, member);
+      if (await this.#eraseNamespaces(name)) {
+        await this.#bind(name, member);
+        await archiver.eraser.run();
+      }
       if (member.bound === undefined) return 'done';
-      if (!waitsForRoot()) await archiver.eraser.run();
-      const pruned = archiver === root ? await this.#prune() : 'done';
-      const archived = await archiver.archive(isBlocked);
+      const pruned = isRoot ? await this.#prune() : 'done';
+      const archived = await archiver.archive(isReady);
       await archiver.advance();
       if (member.failures > 0) logger.info({ event: 'history_resumed', namespace: name }, 'archiving resumed');
       member.failures = 0;
@@ -118,7 +119,7 @@ export class Archiver {
       // After a lost connection the step is repeated, and after a lost session the term ends.
       if (client.state !== 'connected' || this.#stopping.signal.aborted) return 'done';
       // The namespace is being deleted. The registrar soon drops it, or creates the missing znode again.
-      if (archiver !== root && codeOf(error) === 'no_node') {
+      if (!isRoot && codeOf(error) === 'no_node') {
         member.retryAt = clock.now() + IDLE_MS;
         return 'done';
       }
@@ -133,10 +134,27 @@ export class Archiver {
     }
   }
 
+  /**
+   * Carries out the erasures of the default namespace, because they include those of whole namespaces. Returns false if
+   * some are left, or if what has been read of the namespace `name` may be erased.
+   */
+  async #eraseNamespaces(name: string): Promise<boolean> {
+    const root = this.#members.get(NAMESPACE_DEFAULT);
+    if (name === NAMESPACE_DEFAULT || root === undefined || !root.archiver.eraser.mayHaveWork) return true;
+    if (root.failures > 0 || !this.#isBound(NAMESPACE_DEFAULT, root)) return false;
+    const erased = await root.archiver.eraser.run();
+    return erased !== 'more' && !erasesNamespace(erased, name);
+  }
+
+  #isBound(name: string, { bound }: Member): boolean {
+    const { writer, guard } = this.#context;
+    return bound?.epoch === writer.epoch && bound.hasRoles === guard.hasRoles(name);
+  }
+
   async #bind(name: string, member: Member): Promise<void> {
+    if (this.#isBound(name, member)) return;
     const { writer, guard } = this.#context;
     const [{ epoch }, hasRoles] = [writer, guard.hasRoles(name)];
-    if (member.bound?.epoch === epoch && member.bound.hasRoles === hasRoles) return;
     await guard.bind(name, writer);
     member.bound = { epoch, hasRoles };
   }

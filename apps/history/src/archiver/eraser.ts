@@ -19,30 +19,31 @@ export class Eraser {
   /** Oldest first. */
   #receipts: Receipt[] = [];
   #serial = 0;
+  /** What the current call of `run` has carried out. */
+  #erased: HistoryErasure[] = [];
 
   constructor(context: NamespaceContext) {
     this.#context = context;
     this.#stopListening = context.client.onSession(() => this.#onChanged());
   }
 
-  /** Whether erasures must run before any more statuses are read: a deleted id or name may be in use again. */
+  /** Whether erasures must run before any more runs are stored: a deleted id or name may be in use again. */
   get mayHaveWork(): boolean {
     return this.#hasChanged || this.#epoch !== this.#context.writer.epoch;
   }
 
-  /** Carries out the erasures, or a part of a large one. */
-  async run(): Promise<void> {
-    const { client, paths, writer, wake } = this.#context;
+  /**
+   * Carries out the erasures that were requested before the call, and returns them. Returns `more` if it has done only a
+   * part of a large one.
+   */
+  async run(): Promise<readonly HistoryErasure[] | 'more'> {
+    const { client, paths, wake } = this.#context;
     this.#watch ??= await client.watch(paths.erasures, 'persistent', () => this.#onChanged());
-    if (!this.mayHaveWork) return;
-    const isCurrent = this.#epoch === writer.epoch;
-    this.#hasChanged = false;
-    this.#epoch = undefined;
-    if (!isCurrent && (await this.#replay()) === 'more') return wake();
-    for (const name of (await client.getChildren(paths.erasures)).toSorted()) {
-      if ((await this.#complete(`${paths.erasures}/${name}`)) === 'more') return wake();
-    }
-    this.#epoch = writer.epoch;
+    if (!this.mayHaveWork) return [];
+    this.#erased = [];
+    if ((await this.#completeAll()) === 'done') return this.#erased.splice(0);
+    wake();
+    return 'more';
   }
 
   async stop(): Promise<void> {
@@ -53,6 +54,19 @@ export class Eraser {
   #onChanged(): void {
     this.#hasChanged = true;
     this.#context.wake();
+  }
+
+  async #completeAll(): Promise<'more' | 'done'> {
+    const { client, paths, writer } = this.#context;
+    const isCurrent = this.#epoch === writer.epoch;
+    this.#hasChanged = false;
+    this.#epoch = undefined;
+    if (!isCurrent && (await this.#replay()) === 'more') return 'more';
+    for (const name of (await client.getChildren(paths.erasures)).toSorted()) {
+      if ((await this.#complete(`${paths.erasures}/${name}`)) === 'more') return 'more';
+    }
+    this.#epoch = writer.epoch;
+    return 'done';
   }
 
   /** A database that lacks an erasure also lacks everything after it, so this never hits a task that reused an id. */
@@ -95,6 +109,7 @@ export class Eraser {
     else if ((await writer.eraseNamespace(erasure.namespace)) === 'more') return 'more';
     await writer.saveLastErasure(namespace, serial);
     this.#serial = serial;
+    this.#erased.push(erasure);
     return 'done';
   }
 
@@ -125,4 +140,8 @@ export class Eraser {
       );
     }
   }
+}
+
+export function erasesNamespace(erasures: readonly HistoryErasure[], name: string): boolean {
+  return erasures.some((erasure) => 'namespace' in erasure && erasure.namespace === name);
 }

@@ -1,13 +1,13 @@
 import { chunk, ignoreCodes, messageOf } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import { appendGap } from '@reeve/task-store';
-import { type HistoryGap, HistoryLayout, Layout, namespaceRoot } from '@reeve/tasks';
+import { type HistoryGap, HistoryLayout, Layout, namespaceRoot, type TaskId } from '@reeve/tasks';
 import type { NewRun } from '../database/rows.ts';
 import { ArchiveCursor } from './archive-cursor.ts';
-import { Eraser } from './eraser.ts';
+import { Eraser, erasesNamespace } from './eraser.ts';
 import { LogFetcher } from './log-fetcher.ts';
 import type { ArchiverContext, NamespaceContext } from './namespace-context.ts';
-import { type Batch, readBatch } from './read-batch.ts';
+import { type Batch, readBatch, withoutTasks } from './read-batch.ts';
 import { StatusFeed } from './status-feed.ts';
 
 const RUNS_PER_BATCH = 1_000;
@@ -51,13 +51,17 @@ export class NamespaceArchiver {
     return { runs: this.#feed?.pending.size ?? 0, ms: oldest ? this.#context.clock.now() - oldest.at : 0 };
   }
 
-  /** Archives a few batches. Returns `more` if a full batch is waiting. */
-  async archive(isBlocked: () => boolean): Promise<'more' | 'done'> {
+  /**
+   * Archives a few batches. Returns `more` if a full batch is waiting.
+   *
+   * @param isReady resolves to whether the namespace's archive may be changed now
+   */
+  async archive(isReady: () => Promise<boolean>): Promise<'more' | 'done'> {
     const { client, writer, clock } = this.#context;
     const feed = await this.#openFeed();
     await feed.fill();
     if (feed.pending.size > 0) await writer.requireSpace();
-    if (isBlocked()) return 'done';
+    if ((await this.#erase(isReady)) === undefined) return 'done';
     const pending = feed.pending.peek(RUNS_PER_BATCH * BATCHES_PER_TURN);
     if (pending.length === 0) {
       feed.noteRead(0);
@@ -70,9 +74,10 @@ export class NamespaceArchiver {
     try {
       // The next batch is read while the database commits the previous one.
       for (const some of chunk(pending, RUNS_PER_BATCH)) {
-        const [batch] = await Promise.all([readBatch(source, some), committed]);
-        // The batch may hold a task that was submitted again after the erasure was requested.
-        if (isBlocked()) return 'done';
+        const [read] = await Promise.all([readBatch(source, some), committed]);
+        const erased = await this.#erase(isReady);
+        if (erased === undefined) return 'done';
+        const batch = withoutTasks(read, erased);
         committed = this.#commit(feed, batch);
         settled += batch.settled.length;
         deferred += batch.deferred;
@@ -97,6 +102,17 @@ export class NamespaceArchiver {
 
   async stop(): Promise<void> {
     await Promise.allSettled([this.#feed?.stop(), this.eraser.stop()]);
+  }
+
+  /**
+   * Carries out the waiting erasures, which would otherwise hit a task that was submitted again with the same id. Returns
+   * their tasks, or undefined if nothing may be stored yet.
+   */
+  async #erase(isReady: () => Promise<boolean>): Promise<ReadonlySet<TaskId> | undefined> {
+    if (!(await isReady()) || this.#epoch !== this.#context.writer.epoch) return undefined;
+    const erased = await this.eraser.run();
+    if (erased === 'more' || erasesNamespace(erased, this.#name)) return undefined;
+    return new Set(erased.flatMap((erasure) => ('taskIds' in erasure ? erasure.taskIds : [])));
   }
 
   async #commit(feed: StatusFeed, batch: Batch): Promise<void> {

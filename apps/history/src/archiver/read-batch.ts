@@ -2,7 +2,7 @@ import { chunk, eachLimited, ignoreCodes } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
 import type { ArchivedStep } from '@reeve/task-index';
 import { existAll, readAll, readJournal, runNumber, toSpecResult } from '@reeve/task-store';
-import { decodeStatus, type JournalEntry, type Layout, RecordError, type TaskStatus } from '@reeve/tasks';
+import { decodeStatus, type JournalEntry, type Layout, RecordError, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { isStepEntry } from '@reeve/tasks/journal';
 import type { NewRun } from '../database/rows.ts';
 import { HistoryError } from '../history-error.ts';
@@ -81,6 +81,12 @@ export async function readBatch(source: BatchSource, pending: readonly PendingRu
     batch.settled.push(entry);
   });
   return batch;
+}
+
+/** Leaves out tasks that may have been deleted since they were read. They stay pending, and are read again. */
+export function withoutTasks(batch: Batch, taskIds: ReadonlySet<TaskId>): Batch {
+  const isKept = ({ taskId }: { readonly taskId: TaskId }) => !taskIds.has(taskId);
+  return { ...batch, settled: batch.settled.filter(isKept), runs: batch.runs.filter(isKept) };
 }
 
 function isDenied(result: ReadResult | undefined): boolean {

@@ -94,6 +94,19 @@ describe('archived tasks', () => {
     expect(JSON.parse((await run('tasks', 'get', ids.failed, '--json')).stdout)).toMatchObject({ archived: true });
   });
 
+  test('can be named in retryOf only by an API key for their queue', async () => {
+    const submitIn = async (queue: string) => {
+      const { key } = await web.ask('/tokens', { name: `only-${queue}`, may: ['submit'], queues: [queue] });
+      const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
+      const body = JSON.stringify({ handler: 'nobody', queue, retryOf: ids.tagged });
+      return await web.send('/api/v1/tasks', { method: 'POST', headers, body });
+    };
+    expect(await submitIn('other')).toMatchObject({ status: 403 });
+    const accepted = await submitIn('jobs');
+    expect(accepted).toMatchObject({ status: 201 });
+    await sdk.task(JSON.parse(accepted.body).taskId).cancel();
+  });
+
   test('are listed once, merged by id with the tasks in the tree', async () => {
     const expected = [ids.live, ids.failed, ids.loud];
     expect(await listAll({ tags: { customer: '42' }, limit: 1 })).toEqual(expected);

@@ -1,3 +1,4 @@
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { ReeveError, type TaskRequest } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
@@ -10,7 +11,6 @@ import {
   type KeyHolder,
   parseWorkflowName,
   SPEC_DEFAULTS,
-  type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
 import { type Caller, rejectReservedQueue, requireAllQueues, requireQueue, requireRight } from '../../auth/caller.ts';
@@ -76,18 +76,21 @@ function requireUnrestricted(caller: Caller): void {
 async function checkReached({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
   const spec = buildSpec(request, Date.now());
   const { unique, retryOf } = spec;
-  if (unique === undefined && retryOf === undefined) return;
+  if (retryOf !== undefined) {
+    // This also finds a task that is only in history.
+    const original = await state.reeve.task(retryOf).describe({ signal }).catch(ignoreCodes('task_unknown'));
+    if (original !== undefined) requireQueue(caller, original.spec.queue);
+  }
+  if (unique === undefined) return;
   const { connection, layout } = getSession(state.reeve);
-  const listReached = async (client: Coordination, options: RequestOptions) => {
-    const holder = unique && (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
-    const [held, original] = await Promise.all(
-      [holder?.taskId, retryOf as TaskId | undefined].map(
-        async (taskId) => taskId && findValue((await new TaskStore(client, layout).readSpecs([taskId], options))[0]),
-      ),
-    );
-    return [holder && held && reachesHolder(spec, { holder, held }) ? held : undefined, original];
+  const findReached = async (client: Coordination, options: RequestOptions) => {
+    const holder = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
+    if (holder === undefined) return undefined;
+    const held = findValue((await new TaskStore(client, layout).readSpecs([holder.taskId], options))[0]);
+    return held && reachesHolder(spec, { holder, held }) ? held : undefined;
   };
-  for (const reached of await connection.run(listReached, { signal })) if (reached) requireQueue(caller, reached.queue);
+  const reached = await connection.run(findReached, { signal });
+  if (reached !== undefined) requireQueue(caller, reached.queue);
 }
 
 /** Whether a submit does more to the holder of its key than learn its id. */

@@ -163,9 +163,9 @@ describe('the rate limit of a key', () => {
     const stage = new Stage([['key', 'api', rateOf('1/d')]]).add(4, { keys: ['api:a'] });
     stage.run(500);
     stage.limit([['key', 'api', rateOf('1/s')]]);
-    stage.run(1_500);
+    stage.run(1_700);
     stage.state.rates.setLimits(NO_RATE_LIMITS);
-    expect(stage.run(2_000)).toEqual([0, 1_000, 1_500, 1_500]);
+    expect(stage.run(2_000)).toEqual([0, 1_500, 1_700, 1_700]);
   });
 
   test('forgets a bucket once it is full again', () => {
@@ -205,6 +205,38 @@ test('lowering a burst and raising it again adds no tokens', () => {
   }
   stage.run(100);
   expect(stage.starts.size).toBe(11);
+});
+
+test('a lower rate keeps the debt of a large cost, also for a new primary', () => {
+  const [before, after] = [rateOf('10/s'), rateOf('5/s')];
+  const task = { keys: ['llm:a'], cost: { llm: 100 } };
+  const stage = new Stage([['key', 'llm', before]]).add(2, task);
+  stage.run(1_000);
+  stage.limit([['key', 'llm', { ...after, burst: 10 }]]);
+  expect(stage.run(60_000)).toEqual([0, 19_000]);
+  const next = new Stage([['key', 'llm', after]]);
+  next.state.rates.restore('key:llm:a', { used: 100, at: START, rate: before }, START);
+  expect(next.add(1, task).run(60_000)).toEqual([19_000]);
+});
+
+test('under random changes of the rate, the tasks spend what the rates have earned', () => {
+  const random = seededRandom(TEST_SEED);
+  const upTo = (max: number) => 1 + Math.floor(random() * max);
+  for (let round = 0; round < 50; round += 1) {
+    const [burst, cost] = [upTo(10), upTo(30)];
+    const stage = new Stage([]).add(400, { keys: ['llm:a'], cost: { llm: cost } });
+    let [now, earned] = [0, 0];
+    for (let change = 0; change < 15; change += 1) {
+      const [periodMs, lastsMs] = [50 + upTo(1_000), upTo(1_000)];
+      stage.limit([['key', 'llm', { limit: 1, periodMs, burst }]]);
+      now += lastsMs;
+      earned += lastsMs / periodMs;
+      stage.run(now);
+      const beyondEarned = stage.starts.size * cost - earned;
+      expect(beyondEarned).toBeLessThanOrEqual(Math.max(burst, cost) + 0.001);
+      expect(beyondEarned).toBeGreaterThan(-1);
+    }
+  }
 });
 
 test('a hold blocks only its key, until it ends or is removed', () => {

@@ -35,6 +35,8 @@ export class RateGate implements Gate {
   readonly #holds = new Map<string, number>();
   #limits = NO_RATE_LIMITS;
   #hasSharedLimits = false;
+  /** The buckets change in the next plan, which knows the time. */
+  #hasNewLimits = false;
   #now: number;
   #isRestoring = false;
 
@@ -58,7 +60,7 @@ export class RateGate implements Gate {
     if (limits === this.#limits) return;
     this.#limits = limits;
     this.#hasSharedLimits = limits.queue.size + limits.handler.size > 0;
-    this.buckets.changeRates((target) => this.#findRate(target), this.#now);
+    this.#hasNewLimits = true;
     this.#options.blocked.openAllQueues();
     this.#options.blocked.openAllKeys();
   }
@@ -79,6 +81,8 @@ export class RateGate implements Gate {
 
   wake(now: number): void {
     this.#now = now;
+    if (this.#hasNewLimits) this.buckets.changeRates((target) => this.#findRate(target), now);
+    this.#hasNewLimits = false;
   }
 
   /** Whether the queue or handler has a rate limit. Such tasks must start when they are assigned. */

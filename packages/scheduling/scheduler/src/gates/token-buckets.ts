@@ -8,6 +8,7 @@ import {
   toBucketId,
   unstoredMax,
   usedAt,
+  usedMaxAfterChange,
 } from '@reeve/tasks';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 
@@ -97,14 +98,16 @@ export class TokenBuckets {
     bucket.at = now;
   }
 
-  /** Applies changed rates. A bucket whose limit was removed refills at its last rate. */
+  /** Applies changed rates from `now` on. A bucket whose limit was removed refills at its last rate. */
   changeRates(findRate: (target: RateTarget) => Rate | undefined, now: number): void {
     for (const bucket of this.#buckets.values()) {
       const rate = findRate(bucket) ?? bucket.rate;
       if (isSameRate(rate, bucket.rate)) continue;
-      const used = bucket.used + bucket.forgiven;
-      bucket.used = Math.min(used, rate.burst);
-      bucket.forgiven = used - bucket.used;
+      const used = usedAt(bucket, bucket.rate, now);
+      const spent = used + bucket.forgiven;
+      bucket.used = Math.min(spent, usedMaxAfterChange({ used, rate: bucket.rate }, rate));
+      bucket.forgiven = spent - bucket.used;
+      bucket.at = Math.max(bucket.at, now);
       bucket.rate = rate;
       if (fullAt(bucket) < bucket.expiresAt) this.#expireAt(bucket, now);
     }

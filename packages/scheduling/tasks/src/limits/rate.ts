@@ -61,10 +61,15 @@ export interface RateUsage {
 /** Absorbs rounding errors in fractions of tokens. */
 export const TOKEN_EPSILON = 1e-7;
 
-/** Returns the tokens that are missing at `now`. After a change of the rate, debt beyond the new burst is forgiven. */
-export function usedAt({ used, at, rate: before }: RateUsage, rate: Rate, now: number): number {
-  const kept = isSameRate(before, rate) ? used : Math.min(used, rate.burst);
-  return Math.max(0, kept - (Math.max(0, now - at) * rate.limit) / rate.periodMs);
+/** Returns the tokens that are missing at `now`, if `rate` has applied since the usage. */
+export function usedAt(usage: RateUsage, rate: Rate, now: number): number {
+  const kept = Math.min(usage.used, usedMaxAfterChange(usage, rate));
+  return Math.max(0, kept - (Math.max(0, now - usage.at) * rate.limit) / rate.periodMs);
+}
+
+/** A change of the rate keeps a bucket's debt, and creates none: a lower burst at most empties the bucket. */
+export function usedMaxAfterChange({ used, rate: before }: Omit<RateUsage, 'at'>, rate: Rate): number {
+  return rate.burst + Math.max(0, used - before.burst);
 }
 
 export function isSameRate(a: Rate, b: Rate): boolean {

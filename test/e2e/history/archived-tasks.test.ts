@@ -5,6 +5,7 @@ import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually, eventuallyPasses, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { TaskReader } from '../../../apps/console/src/cache/task-reader.ts';
 import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { Member, reeve } from '../fleet.ts';
@@ -105,6 +106,21 @@ describe('archived tasks', () => {
     const accepted = await submitIn('jobs');
     expect(accepted).toMatchObject({ status: 201 });
     await sdk.task(JSON.parse(accepted.body).taskId).cancel();
+  });
+
+  test('are deleted over HTTP before the console has read them', async () => {
+    const stalled = jest.spyOn(TaskReader.prototype, 'wake').mockReturnValue();
+    try {
+      const task = await sdk.submit('nobody', null, { tags: { customer: 'new' } });
+      await task.cancel();
+      await waitUntilArchived([task.taskId]);
+      expect(await web.ask('/tasks/change', { do: 'delete', filter: { 'tag.customer': 'new' } })).toMatchObject({
+        done: 1,
+      });
+      await expect(task.describe()).rejects.toMatchObject({ code: 'task_unknown' });
+    } finally {
+      stalled.mockRestore();
+    }
   });
 
   test('are listed once, merged by id with the tasks in the tree', async () => {

@@ -1,4 +1,4 @@
-import { addArchivedMatches, changeTasks, countArchivedMatches, RetryScope } from '@reeve/sdk/changing';
+import { addArchivedMatches, changeTasks, countArchivedMatches, createRecheck, RetryScope } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
 import {
   ChangeCount,
@@ -94,16 +94,20 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         const unselected = scope && (await countArchivedMatches(session, chosen, signal));
         return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected, ...describeSearchRange(state, filter) };
       }
+      const recheck = createRecheck(session, choice);
       const tasks = {
         taskIds: live
           .filter((taskId) => !leftOut.has(taskId))
           .concat(archived)
           .slice(0, limit),
         finishedUntil: chosen.finishedUntil,
-        stillFitting: async (taskIds: readonly TaskId[]) => [
-          ...stillFitting(index.rows, chosen, taskIds),
-          ...(body.do === 'delete' ? taskIds.filter((taskId) => index.get(taskId) === undefined) : []),
-        ],
+        stillFitting: async (taskIds: readonly TaskId[]) => {
+          const fitting = stillFitting(index.rows, chosen, taskIds);
+          if (body.do !== 'delete' || fitting.length === taskIds.length) return fitting;
+          // The index lacks archived tasks, and may not have read a task that history has found.
+          const others = taskIds.filter((taskId) => !fitting.includes(taskId));
+          return [...fitting, ...(await recheck(others, signal))];
+        },
       };
       return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), partial);
     },

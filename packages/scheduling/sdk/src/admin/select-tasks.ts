@@ -1,5 +1,4 @@
 import { type ChangeChoice, ChangeCount, type ChangeCounts, chosenBy, TaskIdList } from '@reeve/task-index';
-import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { type ArchivedMatches, addArchivedMatches, countArchivedMatches } from '../history/archived-index.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
@@ -53,17 +52,23 @@ export async function selectTasks(
     counted.leaveOut(leftOut.values());
   }
   const length = Math.min(taskIds.length, limit);
-  const current = new MatchingTasks(session, chosen);
   return {
     ...partial,
     ...(scope && (await countArchivedMatches(session, chosen, signal))),
     counts: counted.counts,
     taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
     finishedUntil: chosen.finishedUntil,
-    stillFitting: async (some: readonly TaskId[], abort: AbortSignal) => {
-      const index = await current.read(some, abort);
-      const archived = choice.do === 'delete' ? some.filter((taskId) => !index.has(taskId)) : [];
-      return [...index.ids(chosen), ...archived];
-    },
+    stillFitting: createRecheck(session, choice),
+  };
+}
+
+/** Returns a `stillFitting` that reads the coordinators. A deletion also keeps the tasks that are only in history. */
+export function createRecheck(session: ReeveSession, choice: ChangeChoice): ChosenTasks['stillFitting'] {
+  const chosen = chosenBy(choice);
+  const current = new MatchingTasks(session, chosen);
+  return async (taskIds, signal) => {
+    const index = await current.read(taskIds, signal);
+    const archived = choice.do === 'delete' ? taskIds.filter((taskId) => !index.has(taskId)) : [];
+    return [...index.ids(chosen), ...archived];
   };
 }

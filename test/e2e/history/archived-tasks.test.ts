@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
+import { changeTasks } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually, eventuallyPasses, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
@@ -121,6 +122,16 @@ describe('archived tasks', () => {
     } finally {
       stalled.mockRestore();
     }
+  });
+
+  test('are skipped by a bulk deletion if they have finished since its selection', async () => {
+    const { status } = await sdk.task(ids.tagged).describe();
+    const finishedUntil = (status?.finishedAt ?? 0) - 1;
+    const stillFitting = async () => [ids.tagged];
+    const order = { do: 'delete', by: 'ada', taskIds: [ids.tagged], finishedUntil, stillFitting } as const;
+    const { value } = await changeTasks(getSession(sdk), order, new AbortController()).next();
+    expect(value).toMatchObject({ done: 0, skipped: 1 });
+    expect(await sdk.task(ids.tagged).describe()).toMatchObject({ archived: true });
   });
 
   test('are listed once, merged by id with the tasks in the tree', async () => {

@@ -1,4 +1,4 @@
-import { codeOf, eachLimited } from '@reeve/base';
+import { codeOf, eachLimited, ignoreCodes } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Change } from '@reeve/task-index';
 import { existAll, TaskChangesStore } from '@reeve/task-store';
@@ -125,17 +125,26 @@ async function moveAll({ session, taskIds, order, signal, counts }: Step): Promi
 }
 
 /** Also erases the tasks from history, including those that exist only there. */
-async function deleteAll({ session, deleter, taskIds, order: { finishedUntil }, signal, counts }: Step): Promise<void> {
-  const { connection, layout, history } = session;
-  const removed = await deleter.delete(taskIds, { signal, finishedUntil });
+async function deleteAll(step: Step): Promise<void> {
+  const { session, deleter, taskIds, order, signal, counts } = step;
+  const removed = await deleter.delete(taskIds, { signal, finishedUntil: order.finishedUntil });
   const others = taskIds.filter((taskId) => !removed.includes(taskId));
-  const paths = others.map((taskId) => layout.task(taskId));
-  const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });
-  const gone = [...removed, ...others.filter((_, at) => exists[at] !== true)];
-  const hasHistory = gone.length > 0 && (await history.erase(gone, { signal })) !== 'no_history';
+  const gone = [...removed, ...(await findArchived({ ...step, taskIds: others }))];
+  const hasHistory = gone.length > 0 && (await session.history.erase(gone, { signal })) !== 'no_history';
   const done = hasHistory ? gone.length : removed.length;
   counts.done += done;
   counts.skipped += taskIds.length - done;
+}
+
+/** Returns the tasks that have left the tree, except those that history shows to have finished again since the selection. */
+async function findArchived({ session, taskIds, order, signal }: Step): Promise<readonly TaskId[]> {
+  const { connection, layout, history } = session;
+  const { finishedUntil = Number.POSITIVE_INFINITY } = order;
+  const paths = taskIds.map((taskId) => layout.task(taskId));
+  const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });
+  const archived = taskIds.filter((_, at) => exists[at] !== true);
+  const runs = await history.get(archived, { signal }).catch(ignoreCodes('history_unavailable'));
+  return archived.filter((taskId) => (runs?.get(taskId)?.status.finishedAt ?? 0) <= finishedUntil);
 }
 
 const CHANGES = { retry: retryAll, cancel: cancelAll, move: moveAll, delete: deleteAll };

@@ -4,7 +4,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { ignoreCodes } from '@reeve/base';
-import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { startReeve } from '@reeve/library/testing';
+import { atTestEnd, eventually, startFaultProxy, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
 /** An error report, or a log line of level `error` or `fatal`. */
@@ -114,3 +115,17 @@ test.each([['master'], ['worker', '--commands']])(
     expect(await command.exited).toEqual({ code: 130, signal: null });
   },
 );
+
+test('reeve worker drains and leaves if it is stopped while it registers', async () => {
+  const cluster = await startReeve();
+  atTestEnd(cluster.stop);
+  const proxy = await startFaultProxy(Number(cluster.connect.split(':').at(-1)));
+  proxy.delay(100);
+  const isListed = async () => (await cluster.reeve.workers()).some(({ workerId }) => workerId.startsWith('late-'));
+  const worker = new TestProcess(reeve('worker', '--commands', '--name', 'late', '--connect', proxy.address), {});
+  await eventually(isListed, { what: 'the coordinator has the registration', deadlineMs: 60_000 });
+
+  worker.kill('SIGTERM');
+  expect(await worker.exited).toEqual({ code: 0, signal: null });
+  expect(await isListed()).toBe(false);
+});

@@ -1,7 +1,8 @@
 import type { Logger } from '@reeve/base';
+import { timeoutSignal } from '@reeve/base/timers';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 import { MEMORY_MB_MAX } from '@reeve/tasks/task';
-import type { AttemptReport, Registration, RunnerUser, WorkerOptions } from '@reeve/worker';
+import type { AttemptReport, Registration, RunnerUser, RunningWorker, WorkerOptions } from '@reeve/worker';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
@@ -177,11 +178,8 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
     status?.runners(pids);
     watch?.runners(pids);
   };
-  const running = await interruptible(
-    withConnectionDiagnosis(context.settings, () =>
-      runWorker({ ...options, ...(taskLogs && { taskLogs }), onAttempt, onRegistered, onRunners }),
-    ),
-    context.stop,
+  const running = await finishStart(context, (onRegistering) =>
+    runWorker({ ...options, ...(taskLogs && { taskLogs }), onAttempt, onRegistering, onRegistered, onRunners }),
   );
   served?.metrics.watch(running);
   status?.watch(running);
@@ -196,6 +194,25 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
     },
     stopMsMax: raw.finishOnce === true ? Number.POSITIVE_INFINITY : (raw.drain ?? DRAIN_MS) + STOP_MS_MAX,
   });
+}
+
+/** A stop signal interrupts the start, unless the worker is registering. It may have tasks then, so it must drain. */
+async function finishStart(
+  { settings, stop }: Context,
+  start: (onRegistering: () => void) => Promise<RunningWorker>,
+): Promise<RunningWorker> {
+  let isRegistering = false;
+  const starting = withConnectionDiagnosis(settings, () =>
+    start(() => {
+      isRegistering = true;
+    }),
+  );
+  try {
+    return await interruptible(starting, stop);
+  } catch (error) {
+    if (!isRegistering) throw error;
+    return await interruptible(starting, timeoutSignal(STOP_MS_MAX));
+  }
 }
 
 async function statusFile(file: string, logger: Logger) {

@@ -126,6 +126,8 @@ export interface WorkerOptions {
   /** Maximum size of a result as JSON. Default: 32 MiB. Without the blob store, at most 256 KiB fit. */
   readonly resultBytesMax?: number;
   readonly logger?: Logger;
+  /** Called before the registration of each session. From then on, the worker may have tasks. */
+  readonly onRegistering?: () => void;
   /** Called after the registration of each session. */
   readonly onRegistered?: (registration: Registration) => void;
   /** Receives each line that handlers print. Default: the log, at level `debug`. */
@@ -207,6 +209,7 @@ export function completeSettings({
     recycleTasks: 1_000_000,
     resultBytesMax: VALUE_BYTES_MAX,
     logger: silent,
+    onRegistering: () => {},
     onRegistered: () => {},
     onRunners: () => {},
     onAttempt: () => {},

@@ -173,6 +173,7 @@ class Worker implements RunningWorker {
     this.#session = session;
     this.#children = children;
     try {
+      this.#settings.onRegistering();
       await session.begin();
     } catch (error) {
       if (this.#stopping.signal.aborted) await session.leave();

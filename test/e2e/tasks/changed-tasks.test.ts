@@ -107,6 +107,22 @@ describe('a bulk change from the CLI', () => {
     expect([await countOf('waiting', 'early'), await countOf('waiting', 'late')]).toEqual([2, 3]);
   });
 
+  test.each([['cancel'], ['cancel', '--force'], ['move', '--to', 'elsewhere']].map((words) => [words]))(
+    '%j skips a task that was retried after the count',
+    async (words) => {
+      const queue = `retried${words.length}`;
+      const before = await it.submit('nobody', null, { queue });
+      const after = await it.submit('nobody', null, { queue });
+      await Promise.all([before, after].map((task) => task.cancel().then(() => task.finished())));
+      await before.retry();
+      const { upTo } = JSON.parse((await give(...words, '--queue', queue, '--dry-run', '--json')).stdout);
+      await after.retry();
+      const { stdout } = await give(...words, '--queue', queue, '--yes', '--json', '--up-to', `${upTo}`);
+      expect(lastOf(stdout)).toMatchObject({ done: 1, skipped: 1 });
+      expect((await it.list({ state: 'waiting', queue })).tasks).toMatchObject([{ taskId: after.taskId }]);
+    },
+  );
+
   test('selects waiting tasks by phase', async () => {
     const tags = { case: 'phases' };
     await it.submit('nobody', null, { tags });

@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
-import { findValue, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { decodeRetried, findValue, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { writeMulti } from './multi-write.ts';
 import { readAll, toSpecResult } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -20,6 +20,11 @@ export interface TaskRun {
  */
 export function runNumber(version: number, spec: TaskSpec | undefined): number {
   return version - (spec?.moved ?? 0);
+}
+
+/** Whether the task was retried after `time`. The znode's time limits the error of a client whose clock is ahead. */
+export function isRetriedAfter({ data, stat }: Znode, time: number | undefined): boolean {
+  return time !== undefined && stat.version > 0 && Math.min(decodeRetried(data)?.at ?? 0, stat.mtime) > time;
 }
 
 export function isSameRun(a: TaskRun, b: TaskRun): boolean {

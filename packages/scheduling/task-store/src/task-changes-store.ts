@@ -37,6 +37,7 @@ import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
   changeRuns,
   type GuardedOptions,
+  isRetriedAfter,
   isSameRun,
   type RunChange,
   type RunWrite,
@@ -49,7 +50,12 @@ import { reclaimParts } from './unique-store.ts';
 /** The tasks that a call changed. It did not apply to the others. */
 export type ChangedTasks = readonly TaskId[];
 
-interface CancelRequestOptions extends GuardedOptions, Omit<Cancellation, 'source'> {
+interface OpenRunOptions extends GuardedOptions {
+  /** A run that began later is left alone, because it is not the one that a bulk change has selected. */
+  readonly retriedUntil?: number | undefined;
+}
+
+interface CancelRequestOptions extends OpenRunOptions, Omit<Cancellation, 'source'> {
   /** Default: `operator`. */
   readonly canceller?: Canceller;
 }
@@ -88,7 +94,7 @@ export class TaskChangesStore {
    */
   async cancel(
     taskIds: readonly TaskId[],
-    { by, reason, force, cascade, canceller = 'operator', ...options }: CancelRequestOptions = {},
+    { by, reason, force, cascade, canceller = 'operator', retriedUntil, ...options }: CancelRequestOptions = {},
   ): Promise<ChangedTasks> {
     const layout = this.#layout;
     const details = buildCancellation(canceller, {
@@ -107,7 +113,7 @@ export class TaskChangesStore {
       ]);
       return runs.flatMap((run, at): RunWrite[] => {
         const { taskId, znode } = run;
-        if (existing.has(layout.status(taskId))) return [];
+        if (existing.has(layout.status(taskId)) || isRetriedAfter(znode, retriedUntil)) return [];
         const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
         // A workflow cancels its own steps as part of the clean-up that `force` skips.
         const isCascading = cascade || (force && run.spec !== undefined && isWorkflow(run.spec));
@@ -194,7 +200,11 @@ export class TaskChangesStore {
    * Moves tasks that were never attempted to another queue. A task that is assigned meanwhile keeps the ids of its
    * children, because a move does not count as a run.
    */
-  move(taskIds: readonly TaskId[], queue: string, options?: GuardedOptions): Promise<ChangedTasks> {
+  move(
+    taskIds: readonly TaskId[],
+    queue: string,
+    { retriedUntil, ...options }: OpenRunOptions = {},
+  ): Promise<ChangedTasks> {
     const layout = this.#layout;
     const plan: RunChange['plan'] = async (runs) => {
       const existing = await this.#findExisting(runs, ['retry', 'status'], options);
@@ -202,6 +212,7 @@ export class TaskChangesStore {
         .filter(
           ({ taskId, spec }) => spec && !existing.has(layout.retry(taskId)) && !existing.has(layout.status(taskId)),
         )
+        .filter(({ znode }) => !isRetriedAfter(znode, retriedUntil))
         .map((run) => ({ run, parts: [this.#rewriteSpec(run, { queue })] }));
     };
     const isDone: RunChange['isDone'] = (before, now) =>

@@ -1,7 +1,7 @@
 import { chunk } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { existAll, findCleanUpTasks, TaskChangesStore, TaskStore } from '@reeve/task-store';
-import type { TaskId } from '@reeve/tasks';
+import { existAll, findCleanUpTasks, isRetriedAfter, readAll, TaskChangesStore, toSpecResult } from '@reeve/task-store';
+import type { RecordResult, TaskId, TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
 const TASKS_PER_REQUEST = 200;
@@ -12,6 +12,7 @@ const POLL_MS = 100;
 interface BulkCancellationOptions {
   /** All selected tasks. */
   readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
+  readonly retriedUntil?: number | undefined;
   readonly by: string;
   readonly reason?: string | undefined;
   readonly force?: boolean | undefined;
@@ -42,10 +43,7 @@ export class BulkCancellation {
     const { connection, layout } = this.#session;
     const { signal, force } = this.#options;
     if (force) return this.#request(taskIds);
-    const read = await connection.run((client, request) => new TaskStore(client, layout).readSpecs(taskIds, request), {
-      signal,
-    });
-    const specs = new Map(read.map((spec, at) => [taskIds[at] as TaskId, spec]));
+    const specs = await this.#readSelectedRuns(taskIds);
     const search = { layout, specs, isOwner: (taskId: TaskId) => this.#isSelected(taskId) };
     const spared = await connection.run((client, request) => findCleanUpTasks(client, search, request), { signal });
     const direct: TaskId[] = [];
@@ -56,6 +54,18 @@ export class BulkCancellation {
       else direct.push(taskId);
     }
     return specs.size - spared.size - direct.length + (await this.#request(direct));
+  }
+
+  async #readSelectedRuns(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, RecordResult<TaskSpec>>> {
+    const { connection, layout } = this.#session;
+    const { signal, retriedUntil } = this.#options;
+    const paths = taskIds.map((taskId) => layout.task(taskId));
+    const results = await connection.run((client, request) => readAll(client, paths, request), { signal });
+    return new Map(
+      results.flatMap((result, at) =>
+        'data' in result && isRetriedAfter(result, retriedUntil) ? [] : [[taskIds[at] as TaskId, toSpecResult(result)]],
+      ),
+    );
   }
 
   #isSelected(taskId: TaskId): boolean {
@@ -97,9 +107,10 @@ export class BulkCancellation {
 
   async #request(taskIds: readonly TaskId[]): Promise<number> {
     const { connection, layout } = this.#session;
-    const { by, reason, force, cascade, signal } = this.#options;
+    const { by, reason, force, cascade, retriedUntil, signal } = this.#options;
     const details = {
       by,
+      retriedUntil,
       ...(reason !== undefined && { reason }),
       ...(force && { force }),
       ...(cascade && { cascade }),

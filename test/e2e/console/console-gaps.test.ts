@@ -3,6 +3,7 @@ import type { TaskPage } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type SubmitOptions, type TaskId } from '@reeve/sdk';
 import { atTestEnd, eventually, type FaultProxy, startFaultProxy } from '@reeve/testkit';
+import { TaskWatcher } from '../../../apps/console/src/cache/task-watcher.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 
 jest.setTimeout(90_000);
@@ -126,5 +127,36 @@ describe('a console that reconnects to the coordinator', () => {
     await shows(cutOff, task.taskId, { notBefore: expect.any(Number) });
     await unseen(() => task.start());
     for (const it of [other, cutOff]) await shows(it, task.taskId, { state: 'waiting', notBefore: undefined });
+  });
+});
+
+describe('a bulk change over HTTP', () => {
+  test('selects the tasks that the console has not heard of yet', async () => {
+    const filter = { queue: 'unheard' };
+    proxy.delay(50);
+    try {
+      const task = await reeve.submit('work', null, filter);
+      expect(await cutOff.ask('/tasks/change', { do: 'cancel', filter })).toMatchObject({ done: 1 });
+      await task.finished();
+      expect(await cutOff.ask('/tasks/change', { do: 'delete', filter })).toMatchObject({ done: 1 });
+    } finally {
+      proxy.delay(0);
+    }
+  });
+
+  test('selects the tasks of an outage before the console has listed them', async () => {
+    const filter = { queue: 'unlisted' };
+    await proxy.refuse();
+    await Promise.all(Array.from({ length: 600 }, () => reeve.submit('work', null, filter)));
+    await proxy.accept();
+    const preview = await cutOff.ask('/tasks/change', { do: 'cancel', filter, dryRun: true });
+    expect([preview.tasks, preview.reading]).toEqual([600, undefined]);
+  });
+
+  test('reports that it is incomplete if the index does not catch up', async () => {
+    const behind = jest.spyOn(TaskWatcher.prototype, 'catchUp').mockResolvedValueOnce(false);
+    const line = await other.ask('/tasks/change', { do: 'cancel', filter: { queue: 'empty' } });
+    behind.mockRestore();
+    expect(line).toMatchObject({ done: 0, reading: { tasks: expect.any(Number) } });
   });
 });

@@ -7,6 +7,7 @@ import { getSession } from '@reeve/sdk/following';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually, eventuallyPasses, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { TaskReader } from '../../../apps/console/src/cache/task-reader.ts';
+import { TaskWatcher } from '../../../apps/console/src/cache/task-watcher.ts';
 import { browserPath, openPage, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { Member, reeve } from '../fleet.ts';
@@ -109,18 +110,21 @@ describe('archived tasks', () => {
     await sdk.task(JSON.parse(accepted.body).taskId).cancel();
   });
 
-  test('are deleted over HTTP before the console has read them', async () => {
-    const stalled = jest.spyOn(TaskReader.prototype, 'wake').mockReturnValue();
+  test('are deleted over HTTP before the console has noticed that they left the tree', async () => {
+    const stalled = [
+      jest.spyOn(TaskReader.prototype, 'wake').mockReturnValue(),
+      jest.spyOn(TaskWatcher.prototype, 'catchUp').mockResolvedValue(true),
+    ];
     try {
       const task = await sdk.submit('nobody', null, { tags: { customer: 'new' } });
       await task.cancel();
-      await waitUntilArchived([task.taskId]);
+      await expire([task.taskId]);
       expect(await web.ask('/tasks/change', { do: 'delete', filter: { 'tag.customer': 'new' } })).toMatchObject({
         done: 1,
       });
       await expect(task.describe()).rejects.toMatchObject({ code: 'task_unknown' });
     } finally {
-      stalled.mockRestore();
+      for (const spy of stalled) spy.mockRestore();
     }
   });
 

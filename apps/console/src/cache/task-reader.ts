@@ -36,6 +36,8 @@ export class TaskReader {
   readonly #index: TaskIndex;
   readonly #logger: Logger;
   readonly #onAllRead: () => void;
+  /** The pending calls of `flush`, oldest first. */
+  readonly #flushes: (() => void)[] = [];
   #wake = deferred();
 
   constructor({ reeve, index, logger, onAllRead }: ReaderOptions) {
@@ -48,6 +50,12 @@ export class TaskReader {
   /** Signals that there may be unread tasks. */
   wake(): void {
     this.#wake.resolve();
+  }
+
+  /** Resolves when the tasks that are unread now have been read. */
+  flush(): Promise<void> {
+    this.wake();
+    return new Promise((resolve) => this.#flushes.push(resolve));
   }
 
   /** Reads until `signal` fires. Never rejects. */
@@ -73,19 +81,19 @@ export class TaskReader {
   }
 
   async #readAll(signal: AbortSignal): Promise<void> {
-    for (
-      let unread = this.#index.takeUnread(BATCH_SIZE);
-      unread.length > 0;
-      unread = this.#index.takeUnread(BATCH_SIZE)
-    ) {
+    for (;;) {
+      const [flushes, unread] = [this.#flushes.length, this.#index.takeUnread(BATCH_SIZE)];
       const startedAt = performance.now();
       try {
-        await this.#read(unread, signal);
+        if (unread.length > 0) await this.#read(unread, signal);
       } catch (error) {
         this.#index.putBack(unread);
         throw error;
       }
+      // Under load there are always new tasks, but a batch with room to spare has taken all earlier ones.
       if (unread.length === BATCH_SIZE) await sleep(restMsAfter(performance.now() - startedAt), { signal });
+      else for (const resolve of this.#flushes.splice(0, flushes)) resolve();
+      if (unread.length === 0) return;
     }
   }
 

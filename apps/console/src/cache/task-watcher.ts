@@ -1,4 +1,5 @@
 import { type Backoff, backoffMs, type Logger, messageOf } from '@reeve/base';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
 import type { WatchedEvent } from '@reeve/client';
 import type { Reeve, TaskChange, TaskId } from '@reeve/sdk';
@@ -17,6 +18,7 @@ import { BucketVersions } from './bucket-versions.ts';
 import { TaskReader } from './task-reader.ts';
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
+const CATCH_UP_MS_MAX = 10_000;
 
 export interface TaskWatcherOptions {
   readonly reeve: Reeve;
@@ -41,6 +43,7 @@ export class TaskWatcher {
   readonly #stopping = new AbortController();
   /** Tasks that had a watch event during the current comparison. */
   #touched: Set<TaskId> | undefined;
+  #feed: ChangeFeed | undefined;
   #comparing: Promise<void> = Promise.resolve();
   #phase: 'comparing' | 'reading' | 'following' = 'comparing';
 
@@ -67,6 +70,20 @@ export class TaskWatcher {
     this.#stopping.abort();
   }
 
+  /** Waits until the index has the tasks' states from before this call. Returns false if that takes too long. */
+  async catchUp(signal: AbortSignal): Promise<boolean> {
+    const { connection, layout } = getSession(this.#options.reeve);
+    // The watch events of all earlier writes arrive before this reply.
+    await connection.run((client, request) => client.sync(layout.root, request), { signal });
+    return (await withTimeout(this.#flush(), CATCH_UP_MS_MAX)) !== TIMED_OUT;
+  }
+
+  async #flush(): Promise<void> {
+    await this.#feed?.flush();
+    await this.#comparing;
+    await this.#reader.flush();
+  }
+
   async #follow(): Promise<void> {
     const { signal } = this.#stopping;
     const { connection, layout } = getSession(this.#options.reeve);
@@ -78,7 +95,8 @@ export class TaskWatcher {
     const onEvent = (event: WatchedEvent) => this.#versions.count(event);
     for (let failures = 1; !signal.aborted; failures += 1) {
       try {
-        for await (const change of new ChangeFeed(connection, layout, { signal, onRewritten, onEvent }).read()) {
+        this.#feed = new ChangeFeed(connection, layout, { signal, onRewritten, onEvent });
+        for await (const change of this.#feed.read()) {
           if (change.kind === 'published') continue;
           failures = 1;
           this.#apply(change);

@@ -150,6 +150,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
         </p>
       )}
       <Outcome step={step} what={asked.do} />
+      {step.is === 'done' && preview?.reading === undefined && <Completeness of={{ reading: step.progress.reading }} />}
       <form method="dialog" class="actions">
         <button type="submit" class="secondary">
           {step.is === 'done'

@@ -35,7 +35,9 @@ const order = z
       .int()
       .min(0)
       .optional()
-      .meta({ description: 'The "upTo" of a dry run. Tasks submitted or finished after this time are not changed.' }),
+      .meta({
+        description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
+      }),
     once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
@@ -70,7 +72,8 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
       const choice = { ...order, filter, upTo };
-      const { index } = state;
+      const { index, watcher } = state;
+      const loading = (await watcher.catchUp(signal)) ? {} : { reading: { tasks: index.unreadTasks } };
       const chosen = chosenBy(choice);
       const includeOnce = body.once !== undefined;
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
@@ -84,15 +87,14 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const leftOut = (await scope?.findLeftOut(live, signal)) ?? new Map<TaskId, LeftOutTask>();
       const archived: TaskId[] = [];
       const collected = counted === undefined ? { add: (taskId: TaskId) => void archived.push(taskId) } : undefined;
-      const partial =
-        body.do === 'delete'
-          ? await addArchivedMatches(session, { chosen, live, counted, taskIds: collected }, signal)
-          : {};
+      const matches = { chosen, live, counted, taskIds: collected };
+      const inHistory = body.do === 'delete' ? await addArchivedMatches(session, matches, signal) : {};
+      const partial = { ...inHistory, ...loading, ...describeSearchRange(state, filter) };
       if (counted !== undefined) {
         const { counts } = counted.leaveOut(leftOut.values());
         const by = counts.by.map((group) => withSelectedLatest(group, { index, chosen, leftOut }));
         const unselected = scope && (await countArchivedMatches(session, chosen, signal));
-        return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected, ...describeSearchRange(state, filter) };
+        return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected };
       }
       const recheck = createRecheck(session, choice);
       const tasks = {
@@ -101,10 +103,11 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
           .concat(archived)
           .slice(0, limit),
         finishedUntil: chosen.finishedUntil,
+        retriedUntil: upTo,
         stillFitting: async (taskIds: readonly TaskId[]) => {
           const fitting = stillFitting(index.rows, chosen, taskIds);
           if (body.do !== 'delete' || fitting.length === taskIds.length) return fitting;
-          // The index lacks archived tasks, and may not have read a task that history has found.
+          // The index lacks archived tasks, and shows a task as waiting just after retention has removed it.
           const others = taskIds.filter((taskId) => !fitting.includes(taskId));
           return [...fitting, ...(await recheck(others, signal))];
         },

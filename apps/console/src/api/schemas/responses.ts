@@ -578,13 +578,14 @@ export const changePreview = z
     by: z.array(group),
     upTo: time.describe('Pass this with the change to leave later tasks untouched.'),
     incomplete,
+    ...loading,
     ...searchRange,
   })
   .meta({ id: 'ChangePreview' });
 export type ChangePreview = z.infer<typeof changePreview>;
 
 export const changeProgress = z
-  .object({ done: count, skipped: count, failed: count, tasks: count, incomplete })
+  .object({ done: count, skipped: count, failed: count, tasks: count, incomplete, ...loading, ...searchRange })
   .meta({ id: 'ChangeProgress', description: 'Running totals of a bulk change.' });
 export type ChangeProgress = z.infer<typeof changeProgress>;
 

@@ -54,6 +54,9 @@ export class ChangeFeed {
   readonly #reader: ChangeReader;
   readonly #progress: ProgressReader | undefined;
   readonly #unread = new BoundedQueue<Unread>(UNREAD_MAX);
+  /** The pending calls of `flush`, each with the number of changes that precede it. */
+  readonly #flushes: { readonly after: number; readonly resolve: () => void }[] = [];
+  #received = 0;
   #overflow = false;
   #wake = deferred();
 
@@ -84,6 +87,14 @@ export class ChangeFeed {
     } finally {
       call.dispose();
     }
+  }
+
+  /** Resolves when the watch is armed and the caller of `read` has consumed the changes that were received so far. */
+  flush(): Promise<void> {
+    const { promise, resolve } = deferred();
+    this.#flushes.push({ after: this.#received, resolve });
+    this.#wake.resolve();
+    return promise;
   }
 
   #arm(call: Call): Promise<ArmedWatch> {
@@ -130,18 +141,25 @@ export class ChangeFeed {
   }
 
   #offer(change: Unread): void {
-    if (!this.#unread.offer(change)) this.#overflow = true;
+    if (this.#unread.offer(change)) this.#received += 1;
+    else this.#overflow = true;
     this.#wake.resolve();
   }
 
   async *#drain(armed: ArmedWatch, call: Call): AsyncGenerator<TaskChange | PublishedChange> {
     while (!armed.hasEnded() || this.#unread.length > 0) {
+      if (!armed.hasEnded()) this.#resolveFlushes();
       if (this.#unread.length === 0) await call.until(this.#wake.promise);
       this.#wake = deferred();
       call.check();
       if (this.#overflow) throw overflow();
       yield* await this.#complete(this.#take(), call);
     }
+  }
+
+  #resolveFlushes(): void {
+    const consumed = this.#received - this.#unread.length;
+    while ((this.#flushes[0]?.after ?? Number.POSITIVE_INFINITY) <= consumed) this.#flushes.shift()?.resolve();
   }
 
   #take(): readonly Unread[] {

@@ -84,8 +84,9 @@ export class HistorySession {
     return this.#archiver;
   }
 
-  /** Reads the token for each query, because a revocation replaces it. */
-  async readToken(namespace: string): Promise<string | undefined> {
+  /** Reads the token for each query, because a revocation replaces it. Returns null until the namespaces are known. */
+  async readToken(namespace: string): Promise<string | undefined | null> {
+    if (this.#reconciled === undefined) return null;
     // A client can find a new registration before this process has read it back.
     if (!this.registrations.has(namespace)) await this.#reconciled;
     if (!this.registrations.has(namespace)) return undefined;

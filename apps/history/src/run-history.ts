@@ -110,7 +110,7 @@ class History {
     this.#retention = { retainMs: options.retainMs ?? RETAIN_MS, retainBytes: options.retainBytes ?? RETAIN_BYTES };
     this.#api = new QueryApi({
       driver: database.driver,
-      findToken: async (namespace) => this.#session?.readToken(namespace),
+      findToken: async (namespace) => (this.#session ? this.#session.readToken(namespace) : null),
       checkGuard: (namespace) => (this.#session as HistorySession).guard.check(namespace),
       readDeleted: (namespace) => {
         // A session has checked the query's token.

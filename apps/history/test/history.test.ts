@@ -10,7 +10,7 @@ import type { Client } from '@reeve/client';
 import { type HistoryOptions, runHistory } from '@reeve/history';
 import { HistoryStore, initialise, NamespaceStore } from '@reeve/task-store';
 import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
-import { atTestEnd, eventually, eventuallyPasses, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, freePort, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
 import { LogFetcher } from '../src/archiver/log-fetcher.ts';
 import { Registrar } from '../src/registrar.ts';
 import { finish, startCoordinator } from './cluster.ts';
@@ -68,6 +68,17 @@ test('each namespace is archived, queried with its own token, and erased only by
   await erase({ namespace: 'images' });
   expect(await call('list', { limit: 5 })).toMatchObject({ runs: [{ taskId: idOf(2) }] });
   await images.holds(0);
+});
+
+test('a query during the start is told that history is unavailable, and not that its token is wrong', async () => {
+  const [proxy, queryPort] = [await startFaultProxy(port), await freePort()];
+  proxy.stall();
+  const starting = start({ connect: proxy.address, port: queryPort });
+  await eventually(() => proxy.accepted > 0, { what: 'history connects' });
+  const { status } = await fetch(`http://127.0.0.1:${queryPort}/v1/namespaces/default/status`, { method: 'POST' });
+  proxy.resume();
+  await starting;
+  expect(status).toBe(503);
 });
 
 /** Runs `work` whenever the archiver has read a run, and before it stores the run. */

@@ -31,7 +31,8 @@ type Handlers = {
 
 export interface QueryApiOptions {
   readonly driver: Driver;
-  readonly findToken: (namespace: string) => Promise<string | undefined>;
+  /** Resolves to null while the process is starting. */
+  readonly findToken: (namespace: string) => Promise<string | undefined | null>;
   /** Rejects if the cluster may not read the archive. */
   readonly checkGuard: (namespace: string) => Promise<void>;
   /** Returns the deleted tasks that no reply may show. */

@@ -104,7 +104,7 @@ describe('archived tasks', () => {
       const body = JSON.stringify({ handler: 'nobody', queue, retryOf: ids.tagged });
       return await web.send('/api/v1/tasks', { method: 'POST', headers, body });
     };
-    expect(await submitIn('other')).toMatchObject({ status: 403 });
+    expect(await submitIn('other')).toMatchObject({ status: 403, body: expect.not.stringContaining('jobs') });
     const accepted = await submitIn('jobs');
     expect(accepted).toMatchObject({ status: 201 });
     await sdk.task(JSON.parse(accepted.body).taskId).cancel();

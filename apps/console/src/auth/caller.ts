@@ -46,6 +46,15 @@ export function requireQueue({ queues }: Caller, queue: string): void {
   );
 }
 
+/** Like `requireQueue`, but does not reveal the name of the task's queue. @throws ApiError `not_allowed` */
+export function requireQueueOfTask({ queues }: Caller, { queue }: { readonly queue: string }): void {
+  if (queues === undefined || queues.includes(queue)) return;
+  throw new ApiError(
+    { code: 'not_allowed' },
+    `This API key cannot access the queue of that task. It is restricted to: ${queues.join(', ')}.`,
+  );
+}
+
 /** @throws ApiError `not_allowed` for the notification queue, whose messages Reeve signs as its own */
 export function rejectReservedQueue(queue: string): void {
   if (queue !== NOTICE_QUEUE) return;

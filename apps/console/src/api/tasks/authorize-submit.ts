@@ -13,7 +13,14 @@ import {
   SPEC_DEFAULTS,
   type TaskSpec,
 } from '@reeve/tasks';
-import { type Caller, rejectReservedQueue, requireAllQueues, requireQueue, requireRight } from '../../auth/caller.ts';
+import {
+  type Caller,
+  rejectReservedQueue,
+  requireAllQueues,
+  requireQueue,
+  requireQueueOfTask,
+  requireRight,
+} from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
 
@@ -79,7 +86,7 @@ async function checkReached({ state, caller, signal }: SubmitContext, request: T
   if (retryOf !== undefined) {
     // This also finds a task that is only in history.
     const original = await state.reeve.task(retryOf).describe({ signal }).catch(ignoreCodes('task_unknown'));
-    if (original !== undefined) requireQueue(caller, original.spec.queue);
+    if (original !== undefined) requireQueueOfTask(caller, original.spec);
   }
   if (unique === undefined) return;
   const { connection, layout } = getSession(state.reeve);
@@ -90,7 +97,7 @@ async function checkReached({ state, caller, signal }: SubmitContext, request: T
     return held && reachesHolder(spec, { holder, held }) ? held : undefined;
   };
   const reached = await connection.run(findReached, { signal });
-  if (reached !== undefined) requireQueue(caller, reached.queue);
+  if (reached !== undefined) requireQueueOfTask(caller, reached);
 }
 
 /** Whether a submit does more to the holder of its key than learn its id. */

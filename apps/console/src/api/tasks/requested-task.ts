@@ -1,5 +1,5 @@
 import { type DurableTaskHandle, type TaskId, type TaskReport, type TaskSteps, taskIdOf } from '@reeve/sdk';
-import { requireQueue } from '../../auth/caller.ts';
+import { requireQueueOfTask } from '../../auth/caller.ts';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
 
@@ -12,7 +12,7 @@ export function parseTaskId(text = ''): TaskId {
 export async function readRequestedTask(context: RequestContext<unknown, unknown>): Promise<TaskReport> {
   const task = context.state.reeve.task(parseTaskId(context.params.id));
   const report = await readShared(context, task.taskId, (options) => task.describe(options));
-  requireQueue(context.caller, report.spec.queue);
+  requireQueueOfTask(context.caller, report.spec);
   return report;
 }
 

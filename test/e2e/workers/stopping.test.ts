@@ -129,3 +129,19 @@ test('reeve worker drains and leaves if it is stopped while it registers', async
   expect(await worker.exited).toEqual({ code: 0, signal: null });
   expect(await isListed()).toBe(false);
 });
+
+test('reeve worker takes no task if it is stopped just before it registers', async () => {
+  const cluster = await startReeve();
+  atTestEnd(cluster.stop);
+  const task = await cluster.reeve.submitCommand(['sleep', '1'], { queue: 'stopped', once: true });
+  const proxy = await startFaultProxy(Number(cluster.connect.split(':').at(-1)));
+  proxy.delay(5);
+  const worker = new TestProcess(reeve('worker', '--commands', '--queues', 'stopped', '--connect', proxy.address), {});
+  await eventually(() => worker.stderr.includes('"to":"connected"'), { what: 'it connects', deadlineMs: 60_000 });
+
+  worker.kill('SIGTERM');
+  const { code } = await worker.exited;
+  // If the signal was late, the worker has registered and drained.
+  expect(worker.stderr.includes('worker_registered')).toBe(code === 0);
+  expect((await task.describe()).state).toMatch(/^(waiting|succeeded)$/);
+});

@@ -204,6 +204,8 @@ async function finishStart(
   let isRegistering = false;
   const starting = withConnectionDiagnosis(settings, () =>
     start(() => {
+      // An interrupted start goes on until the process exits, and must not take tasks meanwhile.
+      stop.throwIfAborted();
       isRegistering = true;
     }),
   );

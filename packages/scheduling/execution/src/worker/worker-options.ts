@@ -126,7 +126,7 @@ export interface WorkerOptions {
   /** Maximum size of a result as JSON. Default: 32 MiB. Without the blob store, at most 256 KiB fit. */
   readonly resultBytesMax?: number;
   readonly logger?: Logger;
-  /** Called before the registration of each session. From then on, the worker may have tasks. */
+  /** Called before the registration of each session, after which the worker may have tasks. Throw to prevent it. */
   readonly onRegistering?: () => void;
   /** Called after the registration of each session. */
   readonly onRegistered?: (registration: Registration) => void;

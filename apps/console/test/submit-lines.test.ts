@@ -28,6 +28,7 @@ function submit(tasks: Tasks) {
       signal: new AbortController().signal,
       caller: { name: 'test', may: RIGHTS },
       prepare: async (request) => request,
+      findForeignIds: async () => new Set(),
       checkDuplicate: async () => {},
     },
     input,

@@ -110,6 +110,20 @@ describe('archived tasks', () => {
     await sdk.task(JSON.parse(accepted.body).taskId).cancel();
   });
 
+  test('cannot be replaced by an API key for another queue', async () => {
+    const { key } = await web.ask('/tokens', { name: 'stranger', may: ['submit'], queues: ['other'] });
+    const task = { handler: 'nobody', queue: 'other' };
+    const send = (method: string, path: string, type: string, body: object) => {
+      const headers = { authorization: `Bearer ${key}`, 'content-type': type };
+      return web.send(`/api/v1${path}`, { method, headers, body: JSON.stringify(body) });
+    };
+    expect(await send('PUT', `/tasks/${ids.tagged}`, 'application/json', task)).toMatchObject({ status: 403 });
+    const batch = await send('POST', '/tasks', 'application/x-ndjson', { ...task, id: ids.tagged });
+    expect(JSON.parse(batch.body)).toMatchObject({ line: 1, problem: { status: 403 } });
+    expect(await send('PUT', `/tasks/${ids.live}`, 'application/json', task)).toMatchObject({ status: 409 });
+    expect(await sdk.task(ids.tagged).describe()).toMatchObject({ archived: true });
+  });
+
   test('are deleted over HTTP before the console has noticed that they left the tree', async () => {
     const stalled = [
       jest.spyOn(TaskReader.prototype, 'wake').mockReturnValue(),

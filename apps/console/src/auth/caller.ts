@@ -47,9 +47,12 @@ export function requireQueue({ queues }: Caller, queue: string): void {
 }
 
 /** Like `requireQueue`, but does not reveal the name of the task's queue. @throws ApiError `not_allowed` */
-export function requireQueueOfTask({ queues }: Caller, { queue }: { readonly queue: string }): void {
-  if (queues === undefined || queues.includes(queue)) return;
-  throw new ApiError(
+export function requireQueueOfTask(caller: Caller, { queue }: { readonly queue: string }): void {
+  if (caller.queues?.includes(queue) === false) throw foreignTaskError(caller);
+}
+
+export function foreignTaskError({ queues = [] }: Caller): ApiError {
+  return new ApiError(
     { code: 'not_allowed' },
     `This API key cannot access the queue of that task. It is restricted to: ${queues.join(', ')}.`,
   );

@@ -18,7 +18,7 @@ import { parseTime } from '../schemas/time-input.ts';
 import { archivedField, groupFailuresWithArchived } from '../tasks/archived-counts.ts';
 import { listTasks, summarizeByIds } from '../tasks/archived-tasks.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
-import { authorizeSubmit } from '../tasks/authorize-submit.ts';
+import { authorizeSubmit, findForeignIds } from '../tasks/authorize-submit.ts';
 import { openRequestedTask, parseTaskId, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitLines } from '../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
@@ -189,7 +189,8 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
         return withKey(request, line);
       };
       const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(context, request, taskId);
-      return submitLines({ reeve: state.reeve, signal, caller, prepare, checkDuplicate }, input);
+      const checks = { prepare, checkDuplicate, findForeignIds: findForeignIds.bind(undefined, context) };
+      return submitLines({ reeve: state.reeve, signal, caller, ...checks }, input);
     },
   }),
   route({

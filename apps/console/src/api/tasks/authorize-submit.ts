@@ -8,6 +8,7 @@ import {
   decideClaim,
   findValue,
   isDebounced,
+  isTaskId,
   type KeyHolder,
   parseWorkflowName,
   SPEC_DEFAULTS,
@@ -48,6 +49,22 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
     if (step.request.retryOf !== undefined) requireAllQueues(caller);
     await authorizeSubmit(context, step.request, depth + 1);
   }
+}
+
+/**
+ * Returns those of the given ids whose tasks are only in history, in a queue that the caller cannot access. A new task
+ * would replace such a task. Submits do not depend on history, so there are none while it is down.
+ */
+export async function findForeignIds(
+  { state, caller: { queues }, signal }: SubmitContext,
+  requests: readonly TaskRequest[],
+): Promise<ReadonlySet<string | undefined>> {
+  if (queues === undefined) return new Set();
+  const { history } = getSession(state.reeve);
+  const taskIds = requests.flatMap(({ id }) => (id !== undefined && isTaskId(id) ? [id] : []));
+  const runs = await history.get(taskIds, { signal }).catch(ignoreCodes('history_unavailable'));
+  const foreign = [...(runs?.values() ?? [])].filter(({ spec }) => !queues.includes(spec.queue));
+  return new Set((await history.dropLive(foreign, { signal })).map(({ taskId }) => taskId));
 }
 
 /** When the step starts, a task in any queue may hold its key. The step would read that task's result, or replace it. */

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { codeOf, eachLimited } from '@reeve/base';
 import { checkTask, newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { type Caller, formatAuthor } from '../../auth/caller.ts';
+import { type Caller, foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError, toProblemDetails } from '../api-error.ts';
 import { decodeUtf8, parseJson } from '../request-text.ts';
 import { VALUE_BODY_BYTES_MAX } from '../route.ts';
@@ -32,6 +32,8 @@ interface BatchOptions {
   readonly caller: Caller;
   /** Authorizes a task and applies the `Idempotency-Key` to it. */
   readonly prepare: (request: TaskRequest, line: number) => Promise<TaskRequest>;
+  /** Returns the ids that the caller may not use. */
+  readonly findForeignIds: (requests: readonly TaskRequest[]) => Promise<ReadonlySet<string | undefined>>;
   /** Rejects if the task that already holds a line's `Idempotency-Key` differs from it. */
   readonly checkDuplicate: (request: TaskRequest, taskId: TaskId) => Promise<void>;
 }
@@ -61,6 +63,7 @@ async function submitChunk(
   first: number,
 ): Promise<readonly LineResponse[]> {
   const rejected: LineResponse[] = [];
+  const withIds: TaskRequest[] = [];
   const [plain, named]: [ParsedLine[], ParsedLine[]] = [[], []];
   for (const [at, bytes] of texts.entries()) {
     const line = first + at;
@@ -70,13 +73,18 @@ async function submitChunk(
       const given = parseTask(text);
       const request = await options.prepare(given, line);
       const isKeyed = request.unique !== given.unique;
+      if (request.id !== undefined) withIds.push(request);
       if ((request.id ?? request.unique ?? request.debounce) === undefined) plain.push({ line, request, isKeyed });
       else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, isKeyed });
     } catch (error) {
       rejected.push({ line, problem: toProblemDetails(error) });
     }
   }
-  const submitted = await Promise.all([submitTogether(options, plain), submitNamed(options, named)]);
+  const foreign = await options.findForeignIds(withIds);
+  const allowed = named.filter(({ request }) => !foreign.has(request.id));
+  for (const { line, request } of named)
+    if (foreign.has(request.id)) rejected.push({ line, problem: toProblemDetails(foreignTaskError(options.caller)) });
+  const submitted = await Promise.all([submitTogether(options, plain), submitNamed(options, allowed)]);
   return [...rejected, ...submitted.flat()].sort((a, b) => a.line - b.line);
 }
 

@@ -1,13 +1,14 @@
 import type { TaskHandle, TaskRequest } from '@reeve/sdk';
-import { formatAuthor } from '../../auth/caller.ts';
+import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { requireSame, withKey } from '../idempotency/idempotency-key.ts';
 import type { RequestContext } from '../route.ts';
-import { authorizeSubmit } from './authorize-submit.ts';
+import { authorizeSubmit, findForeignIds } from './authorize-submit.ts';
 
 /** Submits a task after checking the caller's rights. */
 export async function submit(context: RequestContext<unknown, unknown>, request: TaskRequest): Promise<TaskHandle> {
   const { state, caller, signal } = context;
   await authorizeSubmit(context, request);
+  if ((await findForeignIds(context, [request])).size > 0) throw foreignTaskError(caller);
   const [task] = await state.reeve.submitAll([request], { signal, by: formatAuthor(caller) });
   return task as TaskHandle;
 }

@@ -153,6 +153,15 @@ describe('a bulk change over HTTP', () => {
     expect([preview.tasks, preview.reading]).toEqual([600, undefined]);
   });
 
+  test('selects the tasks that were moved during an outage by their new queue', async () => {
+    const count = async (queue: string) =>
+      (await cutOff.ask('/tasks/change', { do: 'cancel', filter: { queue }, dryRun: true })).tasks;
+    await reeve.submitAll(Array.from({ length: 3_000 }, () => ({ handler: 'work', queue: 'before' })));
+    expect(await count('before')).toBe(3_000);
+    await unseen(() => reeve.tasks.move({ queue: 'before' }, { to: 'after' }));
+    expect(await count('after')).toBe(3_000);
+  });
+
   test('reports that it is incomplete if the index does not catch up', async () => {
     const behind = jest.spyOn(TaskWatcher.prototype, 'catchUp').mockResolvedValueOnce(false);
     const line = await other.ask('/tasks/change', { do: 'cancel', filter: { queue: 'empty' } });

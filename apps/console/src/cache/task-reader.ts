@@ -30,7 +30,7 @@ export function restMsAfter(tookMs: number): number {
   return Math.min(tookMs, REST_MS_MAX);
 }
 
-/** Reads the tasks that the index lacks, newest first. When idle, it rechecks entries that may be stale. */
+/** Reads the tasks that the index lacks, newest first. It fills up each batch with entries that may be stale. */
 export class TaskReader {
   readonly #reeve: Reeve;
   readonly #index: TaskIndex;
@@ -52,7 +52,7 @@ export class TaskReader {
     this.#wake.resolve();
   }
 
-  /** Resolves when the tasks that are unread now have been read. */
+  /** Resolves when the tasks that are unread or may be stale now have been read. */
   flush(): Promise<void> {
     this.wake();
     return new Promise((resolve) => this.#flushes.push(resolve));
@@ -68,8 +68,6 @@ export class TaskReader {
       try {
         await this.#readAll(signal);
         failures = 1;
-        this.#onAllRead();
-        if (this.#index.recheck(BATCH_SIZE) > 0) this.wake();
       } catch (error) {
         if (signal.aborted) return;
         this.#logger.warn({ event: 'console_read_failed', reason: messageOf(error) }, 'cannot read tasks; retrying');
@@ -82,6 +80,8 @@ export class TaskReader {
 
   async #readAll(signal: AbortSignal): Promise<void> {
     for (;;) {
+      if (this.#index.unreadTasks === 0) this.#onAllRead();
+      this.#index.recheck(BATCH_SIZE - this.#index.unreadTasks);
       const [flushes, unread] = [this.#flushes.length, this.#index.takeUnread(BATCH_SIZE)];
       const startedAt = performance.now();
       try {

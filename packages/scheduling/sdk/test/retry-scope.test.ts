@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { chosenBy } from '@reeve/task-index';
 import { workflowHandler } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
-import { changeTasks, MatchingTasks, RetryScope } from '../src/changing.ts';
+import { changeTasks, MatchingTasks, RetryScope, selectTasks } from '../src/changing.ts';
 import { getSession } from '../src/connection/session-access.ts';
 import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
 import type { Reeve, TaskId } from '../src/index.ts';
@@ -160,3 +160,15 @@ test.each(['retry', 'delete'] as const)(
     expect([value.skipped, (await reeve.task(taskId).describe()).state]).toEqual([1, 'succeeded']);
   },
 );
+
+test('a bulk retry skips a task, and its children, if a rerun replaces it after the selection', async () => {
+  const { signal } = new AbortController();
+  const [kept, replaced] = [await finished('job'), await finished('job')];
+  const parent = await finished('order', { outcome: 'succeeded' });
+  await finished('job', { parent });
+  setCurrentTaskProvider(() => undefined);
+  const choice = { do: 'retry', filter: {}, upTo: Date.now() + 1_000 } as const;
+  const { taskIds, stillFitting } = await selectTasks(getSession(reeve), choice, { signal });
+  for (const retryOf of [replaced, parent]) await reeve.submit('job', 'edited', { retryOf });
+  expect([taskIds.length, await stillFitting(taskIds.slice(0, 3), signal)]).toEqual([3, [kept]]);
+});

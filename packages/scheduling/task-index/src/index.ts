@@ -8,7 +8,7 @@ export * from './key-loads.ts';
 export { payloadSearchText, searchable } from './payload-text.ts';
 export { PHASES, type Phase } from './phases.ts';
 export * from './rates.ts';
-export { searchedSince, stillFitting } from './row-filter.ts';
+export { searchedSince } from './row-filter.ts';
 export * from './statistics/aggregate.ts';
 export { createHistogram, type Histogram, mergeHistogram } from './statistics/histogram.ts';
 export * from './statistics/minute-aggregates.ts';

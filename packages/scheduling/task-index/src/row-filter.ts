@@ -32,13 +32,6 @@ export function selectRows(rows: IndexRows, filter: IndexFilter, before?: TaskId
   return new RowSelection(rowsInTime(rows, filter, before), compileFilter(rows, filter));
 }
 
-/** Returns those of the previously matching tasks that still match. */
-export function stillFitting(rows: IndexRows, filter: IndexFilter, taskIds: readonly TaskId[]): readonly TaskId[] {
-  const known = Uint32Array.from(taskIds.map((taskId) => rows.find(taskId)).filter((row) => row >= 0));
-  const fitting = compileFilter(rows, filter).reduce<Uint32Array>((passed, test) => test(passed), known);
-  return Array.from(fitting, (row) => rows.idOf(row));
-}
-
 /** Returns a mask with 1 for each cell whose state, kind, worker and cause match. */
 export function cellMask(rows: IndexRows, filter: IndexFilter): Uint8Array {
   return rows.cells.fitting({

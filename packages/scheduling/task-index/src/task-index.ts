@@ -45,6 +45,7 @@ export class TaskIndex {
   /** Incremented on every change. */
   version = 0;
   #comparison = 0;
+  #mayHaveSuspects = false;
   /** A mask of the buckets in the current comparison. */
   #compared = bucketTable([]);
 
@@ -61,6 +62,11 @@ export class TaskIndex {
   /** Number of tasks with unread records. */
   get unreadTasks(): number {
     return this.#unread.count;
+  }
+
+  /** Number of tasks that `recheck` has not reached. Takes time in proportion to the size of the index. */
+  countSuspects(): number {
+    return this.rows.columns.suspect.subarray(0, this.rows.length).reduce((sum, flag) => sum + flag, 0);
   }
 
   has(taskId: TaskId): boolean {
@@ -249,6 +255,7 @@ export class TaskIndex {
   suspect(rerunIn: readonly string[]): void {
     const { rows } = this;
     const hasRerun = bucketTable(rerunIn);
+    this.#mayHaveSuspects = true;
     for (let row = 0; row < rows.length; row += 1) {
       const isSuspect = this.#hasEnded(row)
         ? hasRerun[rows.bucketAt(row)] === 1
@@ -259,6 +266,7 @@ export class TaskIndex {
 
   /** Marks up to `limit` suspect tasks as unread, newer ones first, and returns the count. */
   recheck(limit: number): number {
+    if (!this.#mayHaveSuspects || limit <= 0) return 0;
     const { suspect } = this.rows.columns;
     let count = 0;
     for (let row = suspect.lastIndexOf(1); row >= 0 && count < limit; row = suspect.lastIndexOf(1, row)) {
@@ -266,6 +274,7 @@ export class TaskIndex {
       this.#readAgain(row);
       count += 1;
     }
+    this.#mayHaveSuspects = count === limit;
     return count;
   }
 

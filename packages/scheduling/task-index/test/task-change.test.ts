@@ -1,15 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import fc from 'fast-check';
-import {
-  type Change,
-  ChangeCount,
-  chosenBy,
-  type IndexedState,
-  stillFitting,
-  TaskIdList,
-  TaskIndex,
-} from '../src/index.ts';
+import { type Change, ChangeCount, chosenBy, type IndexedState, TaskIdList, TaskIndex } from '../src/index.ts';
 
 const NOW = 1_766_000_000_000;
 const STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
@@ -75,15 +67,6 @@ describe('bulk operations', () => {
     const all = { ...choice, once: 'too' } as const;
     expect(new Set(some.ids(chosenBy(all)))).toEqual(new Set([first, once]));
     expect(new ChangeCount(all).add(some.rows).counts).toMatchObject({ tasks: 2, leftOut: { once: 0 } });
-  });
-
-  test('skip tasks that changed after they were selected', () => {
-    const some = new TaskIndex();
-    const [stays, again, gone] = [1, 2, 3].map(() => add(some, { state: 'failed' })) as [TaskId, TaskId, TaskId];
-    const chosen = chosenBy({ do: 'retry', filter: {}, upTo: NOW });
-    some.reopened(again);
-    some.learnSpec(gone, undefined);
-    expect(stillFitting(some.rows, chosen, [stays, again, gone])).toEqual([stays]);
   });
 
   test('count the same across any number of indexes', () => {

@@ -165,7 +165,7 @@ describe('TaskIndex', () => {
     for (const taskId of [rerun, ended]) index.ended(taskId, endOf('failed'));
     for (const { taskId } of index.takeUnread(10)) index.learnSpec(taskId, specOf('resize'));
     index.suspect([bucketOf(rerun)]);
-    expect([index.unreadTasks, index.stateOf(rerun)]).toEqual([0, 'failed']);
+    expect([index.unreadTasks, index.countSuspects(), index.stateOf(rerun)]).toEqual([0, 2, 'failed']);
     expect([1, 2, 3].map(() => [index.recheck(1), ...index.takeUnread(10)])).toEqual([
       [1, { taskId: rerun, parts: ['spec', 'status'] }],
       [1, { taskId: waits, parts: ['spec', 'retry'] }],

@@ -5,7 +5,6 @@ import {
   chosenBy,
   type IndexFilter,
   type LeftOutTask,
-  stillFitting,
   type TaskGroup,
   type TaskIndex,
 } from '@reeve/task-index';
@@ -31,13 +30,9 @@ const order = z
       .optional()
       .meta({ description: 'Target queue. Required for "move".' }),
     filter,
-    upTo: z
-      .int()
-      .min(0)
-      .optional()
-      .meta({
-        description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
-      }),
+    upTo: z.int().min(0).optional().meta({
+      description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
+    }),
     once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
@@ -73,7 +68,9 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
       const choice = { ...order, filter, upTo };
       const { index, watcher } = state;
-      const loading = (await watcher.catchUp(signal)) ? {} : { reading: { tasks: index.unreadTasks } };
+      const loading = (await watcher.catchUp(signal))
+        ? {}
+        : { reading: { tasks: index.unreadTasks + index.countSuspects() } };
       const chosen = chosenBy(choice);
       const includeOnce = body.once !== undefined;
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
@@ -96,7 +93,6 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         const unselected = scope && (await countArchivedMatches(session, chosen, signal));
         return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected };
       }
-      const recheck = createRecheck(session, choice);
       const tasks = {
         taskIds: live
           .filter((taskId) => !leftOut.has(taskId))
@@ -104,13 +100,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
           .slice(0, limit),
         finishedUntil: chosen.finishedUntil,
         retriedUntil: upTo,
-        stillFitting: async (taskIds: readonly TaskId[]) => {
-          const fitting = stillFitting(index.rows, chosen, taskIds);
-          if (body.do !== 'delete' || fitting.length === taskIds.length) return fitting;
-          // The index lacks archived tasks, and shows a task as waiting just after retention has removed it.
-          const others = taskIds.filter((taskId) => !fitting.includes(taskId));
-          return [...fitting, ...(await recheck(others, signal))];
-        },
+        stillFitting: createRecheck(session, choice, { scope, releases: index.rows.releases }),
       };
       return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), partial);
     },

@@ -107,6 +107,12 @@ export class RetryScope {
     return leftOut;
   }
 
+  /** Returns the tasks that no rerun has replaced since `findLeftOut`. */
+  async dropReplaced(taskIds: readonly TaskId[], signal: AbortSignal): Promise<readonly TaskId[]> {
+    for (const some of this.#batchWithAncestors(taskIds)) await this.#readReplaced(some, signal);
+    return taskIds.filter((taskId) => !this.#isReplaced(taskId));
+  }
+
   /** Returns one key for all the tasks that a step has had in the runs of its workflow. Their tags name the step. */
   #identifyWork(taskId: TaskId): string {
     const steps: unknown[] = [];
@@ -131,11 +137,7 @@ export class RetryScope {
   async #readMarkers(selected: Iterable<TaskId>, signal: AbortSignal): Promise<void> {
     const { connection, layout } = this.#session;
     for (const taskIds of this.#batchWithAncestors(selected)) {
-      const replaced = await connection.run(
-        (client, request) => new RerunStore(client, layout).findReplaced(taskIds, request),
-        { signal },
-      );
-      for (const taskId of replaced) this.#originals.add(taskId);
+      await this.#readReplaced(taskIds, signal);
       if (this.#selection.includeOnce) continue;
       const marked = await connection.run(
         (client, request) => new OnceStore(client, layout).findMarked(taskIds, 'once', request),
@@ -143,6 +145,15 @@ export class RetryScope {
       );
       for (const taskId of marked) this.#onceAncestors.add(taskId);
     }
+  }
+
+  async #readReplaced(taskIds: readonly TaskId[], signal: AbortSignal): Promise<void> {
+    const { connection, layout } = this.#session;
+    const replaced = await connection.run(
+      (client, request) => new RerunStore(client, layout).findReplaced(taskIds, request),
+      { signal },
+    );
+    for (const taskId of replaced) this.#originals.add(taskId);
   }
 
   async #readReopened(signal: AbortSignal): Promise<void> {

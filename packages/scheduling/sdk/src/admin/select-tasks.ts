@@ -59,17 +59,29 @@ export async function selectTasks(
     taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
     finishedUntil: chosen.finishedUntil,
     retriedUntil: choice.upTo,
-    stillFitting: createRecheck(session, choice),
+    stillFitting: createRecheck(session, choice, { scope }),
   };
 }
 
+interface RecheckOptions {
+  /** The scope of a retry. */
+  readonly scope: RetryScope | undefined;
+  /** See `MatchingTasks`. */
+  readonly releases?: ReadonlyMap<string, string> | undefined;
+}
+
 /** Returns a `stillFitting` that reads the coordinators. A deletion also keeps the tasks that are only in history. */
-export function createRecheck(session: ReeveSession, choice: ChangeChoice): ChosenTasks['stillFitting'] {
+export function createRecheck(
+  session: ReeveSession,
+  choice: ChangeChoice,
+  { scope, releases }: RecheckOptions,
+): ChosenTasks['stillFitting'] {
   const chosen = chosenBy(choice);
-  const current = new MatchingTasks(session, chosen);
+  const current = new MatchingTasks(session, chosen, chosen.release && releases);
   return async (taskIds, signal) => {
     const index = await current.read(taskIds, signal);
     const archived = choice.do === 'delete' ? taskIds.filter((taskId) => !index.has(taskId)) : [];
-    return [...index.ids(chosen), ...archived];
+    const fitting = [...index.ids(chosen), ...archived];
+    return scope === undefined ? fitting : scope.dropReplaced(fitting, signal);
   };
 }

@@ -36,7 +36,9 @@ export class MatchingTasks {
   #running: { readonly at: number; readonly tasks: Running } | undefined;
   #releases: ReadonlyMap<string, string> | undefined;
 
-  constructor(session: ReeveSession, filter: IndexFilter) {
+  /** @param releases the release of each worker, if the caller knows more than those of the live workers */
+  constructor(session: ReeveSession, filter: IndexFilter, releases?: ReadonlyMap<string, string>) {
+    this.#releases = releases;
     this.#session = session;
     this.#filter = filter;
     const { state, phase, awaitingSignal, key, finishedSince, finishedUntil, cause, worker, host, release } = filter;

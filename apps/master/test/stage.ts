@@ -85,7 +85,7 @@ export class StageWorker {
 
   async announceStart(taskId: TaskId) {
     const [found] = await this.store.readAssignments([taskId]);
-    return this.store.announceStart({ taskId, fence: found?.kind === 'found' ? found.czxid : 0 });
+    return this.store.announceStart({ taskId, fence: found?.kind === 'found' ? found.czxid : 0, isActive: () => true });
   }
 
   async end(taskId: TaskId, different: Partial<TaskStatus> = {}): Promise<void> {

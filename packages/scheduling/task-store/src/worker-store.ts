@@ -138,14 +138,18 @@ export class WorkerStore {
   /**
    * Marks an attempt as started, just before it starts. Returns `withheld` if it must not start because the assignment
    * is gone or cancelled. Idempotent.
+   *
+   * @param attempt `isActive` must return false once the worker hands the task back, because the same path and version
+   * may then name a later assignment
    */
   async announceStart(
-    { taskId, fence }: Pick<AttemptIdentity, 'taskId' | 'fence'>,
+    { taskId, fence, isActive }: Pick<AttemptIdentity, 'taskId' | 'fence'> & { readonly isActive: () => boolean },
     options?: RequestOptions,
   ): Promise<'announced' | 'withheld'> {
     for (;;) {
       const [found] = await this.readAssignments([taskId], options);
       if (found?.kind !== 'found' || found.czxid !== fence || found.value.cancel !== undefined) return 'withheld';
+      if (!isActive()) return 'withheld';
       const { started, ...begun } = found.value;
       if (started === undefined) return 'announced';
       const write = { path: this.#layout.assignment(this.workerId, taskId), data: encodeAssignment(begun) };

@@ -221,9 +221,13 @@ export class WorkerSession {
   announceStart({ taskId, workerId, fence }: AttemptSpec): Promise<StartAnswer> {
     const { store, logger } = this.#options;
     const since = this.#registration.clock.now();
+    const isActive = () => {
+      const active = this.#assignments.get(taskId);
+      return active?.phase === 'open' && active.attemptSpec?.fence === fence;
+    };
     const announce = async (): Promise<StartAnswer> => {
       if (this.#phase === 'over' || workerId !== this.workerId) return 'withheld';
-      const answer = await store.announceStart({ taskId, fence });
+      const answer = await store.announceStart({ taskId, fence, isActive });
       return this.#isLate(this.#lateAnnouncements, this.#assignments.get(taskId), since) ? 'withheld' : answer;
     };
     return retry<StartAnswer>(announce, {

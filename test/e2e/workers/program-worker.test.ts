@@ -16,6 +16,7 @@ import {
   startFaultProxy,
   startProcess,
   startReeveCoordinator,
+  TestProcess,
 } from '@reeve/testkit';
 import { reeve as command } from '../fleet.ts';
 
@@ -188,6 +189,15 @@ describe('an in-process worker', () => {
       running.kill('SIGTERM');
       expect(await running.exited).toMatchObject(end);
       expect(await task.result()).toBe('finished');
+    },
+    TEST_MS,
+  );
+
+  test(
+    'drains after a SIGTERM that the application has handled during the start',
+    async () => {
+      const running = new TestProcess([process.execPath, program, coordinator.address, '/reeve', 'early'], {});
+      expect(await running.exited).toMatchObject({ code: 8 });
     },
     TEST_MS,
   );

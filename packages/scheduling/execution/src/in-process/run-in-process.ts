@@ -38,7 +38,11 @@ export async function runInProcess(
   const stopHooks = () => hooks.stop(settings.graceMs);
   const handlers = hooks.attach(definition);
   const observed = onError === undefined ? handlers : withErrorListener(handlers, onError);
-  await hooks.start(definition);
+  signals.listen();
+  await hooks.start(definition).catch((error: unknown) => {
+    signals.close();
+    throw error;
+  });
   try {
     const worker = await startWorker({ ...settings, onAttempt: (attempt) => metrics.count(attempt) }, (events) =>
       createInProcessPool(
@@ -46,13 +50,14 @@ export async function runInProcess(
         events,
       ),
     );
-    signals.listen(() => worker.drain().finally(stopHooks));
+    signals.setDrain(() => worker.drain().finally(stopHooks));
     metrics.watch(worker);
     return toProgramWorker(worker, metrics, () => {
       signals.close();
       return stopHooks();
     });
   } catch (error) {
+    signals.close();
     await stopHooks();
     throw translateError(error, settings.connect, settings.root, 'worker');
   }

@@ -9,18 +9,26 @@ const ownListeners = new WeakSet<NodeJS.SignalsListener>();
 /** Shuts a worker down gracefully when the application receives a stop signal. */
 export class ShutdownSignals {
   readonly #signals: readonly NodeJS.Signals[];
-  #drain: () => Promise<void> = async () => {};
+  /** Undefined while the worker starts. */
+  #drain: (() => Promise<void>) | undefined;
+  #received: { readonly signal: NodeJS.Signals; readonly hasNoOtherListener: boolean } | undefined;
   #lastMs = Number.NEGATIVE_INFINITY;
 
   constructor(signals: readonly NodeJS.Signals[]) {
     this.#signals = signals;
   }
 
-  listen(drain: () => Promise<void>): void {
-    this.#drain = drain;
+  /** Call it before the worker starts, or it would miss a signal that the application handles meanwhile. */
+  listen(): void {
     ownListeners.add(this.#onSignal);
     // Prepended, because a `once` listener of the application is gone after it has run, and would not be seen.
     for (const signal of this.#signals) process.prependListener(signal, this.#onSignal);
+  }
+
+  /** Call it when the worker has started. It drains at once if a signal has arrived. */
+  setDrain(drain: () => Promise<void>): void {
+    this.#drain = drain;
+    this.#shutDown();
   }
 
   /** Excuses failures during shutdown, when the application may have closed resources that handlers use. */
@@ -39,11 +47,18 @@ export class ShutdownSignals {
       .every((listener) => ownListeners.has(listener as NodeJS.SignalsListener));
     this.close();
     this.#lastMs = performance.now();
+    this.#received = { signal, hasNoOtherListener };
+    this.#shutDown();
+  };
+
+  #shutDown(): void {
+    if (this.#received === undefined) return;
+    const { signal, hasNoOtherListener } = this.#received;
     draining.add(this);
-    void this.#drain().finally(() => {
+    void (this.#drain?.() ?? Promise.resolve()).finally(() => {
       draining.delete(this);
       // Restores the default action of the signal, unless the application listens for it.
       if (draining.size === 0 && hasNoOtherListener) process.kill(process.pid, signal);
     });
-  };
+  }
 }

@@ -1,5 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import { durableHandler, handler } from '@reeve/sdk';
+import { getSession, selectTasks } from '@reeve/sdk/changing';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -89,4 +91,21 @@ test("a retry that is refused for one child's key reruns no other child", async 
   await reeve.submit('child', null, { unique: 'key', delay: '1h' });
   await expect(task.retry()).rejects.toMatchObject({ code: 'key_taken' });
   expect(await plain.finished()).toEqual(before);
+});
+
+test('a task that was selected by its worker still matches after it has gone to sleep', async () => {
+  const mayContinue = deferred();
+  const nap = durableHandler({
+    run: (_, context) => mayContinue.promise.then(() => context.waitForSignal('never')),
+  });
+  const { reeve, stop } = await startReeve({ handlers: { nap } });
+  atTestEnd(stop);
+  const { taskId } = await reeve.submit('nap');
+  await eventually(async () => (await reeve.tasks.count({ state: 'running' })) === 1, { what: 'it runs' });
+  const filter = { worker: (await reeve.workers()).map(({ workerId }) => workerId) };
+  const { signal } = new AbortController();
+  const selection = await selectTasks(getSession(reeve), { do: 'cancel', filter, upTo: Date.now() }, { signal });
+  mayContinue.resolve();
+  await eventually(async () => (await reeve.tasks.count({ phase: 'sleeping' })) === 1, { what: 'it sleeps' });
+  expect(await selection.stillFitting(selection.taskIds.slice(0, 1), signal)).toEqual([taskId]);
 });

@@ -78,10 +78,13 @@ export function createRecheck(
 ): ChosenTasks['stillFitting'] {
   const chosen = chosenBy(choice);
   const current = new MatchingTasks(session, chosen, chosen.release && releases);
+  const { worker, host, release, ...anywhere } = chosen;
   return async (taskIds, signal) => {
     const index = await current.read(taskIds, signal);
     const archived = choice.do === 'delete' ? taskIds.filter((taskId) => !index.has(taskId)) : [];
-    const fitting = [...index.ids(chosen), ...archived];
+    // The records of a sleeping task do not name its last worker, so that part of the selection stands.
+    const sleeping = (worker ?? host ?? release) ? index.ids(anywhere).filter((id) => index.get(id)?.suspended) : [];
+    const fitting = [...new Set([...index.ids(chosen), ...sleeping, ...archived])];
     return scope === undefined ? fitting : scope.dropReplaced(fitting, signal);
   };
 }

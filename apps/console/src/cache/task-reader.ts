@@ -81,7 +81,8 @@ export class TaskReader {
   async #readAll(signal: AbortSignal): Promise<void> {
     for (;;) {
       if (this.#index.unreadTasks === 0) this.#onAllRead();
-      this.#index.recheck(BATCH_SIZE - this.#index.unreadTasks);
+      const room = BATCH_SIZE - this.#index.unreadTasks;
+      const isFull = this.#index.recheck(room) >= room;
       const [flushes, unread] = [this.#flushes.length, this.#index.takeUnread(BATCH_SIZE)];
       const startedAt = performance.now();
       try {
@@ -91,7 +92,7 @@ export class TaskReader {
         throw error;
       }
       // Under load there are always new tasks, but a batch with room to spare has taken all earlier ones.
-      if (unread.length === BATCH_SIZE) await sleep(restMsAfter(performance.now() - startedAt), { signal });
+      if (isFull) await sleep(restMsAfter(performance.now() - startedAt), { signal });
       else for (const resolve of this.#flushes.splice(0, flushes)) resolve();
       if (unread.length === 0) return;
     }

@@ -133,6 +133,15 @@ describe('Idempotency-Key', () => {
     expect(await retry()).not.toContain('"done":1');
   });
 
+  test('does not go beyond the limit of a repeated bulk change', async () => {
+    const task = { handler: 'nobody', queue: 'limited' };
+    for (let count = 0; count < 3; count += 1) await call('POST /tasks', task);
+    const move = { do: 'move', to: 'elsewhere', filter: { queue: 'limited' }, limit: 2 };
+    expect(await call('POST /tasks/change', move, { key: 'limited' })).toMatchObject({ done: 2 });
+    expect(await call('POST /tasks/change', move, { key: 'limited', via: second })).toMatchObject({ tasks: 0 });
+    expect(await call('POST /tasks/change', move, { key: 'another' })).toMatchObject({ done: 1 });
+  });
+
   test('returns the same API key, but never revives a revoked one', async () => {
     const request = { name: 'deploy', may: ['read'] };
     const create = (via = first) => call<{ key: string }>('POST /tokens', request, { key: 'token', via });

@@ -13,8 +13,8 @@ import * as z from 'zod';
 import { type Caller, formatAuthor, rejectReservedQueue, requireQueue, restrictFilter } from '../../auth/caller.ts';
 import { describeSearchRange } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
-import { KEY_HEADER, readFirstUse } from '../idempotency/idempotency-key.ts';
-import { type ApiRoute, route } from '../route.ts';
+import { KEY_HEADER, readFirstUse, runOnce } from '../idempotency/idempotency-key.ts';
+import { type ApiRoute, type RequestContext, route } from '../route.ts';
 import { cancelFields, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filter } from '../schemas/task-filter.ts';
@@ -62,7 +62,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);
       checkOptions(body);
-      const { dryRun, limit, filter: requested, ...order } = body;
+      const { dryRun, limit: _, filter: requested, ...order } = body;
       const filter = restrictFilter(caller, requested);
       // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
@@ -94,10 +94,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected };
       }
       const tasks = {
-        taskIds: live
-          .filter((taskId) => !leftOut.has(taskId))
-          .concat(archived)
-          .slice(0, limit),
+        taskIds: await applyLimit(context, live.filter((taskId) => !leftOut.has(taskId)).concat(archived)),
         finishedUntil: chosen.finishedUntil,
         retriedUntil: upTo,
         stillFitting: createRecheck(session, choice, { scope, releases: index.rows.releases }),
@@ -106,6 +103,18 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     },
   }),
 ];
+
+/** Returns the newest tasks. A repeated request stops at the same task, although the ones that it changed match no more. */
+async function applyLimit(
+  context: RequestContext<unknown, z.infer<typeof order>>,
+  taskIds: readonly TaskId[],
+): Promise<readonly TaskId[]> {
+  const { limit } = context.body;
+  if (limit === undefined) return taskIds;
+  const newest = taskIds.toSorted().slice(-limit).reverse();
+  const { oldest }: { readonly oldest?: TaskId } = await runOnce(context, async () => ({ oldest: newest.at(-1) }));
+  return oldest === undefined ? [] : newest.filter((taskId) => taskId >= oldest);
+}
 
 async function* withFields<Line, Fields>(lines: AsyncIterable<Line>, fields: Fields): AsyncGenerator<Line & Fields> {
   for await (const line of lines) yield { ...line, ...fields };

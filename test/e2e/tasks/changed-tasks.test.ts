@@ -25,7 +25,7 @@ beforeAll(async () => {
   ({ address } = await startReeveCoordinator({ tickMs: 500 }));
   await start('master', 'one');
   await start('master', 'two');
-  await start('worker', 'hand', '--handlers', HANDLERS, '--concurrency', '50');
+  await start('worker', 'hand', '--handlers', HANDLERS, '--concurrency', '50', '--queues', 'default', 'flows');
   it = await connect({ connect: address });
   atTestEnd(() => it.close());
 });
@@ -120,6 +120,21 @@ describe('a bulk change from the CLI', () => {
       const { stdout } = await give(...words, '--queue', queue, '--yes', '--json', '--up-to', `${upTo}`);
       expect(lastOf(stdout)).toMatchObject({ done: 1, skipped: 1 });
       expect((await it.list({ state: 'waiting', queue })).tasks).toMatchObject([{ taskId: after.taskId }]);
+    },
+  );
+
+  test.each([['cancel'], ['move', '--to', 'elsewhere']].map((words) => [words]))(
+    '%j skips a step that an older workflow has submitted after the count',
+    async (words) => {
+      const queue = `step-${words[0]}`;
+      await it.queues.pause('flows');
+      const steps = { late: { task: { handler: 'nobody', queue } } };
+      await it.workflows.submit('late', { steps }, null, { queue: 'flows' });
+      const { upTo } = JSON.parse((await give(...words, '--queue', queue, '--dry-run', '--json')).stdout);
+      await it.queues.resume('flows');
+      await eventually(async () => (await countOf('waiting', queue)) === 1, { what: 'the step is submitted' });
+      const { stdout } = await give(...words, '--queue', queue, '--yes', '--json', '--up-to', `${upTo}`);
+      expect([lastOf(stdout).done, await countOf('waiting', queue)]).toEqual([0, 1]);
     },
   );
 

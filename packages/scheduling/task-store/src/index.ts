@@ -24,7 +24,7 @@ export { OnceStore } from './once-store.ts';
 export * from './primary-store.ts';
 export { existAll, readAll, toSpecResult, unwrapRecord } from './read-records.ts';
 export { RerunStore } from './rerun-store.ts';
-export { type GuardedOptions, isRetriedAfter, RunGuard, runNumber } from './run-guard.ts';
+export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
 export { SignalAuditStore } from './signal-audit-store.ts';
 export { type SignalSender, SignalStore } from './signal-store.ts';
 export { specBytes } from './spec-bytes.ts';

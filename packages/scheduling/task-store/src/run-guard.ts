@@ -22,9 +22,17 @@ export function runNumber(version: number, spec: TaskSpec | undefined): number {
   return version - (spec?.moved ?? 0);
 }
 
-/** Whether the task was retried after `time`. The znode's time limits the error of a client whose clock is ahead. */
-export function isRetriedAfter({ data, stat }: Znode, time: number | undefined): boolean {
-  return time !== undefined && stat.version > 0 && Math.min(decodeRetried(data)?.at ?? 0, stat.mtime) > time;
+/**
+ * Whether the task was submitted or retried after `time`. Its id does not tell, because a child's id has the time of its
+ * parent's. The znode's times limit the error of a client whose clock is ahead.
+ */
+export function isQueuedAfter(
+  { znode: { data, stat }, spec }: Omit<TaskRun, 'taskId'>,
+  time: number | undefined,
+): boolean {
+  if (time === undefined) return false;
+  if (Math.min(spec?.submittedAt ?? 0, stat.ctime) > time) return true;
+  return stat.version > 0 && Math.min(decodeRetried(data)?.at ?? 0, stat.mtime) > time;
 }
 
 export function isSameRun(a: TaskRun, b: TaskRun): boolean {

@@ -37,7 +37,7 @@ import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
   changeRuns,
   type GuardedOptions,
-  isRetriedAfter,
+  isQueuedAfter,
   isSameRun,
   type RunChange,
   type RunWrite,
@@ -51,8 +51,8 @@ import { reclaimParts } from './unique-store.ts';
 export type ChangedTasks = readonly TaskId[];
 
 interface OpenRunOptions extends GuardedOptions {
-  /** A run that began later is left alone, because it is not the one that a bulk change has selected. */
-  readonly retriedUntil?: number | undefined;
+  /** A run that was queued later is left alone, because it is not the one that a bulk change has selected. */
+  readonly queuedUntil?: number | undefined;
 }
 
 interface CancelRequestOptions extends OpenRunOptions, Omit<Cancellation, 'source'> {
@@ -94,7 +94,7 @@ export class TaskChangesStore {
    */
   async cancel(
     taskIds: readonly TaskId[],
-    { by, reason, force, cascade, canceller = 'operator', retriedUntil, ...options }: CancelRequestOptions = {},
+    { by, reason, force, cascade, canceller = 'operator', queuedUntil, ...options }: CancelRequestOptions = {},
   ): Promise<ChangedTasks> {
     const layout = this.#layout;
     const details = buildCancellation(canceller, {
@@ -113,7 +113,7 @@ export class TaskChangesStore {
       ]);
       return runs.flatMap((run, at): RunWrite[] => {
         const { taskId, znode } = run;
-        if (existing.has(layout.status(taskId)) || isRetriedAfter(znode, retriedUntil)) return [];
+        if (existing.has(layout.status(taskId)) || isQueuedAfter(run, queuedUntil)) return [];
         const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
         // A workflow cancels its own steps as part of the clean-up that `force` skips.
         const isCascading = cascade || (force && run.spec !== undefined && isWorkflow(run.spec));
@@ -203,7 +203,7 @@ export class TaskChangesStore {
   move(
     taskIds: readonly TaskId[],
     queue: string,
-    { retriedUntil, ...options }: OpenRunOptions = {},
+    { queuedUntil, ...options }: OpenRunOptions = {},
   ): Promise<ChangedTasks> {
     const layout = this.#layout;
     const plan: RunChange['plan'] = async (runs) => {
@@ -212,7 +212,7 @@ export class TaskChangesStore {
         .filter(
           ({ taskId, spec }) => spec && !existing.has(layout.retry(taskId)) && !existing.has(layout.status(taskId)),
         )
-        .filter(({ znode }) => !isRetriedAfter(znode, retriedUntil))
+        .filter((run) => !isQueuedAfter(run, queuedUntil))
         .map((run) => ({ run, parts: [this.#rewriteSpec(run, { queue })] }));
     };
     const isDone: RunChange['isDone'] = (before, now) =>

@@ -121,7 +121,7 @@ interface BulkChange extends Selection {
 async function changeAll(
   context: Context,
   reeve: Reeve,
-  { raw, what, taskIds, finishedUntil, retriedUntil, stillFitting, incomplete }: BulkChange,
+  { raw, what, taskIds, finishedUntil, queuedUntil, stillFitting, incomplete }: BulkChange,
 ): Promise<ExitCode> {
   const { output, signal: stop } = context;
   const { getSession, changeTasks } = await import('@reeve/sdk/changing');
@@ -140,7 +140,7 @@ async function changeAll(
     by: localIdentity(),
     taskIds,
     finishedUntil,
-    retriedUntil,
+    queuedUntil,
     stillFitting,
   };
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });

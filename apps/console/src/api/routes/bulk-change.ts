@@ -96,7 +96,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const tasks = {
         taskIds: await applyLimit(context, live.filter((taskId) => !leftOut.has(taskId)).concat(archived)),
         finishedUntil: chosen.finishedUntil,
-        retriedUntil: upTo,
+        queuedUntil: upTo,
         stillFitting: createRecheck(session, choice, { scope, releases: index.rows.releases }),
       };
       return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), partial);

@@ -1,7 +1,7 @@
 import { chunk } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { existAll, findCleanUpTasks, isRetriedAfter, readAll, TaskChangesStore, toSpecResult } from '@reeve/task-store';
-import type { RecordResult, TaskId, TaskSpec } from '@reeve/tasks';
+import { existAll, findCleanUpTasks, isQueuedAfter, readAll, TaskChangesStore, toSpecResult } from '@reeve/task-store';
+import { findValue, type RecordResult, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
 const TASKS_PER_REQUEST = 200;
@@ -12,7 +12,7 @@ const POLL_MS = 100;
 interface BulkCancellationOptions {
   /** All selected tasks. */
   readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
-  readonly retriedUntil?: number | undefined;
+  readonly queuedUntil?: number | undefined;
   readonly by: string;
   readonly reason?: string | undefined;
   readonly force?: boolean | undefined;
@@ -58,14 +58,16 @@ export class BulkCancellation {
 
   async #readSelectedRuns(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, RecordResult<TaskSpec>>> {
     const { connection, layout } = this.#session;
-    const { signal, retriedUntil } = this.#options;
+    const { signal, queuedUntil } = this.#options;
     const paths = taskIds.map((taskId) => layout.task(taskId));
     const results = await connection.run((client, request) => readAll(client, paths, request), { signal });
-    return new Map(
-      results.flatMap((result, at) =>
-        'data' in result && isRetriedAfter(result, retriedUntil) ? [] : [[taskIds[at] as TaskId, toSpecResult(result)]],
-      ),
-    );
+    const specs = new Map<TaskId, RecordResult<TaskSpec>>();
+    for (const [at, znode] of results.entries()) {
+      const spec = toSpecResult(znode);
+      const isLater = 'data' in znode && isQueuedAfter({ znode, spec: findValue(spec) }, queuedUntil);
+      if (!isLater) specs.set(taskIds[at] as TaskId, spec);
+    }
+    return specs;
   }
 
   #isSelected(taskId: TaskId): boolean {
@@ -107,10 +109,10 @@ export class BulkCancellation {
 
   async #request(taskIds: readonly TaskId[]): Promise<number> {
     const { connection, layout } = this.#session;
-    const { by, reason, force, cascade, retriedUntil, signal } = this.#options;
+    const { by, reason, force, cascade, queuedUntil, signal } = this.#options;
     const details = {
       by,
-      retriedUntil,
+      queuedUntil,
       ...(reason !== undefined && { reason }),
       ...(force && { force }),
       ...(cascade && { cascade }),

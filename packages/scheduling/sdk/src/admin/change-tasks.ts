@@ -33,8 +33,8 @@ export interface ChosenTasks {
   readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
   /** For a retry or a deletion, the end of the selection. A task may run again between `stillFitting` and the write. */
   readonly finishedUntil?: number | undefined;
-  /** For a cancellation or a move, the end of the selection. A task that is retried later is skipped. */
-  readonly retriedUntil?: number | undefined;
+  /** For a cancellation or a move, the end of the selection. A task that is submitted or retried later is skipped. */
+  readonly queuedUntil?: number | undefined;
   /** Returns those that still match. A rate-limited change can take hours, and tasks change meanwhile. */
   readonly stillFitting: (taskIds: readonly TaskId[], signal: AbortSignal) => Promise<readonly TaskId[]>;
 }
@@ -90,7 +90,7 @@ interface Step extends Required<ChangeSignals> {
   readonly deleter: TaskDeleter;
   readonly cancellation: BulkCancellation;
   readonly taskIds: readonly TaskId[];
-  readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil' | 'retriedUntil'>;
+  readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil' | 'queuedUntil'>;
   readonly counts: { done: number; skipped: number; failed: number };
 }
 
@@ -118,9 +118,9 @@ async function cancelAll({ cancellation, taskIds, counts }: Step): Promise<void>
 }
 
 async function moveAll({ session, taskIds, order, signal, counts }: Step): Promise<void> {
-  const { to = '', retriedUntil } = order;
+  const { to = '', queuedUntil } = order;
   const moved = await session.connection.runGuarded(
-    (client, request) => new TaskChangesStore(client, session.layout).move(taskIds, to, { ...request, retriedUntil }),
+    (client, request) => new TaskChangesStore(client, session.layout).move(taskIds, to, { ...request, queuedUntil }),
     { signal },
   );
   counts.done += moved.length;

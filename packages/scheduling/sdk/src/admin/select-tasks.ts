@@ -58,7 +58,7 @@ export async function selectTasks(
     counts: counted.counts,
     taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
     finishedUntil: chosen.finishedUntil,
-    retriedUntil: choice.upTo,
+    queuedUntil: choice.upTo,
     stillFitting: createRecheck(session, choice, { scope }),
   };
 }

@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { ChangePreview, ChangeProgress } from '@reeve/console/answers';
 import { connect, type Reeve, type TaskState } from '@reeve/sdk';
+import { newTaskId, taskIdTime } from '@reeve/tasks';
 import { atTestEnd, eventually, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { Member, reeve } from '../fleet.ts';
 import { readLedgers } from '../ledger.ts';
@@ -137,6 +138,16 @@ describe('a bulk change from the CLI', () => {
       expect([lastOf(stdout).done, await countOf('waiting', queue)]).toEqual([0, 1]);
     },
   );
+
+  test('does not spend its limit on a task that was queued after the count', async () => {
+    const counted = await it.submit('nobody', null, { queue: 'spent' });
+    const words = ['cancel', '--queue', 'spent', '--json'];
+    const id = newTaskId(taskIdTime(counted.taskId) + 1, Buffer.alloc(32));
+    const { upTo } = JSON.parse((await give(...words, '--dry-run')).stdout);
+    await it.submit('nobody', null, { queue: 'spent', id });
+    const { stdout } = await give(...words, '--yes', '--limit', '1', '--up-to', `${upTo}`);
+    expect([lastOf(stdout).done, (await counted.describe()).state]).toEqual([1, 'cancelled']);
+  });
 
   test('selects waiting tasks by phase', async () => {
     const tags = { case: 'phases' };

@@ -1,5 +1,6 @@
 /** Bulk changes of tasks, for Reeve's own processes. */
 export { type ChangeProgress, changeTasks } from './admin/change-tasks.ts';
+export { takeNewest } from './admin/queued-tasks.ts';
 export { RetryScope } from './admin/retry-scope.ts';
 export { createRecheck, type Selection, selectTasks } from './admin/select-tasks.ts';
 export { TaskDeleter } from './admin/task-deleter.ts';

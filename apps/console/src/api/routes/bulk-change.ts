@@ -1,6 +1,14 @@
-import { addArchivedMatches, changeTasks, countArchivedMatches, createRecheck, RetryScope } from '@reeve/sdk/changing';
+import {
+  addArchivedMatches,
+  changeTasks,
+  countArchivedMatches,
+  createRecheck,
+  RetryScope,
+  takeNewest,
+} from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
 import {
+  type ChangeChoice,
   ChangeCount,
   chosenBy,
   type IndexFilter,
@@ -94,7 +102,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected };
       }
       const tasks = {
-        taskIds: await applyLimit(context, live.filter((taskId) => !leftOut.has(taskId)).concat(archived)),
+        taskIds: await applyLimit(context, choice, live.filter((taskId) => !leftOut.has(taskId)).concat(archived)),
         finishedUntil: chosen.finishedUntil,
         queuedUntil: upTo,
         stillFitting: createRecheck(session, choice, { scope, releases: index.rows.releases }),
@@ -107,11 +115,13 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
 /** Returns the newest tasks. A repeated request stops at the same task, although the ones that it changed match no more. */
 async function applyLimit(
   context: RequestContext<unknown, z.infer<typeof order>>,
+  choice: ChangeChoice,
   taskIds: readonly TaskId[],
 ): Promise<readonly TaskId[]> {
-  const { limit } = context.body;
+  const { state, body, signal } = context;
+  const { limit } = body;
   if (limit === undefined) return taskIds;
-  const newest = taskIds.toSorted().slice(-limit).reverse();
+  const newest = await takeNewest(getSession(state.reeve), taskIds.toSorted().reverse(), { choice, limit, signal });
   const { oldest }: { readonly oldest?: TaskId } = await runOnce(context, async () => ({ oldest: newest.at(-1) }));
   return oldest === undefined ? [] : newest.filter((taskId) => taskId >= oldest);
 }

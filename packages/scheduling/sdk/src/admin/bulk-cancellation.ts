@@ -1,8 +1,9 @@
 import { chunk } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { existAll, findCleanUpTasks, isQueuedAfter, readAll, TaskChangesStore, toSpecResult } from '@reeve/task-store';
-import { findValue, type RecordResult, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { existAll, findCleanUpTasks, TaskChangesStore } from '@reeve/task-store';
+import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { readQueued, type TaskIdSequence } from './queued-tasks.ts';
 
 const TASKS_PER_REQUEST = 200;
 /** The wait for cancelled tasks ends once none has finished for this long. */
@@ -11,7 +12,7 @@ const POLL_MS = 100;
 
 interface BulkCancellationOptions {
   /** All selected tasks. */
-  readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
+  readonly taskIds: TaskIdSequence;
   readonly queuedUntil?: number | undefined;
   readonly by: string;
   readonly reason?: string | undefined;
@@ -43,7 +44,7 @@ export class BulkCancellation {
     const { connection, layout } = this.#session;
     const { signal, force } = this.#options;
     if (force) return this.#request(taskIds);
-    const specs = await this.#readSelectedRuns(taskIds);
+    const specs = await readQueued(this.#session, taskIds, this.#options);
     const search = { layout, specs, isOwner: (taskId: TaskId) => this.#isSelected(taskId) };
     const spared = await connection.run((client, request) => findCleanUpTasks(client, search, request), { signal });
     const direct: TaskId[] = [];
@@ -54,20 +55,6 @@ export class BulkCancellation {
       else direct.push(taskId);
     }
     return specs.size - spared.size - direct.length + (await this.#request(direct));
-  }
-
-  async #readSelectedRuns(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, RecordResult<TaskSpec>>> {
-    const { connection, layout } = this.#session;
-    const { signal, queuedUntil } = this.#options;
-    const paths = taskIds.map((taskId) => layout.task(taskId));
-    const results = await connection.run((client, request) => readAll(client, paths, request), { signal });
-    const specs = new Map<TaskId, RecordResult<TaskSpec>>();
-    for (const [at, znode] of results.entries()) {
-      const spec = toSpecResult(znode);
-      const isLater = 'data' in znode && isQueuedAfter({ znode, spec: findValue(spec) }, queuedUntil);
-      if (!isLater) specs.set(taskIds[at] as TaskId, spec);
-    }
-    return specs;
   }
 
   #isSelected(taskId: TaskId): boolean {

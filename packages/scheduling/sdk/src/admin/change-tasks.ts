@@ -6,6 +6,7 @@ import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
+import type { TaskIdSequence } from './queued-tasks.ts';
 import { TaskDeleter } from './task-deleter.ts';
 
 /** The number of tasks changed between two progress reports. */
@@ -30,7 +31,7 @@ export interface ChangeOrder {
 
 export interface ChosenTasks {
   /** Fixed before the first change, so tasks that are submitted meanwhile are not affected. */
-  readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
+  readonly taskIds: TaskIdSequence;
   /** For a retry or a deletion, the end of the selection. A task may run again between `stillFitting` and the write. */
   readonly finishedUntil?: number | undefined;
   /** For a cancellation or a move, the end of the selection. A task that is submitted or retried later is skipped. */

@@ -3,6 +3,7 @@ import type { ReeveSession } from '../connection/session-access.ts';
 import { type ArchivedMatches, addArchivedMatches, countArchivedMatches } from '../history/archived-index.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
 import type { ChosenTasks } from './change-tasks.ts';
+import { takeNewest } from './queued-tasks.ts';
 import { RetryScope } from './retry-scope.ts';
 
 /** The tasks of a bulk change. `counts` ignores the limit. */
@@ -51,12 +52,11 @@ export async function selectTasks(
     taskIds = remaining;
     counted.leaveOut(leftOut.values());
   }
-  const length = Math.min(taskIds.length, limit);
   return {
     ...partial,
     ...(scope && (await countArchivedMatches(session, chosen, signal))),
     counts: counted.counts,
-    taskIds: { length, slice: (start, end) => taskIds.slice(start, Math.min(end, length)) },
+    taskIds: limit < taskIds.length ? await takeNewest(session, taskIds, { choice, limit, signal }) : taskIds,
     finishedUntil: chosen.finishedUntil,
     queuedUntil: choice.upTo,
     stillFitting: createRecheck(session, choice, { scope }),

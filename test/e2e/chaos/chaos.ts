@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '@reeve/base';
+import { ignoreCodes, type Random } from '@reeve/base';
 import { type Engine, type Ensemble, seededRandom } from '@reeve/testkit';
 import { type Member, pick } from '../fleet.ts';
 import { injectEnsembleFaults } from './ensemble-chaos.ts';
@@ -59,7 +59,13 @@ async function killWatcher({ members, random }: ChaosOptions): Promise<string> {
 function killHelper(member: Member, helper: { program: string; name: string; random: Random }): string {
   const pids = member.helpers(helper.program);
   if (pids.length === 0) return `found no ${helper.name} of ${member.name}`;
-  process.kill(pick(pids, helper.random), 'SIGKILL');
+  try {
+    process.kill(pick(pids, helper.random), 'SIGKILL');
+  } catch (error) {
+    // Another fault may have ended it since it was listed.
+    ignoreCodes('ESRCH')(error);
+    return `found no ${helper.name} of ${member.name}`;
+  }
   return `killed a ${helper.name} of ${member.name}`;
 }
 

@@ -70,7 +70,7 @@ test('each namespace is archived, queried with its own token, and erased only by
   await images.holds(0);
 });
 
-test('a query during the start is told that history is unavailable, and not that its token is wrong', async () => {
+test('a query during start-up fails as unavailable, not as unauthorized', async () => {
   const [proxy, queryPort] = [await startFaultProxy(port), await freePort()];
   proxy.stall();
   const starting = start({ connect: proxy.address, port: queryPort });

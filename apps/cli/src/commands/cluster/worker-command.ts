@@ -204,7 +204,7 @@ async function finishStart(
   let isRegistering = false;
   const starting = withConnectionDiagnosis(settings, () =>
     start(() => {
-      // An interrupted start goes on until the process exits, and must not take tasks meanwhile.
+      // A stop signal does not abort the start-up, so prevent the worker from registering and taking tasks.
       stop.throwIfAborted();
       isRegistering = true;
     }),

@@ -1,10 +1,11 @@
 import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
-import { CodedError } from '@reeve/base';
-import { connect } from '@reeve/client';
+import { CodedError, silent } from '@reeve/base';
+import { connect, monotonicClock } from '@reeve/client';
 import { WorkerStore } from '@reeve/task-store';
-import { decodeWorker } from '@reeve/tasks';
+import { decodeWorker, type WorkerRecord } from '@reeve/tasks';
 import { atTestEnd, type Engine, eventually, startFaultProxy, startReeveCoordinator } from '@reeve/testkit';
 import { runInProcess } from '../src/in-process/run-in-process.ts';
+import { WorkerRegistration } from '../src/session/worker-registration.ts';
 
 class InjectedError extends CodedError<{ readonly code: string }> {}
 
@@ -49,6 +50,27 @@ test('a starting worker gives up when it is not authorized to register', async (
   loseReply('register', 'no_auth');
   await expect(start('/refused')).rejects.toBeInstanceOf(Error);
   expect(WorkerStore.prototype.register).toHaveBeenCalledTimes(1);
+});
+
+test('later writes correct a clock that was read from a slow reply, by at most the duration of that reply', async () => {
+  let ownMs = 0;
+  jest.spyOn(monotonicClock, 'now').mockImplementation(() => ownMs);
+  const update = async () => {
+    ownMs += 80;
+  };
+  const store = { update, announcedAt: async () => 5_000 } as unknown as WorkerStore;
+  const buildRecord = () => ({}) as WorkerRecord;
+  const registration = new WorkerRegistration({ store, kind: 'remote', buildRecord, logger: silent });
+  await registration.open();
+  const observe = (theirMs: number) => {
+    registration.observeTime(theirMs);
+    return [registration.clock.now(), registration.lagMs];
+  };
+  expect([4_000, 5_060, 9_000].map(observe)).toEqual([
+    [5_000, 80],
+    [5_060, 20],
+    [5_080, 0],
+  ]);
 });
 
 test('a worker accepts no tasks while its connection is broken, each time', async () => {

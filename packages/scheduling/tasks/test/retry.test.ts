@@ -49,6 +49,13 @@ describe('a failed attempt', () => {
     expect(completeAttempt(attemptOf(5, 2), failed, moment)).toMatchObject({ kind: 'final' });
   });
 
+  test("is not retried early because the worker's clock lags, and at once without a backoff", () => {
+    const lagging = { ...moment, lagMs: 230 };
+    expect(completeAttempt(attemptOf(1), failed, lagging)).toMatchObject({ record: { notBefore: 1_330 } });
+    const immediate = { ...lagging, policy: { ...policy, backoffMs: 0 } };
+    expect(completeAttempt(attemptOf(1), failed, immediate)).toMatchObject({ record: { notBefore: 1_000 } });
+  });
+
   test('caps the backoff, half of which is jitter', () => {
     const many = { ...moment, policy: { ...policy, attemptsMax: 99 } };
     expect(completeAttempt(attemptOf(20), failed, many)).toMatchObject({ record: { notBefore: 1_300 } });

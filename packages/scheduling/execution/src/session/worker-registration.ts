@@ -24,7 +24,7 @@ export interface WorkerRegistrationOptions {
 export class WorkerRegistration {
   /** The coordinator's clock once the worker is registered, because the local one may be wrong by hours. */
   clock: Clock = monotonicClock;
-  /** How far that clock may be behind: the duration of the write that set it. */
+  /** How far that clock may be behind: the duration of the write that set it, less any corrections. */
   lagMs = 0;
   readonly #options: WorkerRegistrationOptions;
   #phase: 'opening' | 'open' | 'closed' = 'opening';
@@ -46,6 +46,15 @@ export class WorkerRegistration {
       await this.#announce(update).catch(ignoreCodes('connection_loss'));
     }
     if (this.#phase === 'opening') this.#phase = 'open';
+  }
+
+  /** Corrects the clock with the timestamp of a later write. A leader whose clock is ahead moves it by at most `lagMs`. */
+  observeTime(theirMs: number): void {
+    const nowMs = this.clock.now();
+    const behindMs = Math.min(theirMs - nowMs, this.lagMs);
+    if (behindMs <= 0) return;
+    this.lagMs -= behindMs;
+    this.clock = coordinatorClock({ theirMs: nowMs + behindMs, ownMs: monotonicClock.now() }, monotonicClock);
   }
 
   changed(): void {

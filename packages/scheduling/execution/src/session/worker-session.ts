@@ -417,6 +417,7 @@ export class WorkerSession {
     if (assignment.value.batch !== undefined && wasKnown) return this.#onBatchDissolved(taskId, assignment);
     if (this.#writer.has(taskId)) return this.#watcher.defer(task);
     if (previous !== undefined) this.#onGone(taskId);
+    this.#registration.observeTime(assignment.ctime);
     const active = toActiveAssignment(withHandlerDefaults(task, this.#options.pool), this.workerId, performance.now());
     this.#assignments.set(taskId, active);
     if (this.#pace === 'idle') this.#tick();

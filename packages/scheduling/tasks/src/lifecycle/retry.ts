@@ -118,7 +118,7 @@ export type AttemptResult = (
 export interface CompletionContext {
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** How far `now` may be behind the coordinators' clock. A delay that a handler asked for is that much longer, never shorter. */
+  /** How far `now` may be behind the coordinators' clock. A backoff or a deferral is that much longer, never shorter. */
   readonly lagMs?: number;
   readonly random: Random;
   readonly policy: RetryPolicy;
@@ -257,7 +257,7 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   const backoff = toBackoff(policy);
   const delayMs =
     result.tryAfterMs ?? backoffMs(backoff, isDeferral ? deferrals + 1 : countFailures(assignment) + 1, random);
-  const from = result.tryAfterMs ? now + (context.lagMs ?? 0) : now;
+  const from = delayMs > 0 ? now + (context.lagMs ?? 0) : now;
   const notBefore = from + (isDeferral ? Math.min(delayMs, DEFERRAL_MS_MAX) : delayMs);
   const fields = { notBefore, lastError: error, history: historyWith(ended, error, now) };
   const completion =

@@ -1,4 +1,5 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import {
   BatchStore,
   existAll,
@@ -10,7 +11,7 @@ import {
 } from '@reeve/task-store';
 import { type Completion, encodePrimary, FIRST_ATTEMPT, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
-import { newId, RestartableCoordinator, Stage, type StageWorker } from './stage.ts';
+import { newId, RestartableCoordinator, record, Stage, type StageWorker } from './stage.ts';
 
 const coordinator = new RestartableCoordinator();
 const TASKS = 40;
@@ -20,6 +21,10 @@ let nth = 0;
 beforeAll(async () => {
   await coordinator.start();
   atTestEnd(() => coordinator.stop());
+});
+
+afterEach(() => {
+  jest.restoreAllMocks();
 });
 
 /** Starts a primary with a manual clock, and a worker with many slots. */
@@ -55,6 +60,24 @@ async function given({ stage, worker }: { stage: Stage; worker: StageWorker }) {
 function success(taskId: TaskId, batch: string): Completion {
   return { kind: 'final', taskId, batch, status: { outcome: 'succeeded', attempts: 1, finishedAt: Date.now() } };
 }
+
+test("applies a worker's latest record, although it changed while its batch folder was being created", async () => {
+  const stage = await Stage.open(coordinator, '/batches-slow-folder');
+  const master = await stage.master('first');
+  const [isCreating, mayCreate] = [deferred(), deferred()];
+  const addFolders = jest.spyOn(BatchStore.prototype, 'addFolders').mockResolvedValue();
+  addFolders.mockImplementationOnce(() => {
+    isCreating.resolve();
+    return mayCreate.promise;
+  });
+  const worker = await stage.worker('w', { takes: 'batches', phase: 'draining' });
+  await isCreating.promise;
+  await worker.store.update({ ...record, takes: 'batches', phase: 'accepting' });
+  await stage.submit({ queue: 'unserved' });
+  await eventually(() => master.report().term?.queues[0]?.ready === 1, { what: 'the primary has seen the change' });
+  mayCreate.resolve();
+  await worker.has(await stage.submit());
+});
 
 test('creates no batch folder for a worker that is already gone', async () => {
   const { client, layout } = await Stage.open(coordinator, '/batches-folders');

@@ -93,6 +93,7 @@ export class Scheduler {
   readonly #sweeping: NodeJS.Timeout;
   #assigns = 0;
   #reads = 0;
+  #isLoadingWorkers = false;
   #nextPass: NodeJS.Immediate | undefined;
   #timer: NodeJS.Timeout | undefined;
   #timerDueAt = NEVER;
@@ -263,14 +264,17 @@ export class Scheduler {
     if (setAside.length > 0) this.#run(() => this.#repairs.reject(setAside));
   }
 
-  /** Reads the records of new or changed workers. */
+  /** Reads the records of new or changed workers. Loads do not overlap, or an older record could be applied last. */
   #loadWorkers(): void {
+    if (this.#isLoadingWorkers) return;
     const newcomers = this.#state.takeNewcomers();
     if (newcomers.length === 0) return;
+    this.#isLoadingWorkers = true;
     this.#run(async () => {
       const found = await this.#store.readWorkers(newcomers.map((worker) => worker.workerId));
       await this.#assigner.prepare(newcomers.filter((_, i) => takesBatches(found[i])));
       for (const [i, worker] of newcomers.entries()) this.#learnWorker(worker, found[i]);
+      this.#isLoadingWorkers = false;
     });
   }
 

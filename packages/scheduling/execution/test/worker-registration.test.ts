@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
-import { CodedError, silent } from '@reeve/base';
+import { CodedError, deferred, silent } from '@reeve/base';
 import { connect, monotonicClock } from '@reeve/client';
 import { WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type WorkerRecord } from '@reeve/tasks';
@@ -71,6 +71,30 @@ test('later writes correct a clock that was read from a slow reply, by at most t
     [5_060, 20],
     [5_080, 0],
   ]);
+});
+
+test('a worker accepts no tasks if its connection breaks before the reply to its registration', async () => {
+  const proxy = await startFaultProxy(coordinator.port);
+  const { register } = WorkerStore.prototype;
+  const [isCut, mayContinue] = [deferred<string>(), deferred()];
+  jest.spyOn(WorkerStore.prototype, 'register').mockImplementationOnce(async function (this: WorkerStore, record) {
+    await register.call(this, record);
+    await proxy.refuse();
+    isCut.resolve(`/early/workers/${this.workerId}`);
+    await mayContinue.promise;
+  });
+  const starting = runInProcess({ connect: proxy.address, root: '/early', handlers: { noop() {} }, signals: [] });
+  const client = await connect({ servers: coordinator.address });
+  atTestEnd(() => client.close());
+  const path = await isCut.promise;
+  const reaches = (phase: string) =>
+    eventually(async () => decodeWorker((await client.getData(path)).data).phase === phase, { what: phase });
+  await reaches('draining');
+  await proxy.accept();
+  mayContinue.resolve();
+  const worker = await starting;
+  await reaches('accepting');
+  await worker.stop();
 });
 
 test('a worker accepts no tasks while its connection is broken, each time', async () => {

@@ -98,13 +98,12 @@ export class WorkerRegistration {
     clearTimeout(this.#timer);
   }
 
-  /** Writes the worker's record and its will, and sets the clock by the time of that write. */
+  /** Writes the worker's record, and sets the clock by the time of that write. */
   async #announce(write: () => Promise<void>): Promise<void> {
-    const { store, buildRecord } = this.#options;
     const sentMs = monotonicClock.now();
     await write();
     const ownMs = monotonicClock.now();
-    const [theirMs] = await Promise.all([store.announcedAt(), this.#setWill(buildRecord())]);
+    const theirMs = await this.#options.store.announcedAt();
     if (theirMs === undefined) return;
     this.lagMs = Math.ceil(ownMs - sentMs);
     this.clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
@@ -113,7 +112,12 @@ export class WorkerRegistration {
   /** After a lost reply the registration may exist. The worker id is random, so an existing registration is this one. */
   #register(): Promise<void> {
     const { store, buildRecord } = this.#options;
-    return retry(() => store.register(buildRecord()).catch(ignoreCodes('node_exists')), {
+    const register = async () => {
+      const record = buildRecord();
+      // The will is sent first, so that the worker is never registered without one.
+      await Promise.all([this.#setWill(record), store.register(record).catch(ignoreCodes('node_exists'))]);
+    };
+    return retry(register, {
       backoff: retryBackoff,
       onError: (error) => {
         if (codeOf(error) !== 'connection_loss' || this.#phase === 'closed') throw error;

@@ -291,4 +291,10 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'restarts',
     rules: ['workflow'],
   },
+  'tokens-not-reserved': {
+    bug: 'tasks of lower priority take, in turn, the tokens of the two rate limits that a task needs together',
+    patches: [{ find: 'if (task.setbacks < SETBACKS_MIN) return;', replace: 'return;' }],
+    plan: 'two-rate-limits.plan',
+    rules: ['starvation'],
+  },
 };

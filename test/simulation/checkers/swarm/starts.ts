@@ -174,12 +174,18 @@ function* checkRateStarvation({ subject, ready }: Waiting, evidence: Evidence): 
     const needed = Math.max(cost, ...ahead.map((payment) => payment.cost));
     return ((debt + Math.min(needed, rate.burst)) * rate.periodMs) / rate.limit;
   });
+  // A task reserves its tokens at its third setback, so one of several buckets may be emptied again before that.
+  const lostTurnMs = buckets.length > 1 ? Math.max(...refillMs) : 0;
   const isExcused = (window: Period) => {
     const paid = payments.filter(({ atMs }) => window.from <= atMs && atMs <= window.to);
     if (paid.length === 0 || !paid.every(({ payer }) => isLower(payer))) return true;
-    return !listOtherBlockers(subject, window, evidence).next().done;
+    // In a long window, tasks that ran one after another would add up to a full limit.
+    const starts = Array.from({ length: Math.ceil((window.to - window.from) / SLACK_MS) }, (_, at) => at * SLACK_MS);
+    const parts = starts.map((ms) => ({ from: window.from + ms, to: window.from + ms + SLACK_MS }));
+    return parts.some((part) => !listOtherBlockers(subject, part, evidence).next().done);
   };
-  const window = evidence.calm.findWindow(ready, SLACK_MS + refillMs.reduce((a, b) => a + b, 0), isExcused);
+  const allowedMs = refillMs.reduce((a, b) => a + b, SLACK_MS + lostTurnMs);
+  const window = evidence.calm.findWindow(ready, allowedMs, isExcused);
   if (window !== undefined)
     yield ['starvation', `tasks of lower priority kept taking its tokens from ${formatMs(window.from)} on`];
 }

@@ -5,7 +5,7 @@ import { formatReport } from './report.ts';
 import { upgrade } from './upgrade.ts';
 
 /** The released commits, newest first. */
-const RELEASES = ['a84e5ab', '2065e32', '2649407'];
+const RELEASES = ['2a66ed6', 'a84e5ab', '2065e32', '2649407'];
 /** The releases before durable tasks, rate limits and history. */
 const BASIC_RELEASES = ['2065e32', '2649407'];
 

@@ -1,0 +1,1 @@
+export declare function hash32(text: string, seed: number): number;

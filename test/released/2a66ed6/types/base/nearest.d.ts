@@ -1,0 +1,1 @@
+export declare function nearest(word: string, words: readonly string[]): string | undefined;

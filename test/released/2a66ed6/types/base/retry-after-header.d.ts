@@ -1,0 +1,1 @@
+export declare function parseRetryAfterMs(header: string, now: number): number | undefined;

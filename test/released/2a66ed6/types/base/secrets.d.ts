@@ -1,0 +1,3 @@
+export declare function withoutPasswords(text: string): string;
+export declare function programName(word: string): string;
+export declare function jsonProblem(error: unknown): string;

@@ -1,0 +1,2 @@
+import type { ClientOptions, SessionKey } from './client-options.ts';
+export declare function endSession(options: ClientOptions, session: SessionKey): Promise<void>;

@@ -1,0 +1,1 @@
+export declare function selfDescription(): Uint8Array;

@@ -1,0 +1,15 @@
+export { isSignalName, isStepEntry, SIGNAL_NAME_RULE } from '../tasks/durable/journal.ts';
+export { FALLBACK_HANDLER } from '../tasks/records/task.ts';
+export type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
+export { waitForTask } from './handlers/current-task.ts';
+export { isDurable } from './handlers/durable-mark.ts';
+export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
+export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
+export { warnOnce, warnUnknownOptions } from './options/warnings.ts';
+export { ReeveError, type ReeveFacts } from './reeve-error.ts';
+export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';
+export { unwrapResult } from './results/task-result.ts';
+export { quoteValue, requireMilliseconds, requireSignal, requireText } from './submit/argument-checks.ts';
+export { checkedName } from './submit/handler-name.ts';
+export { invalid } from './submit/invalid-task.ts';
+export { toTimestamp } from './submit/timestamp.ts';

@@ -1,0 +1,32 @@
+import { type IndexFilter } from '../../task-index/index.ts';
+import type { TaskDescription } from '../../task-store/index.ts';
+export type TaskState = TaskDescription["state"];
+export type TaskPhase = "ready" | "delayed" | "retrying" | "sleeping";
+export type AnyOf<T> = T | readonly T[];
+export type FilterTime = Date | number | string;
+export interface TaskFilter {
+    readonly state?: AnyOf<TaskState> | undefined;
+    readonly phase?: AnyOf<TaskPhase> | undefined;
+    readonly queue?: AnyOf<string> | undefined;
+    readonly handler?: AnyOf<string> | undefined;
+    readonly command?: AnyOf<string> | undefined;
+    readonly schedule?: AnyOf<string> | undefined;
+    readonly parent?: AnyOf<string> | undefined;
+    readonly retryOf?: AnyOf<string> | undefined;
+    readonly cause?: AnyOf<string> | undefined;
+    readonly key?: AnyOf<string> | undefined;
+    readonly fairnessKey?: AnyOf<string | number> | undefined;
+    readonly awaitingSignal?: true | AnyOf<string> | undefined;
+    readonly worker?: AnyOf<string> | undefined;
+    readonly host?: AnyOf<string> | undefined;
+    readonly release?: AnyOf<string> | undefined;
+    readonly tags?: Readonly<Record<string, AnyOf<string>>> | undefined;
+    readonly text?: AnyOf<string> | undefined;
+    readonly since?: FilterTime | undefined;
+    readonly until?: FilterTime | undefined;
+    readonly finishedSince?: FilterTime | undefined;
+    readonly finishedUntil?: FilterTime | undefined;
+}
+export declare const FILTER_FIELDS: readonly (keyof TaskFilter)[];
+export declare function toIndexFilter(filter: TaskFilter): IndexFilter;
+export declare function requireFields(given: unknown, noun: string, known: readonly string[]): void;

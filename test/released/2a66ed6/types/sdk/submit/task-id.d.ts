@@ -1,0 +1,2 @@
+import type { TaskId } from '../../tasks/index.ts';
+export declare function newTaskId(): TaskId;

@@ -1,0 +1,11 @@
+import { type BlobReference, type JournalEntry, type Work } from './task.ts';
+export declare const INLINE_MAX_KEY = "storage/inlineMax";
+export declare const INLINE_BYTES_MIN = 1024;
+export declare const BLOB_STORE_ADVICE = "For values of up to 32 MiB, run \"reeve history\", which stores them.";
+export declare const JSON_EXPANSION_MAX = 6;
+export declare function parseInlineMax(value: unknown): number | undefined;
+export declare function estimateJsonSize(value: unknown, max?: number, level?: number): number;
+export declare function findPayloadBlob(work: Work): BlobReference | undefined;
+export declare function findEntryBlob({ valueBlob, signal }: JournalEntry): BlobReference | undefined;
+export declare function readInput(work: Work): unknown;
+export declare function withInput(work: Work, input: unknown, payloadBlob?: BlobReference): Work;

@@ -1,0 +1,15 @@
+export * from './check.ts';
+export * from './condition.ts';
+export * from './dependencies.ts';
+export * from './fan-out-run.ts';
+export * from './items.ts';
+export * from './outline.ts';
+export * from './reference.ts';
+export { buildRerunTest } from './reruns.ts';
+export { parseRun } from './schema.ts';
+export * from './step-outcome.ts';
+export * from './step-task.ts';
+export * from './task-template.ts';
+export * from './wait-step.ts';
+export * from './workflow.ts';
+export * from './workflow-state.ts';

@@ -1,0 +1,11 @@
+import type { JournalEntry } from '../tasks/index.ts';
+import type { AnyStep, StepName, WaitStep } from './workflow.ts';
+export declare const SIGNAL_FIELDS: string[];
+export declare function isWaitStep(step: AnyStep): step is WaitStep;
+export declare function listSignals({ signal }: WaitStep): readonly string[] | undefined;
+export declare function findWaitMs(step: WaitStep): number | undefined;
+export declare function toDurationMs(duration: number | string | undefined): number | undefined;
+export declare function waitEntryName(step: StepName, run: number): string;
+export declare function toStepName({ name }: JournalEntry): StepName;
+export declare function hasPassed({ kind, state, signal }: JournalEntry): boolean;
+export declare function describeTimeout({ signals }: JournalEntry): string;

@@ -174,3 +174,37 @@ test('a draining worker records the running step, and leaves the next one to ano
   const ended = await new TestRun(defineWorker({ handlers: { pages } }), {}, { taskId, childAnswers, task }).run(null);
   expect(ended.result).toEqual([1, 2, 2]);
 });
+
+test.each(['draining', 'session_lost'] as const)(
+  'a step that returns after its attempt was stopped for %s is not recorded',
+  async (reason) => {
+    const taskId = newTaskId() as TaskId;
+    const childAnswers = new ChildAnswers({}, taskId);
+    const retry = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
+    const task = new VirtualTask({ taskId, childAnswers, retry, startedAt: 0 });
+    const opened = jest.spyOn(task, 'openJournal');
+    const stream = async ({ signal }: StepContext) => {
+      if (opened.mock.calls.length === 1) opened.mock.lastCall?.[0].stop(reason);
+      return signal.aborted ? 'The ans' : 'The answer';
+    };
+    const ask = durableHandler({ run: (_: null, { step }) => step('model', stream) });
+    const worker = defineWorker({ handlers: { ask } });
+    const ended = await new TestRun(worker, { retries: 1 }, { taskId, childAnswers, task }).run(null);
+    expect(ended).toMatchObject({ result: 'The answer', attempts: 2 });
+  },
+);
+
+test('a step keeps its failed tries after it has succeeded', async () => {
+  const ask = (step: StepContext) => {
+    if (step.attempt === 1) throw Object.assign(new Error('overloaded'), { responseBody: '{"wait":3}' });
+    return step.attempt === 2 ? obeySignal(step) : 'answer';
+  };
+  const { steps } = await run(({ step }) => step('model', ask, { retries: 2, timeout: 10 }));
+  expect(steps[0]).toMatchObject({
+    state: 'succeeded',
+    failedTries: [
+      { attempt: 1, error: { message: 'overloaded' }, fields: { responseBody: '{"wait":3}' } },
+      { attempt: 2, error: { code: 'timed_out' } },
+    ],
+  });
+});

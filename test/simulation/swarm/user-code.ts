@@ -55,6 +55,8 @@ export class UserCode {
       if (durationMs > 0) await sleep(durationMs, deaf ? {} : { signal });
     } catch (error) {
       end('aborted');
+      // Like a streaming client, which returns its partial output.
+      if (value % 2 === 0) return value;
       throw error;
     }
     if (count <= defers) {

@@ -7,12 +7,13 @@ import type { JournalEntry, RetryPolicy, TaskError, TaskId } from '@reeve/tasks'
 import { WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { toBackoff } from '@reeve/tasks/retry';
 import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
-import { readErrorProperties, toErrorDetail } from '../attempt/task-error.ts';
+import { readErrorProperties } from '../attempt/task-error.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
 import { checkName, type StepPolicy, toStepPolicy, toStoredResult } from './arguments.ts';
 import type { Call } from './call.ts';
 import { isInterrupted } from './durable-waits.ts';
+import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import type { Turn } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
@@ -45,6 +46,13 @@ interface Step {
 interface Tried {
   readonly entry: JournalEntry;
   readonly turn?: Turn;
+}
+
+interface Thrown {
+  readonly thrown: unknown;
+  readonly policy: RetryPolicy;
+  /** When the try began. */
+  readonly triedAt: number;
 }
 
 /** Implements `context.step()`. */
@@ -112,12 +120,14 @@ export class DurableSteps {
   /** Executes the step once, and records the outcome. Returns `entry` itself if the execution was interrupted. */
   async #try(step: Step, entry: JournalEntry): Promise<Tried> {
     const { journal, host } = this.#replay;
-    const { name, kind, startedAt, failures } = entry;
+    const { name, kind, startedAt, failures, failedTries } = entry;
+    const { policy } = step;
+    const triedAt = journal.now();
     const execution = new StepExecution({
       owner: this.#replay,
       name,
       isCancellable: step.isCancellable,
-      timeoutMs: step.policy.timeoutMs,
+      timeoutMs: policy.timeoutMs,
       graceMs: host.graceMs,
     });
     const { attempt } = this.#options;
@@ -133,11 +143,17 @@ export class DurableSteps {
     // This step takes the cancellation. Otherwise the next one would, and that may be the clean-up in a `finally` block.
     if (step.isCancellable && journal.cancellation.aborted) return { entry };
     const { stopError } = execution;
-    if (stopError?.code === 'timed_out') return this.#recordFailure(entry, toTimeoutError(stopError), step.policy);
-    if (end.kind === 'threw' && stopError === undefined) return this.#recordFailure(entry, end.error, step.policy);
-    if (end.kind !== 'returned') return { entry };
+    if (stopError?.code === 'timed_out')
+      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), policy, triedAt });
+    // A streaming client returns its partial output when its signal fires, which looks like a complete result.
+    if (stopError !== undefined || end.kind === 'abandoned') return { entry };
+    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, policy, triedAt });
     const value = toStoredResult(name, end.value);
-    const optional = { ...(value !== undefined && { value }), ...(failures !== undefined && { failures }) };
+    const optional = {
+      ...(value !== undefined && { value }),
+      ...(failures !== undefined && { failures }),
+      ...(failedTries && { failedTries }),
+    };
     return this.#recordFinal({ name, kind, state: 'succeeded', ...optional, startedAt, finishedAt: journal.now() });
   }
 
@@ -162,7 +178,7 @@ export class DurableSteps {
     return this.#replay.entries.record({ order: turn.order, ...final }).then((entry) => ({ entry, turn }));
   }
 
-  async #recordFailure(entry: JournalEntry, thrown: unknown, policy: RetryPolicy): Promise<Tried> {
+  async #recordFailure(entry: JournalEntry, { thrown, policy, triedAt }: Thrown): Promise<Tried> {
     const replay = this.#replay;
     const { name, kind, startedAt } = entry;
     const failure = toHandlerFailure(thrown);
@@ -174,16 +190,24 @@ export class DurableSteps {
     const now = replay.journal.now();
     const failures = (entry.failures ?? 0) + 1;
     const { message, stack } = failure.error;
-    const error = { code: 'step_failed', message, ...(stack !== undefined && { stack }), cause: toErrorDetail(thrown) };
+    const trace = stack !== undefined && { stack };
+    const latest = toFailedTry(thrown, { attempt: failures, startedAt: triedAt, finishedAt: now, ...trace });
+    const error = { code: 'step_failed', message, ...trace, cause: latest.error };
+    const failedTries = addFailedTry(entry, latest, replay.entries.all);
+    const tried = { name, kind, error, failures, failedTries, startedAt };
     if (failure.retry === 'never' || failures >= policy.attemptsMax) {
       const errorProperties = readErrorProperties(thrown);
-      const failed = { name, kind, state: 'failed', error, ...(errorProperties && { errorProperties }) } as const;
-      return this.#recordFinal({ ...failed, failures, startedAt, finishedAt: now });
+      return this.#recordFinal({
+        ...tried,
+        state: 'failed',
+        ...(errorProperties && { errorProperties }),
+        finishedAt: now,
+      });
     }
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
     if (failure.holdKey !== undefined) replay.fail(new AttemptError(toDeferral(failure)));
-    return { entry: await replay.entries.record({ name, kind, state: 'pending', error, failures, startedAt, wakeAt }) };
+    return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
 }
 

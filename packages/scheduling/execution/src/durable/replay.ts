@@ -165,7 +165,7 @@ export class Replay {
         this.#finish({ kind: 'suspended', conditions: {} });
         const error = { code: 'aborted', message: (attemptSignal.reason as Error).message };
         const stopped = Promise.all([...this.runningSteps].map(({ ended }) => ended));
-        // A step that still returns sends its record first.
+        // A step that returned just before the abort sends its record first.
         void stopped.then(() => this.pace.afterMicrotasks(aborted.resolve));
         for (const step of this.runningSteps) step.stop(error, Number.POSITIVE_INFINITY);
         this.#handlerAbort.abort(attemptSignal.reason);

@@ -60,7 +60,7 @@ export class StepExecution {
     return this.#end.promise;
   }
 
-  /** Why it was first asked to stop. */
+  /** Why it was first asked to stop, if that was before it ended. */
   get stopError(): TaskError | undefined {
     return this.#stopError;
   }
@@ -74,11 +74,10 @@ export class StepExecution {
     current
       .run(this, async () => run())
       .then(
-        (value) => this.#end.resolve({ kind: 'returned', value }),
+        (value) => this.#finish({ kind: 'returned', value }),
         (error: unknown) => this.fail(error),
       );
     const end = await this.#end.promise;
-    this.hasEnded = true;
     clearTimeout(timer);
     clearTimeout(this.#graceTimer);
     return end;
@@ -86,11 +85,12 @@ export class StepExecution {
 
   /** Aborts the step's signal, and abandons its function if that is still running after `graceMs`. */
   stop(error: TaskError, graceMs: number): void {
+    if (this.hasEnded) return;
     const abandonAtMs = performance.now() + graceMs;
     if (abandonAtMs < this.#abandonAtMs) {
       this.#abandonAtMs = abandonAtMs;
       clearTimeout(this.#graceTimer);
-      this.#graceTimer = setTimeout(() => this.#end.resolve({ kind: 'abandoned' }), graceMs);
+      this.#graceTimer = setTimeout(() => this.#finish({ kind: 'abandoned' }), graceMs);
     }
     this.#stopError ??= error;
     this.#abort.abort(toAbortReason(this.#stopError));
@@ -98,6 +98,11 @@ export class StepExecution {
 
   /** Ends the step without waiting for its function. */
   fail(error: unknown): void {
-    this.#end.resolve({ kind: 'threw', error });
+    this.#finish({ kind: 'threw', error });
+  }
+
+  #finish(end: StepEnd): void {
+    this.hasEnded = true;
+    this.#end.resolve(end);
   }
 }

@@ -7,6 +7,11 @@ const DOWNLOADS_IN_FLIGHT = 8;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
 const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 
+/** Failed tries have limits of their own, so that they never take the room of a result. */
+function measureEntry(entry: JournalEntry): number {
+  return measureJson(entry.failedTries === undefined ? entry : { ...entry, failedTries: undefined });
+}
+
 /** Keeps one journal within its size in the coordinators, by moving step results to the blob store. */
 export class JournalValues {
   readonly #blobs: BlobClient;
@@ -21,7 +26,7 @@ export class JournalValues {
 
   /** Returns stored entries with their values. @throws BlobError */
   async load(stored: readonly JournalEntry[], signal: AbortSignal): Promise<readonly JournalEntry[]> {
-    for (const entry of stored) this.#count(entry.name, measureJson(entry));
+    for (const entry of stored) this.#count(entry.name, measureEntry(entry));
     const entries = [...stored];
     const large = [...stored.entries()].filter(([, entry]) => findEntryBlob(entry));
     if (large.length === 0) return entries;
@@ -59,7 +64,7 @@ export class JournalValues {
 
   /** Counts an entry that is about to be written. Idempotent. @throws BlobError */
   admit(entry: JournalEntry): JournalEntry {
-    const bytes = measureJson(entry);
+    const bytes = measureEntry(entry);
     const total = this.#bytes - (this.#sizes.get(entry.name) ?? 0) + bytes;
     if (bytes > JOURNAL_ENTRY_BYTES_MAX || total > STORED_BYTES_MAX) {
       const message = `Its record has ${bytes} inline bytes, and those of the task ${total}; the limits are ${JOURNAL_ENTRY_BYTES_MAX} and ${STORED_BYTES_MAX}. Move work into child tasks.`;
@@ -71,7 +76,10 @@ export class JournalValues {
 
   #findRoom({ value: _, ...rest }: JournalEntry): number {
     const free = JOURNAL_BYTES_MAX - this.#bytes + (this.#sizes.get(rest.name) ?? 0);
-    return Math.max(INLINE_BYTES_MIN, Math.min(JOURNAL_ENTRY_BYTES_MAX, free) - measureJson(rest) - ',"value":'.length);
+    return Math.max(
+      INLINE_BYTES_MIN,
+      Math.min(JOURNAL_ENTRY_BYTES_MAX, free) - measureEntry(rest) - ',"value":'.length,
+    );
   }
 
   #count(name: string, bytes: number): void {

@@ -326,6 +326,15 @@ const signal = z.object({
   by: z.string().exactOptional(),
 });
 
+const failedTry = z.object({
+  attempt: count,
+  startedAt: z.number(),
+  finishedAt: z.number(),
+  error: errorDetail,
+  stack: z.string().exactOptional(),
+  fields: z.record(z.string(), z.unknown()).exactOptional(),
+});
+
 const step = z.object({
   name: z.string(),
   kind: z.enum(['step', 'sleep', 'signal']),
@@ -337,6 +346,7 @@ const step = z.object({
   order: count.exactOptional(),
   wakeAt: z.number().exactOptional(),
   failures: count.exactOptional(),
+  failedTries: z.array(failedTry).exactOptional(),
   signals: z.array(z.string()).exactOptional(),
   signal: signal.exactOptional(),
   startedAt: z.number(),

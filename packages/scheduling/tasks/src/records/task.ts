@@ -469,6 +469,19 @@ export interface ReceivedSignal {
   readonly by?: string;
 }
 
+/** A try of a step that threw or timed out. Times are milliseconds since the epoch on the coordinators' clock. */
+export interface FailedTry {
+  /** The `attempt` that the step's function received, from 1. */
+  readonly attempt: number;
+  readonly startedAt: number;
+  readonly finishedAt: number;
+  readonly error: ErrorDetail;
+  /** The start of the stack trace. */
+  readonly stack?: string;
+  /** A bounded copy of the error's own properties, such as `status` and `responseBody`, without obvious credentials. */
+  readonly fields?: Readonly<Record<string, unknown>>;
+}
+
 /**
  * A step, sleep or signal wait of a durable task, stored in the znode `steps/<bucket>/<taskId>/<hash of name>`. Times
  * are milliseconds since the epoch on the coordinators' clock.
@@ -499,6 +512,8 @@ export interface JournalEntry {
   readonly wakeAt?: number;
   /** Number of failed tries of a step. */
   readonly failures?: number;
+  /** The failed tries of a step, oldest first. Of many or large ones, those in the middle are shortened or left out. */
+  readonly failedTries?: readonly FailedTry[];
   /** The signal names that a wait accepts. */
   readonly signals?: readonly string[];
   /** The signal that decided a wait. A wait that has succeeded without one has timed out. */

@@ -1,4 +1,5 @@
 // Fails on dead links and anchors in the documentation, on dead source paths in it, and on source that cites a missing page.
+// A link must also work in the npm package, which has no source and no tests.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { anchorsIn, type DeadPath, deadLinks, deadPaths } from './map-paths.ts';
@@ -6,9 +7,12 @@ import { listPackages, listPages, listSources, read, root } from './source-files
 
 const exists = (path: string) => existsSync(join(root, path));
 
+const { files } = JSON.parse(read('package.json') ?? '') as { readonly files: readonly string[] };
+const published = [...files, 'README.md', 'LICENSE', 'package.json'];
+
 let count = 0;
-function report(file: string, dead: readonly DeadPath[]): void {
-  for (const { path, line } of dead) process.stdout.write(`${file}:${line}  no such path: ${path}\n`);
+function report(file: string, dead: readonly DeadPath[], problem = 'no such path'): void {
+  for (const { path, line } of dead) process.stdout.write(`${file}:${line}  ${problem}: ${path}\n`);
   count += dead.length;
 }
 
@@ -18,14 +22,25 @@ function resolves(page: string, link: string): boolean {
   return exists(target) && (anchor === undefined || anchorsIn(read(target) ?? '').has(anchor));
 }
 
+function isPublished(page: string, link: string): boolean {
+  const target = link.startsWith('#') ? page : join(dirname(page), link.replace(/#.*/, ''));
+  return published.some((entry) => target === entry || target.startsWith(`${entry}/`));
+}
+
 for (const page of listPages()) {
   const text = read(page) ?? '';
   report(
     page,
     deadLinks(text, (link) => resolves(page, link)),
   );
+  report(
+    page,
+    deadLinks(text, (link) => isPublished(page, link)),
+    'not in the npm package; write the path in backticks instead of a link',
+  );
   // User guides name the reader's own files, which are not in the repository.
-  if (/^(?:ARCHITECTURE|CONTRIBUTING|docs\/internals\/)/.test(page)) report(page, deadPaths(text, exists));
+  if (/^(?:ARCHITECTURE|CONTRIBUTING|docs\/internals\/|docs\/reference\/guarantees)/.test(page))
+    report(page, deadPaths(text, exists));
 }
 for (const { path, text } of listPackages().flatMap(listSources)) {
   for (const [index, line] of text.split('\n').entries()) {

@@ -4,6 +4,7 @@ import { expect, test } from '@jest/globals';
 import type { Command } from 'commander';
 import { cliReference, loadProgram } from '../docs/cli-reference.ts';
 import { httpReference } from '../docs/http-reference.ts';
+import { llmsTxt } from '../docs/llms-txt.ts';
 import { LOG_EVENT_ACTIONS } from '../docs/log-event-actions.ts';
 import { findLogEvents, logEventsReference } from '../docs/log-events-reference.ts';
 import { findMetrics, metricsReference } from '../docs/metrics-reference.ts';
@@ -16,8 +17,9 @@ test.each([
   ['docs/reference/http.md', httpReference],
   ['docs/reference/metrics.md', metricsReference],
   ['docs/reference/log-events.md', () => logEventsReference(logEvents)],
+  ['llms.txt', () => llmsTxt(read('README.md') ?? '', read('docs/README.md') ?? '')],
 ])(
-  '%s matches the code (if not, run "npm run docs")',
+  '%s matches its source (if not, run "npm run docs")',
   async (path, render) => {
     const text = await render();
     // biome-ignore lint/suspicious/noUndeclaredEnvVars: Turborepo does not run this test.

@@ -28,8 +28,8 @@ export interface RecentLimits {
  * here.
  *
  * It uses few objects regardless of size: payloads are stored in chunks, and metadata in parallel ring buffers. Growing
- * and trimming ordinary arrays would produce megabytes of garbage per cycle and trigger full collections. A payload
- * never moves while its entry is retained, so views of it stay valid.
+ * and trimming ordinary arrays would produce megabytes of garbage per cycle and trigger full collections. A chunk
+ * is never reused: an entry can be trimmed in the same turn in which the outbox passes its payload to the storage.
  */
 export class RecentLog {
   /** The last zxid before the retained entries, or 0. */
@@ -48,7 +48,6 @@ export class RecentLog {
   readonly #memberships = new Map<number, Membership>();
   readonly #limits: RecentLimits;
   #chunk: Buffer = NO_BYTES;
-  #spare: Buffer | undefined;
   #used = 0;
 
   constructor(limits: RecentLimits) {
@@ -111,7 +110,7 @@ export class RecentLog {
       if (this.#bytes <= recentBytesMax && this.#end - this.#head <= recentEntriesMax) break;
       this.#bytes -= this.#lengthAt(this.#head);
       this.#base = this.zxidAt(this.#head);
-      this.#releasePayload(this.#head);
+      this.#chunks[this.#slot(this.#head)] = NO_BYTES;
       this.#memberships.delete(this.#base);
       this.#head += 1;
     }
@@ -208,9 +207,7 @@ export class RecentLog {
   #storePayload(slot: number, payload: Reader): void {
     const length = payload.remaining;
     if (this.#used + length > this.#chunk.length) {
-      this.#chunk =
-        (length <= CHUNK_BYTES ? this.#spare : undefined) ?? Buffer.allocUnsafe(Math.max(CHUNK_BYTES, length));
-      this.#spare = undefined;
+      this.#chunk = Buffer.allocUnsafe(Math.max(CHUNK_BYTES, length));
       this.#used = 0;
     }
     payload.copyTo(this.#chunk, this.#used);
@@ -219,14 +216,6 @@ export class RecentLog {
     this.#lengths[slot] = length;
     this.#used += length;
     this.#bytes += length;
-  }
-
-  /** Recycles a chunk once its last entry is dropped, to avoid garbage collection pressure. */
-  #releasePayload(index: number): void {
-    const chunk = this.#chunkAt(index);
-    this.#chunks[this.#slot(index)] = NO_BYTES;
-    const isDone = chunk !== this.#chunkAt(index + 1) && chunk !== this.#chunk;
-    if (isDone && chunk.length === CHUNK_BYTES) this.#spare = chunk;
   }
 
   /** Drops the payloads from an index on. */

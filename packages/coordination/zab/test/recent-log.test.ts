@@ -118,6 +118,18 @@ describe('RecentLog', () => {
     );
   });
 
+  test('leaves a payload unchanged that waits for the disk while its entry is trimmed', () => {
+    const log = new RecentLog({ recentBytesMax: 0, recentEntriesMax: 0 });
+    const append = (zxid: number) =>
+      log.append({ zxid, origin: undefined, membership: undefined }, new Reader().reset(Buffer.alloc(200_000, zxid)));
+    append(1);
+    append(2);
+    const { payload } = log.entryAt(0);
+    log.trim(1);
+    append(3);
+    expect(new Set(payload)).toEqual(new Set([1]));
+  });
+
   test('is empty after pass()', () => {
     const log = new RecentLog(limits);
     log.append({ zxid: 5, origin: undefined, membership: undefined }, new Reader().reset(Buffer.from('five')));

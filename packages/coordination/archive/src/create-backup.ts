@@ -40,8 +40,7 @@ async function writeBackup(sink: BackupSink, tree: Tree): Promise<CreatedBackup>
   await sections.add('facts', Buffer.from(JSON.stringify(facts)));
   // The restored members derive their session secret from this. The running cluster's own is never copied.
   await sections.add('secret', randomBytes(SECRET_BYTES));
-  // Copy each slice, because its buffer is reused and a stream may hold on to it.
-  for (const slice of takeSnapshot(tree).slices) await sections.add('slice', Buffer.from(slice));
+  for (const slice of takeSnapshot(tree).slices) await sections.add('slice', slice);
   const end = Buffer.alloc(4);
   end.writeUInt32BE(sections.count);
   await sections.add('end', end);

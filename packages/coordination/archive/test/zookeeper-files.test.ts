@@ -41,7 +41,7 @@ function snapshot(znodes: readonly StoredZnode[]): Buffer {
     writer.long(czxid);
   }
   writer.string('/');
-  writer.long(adler32(writer.view()));
+  writer.long(adler32(Buffer.from(writer.octets(), 'latin1')));
   writer.string('/');
   return writer.take();
 }

@@ -11,8 +11,6 @@ import type {
   ZabOutbox,
 } from '@reeve/zab';
 
-/** Larger buffers are not reused in the next turn. */
-const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 const KEPT_WRITERS_MAX = 64;
 
 /** The replication part of an outbox: messages to other members and disk operations. */
@@ -38,7 +36,7 @@ export class MemberOutbox implements ZabOutbox {
     return writer;
   }
 
-  /** Resets the outbox after it was performed. Any bytes still in use must have been taken from the writers. */
+  /** Resets the outbox after it was performed. */
   clear(): void {
     for (const writer of this.messages.values()) this.#keep(writer);
     this.epochs = undefined;
@@ -56,7 +54,7 @@ export class MemberOutbox implements ZabOutbox {
   }
 
   #keep(writer: Writer): void {
-    if (writer.capacity > KEPT_BYTES_MAX || this.#spare.length >= KEPT_WRITERS_MAX) return;
+    if (this.#spare.length >= KEPT_WRITERS_MAX) return;
     writer.clear();
     this.#spare.push(writer);
   }

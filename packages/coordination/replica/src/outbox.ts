@@ -19,8 +19,7 @@ export interface QuotaNote {
   readonly excess: QuotaExcess;
 }
 
-/** Larger buffers are not reused in the next turn. The log of a full turn takes 2 MiB. */
-const KEPT_BYTES_MAX = 4 * 1024 * 1024;
+/** Limits on the writers that are kept for the next turn. */
 const KEPT_REPLY_BYTES_MAX = 64 * 1024;
 const KEPT_WRITERS_MAX = 1024;
 
@@ -52,19 +51,15 @@ export class Outbox {
   forcedBytes = 0;
   /** Bytes of notifications among the replies. */
   notificationBytes = 0;
+  /** Bytes of the transactions that this member has proposed. */
+  proposedBytes = 0;
 
-  // Buffers are reused to avoid garbage collection pressure.
-  #log = new Writer(KEPT_REPLY_BYTES_MAX);
+  /** Empty writers, whose buffers have already grown to the usual size. */
   readonly #writers: Writer[] = [];
 
   /** The entries to append to the storage. */
   get entries(): Entry[] {
     return this.zab.entries;
-  }
-
-  /** The buffer for the payloads of this turn's entries. */
-  get log(): Writer {
-    return this.#log;
   }
 
   /** Returns a connection's output buffer for this turn. */
@@ -76,26 +71,25 @@ export class Outbox {
     return writer;
   }
 
-  /** Returns a writer to the pool. Its bytes must no longer be in use. */
-  reuse(writer: Writer): void {
-    if (writer.capacity > KEPT_REPLY_BYTES_MAX || this.#writers.length >= KEPT_WRITERS_MAX) return;
-    writer.clear();
-    this.#writers.push(writer);
-  }
-
-  /** Resets the outbox after it was performed and the writers' bytes were taken. */
+  /** Resets the outbox after it was performed. */
   clear(): void {
     this.secret = undefined;
     this.membership = undefined;
     this.zab.clear();
-    if (this.#log.capacity > KEPT_BYTES_MAX) this.#log = new Writer(KEPT_REPLY_BYTES_MAX);
-    else this.#log.clear();
+    for (const writer of this.replies.values()) this.#keep(writer);
     this.replies.clear();
     this.stalled.length = 0;
     this.forcedBytes = 0;
     this.notificationBytes = 0;
+    this.proposedBytes = 0;
     this.closing.length = 0;
     this.notes.length = 0;
     this.audit.length = 0;
+  }
+
+  #keep(writer: Writer): void {
+    if (writer.capacity > KEPT_REPLY_BYTES_MAX || this.#writers.length >= KEPT_WRITERS_MAX) return;
+    writer.clear();
+    this.#writers.push(writer);
   }
 }

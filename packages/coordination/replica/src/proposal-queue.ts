@@ -1,5 +1,6 @@
 import { BoundedQueue, invariant } from '@reeve/base';
 import { encodeTxn } from '@reeve/tree';
+import { Writer } from '@reeve/wire';
 import type { Membership, Origin, Zab } from '@reeve/zab';
 import type { Barrier, Proposal } from './connection.ts';
 import type { Outbox } from './outbox.ts';
@@ -8,6 +9,7 @@ import type { Outbox } from './outbox.ts';
 export class ProposalQueue {
   readonly #zab: Zab;
   readonly #outbox: Outbox;
+  readonly #payload = new Writer();
   readonly #outstanding: BoundedQueue<Proposal | Barrier>;
 
   /** @param outstandingMax capacity for proposals and barriers, far above the congestion threshold of connections */
@@ -39,10 +41,9 @@ export class ProposalQueue {
 
   /** Proposes a transaction with `nextZxid`. `membership` is set for a reconfiguration. */
   propose(proposal: Proposal, origin: Origin | undefined, membership: Membership | undefined): void {
-    const { log } = this.#outbox;
-    const start = log.length;
-    encodeTxn(log, proposal, proposal.txn);
-    this.#zab.propose({ zxid: proposal.zxid, payload: log.viewFrom(start) }, origin, membership);
+    encodeTxn(this.#payload, proposal, proposal.txn);
+    this.#outbox.proposedBytes += this.#payload.length;
+    this.#zab.propose({ zxid: proposal.zxid, payload: this.#payload.take() }, origin, membership);
     invariant(this.#outstanding.offer(proposal), 'a proposal fits into the outstanding queue');
   }
 

@@ -143,7 +143,7 @@ function writeBody(writer: Writer, tree: Tree, { op, txn }: Proposal): void {
 }
 
 function writeResults(writer: Writer, results: Writer): void {
-  writer.raw(results.view());
+  writer.append(results);
   writeResultsEnd(writer);
 }
 

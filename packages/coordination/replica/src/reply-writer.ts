@@ -232,7 +232,7 @@ export class ReplyWriter {
     // One change can have very many watchers. A disconnected client reconnects and catches up through setWatches.
     if (outbox.notificationBytes > NOTIFICATION_BYTES_MAX) return connections.close(connection);
     outbox.notificationBytes += notification.length;
-    this.#writer(connection).raw(notification.view());
+    this.#writer(connection).append(notification);
   };
 
   /**

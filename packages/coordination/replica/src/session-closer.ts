@@ -41,7 +41,7 @@ export class SessionCloser {
 
   /** Whether another session close fits into this turn. */
   get hasRoom(): boolean {
-    return this.#parts.outbox.log.length < LOG_BYTES_MAX;
+    return this.#parts.outbox.proposedBytes < LOG_BYTES_MAX;
   }
 
   /** Proposes or continues the close of a session. From now on the session accepts no requests. */

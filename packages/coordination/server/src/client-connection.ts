@@ -99,22 +99,17 @@ export class ClientConnection {
     });
   }
 
-  /** Writes the responses of one turn. Returns `pending` if the socket still references the buffer. */
-  send(bytes: Buffer): 'done' | 'pending' {
-    if (this.#closing) return 'done';
+  /** Writes the responses of one turn. */
+  send(bytes: Buffer): void {
+    if (this.#closing) return;
     const socket = this.#socket;
     this.stats.recordResponses(bytes);
     this.#host.totals.bytesSent += bytes.length;
-    if (socket.writableLength > UNREAD_BYTES_MAX) {
-      this.evict('it reads responses too slowly');
-      return 'done';
-    }
+    if (socket.writableLength > UNREAD_BYTES_MAX) return this.evict('it reads responses too slowly');
     socket.write(bytes);
     const left = socket.writableLength;
-    if (left === 0) return 'done';
     if (left > UNREAD_BYTES_SOFT) socket.pause();
     if (left > UNREAD_BYTES_FREE) this.#host.trackUnsentOutput(this, left);
-    return 'pending';
   }
 
   /** Processes deferred frames, and resumes reading if there is no backpressure. */

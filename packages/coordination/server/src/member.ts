@@ -292,9 +292,7 @@ export class Member implements LogListener, ConnectionHost {
     }
     if (outbox.entries.length > 0) storage.append(outbox.entries);
     ensembleIo?.send(outbox.zab);
-    for (const [id, writer] of outbox.replies) {
-      if (this.#connections.get(id)?.send(writer.view()) !== 'pending') outbox.reuse(writer);
-    }
+    for (const [id, writer] of outbox.replies) this.#connections.get(id)?.send(writer.take());
     for (const id of outbox.closing) this.#connections.get(id)?.end();
     for (const id of outbox.stalled) this.#deferred.add(id);
     for (const note of outbox.notes) this.#note(note);

@@ -76,8 +76,8 @@ export class Batch {
   }
 
   /**
-   * Finalizes the batch for a segment with the given nonce. The result is valid until `clear`. `previousZxid` is the
-   * last zxid before this batch.
+   * Returns the bytes to write to a segment with the given nonce. They are a copy, which later entries cannot
+   * overwrite. `previousZxid` is the last zxid before this batch.
    */
   seal(previousZxid: number, nonce: number): Buffer {
     const bytes = this.#bytes;
@@ -92,7 +92,7 @@ export class Batch {
     bytes.writeUInt32BE(MARK, bodyEnd);
     const end = this.length;
     bytes.fill(0, bodyEnd + TRAILER_BYTES, end);
-    return bytes.subarray(0, end);
+    return Buffer.from(bytes.subarray(0, end));
   }
 
   clear(): void {

@@ -4,14 +4,12 @@ import { SLICE_HEAD_BYTES, writeSliceHead } from './snapshot-format.ts';
 /** The fraction of time spent serializing a background snapshot. */
 const TIME_FRACTION = 0.1;
 const CHUNK_MS_MIN = 1;
-const CHUNK_BYTES_MIN = 512 * 1024;
 const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 
 /** A fuzzy snapshot: its slices are serialized while writes continue. */
 export interface SnapshotSource {
   /** The snapshot contains all changes up to this zxid. It may contain later ones, so replay must be idempotent. */
   readonly zxid: number;
-  /** Each slice is only valid until the next one is requested. */
   readonly slices: Iterable<Buffer>;
   /** The last zxid that the slices may reflect. Call it after the last slice. */
   lastZxidSeen(): number;
@@ -23,7 +21,7 @@ export interface SnapshotPace {
   readonly signal: AbortSignal;
 }
 
-/** Several slices in one buffer, which is reused for the next chunk. */
+/** Several slices, for one write. */
 export interface SnapshotChunk {
   /** The slices in file format, each preceded by its length and checksum. */
   readonly bytes: Buffer;
@@ -54,9 +52,6 @@ export async function* snapshotChunks(
  */
 class Chunker {
   readonly #slices: Iterator<Buffer>;
-  /** One buffer is reused for all chunks, to avoid garbage collection. */
-  #bytes = Buffer.allocUnsafe(CHUNK_BYTES_MIN);
-  #length = 0;
   #endedMs = performance.now();
   #tookMs = 0;
 
@@ -69,36 +64,27 @@ class Chunker {
     return this.#tookMs * (1 / TIME_FRACTION - 1);
   }
 
-  /** Returns the next chunk, which is valid until the next call. It has no slices at the end. */
+  /** Returns the next chunk. It has no slices at the end. */
   next(): SnapshotChunk {
     const startedMs = performance.now();
     const lateMs = startedMs - this.#endedMs - this.pauseMs;
     const untilMs = startedMs + Math.max(CHUNK_MS_MIN, lateMs * TIME_FRACTION);
-    this.#length = 0;
-    const ends: number[] = [];
-    while (this.#length === 0 || (this.#length < CHUNK_BYTES_MAX && performance.now() < untilMs)) {
+    const slices: Buffer[] = [];
+    let length = 0;
+    while (length === 0 || (length < CHUNK_BYTES_MAX && performance.now() < untilMs)) {
       const slice = this.#slices.next();
       if (slice.done === true) break;
-      this.#add(slice.value);
-      ends.push(this.#length);
+      slices.push(slice.value);
+      length += SLICE_HEAD_BYTES + slice.value.length;
+    }
+    const bytes = Buffer.allocUnsafe(length);
+    let at = 0;
+    for (const slice of slices) {
+      writeSliceHead(bytes, at, slice);
+      at += SLICE_HEAD_BYTES + slice.copy(bytes, at + SLICE_HEAD_BYTES);
     }
     this.#endedMs = performance.now();
     this.#tookMs = this.#endedMs - startedMs;
-    const slices = ends.map((end, index) => this.#bytes.subarray((ends[index - 1] ?? 0) + SLICE_HEAD_BYTES, end));
-    return { bytes: this.#bytes.subarray(0, this.#length), slices };
-  }
-
-  #add(slice: Buffer): void {
-    const at = this.#length;
-    this.#length = at + SLICE_HEAD_BYTES + slice.length;
-    if (this.#length > this.#bytes.length) this.#grow(at);
-    writeSliceHead(this.#bytes, at, slice);
-    slice.copy(this.#bytes, at + SLICE_HEAD_BYTES);
-  }
-
-  #grow(used: number): void {
-    const larger = Buffer.allocUnsafe(Math.max(this.#length, this.#bytes.length * 2));
-    this.#bytes.copy(larger, 0, 0, used);
-    this.#bytes = larger;
+    return { bytes, slices };
   }
 }

@@ -3,9 +3,8 @@ import { type SnapshotSource, snapshotChunks } from '../src/snapshot-chunks.ts';
 
 const SLICE_BYTES = 64 * 1024;
 
-/** A source whose slices share one buffer, as a tree's do. Counts the slices produced. */
+/** A source that counts the slices that it has produced. */
 function source(count: number): SnapshotSource & { made: number } {
-  const shared = Buffer.alloc(SLICE_BYTES);
   const made = {
     zxid: 1,
     made: 0,
@@ -15,7 +14,7 @@ function source(count: number): SnapshotSource & { made: number } {
     },
   };
   function* slices() {
-    for (; made.made < count; made.made += 1) yield shared.fill(made.made);
+    for (; made.made < count; made.made += 1) yield Buffer.alloc(SLICE_BYTES, made.made);
   }
   return made;
 }

@@ -53,12 +53,11 @@ export function isWorld(entry: Acl): boolean {
 function interned(entries: readonly Acl[]): AccessList {
   scratch.clear();
   aclList.encode(scratch, entries);
-  const bytes = scratch.view();
-  const key = bytes.latin1Slice(0, bytes.length);
+  const key = scratch.octets();
   const known = shared.get(key);
   if (known !== undefined) return known;
   if (shared.size >= SHARED_LISTS_MAX) shared.clear();
-  const fresh = new AccessList(entries, Buffer.from(bytes));
+  const fresh = new AccessList(entries, scratch.take());
   shared.set(key, fresh);
   return fresh;
 }

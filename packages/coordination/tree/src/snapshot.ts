@@ -9,7 +9,7 @@ export interface Snapshot {
   /** It contains everything up to and including this zxid. Later entries must be replayed over it. */
   readonly zxid: number;
   /**
-   * Each slice holds whole records and is valid until the next is read. Load them in order, with the same boundaries.
+   * Each slice holds whole records. Load them in order, with the same boundaries.
    * If the tree is cleared meanwhile, reading the next slice throws, and so does `lastZxidSeen`.
    */
   readonly slices: Iterable<Buffer>;
@@ -58,16 +58,16 @@ function* slices(tree: Tree, zxid: number, sliceBytes: number): Generator<Buffer
   const writer = new SnapshotWriter(zxid);
   for (const [id, timeoutMs] of [...tree.sessions]) {
     writer.session(id, timeoutMs);
-    if (writer.length >= sliceBytes) yield* writer.slice();
+    if (writer.length >= sliceBytes) yield writer.slice();
   }
   for (const znode of tree.znodes()) {
     // Later znodes are in the log.
     if (znode.czxid > zxid) continue;
     writer.znode(znode);
-    if (writer.length >= sliceBytes) yield* writer.slice();
+    if (writer.length >= sliceBytes) yield writer.slice();
   }
   writer.end();
-  yield* writer.slice();
+  yield writer.slice();
 }
 
 class SnapshotWriter {
@@ -86,10 +86,9 @@ class SnapshotWriter {
     return this.#writer.length;
   }
 
-  /** Yields the bytes written so far. The buffer is then reused. */
-  *slice(): Generator<Buffer> {
-    yield this.#writer.view();
-    this.#writer.clear();
+  /** Returns the bytes written since the last slice. */
+  slice(): Buffer {
+    return this.#writer.take();
   }
 
   session(id: SessionId, timeoutMs: number): void {

@@ -87,13 +87,12 @@ export class TreeSender {
 
   #add(kind: number, writeBody: (writer: Writer) => void): void {
     const writer = this.#writer;
-    writer.clear();
     const frame = writer.beginFrame();
     writer.int(kind);
     writeBody(writer);
     writer.endFrame(frame);
-    this.#unread.push(Buffer.from(writer.view()));
     this.#unreadBytes += writer.length;
+    this.#unread.push(writer.take());
   }
 
   /** Requires READ and ADMIN, except for public znodes. Only ADMIN reveals the password hashes in an ACL. */

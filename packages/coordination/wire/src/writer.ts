@@ -1,4 +1,4 @@
-import type { Span } from './span.ts';
+import type { Octets, Span } from './span.ts';
 
 const TWO_32 = 4294967296;
 /** Above this many characters the native encoder is faster than a loop. */
@@ -6,11 +6,14 @@ const LOOP_CHARACTERS_MAX = 48;
 /** The same thresholds for copying byte by byte and word by word. */
 const LOOP_BYTES_MAX = 32;
 const LOOP_WORDS_BYTES_MAX = 512;
+/** A buffer that has grown beyond this size is not kept for the next writes. */
+const KEPT_BYTES_MAX = 1024 * 1024;
 
 /**
  * Writes jute's big-endian primitives and frames into a growing buffer.
  *
- * `take()` hands over the contents, so that all frames of a turn go out in one socket write.
+ * Bytes leave a writer only through `take()`, and it never touches those again. A socket keeps a reference to the bytes
+ * that it cannot send at once, so a view of the writer's own buffer would let later frames overwrite queued ones.
  */
 export class Writer {
   #bytes: Buffer;
@@ -91,6 +94,11 @@ export class Writer {
     this.#bytes.set(value, at);
   }
 
+  /** Writes the contents of another writer, which keeps them. */
+  append(other: Writer): void {
+    this.copyWords(other.#words, 0, other.#position);
+  }
+
   /** Writes `source[start, end)` without a length prefix. */
   copy(source: Buffer, start: number, end: number): void {
     const at = this.#reserve(end - start);
@@ -127,28 +135,17 @@ export class Writer {
     this.#position = position;
   }
 
-  /** Hands the written bytes to the caller and resets the writer. */
+  /** Returns the written bytes, which belong to the caller, and resets the writer. */
   take(): Buffer {
-    const taken = this.#bytes.subarray(0, this.#position);
-    // A small copy comes from Node's pool, which is much cheaper than a new buffer.
-    if (taken.length < this.#capacity / 4 && this.#bytes.length === this.#capacity) {
-      this.#position = 0;
-      return Buffer.from(taken);
-    }
-    this.#bytes = Buffer.allocUnsafe(this.#capacity);
-    this.#words = toDataView(this.#bytes);
-    this.#position = 0;
+    const written = this.#bytes.subarray(0, this.#position);
+    const taken = this.#isOversized() ? written : Buffer.from(written);
+    this.clear();
     return taken;
   }
 
-  /** Returns a view of the written bytes that is valid until the next write. */
-  view(): Buffer {
-    return this.#bytes.subarray(0, this.#position);
-  }
-
-  /** Like `view`, starting at `position`. */
-  viewFrom(position: number): Buffer {
-    return this.#bytes.subarray(position, this.#position);
+  /** Returns a copy of the written bytes as a Latin-1 string. */
+  octets(): Octets {
+    return this.#bytes.latin1Slice(0, this.#position);
   }
 
   /** The size of the current buffer. */
@@ -156,9 +153,16 @@ export class Writer {
     return this.#bytes.length;
   }
 
-  /** Resets the writer and reuses its buffer, which invalidates earlier views. */
+  /** Discards the written bytes. */
   clear(): void {
     this.#position = 0;
+    if (!this.#isOversized()) return;
+    this.#bytes = Buffer.allocUnsafe(this.#capacity);
+    this.#words = toDataView(this.#bytes);
+  }
+
+  #isOversized(): boolean {
+    return this.#bytes.length > KEPT_BYTES_MAX && this.#bytes.length > this.#capacity;
   }
 
   #longString(value: string): void {

@@ -98,12 +98,26 @@ describe('Reader', () => {
 });
 
 describe('Writer', () => {
-  test.each([2, 64])('take() returns bytes that later writes leave alone, at a capacity of %i', (capacity) => {
-    const writer = new Writer(capacity);
-    writer.int(1);
-    const first = writer.take();
-    writer.int(2);
-    expect([first.toString('hex'), writer.take().toString('hex')]).toEqual(['00000001', '00000002']);
+  test('take() returns bytes that later writes leave alone, at any size and capacity', () => {
+    const size = fc.oneof(fc.nat(40), fc.nat(5_000), fc.constant(1_100_000));
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 5_000 }), fc.array(size, { maxLength: 8 }), (capacity, sizes) => {
+        const writer = new Writer(capacity);
+        const taken = sizes.map((bytes, index) => {
+          writer.raw(Buffer.alloc(bytes, index));
+          return writer.take();
+        });
+        expect(taken.map((bytes, index) => bytes.equals(Buffer.alloc(sizes[index] ?? 0, index)))).not.toContain(false);
+      }),
+    );
+  });
+
+  test('append() copies another writer, which keeps its contents', () => {
+    const [writer, other] = [new Writer(2), new Writer()];
+    other.int(7);
+    writer.append(other);
+    writer.append(other);
+    expect(writer.take().toString('hex')).toBe('0000000700000007');
   });
 
   test('rewind() discards the bytes after a position', () => {

@@ -13,7 +13,7 @@ export interface Entry {
   readonly payload: Buffer;
 }
 
-/** A fuzzy snapshot, read in slices while entries commit. Each slice is valid until the next is read. */
+/** A fuzzy snapshot, read in slices while entries commit. */
 export interface SnapshotSource {
   /**
    * It contains everything up to and including this zxid. It may contain later entries, which are applied over it

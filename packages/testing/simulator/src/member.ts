@@ -387,7 +387,7 @@ export class Member implements DiskListener, LinkOwner {
     for (const [id, writer] of zab.messages) {
       const link = this.#links.get(id);
       if (link === undefined) continue;
-      link.send(Buffer.from(writer.view()), zab.snapshots.get(id));
+      link.send(writer.take(), zab.snapshots.get(id));
       if (link.backlogBytes > this.#world.setup.learnerBacklogBytesMax) link.close();
     }
     for (const [id, snapshot] of zab.snapshots) {
@@ -408,7 +408,7 @@ export class Member implements DiskListener, LinkOwner {
   }
 
   #answer(outbox: Outbox): void {
-    for (const [id, writer] of outbox.replies) this.#clients.get(id)?.send(Buffer.from(writer.view()));
+    for (const [id, writer] of outbox.replies) this.#clients.get(id)?.send(writer.take());
     for (const id of outbox.closing) {
       const link = this.#clients.get(id);
       this.#clients.delete(id);
@@ -478,5 +478,5 @@ const quietTypes: ReadonlySet<number> = new Set([
 function typeByte(message: Message): number {
   const writer = new Writer();
   writeMessage(writer, message);
-  return writer.view()[LENGTH_BYTES] ?? 0;
+  return writer.take()[LENGTH_BYTES] ?? 0;
 }

@@ -53,10 +53,8 @@ export class LinkOutput {
     return this.#queue.length === 0;
   }
 
-  /** Sends the writer's contents, inserting the snapshot at its offset. The writer can be reused afterwards. */
-  send(writer: Writer, snapshot: OutgoingSnapshot | undefined): void {
-    if (snapshot === undefined && this.#queue.length === 0) return this.#write(writer);
-    const bytes = writer.take();
+  /** Sends messages, inserting the snapshot at its offset. */
+  send(bytes: Buffer, snapshot: OutgoingSnapshot | undefined): void {
     if (snapshot === undefined) this.#enqueue(bytes);
     else {
       const { after, source } = snapshot;
@@ -72,12 +70,6 @@ export class LinkOutput {
     if (this.#resumeTimer !== undefined) clearImmediate(this.#resumeTimer);
     for (const waiting of this.#queue.splice(0)) if (!Buffer.isBuffer(waiting)) waiting.slices.return?.();
     this.#queuedBytes = 0;
-  }
-
-  /** If the socket cannot flush immediately it keeps a reference to the bytes, so detach them from the writer. */
-  #write(writer: Writer): void {
-    this.#socket.write(writer.view());
-    if (this.#socket.writableLength > 0) writer.take();
   }
 
   #enqueue(bytes: Buffer): void {

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
-import { FrameSplitter, WireError, type Writer } from '@reeve/wire';
+import { FrameSplitter, WireError } from '@reeve/wire';
 import type { LinkId, MemberId, OutgoingSnapshot } from '@reeve/zab';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { LinkOutput, type SnapshotFrames } from './link-output.ts';
@@ -84,12 +84,12 @@ export class Link {
     this.#socket.resume();
   }
 
-  /** Sends the writer's contents, inserting the snapshot at its offset. The writer can be reused afterwards. */
-  send(writer: Writer, snapshot: OutgoingSnapshot | undefined): void {
+  /** Sends messages, inserting the snapshot at its offset. */
+  send(bytes: Buffer, snapshot: OutgoingSnapshot | undefined): void {
     if (this.#isClosing) return;
     this.#traffic.sent += 1;
-    this.#largestWriteBytes = Math.max(this.#largestWriteBytes, writer.length);
-    this.#output.send(writer, snapshot);
+    this.#largestWriteBytes = Math.max(this.#largestWriteBytes, bytes.length);
+    this.#output.send(bytes, snapshot);
     const { backlogBytes } = this.#output;
     const { backlogBytesMax, throttledLog } = this.#host;
     if (backlogBytes - this.#largestWriteBytes <= backlogBytesMax) return;

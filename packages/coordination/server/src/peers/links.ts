@@ -51,7 +51,7 @@ export class Links implements LinkHost {
 
   /** Sends the outbox's messages and snapshots. */
   send({ messages, snapshots }: Pick<ZabOutbox, 'messages' | 'snapshots'>): void {
-    for (const [id, writer] of messages) this.#links.get(id)?.send(writer, snapshots.get(id));
+    for (const [id, writer] of messages) this.#links.get(id)?.send(writer.take(), snapshots.get(id));
   }
 
   /** Closes links after flushing them. */

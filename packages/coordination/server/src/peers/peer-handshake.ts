@@ -190,7 +190,7 @@ function computeProof(side: 'caller' | 'host', params: HandshakeParams, transcri
   writer.buffer(transcript.callerNonce);
   writer.buffer(transcript.hostNonce);
   writer.buffer(binding);
-  return createHmac('sha256', secret).update(writer.view()).digest();
+  return createHmac('sha256', secret).update(writer.take()).digest();
 }
 
 function proofMatches(given: Buffer, expected: Buffer): boolean {

@@ -1,17 +1,11 @@
 import type { ReplayPosition } from '../records/task.ts';
 
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
+export * from './clean-up.ts';
+export * from './entry-names.ts';
 
 /** Maximum number of entries in a task's journal. */
 export const JOURNAL_ENTRIES_MAX = 1_000;
-
-/** Starts the names of the entries that only record the order of a replay. They are not steps, and are not displayed. */
-export const ORDER_PREFIX = 'reeve:order ';
-
-/** Whether an entry stands for a step or a wait, and so counts towards `JOURNAL_ENTRIES_MAX`. */
-export function isStepEntry({ name }: { readonly name: string }): boolean {
-  return !name.startsWith(ORDER_PREFIX);
-}
 
 /** Maximum size of one stored journal entry as JSON. */
 export const JOURNAL_ENTRY_BYTES_MAX = 256 * 1024;

@@ -1,0 +1,89 @@
+/** What a journal says about the clean-up of its task. Steps are named by their `order`, which bounds the size of a list. */
+import type { JournalEntry } from '../records/task.ts';
+import {
+  EARLIER_RUNS_ENTRY,
+  INTERRUPTION_ENTRY,
+  isStepEntry,
+  parseUndoName,
+  RUN_END_ENTRY,
+  toStepLabel,
+} from './entry-names.ts';
+
+/** The steps of `catch` and `finally` blocks. */
+export interface CleanUpSteps {
+  /** They ran between an error and the moment at which the handler threw that error. */
+  readonly cleanUp: readonly number[];
+  /** They ran before an error that the handler threw, and may or may not have been a reaction to a failure. */
+  readonly suspected: readonly number[];
+}
+
+/** How the handler ended in the latest attempt of this run. */
+export interface RunEnd extends CleanUpSteps {
+  /** The steps that the handler reached. */
+  readonly reached: readonly number[];
+  /** The failed steps that the handler caught and built on. */
+  readonly caught: readonly number[];
+  /** Whether the handler threw an error of its own, which one of `caught` may have caused. */
+  readonly isCauseUnknown: boolean;
+  /** Whether the next attempt has to reach the same steps before it does anything new. */
+  readonly guardsRetry: boolean;
+}
+
+/** What a manual retry has inherited. */
+export interface EarlierRuns extends CleanUpSteps {
+  /** The highest number that they have used. */
+  readonly lastOrder: number;
+  /** The numbers of the outcomes that the retry has discarded. */
+  readonly discarded: readonly number[];
+  /** The last steps that had failed. */
+  readonly failed: readonly string[];
+  /** The caught failures that run again if the handler gets no further with them. */
+  readonly doubtful: readonly number[];
+}
+
+export function findRunEnd(entries: readonly JournalEntry[]): RunEnd | undefined {
+  return entries.find(({ name }) => name === RUN_END_ENTRY)?.value as RunEnd | undefined;
+}
+
+export function findEarlierRuns(entries: readonly JournalEntry[]): EarlierRuns | undefined {
+  return entries.find(({ name }) => name === EARLIER_RUNS_ENTRY)?.value as EarlierRuns | undefined;
+}
+
+/** The clean-up steps of this run, and those of earlier runs that this run has not come to. */
+export function listCleanUp(entries: readonly JournalEntry[]): CleanUpSteps {
+  const end = findRunEnd(entries);
+  const reached = new Set(end?.reached);
+  const list = (kind: keyof CleanUpSteps) => [
+    ...(findEarlierRuns(entries)?.[kind] ?? []).filter((order) => !reached.has(order)),
+    ...(end?.[kind] ?? []),
+  ];
+  const interruptedAt = entries.find(({ name }) => name === INTERRUPTION_ENTRY)?.order ?? Number.POSITIVE_INFINITY;
+  const afterInterruption = entries
+    .filter(isHandlerStep)
+    .flatMap(({ order = 0 }) => (order > interruptedAt ? order : []));
+  return { cleanUp: [...new Set([...list('cleanUp'), ...afterInterruption])], suspected: list('suspected') };
+}
+
+/**
+ * Returns the entries of the clean-up that a manual retry cannot take into account: the steps of `catch` and `finally`
+ * blocks, and each undo that began and did not succeed.
+ */
+export function findCleanUpEntries(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+  const { cleanUp, suspected } = listCleanUp(entries);
+  const orders = new Set<number | undefined>([...cleanUp, ...suspected]);
+  return entries.filter((entry) =>
+    parseUndoName(entry.name) === undefined
+      ? isHandlerStep(entry) && orders.has(entry.order)
+      : entry.state !== 'succeeded',
+  );
+}
+
+/** The names of `findCleanUpEntries`, for display. A retry of the task is safe if there are none. */
+export function findCleanUpSteps(entries: readonly JournalEntry[]): readonly string[] {
+  return findCleanUpEntries(entries).map(({ name }) => toStepLabel(name));
+}
+
+/** Whether the entry is a step that is not an undo. Undos are numbered apart from the handler's own outcomes. */
+export function isHandlerStep(entry: JournalEntry): boolean {
+  return entry.kind === 'step' && isStepEntry(entry) && parseUndoName(entry.name) === undefined;
+}

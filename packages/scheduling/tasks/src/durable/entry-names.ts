@@ -1,0 +1,39 @@
+/** The names of the journal entries that Reeve records for itself. */
+
+/** Starts the names of the entries that only steer a replay. They are not steps, and are not displayed. */
+export const ORDER_PREFIX = 'reeve:order ';
+
+/** Places a cancellation among the outcomes. Its value is the number of calls that the handler had made. */
+export const INTERRUPTION_ENTRY = `${ORDER_PREFIX}of the interruption`;
+
+/** Its value is a `RunEnd`. */
+export const RUN_END_ENTRY = `${ORDER_PREFIX}of the end`;
+
+/** Its value is an `EarlierRuns`. */
+export const EARLIER_RUNS_ENTRY = `${ORDER_PREFIX}of earlier runs`;
+
+/** Exists once a task has failed for good or is cancelled, and has steps to undo. */
+export const UNDOING_ENTRY = `${ORDER_PREFIX}of the undo`;
+
+const UNDO_PREFIX = 'reeve:undo ';
+
+/** Whether an entry stands for a step or a wait, and so counts towards `JOURNAL_ENTRIES_MAX`. */
+export function isStepEntry({ name }: { readonly name: string }): boolean {
+  return !name.startsWith(ORDER_PREFIX);
+}
+
+/** The name of the entry that records the undo of a step. */
+export function toUndoName(step: string): string {
+  return UNDO_PREFIX + step;
+}
+
+/** Returns the step that the entry with this name undoes, if it is an undo. */
+export function parseUndoName(name: string): string | undefined {
+  return name.startsWith(UNDO_PREFIX) ? name.slice(UNDO_PREFIX.length) : undefined;
+}
+
+/** The name of an entry in tables and messages. */
+export function toStepLabel(name: string): string {
+  const undone = parseUndoName(name);
+  return undone === undefined ? name : `undo ${undone}`;
+}

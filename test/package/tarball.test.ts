@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { eventually, freePort, TestProcess } from '@reeve/testkit';
+import { deadLinks } from '../../tools/map-paths.ts';
 import { INSTALL_MS_MAX, Installation, pack, ROOT } from './installation.ts';
 import { importCsv, installExample, readOutbox } from './saas-example.ts';
 
@@ -188,6 +189,35 @@ describe('examples/saas, with the tarball installed into a copy,', () => {
     const isReported = () => readOutbox(project).includes('Users: 2');
     await eventually(isReported, { what: 'the report is sent', deadlineMs: 60_000 });
     expect(await server.stop(30_000)).toMatchObject({ code: 0 });
+  });
+});
+
+describe('the files of the tarball', () => {
+  let files: readonly string[] = [];
+
+  beforeAll(async () => {
+    const listed = await new Installation().succeed('tar', '-tzf', await pack());
+    files = listed.split('\n').map((path) => path.replace(/^package\//, ''));
+  });
+
+  test('include the manual, llms.txt and the examples', () => {
+    expect(files).toEqual(expect.arrayContaining(['docs/README.md', 'llms.txt', 'examples/saas/src/onboarding.ts']));
+  });
+
+  test('include nothing that running an example leaves behind', () => {
+    const leftovers = /^examples\/.*\/(node_modules\/|(reeve-)?data\/|package-lock)/;
+    expect(files.filter((path) => leftovers.test(path))).toEqual([]);
+  });
+
+  test('include the target of every relative link in them', () => {
+    const pages = files.filter((path) => path.endsWith('.md') || path === 'llms.txt');
+    const dead = pages.flatMap((page) => {
+      const isPacked = (link: string) =>
+        link.startsWith('#') || files.includes(posix.join(posix.dirname(page), link.replace(/#.*/, '')));
+      const links = deadLinks(readFileSync(join(ROOT, page), 'utf8'), isPacked);
+      return links.map(({ path, line }) => `${page}:${line} ${path}`);
+    });
+    expect(dead).toEqual([]);
   });
 });
 

@@ -52,6 +52,19 @@ describe('after a restore, the primary', () => {
     await (await stage.worker('new')).has(repeatable, later);
   });
 
+  test("finishes a task of the backup as lost when a worker's handler makes it at-most-once", async () => {
+    const stage = await open();
+    const work = { kind: 'handler', handler: 'charge', payload: null } as const;
+    const old = await stage.submit({ work });
+    await restore(stage);
+    const later = await stage.submit({ work });
+    await stage.master('first');
+    const worker = await stage.worker('new', { handlers: ['charge'], onceHandlers: ['charge'] });
+    expect(await stage.stands(old, 'lost')).toMatchObject({ ...RESTORED, spec: ONCE });
+    await worker.has(later);
+    expect(await worker.assignment(later)).toMatchObject(ONCE);
+  });
+
   test('runs a task that an operator has retried, also in a later term', async () => {
     const stage = await open();
     const taskId = await stage.submit(ONCE);

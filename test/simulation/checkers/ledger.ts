@@ -80,7 +80,9 @@ export class Ledger {
     task.spec = data as StoredSpec;
     task.isDeleted = false;
     if (op === 'create') this.#beginRun(task, { start: commit, isRetry: false });
-    else if (isUnfinished(task)) task.runs.at(-1)?.specs.push({ commit, spec: task.spec });
+    // The primary records the `once` of a handler, which restarts no delay or deadline.
+    else if (isUnfinished(task) && !this.sessions.masters.has(commit.session))
+      task.runs.at(-1)?.specs.push({ commit, spec: task.spec });
   }
 
   #deleteTask(task: Task, { commit }: Write): void {

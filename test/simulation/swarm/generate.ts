@@ -31,7 +31,8 @@ const SHARES: Partial<Record<Feature, number>> = {
     parallel: 0.6,
     eachHost: 0.08,
     slow: 0.08,
-    preset: 0.05,
+    preset: 0.12,
+    keepOrder: 0.5,
   },
   ...{ 'cancel-task': 0.5, 'retry-task': 0.45, 'set-limit': 0, sendMs: 0.8, deferMs: 0.8, holds: 0.5, deaf: 0.5 },
 };

@@ -7,7 +7,7 @@ import type { SimProcess } from '../runtime/process.ts';
 import type { Setup } from '../setup.ts';
 import { Interpreter, type InterpreterOptions } from './interpreter.ts';
 import type { Job, Pass } from './observations.ts';
-import { PRESET } from './options.ts';
+import { buildOptions, PRESETS } from './options.ts';
 import { formatProgram } from './program.ts';
 import { type NodeFinder, SignalSender } from './signal-sender.ts';
 import { StreamReaders } from './streams.ts';
@@ -43,7 +43,9 @@ export class GeneratedHandlers {
     return {
       // Stands in for the console, which delivers webhooks.
       [NOTICE_HANDLER]: () => {},
-      'preset-plain': handler({ run, defaults: PRESET }),
+      ...Object.fromEntries(
+        PRESETS.map(({ name, defaults }) => [name, handler({ run, defaults: buildOptions(defaults, '') })]),
+      ),
       ...variants[process.name === 'w1' ? fallback : 0],
     };
   }

@@ -5,8 +5,12 @@ import { LIMITS, RATES, TUNED } from '../settings.ts';
 export type Args<Name extends string> = { readonly [Key in Name]?: number };
 
 export const THROTTLE_MS = 2_900;
-/** The defaults of the handler that `preset` selects. */
-export const PRESET = { retries: 2, backoffMs: 400, timeoutMs: 1_200 } as const;
+/** The handlers that `preset` selects, and their defaults. Tasks are submitted by name, so only workers know those. */
+export const PRESETS: readonly { readonly name: string; readonly defaults: OptionArgs }[] = [
+  { name: 'preset-plain', defaults: { retries: 2, backoffMs: 400, timeoutMs: 1_200 } },
+  { name: 'once-plain', defaults: { once: 1 } },
+  { name: 'ordered-plain', defaults: { retries: 2, backoffMs: 400, keepOrder: 1 } },
+];
 export const REPLACE_WITHIN_MS = 600;
 
 /** The serial keys from this number on are the same in every lineage, so a family can deadlock over one. */
@@ -17,7 +21,7 @@ export const OPTION_CHOICES = {
   /** Selects a handler that has a rate limit. */
   metered: [1],
   /** Selects a handler that has defaults. */
-  preset: [1],
+  preset: [1, 2, 2, 3],
   ownId: [1],
   /** An index of `QUEUES`. */
   queue: [1, 2, 3, 4],
@@ -38,6 +42,7 @@ export const OPTION_CHOICES = {
   tuned: [1],
   tokens: [1, 1, 2],
   slow: [1, 2],
+  keepOrder: [1],
   cost: [4, 7, 20],
   /** An index of `UNIQUE_MODES`. */
   unique: [1, 1, 2, 3, 4, 5, 6, 7],
@@ -105,6 +110,7 @@ const GENERATORS: { readonly [Name in keyof Required<TaskOptions>]: Generate<Nam
   backoffMaxMs: ({ backoffMaxMs }) => backoffMaxMs,
   repeat: ({ once }) => (once ? 'once' : undefined),
   keys: (args, lineage) => (listKeys(args, lineage).length > 0 ? listKeys(args, lineage) : undefined),
+  keepOrder: ({ keepOrder }) => (keepOrder ? true : undefined),
   cost: ({ cost, tokens }) => (cost ? { [tokens === 2 ? 'tokens:2' : 'tokens']: cost } : undefined),
   unique: toUnique,
   debounce: ({ debounceMs, maxWaitMs }, lineage) =>
@@ -148,8 +154,15 @@ export function listKeys(args: OptionArgs, lineage: Lineage): string[] {
 }
 
 export function toHandlerName({ durable, metered, preset }: OptionArgs): string {
-  if (preset) return 'preset-plain';
+  const withDefaults = PRESETS[(preset ?? 0) - 1];
+  if (withDefaults !== undefined) return withDefaults.name;
   return `${metered ? 'metered' : 'free'}-${durable ? 'durable' : 'plain'}`;
+}
+
+/** The options that hold for a task, given the defaults of its handler. */
+export function applyPreset(given: OptionArgs): OptionArgs {
+  const args = { ...PRESETS[(given.preset ?? 0) - 1]?.defaults, ...given };
+  return { ...args, ...(args.once && { retries: 0 }), ...(args.keepOrder && !args.serial && { keepOrder: 0 }) };
 }
 
 /** Drops the parameters that are 0, that the SDK refuses beside others, or that would deadlock a family. */
@@ -165,6 +178,7 @@ export function dropConflicts(given: OptionArgs, lineage: Lineage): OptionArgs {
   drop(args.durable || args.metered || args.once, 'preset');
   drop(args.once, 'retries', 'backoffMs', 'backoffMaxMs');
   drop(!args.tokens || (args.debounceMs && args.serial && args.pair && args.tuned), 'cost');
+  drop(!args.serial, 'keepOrder');
   drop(args.shards, 'eachHost');
   drop(args.shards || args.eachHost, 'shard');
   drop(!args.shards && !args.eachHost, 'parallel');

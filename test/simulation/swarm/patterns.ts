@@ -258,6 +258,20 @@ const LIMITS: readonly Pattern[] = [
       {|900 cancel-task again=1}`,
   },
   {
+    shared: 'serial=1 {keepOrder=1|keepOrder=1 durable=1|preset=3}',
+    plan: `0 submit $ retries=2 backoffMs=1600 (work {failures=1|failures=2|failures=3|defers=1 deferMs=2500})
+      100 submit serial=1 {|priority=2|keepOrder=1} count=2 (work ms=200)
+      {|||600 cancel-task|600 start-task}
+      {|500 ${FAILOVER}}`,
+  },
+  {
+    plan: `0 submit preset=2 pinned=1 {|retries=2} (work {failures=1|defers=1 deferMs=300})
+      {|200 retry-task}
+      0 submit preset=2 pinned=1 {|delayMs=200} {|deadlineMs=2300} (work ms=3500)
+      0 submit {|durable=1} (child preset=2 (work ms=1500))
+      {|900 ${WORKER_EXIT}}`,
+  },
+  {
     shared: '{pair=1|pair=3|queue=2|pair=1 queue=2|gpu=1 pinned=1}',
     plan: `0 submit $ count=3 (work ms=900)
       {|600 cancel-task}

@@ -40,6 +40,8 @@ export const THEMES = {
   joins: ['durable', 'child', 'gather', 'unique', 'sleep', 'retain', 'retention', 'retry-task', 'pause-tasks'],
   debounce: ['debounceMs', 'maxWaitMs', 'stream', 'defers', 'deferMs', 'failures', 'retries', 'backoffMs'],
   keys: ['serial', 'pair', 'queue', 'priority', 'stream', 'durable', 'sleep', 'failures', 'retries', 'backoffMs'],
+  order: ['serial', 'keepOrder', 'stream', 'failures', 'retries', 'backoffMs', 'defers', 'deferMs', 'kill', 'stop'],
+  presets: ['preset', 'serial', 'stream', 'failures', 'retries', 'deadlineMs', 'retry-task', 'kill', 'stop', 'drain'],
   rates: ['tokens', 'cost', 'metered', 'priority', 'stream'],
   holds: ['pair', 'stream', 'defers', 'deferMs', 'holds'],
   resources: ['cpu', 'gpu', 'stream', 'durable', 'sleep', 'priority'],

@@ -54,7 +54,7 @@ export function readTask(value: unknown): Parsed<TaskRequest> {
     warnOnce(`Task option "${of}" is ignored because "${alias}" is set too.`);
     delete task[of];
   }
-  if (task.once === false) delete task.once;
+  if (task.once === false && task.repeat !== undefined) delete task.once;
   try {
     return { value: resolveOptions(task) as unknown as TaskRequest };
   } catch (error) {

@@ -39,6 +39,7 @@ export function RunFacts({ task: { taskId, spec, status, retried } }: { readonly
             ['Delivery', repeat === 'once' ? 'At most once' : undefined],
             ['Tags', tags && <Tags key="g" tags={tags} />, 'wide'],
             ['Concurrency keys', keys && <Keys key="k" keys={keys} />, 'wide'],
+            ['Order', spec.keepOrder && 'Kept during retries'],
             ['Rate limit cost', listPairs(spec.cost)],
             ['Deduplication key', unique?.key],
             ['Required labels', listPairs(spec.on)],

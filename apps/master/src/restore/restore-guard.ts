@@ -87,7 +87,7 @@ export class RestoreGuard {
   /** Finishes the tasks that are in doubt, instead of letting them be assigned. */
   async screen(decisions: readonly Decision[]): Promise<Screened> {
     const suspects = decisions.filter((decision) => this.#isSuspect(decision));
-    const refusals = await this.#finishDoubtful(suspects.map(({ taskId }) => taskId));
+    const refusals = await this.#finishDoubtful([...(await this.#read(suspects.map(({ taskId }) => taskId))).values()]);
     return {
       allowed: decisions.filter(({ taskId }) => !refusals.has(taskId)),
       withheld: suspects.flatMap((decision) => {
@@ -103,13 +103,15 @@ export class RestoreGuard {
 
   async #finishUnfinished(): Promise<void> {
     const views = [...this.#options.cluster.tasks()].filter(({ hasSpec, finished }) => hasSpec && !finished);
-    for (const some of chunk(views, TASKS_PER_READ)) await this.#finishDoubtful(some.map(({ taskId }) => taskId));
+    for (const some of chunk(views, TASKS_PER_READ)) {
+      const tasks = await this.#read(some.map(({ taskId }) => taskId));
+      await this.#finishDoubtful([...tasks.values()].filter(({ spec }) => spec.repeat === 'once'));
+    }
   }
 
-  /** Returns the tasks that are in doubt, each with the refusal of its status, if any. */
-  async #finishDoubtful(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, Refusal | undefined>> {
+  /** Returns those of the at-most-once tasks that are in doubt, each with the refusal of its status, if any. */
+  async #finishDoubtful(once: readonly StoredTask[]): Promise<ReadonlyMap<TaskId, Refusal | undefined>> {
     const { logger, store, onCount } = this.#options;
-    const once = [...(await this.#read(taskIds)).values()].filter(({ spec }) => spec.repeat === 'once');
     const losses = await this.#planLosses(await this.#selectDoubtful(once));
     if (losses.length === 0) return new Map();
     const refusals = await store.write({ items: losses, toParts: ({ parts }) => parts });

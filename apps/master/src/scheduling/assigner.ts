@@ -30,6 +30,7 @@ export interface AssignerOptions {
 export class Assigner {
   readonly #options: AssignerOptions;
   readonly #dissolving = new Set<GivenBatch>();
+  #hasWarnedDenied = false;
   isDissolving = false;
 
   constructor(options: AssignerOptions) {
@@ -41,15 +42,43 @@ export class Assigner {
     if (workers.length > 0) await this.#options.batches.addFolders(workers.map(({ workerId }) => workerId));
   }
 
-  async assign(decisions: readonly Decision[]): Promise<void> {
-    const { restore, state } = this.#options;
+  async assign(planned: readonly Decision[]): Promise<void> {
+    const { restore } = this.#options;
+    const decisions = planned.some(({ once }) => once !== undefined) ? await this.#markOnce(planned) : planned;
     if (restore?.suspects(decisions) !== true) return this.#assignAll(decisions);
     const { allowed, withheld } = await restore.screen(decisions);
-    for (const { decision, refusal } of withheld) {
-      for (const charge of decision.charges ?? []) state.rates.refund(charge);
-      if (refusal !== undefined) this.#refused(decision, refusal);
-    }
+    for (const { decision, refusal } of withheld) this.#withhold(decision, refusal);
     return this.#assignAll(allowed);
+  }
+
+  /** Stores the `once` of handlers in the specs, where bulk retries and restores find it. Returns the decisions that stand. */
+  async #markOnce(decisions: readonly Decision[]): Promise<readonly Decision[]> {
+    const unmarked = decisions.filter(({ once }) => once !== undefined);
+    const refusals = await this.#options.store.markOnce(unmarked.map(({ taskId }) => taskId));
+    const withheld = new Set<Decision>();
+    for (const [at, decision] of unmarked.entries()) {
+      const refusal = refusals[at];
+      if (refusal?.code === 'no_auth') this.#warnDenied(decision);
+      if (refusal === undefined || refusal.code === 'no_auth') continue;
+      withheld.add(decision);
+      this.#withhold(decision, refusal);
+    }
+    return decisions.filter((decision) => !withheld.has(decision));
+  }
+
+  /** The assignment still keeps the task from being repeated automatically. */
+  #warnDenied({ taskId }: Decision): void {
+    if (this.#hasWarnedDenied) return;
+    this.#hasWarnedDenied = true;
+    this.#options.logger.warn(
+      { event: 'once_not_recorded', taskId },
+      "a task's ACL denies recording the `once` of its handler; it runs at most once, but a bulk retry may include it",
+    );
+  }
+
+  #withhold(decision: Decision, refusal: Refusal | undefined): void {
+    for (const charge of decision.charges ?? []) this.#options.state.rates.refund(charge);
+    if (refusal !== undefined) this.#refused(decision, refusal);
   }
 
   async #assignAll(decisions: readonly Decision[]): Promise<void> {

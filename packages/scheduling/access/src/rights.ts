@@ -56,6 +56,8 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'batches/*': { master: 'cd' },
     // Masters submit the tasks of schedules.
     'tasks/*': { master: 'cd', submitter: 'c' },
+    // Masters record that the handler of a task has the default `once`.
+    'tasks/*/*': { master: 'w' },
     'statuses/*': { master: 'cd', worker: 'c' },
     'retries/*': { master: 'cd', worker: 'c' },
     'retries/*/*': { master: 'w', worker: 'w' },
@@ -198,6 +200,7 @@ export function rolesFor(op: string, path: string): readonly Role[] {
   const name = op.replace(/^multi(Read)? /, '').replace(/^create.*/, 'create');
   const { letter, of } = NEEDS[name] ?? { letter: 'r' as const, of: 'itself' as const };
   if (letter !== 'r' && OPERATOR_PATHS.test(path)) return ['operator'];
+  if (letter === 'w' && path.startsWith('tasks/')) return ['operator'];
   if (letter === 'd' && OPERATOR_DELETIONS.test(path)) return ['operator'];
   // A folder is created in order to hold something, so name the roles that may write in it.
   if (name === 'create' && !path.includes('/')) return ROLES.filter((role) => mayChange(role, classifyPath(path)));

@@ -21,7 +21,7 @@ const EXPECTED: readonly (readonly [path: string, create: string, remove: string
   ['/assignments/w1', 'om', 'omw', 'ow', 'omwsv'],
   ['/assignments/w1/t1', 'o', 'o', 'omw', 'omwsv'],
   ['/tasks/00', 'oms', 'om', 'o', 'omwsv'],
-  ['/tasks/00/t1', 'o', 'o', 'o', 'omwsv'],
+  ['/tasks/00/t1', 'o', 'o', 'om', 'omwsv'],
   ['/statuses/00', 'omw', 'om', 'o', 'omwsv'],
   ['/statuses/00/t1', 'o', 'o', 'o', 'omwsv'],
   ['/retries/00', 'omw', 'om', 'o', 'omwsv'],

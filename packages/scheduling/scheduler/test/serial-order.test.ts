@@ -43,6 +43,31 @@ describe('tasks of a serial key', () => {
     expect(drain(tree, 100)).toEqual([2, 1].map(idOf));
   });
 
+  test.each([
+    ['in the same term', false],
+    ['after a failover', true],
+  ])('wait for the retry of a task with keepOrder %s, although its record keeps no key', (_, failsOver) => {
+    const tree = withWorker();
+    tree.submit(idOf(1), { keys, keepOrder: true });
+    tree.submit(idOf(2), { keys, priority: 1 });
+    tree.plan(10);
+    tree.assign(idOf(1), 'w');
+    tree.retry(idOf(1), 'w', { attempts: 1, workersLost: 0, notBefore: 100 });
+    if (failsOver) {
+      tree.takeOver();
+      tree.worker('w');
+    }
+    expect(drain(tree, 50)).toEqual([]);
+    expect(drain(tree, 100)).toEqual([1, 2].map(idOf));
+  });
+
+  test('pass a task with keepOrder that is delayed and has not run', () => {
+    const tree = withWorker();
+    tree.submit(idOf(1), { keys, keepOrder: true, notBefore: 100 });
+    tree.submit(idOf(2), { keys });
+    expect(drain(tree, 50)).toEqual([idOf(2)]);
+  });
+
   test('start by position within one transaction, also after a failover', () => {
     const tree = new FakeTree();
     for (const [position, n] of [2, 3, 1].entries()) tree.submit(idOf(n), { keys, position }, 7);

@@ -22,7 +22,7 @@ describe('buildSpec()', () => {
       { startWithinMs: 600_000, deadlineMs: 7_200_000 },
     ],
     [{ once: true }, { repeat: 'once' }],
-    [{ once: false }, {}],
+    [{ once: false }, { repeat: 'repeatable' }],
     [{ retain: '1s' }, { retain: { failed: 1_000, succeeded: '1s', cancelled: '1s', lost: '1s', expired: '1s' } }],
     [{ memory: '2G' }, { memoryMb: 2_048 }],
     [{ runAt: '2030-01-01T02:00:00+01:00' }, { delayMs: 3_600_000 }],

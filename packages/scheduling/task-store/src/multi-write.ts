@@ -25,6 +25,8 @@ export interface MultiWrite<T> {
   readonly ordered?: boolean;
   /** Makes `quota_exceeded` the refusal of an item, instead of failing the whole write. */
   readonly skipsWhenFull?: boolean;
+  /** Likewise for `no_auth`. */
+  readonly skipsDenied?: boolean;
 }
 
 type Written = { readonly index: number; readonly parts: readonly TransactionPart[] };
@@ -41,7 +43,8 @@ export async function writeMulti<T>(
   options?: RequestOptions,
 ): Promise<readonly (Refusal | undefined)[]> {
   const refusals: Refusals = new Array(batch.items.length).fill(undefined);
-  const codes = batch.skipsWhenFull === true ? refusalCodesWhenFull : refusalCodes;
+  const permitted = batch.skipsWhenFull === true ? refusalCodesWhenFull : refusalCodes;
+  const codes = batch.skipsDenied === true ? new Set([...permitted, 'no_auth']) : permitted;
   const target = { client, prefix: batch.prefix ?? [], codes, options, refusals };
   const chunks = splitIntoMultis(client, batch);
   if (batch.ordered || batch.items.length <= 1) for (const chunk of chunks) await writeChunk(target, chunk);

@@ -5,6 +5,7 @@ import {
   type Assignment,
   type Cancellation,
   type CancellationRequest,
+  changedSpec,
   DEADLINE_EXCEEDED,
   decodeAssignment,
   decodeCancellation,
@@ -134,6 +135,27 @@ export class PrimaryStore {
         ? { ...refusal, part: 0 }
         : refusal,
     );
+  }
+
+  /**
+   * Makes waiting tasks at-most-once tasks. Idempotent. A refusal means that the task has changed or is deleted or, with
+   * `no_auth`, that its ACL is from an earlier release.
+   */
+  async markOnce(taskIds: readonly TaskId[]): Promise<Refusals> {
+    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
+    const results = await readAll(this.#client, paths);
+    const writes = paths.map((path, at): TransactionPart => {
+      const result = results[at];
+      const spec = findValue(toSpecResult(result));
+      // No znode has this version, so a task that was deleted and submitted again is refused too.
+      if (spec === undefined || result === undefined || !('data' in result))
+        return { op: 'check', path, version: 2 ** 31 - 1 };
+      const { version, mtime } = result.stat;
+      if (spec.repeat === 'once') return { op: 'check', path, version };
+      const handlerOnce = { version: version + 1, previousWriteAt: mtime };
+      return { op: 'setData', path, data: changedSpec(result.data, { handlerOnce }), version };
+    });
+    return this.write({ items: writes, toParts: (part) => [part], skipsDenied: true });
   }
 
   /** Completes attempts on behalf of lost workers. Use `provesGone` to interpret a refusal. */
@@ -391,8 +413,10 @@ export class PrimaryStore {
 
   /** Writes arbitrary items behind the fence, and returns each one's refusal, if any. */
   write<T>(batch: Omit<MultiWrite<T>, 'prefix'>, options?: RequestOptions): Promise<Refusals> {
-    const { items, toParts, ordered = false, skipsWhenFull = false } = batch;
-    const write = { items, toParts, ordered, skipsWhenFull, prefix: this.#fence } satisfies Required<MultiWrite<T>>;
+    const { items, toParts, ordered = false, skipsWhenFull = false, skipsDenied = false } = batch;
+    const write = { items, toParts, ordered, skipsWhenFull, skipsDenied, prefix: this.#fence } satisfies Required<
+      MultiWrite<T>
+    >;
     return this.#fenced(() => writeMulti(this.#client, write, options));
   }
 

@@ -82,12 +82,13 @@ const TRANSIT_MS_MAX = 100;
  * wrong. If both clocks agree, the written due time is kept.
  *
  * Deadlines count from the due time, so a spec that has one gets that time as `notBefore`. A manual retry, move or start
- * writes the znode, and so restarts them.
+ * writes the znode, and so restarts them. The write of `handlerOnce` does not.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
   const found = correctClockSkew(toRecordResult('spec', result, decodeSpec));
   if (found.kind !== 'found' || !hasDeadline(found.value) || result === undefined || !('data' in result)) return found;
-  const { mtime } = result.stat;
+  const { handlerOnce } = found.value;
+  const mtime = handlerOnce?.version === found.version ? handlerOnce.previousWriteAt : result.stat.mtime;
   return found.value.notBefore > mtime ? found : { ...found, value: { ...found.value, notBefore: mtime }, isDue: true };
 }
 

@@ -32,6 +32,7 @@ import { toCancellation } from './cancel-requests.ts';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
 import { writeHolds } from './hold-store.ts';
 import { failedMultiPart, writeMulti, writeOne } from './multi-write.ts';
+import { OnceStore } from './once-store.ts';
 import { existAll, readAll, toCarriedResults, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 import { markSuperseded } from './superseded-tasks.ts';
@@ -135,6 +136,11 @@ export class WorkerStore {
     return (await this.#client.exists(this.#layout.worker(this.workerId), options))?.mtime;
   }
 
+  /** Records that a retry of this task or of an ancestor may repeat an at-most-once child. Idempotent. */
+  markOnceAncestors(parent: TaskId): Promise<void> {
+    return new OnceStore(this.#client, this.#layout).markAncestors(parent, 'submit');
+  }
+
   /**
    * Marks an attempt as started, just before it starts. Returns `withheld` if it must not start because the assignment
    * is gone or cancelled. Idempotent.
@@ -186,7 +192,7 @@ export class WorkerStore {
     const will: WorkerRecord =
       record.phase === 'draining' ? record : { ...record, phase: 'draining', isDisconnected: true };
     const whole = encodeWorker(will);
-    const data = whole.length <= WILL_BYTES_MAX ? whole : encodeWorker({ ...will, handlers: [] });
+    const data = whole.length <= WILL_BYTES_MAX ? whole : encodeWorker({ ...will, handlers: [], onceHandlers: [] });
     if (data.length <= WILL_BYTES_MAX) await this.#client.setWill?.(this.#layout.worker(this.workerId), data);
   }
 

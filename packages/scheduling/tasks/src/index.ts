@@ -31,7 +31,7 @@ export * from './names/queue-name.ts';
 export * from './names/tags.ts';
 export * from './placement/device-pool.ts';
 export * from './placement/resources.ts';
-export { offers, type TaskRequirements, toRequirements } from './placement/task-requirements.ts';
+export { offers, runsOnce, type TaskRequirements, toRequirements } from './placement/task-requirements.ts';
 export * from './placement/worker-demands.ts';
 export * from './records/blobs.ts';
 export * from './records/canceller.ts';

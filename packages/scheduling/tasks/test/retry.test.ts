@@ -6,6 +6,7 @@ import {
   type Completion,
   completeAttempt,
   completeLostAttempt,
+  completeStoppedAttempt,
   type PastAttempt,
   parseHoldName,
   pastAttempts,
@@ -91,6 +92,22 @@ describe('an attempt whose worker is stopped', () => {
 
   test('is lost if it is at-most-once', () => {
     expect(completeAttempt(attemptOf(1, 0, 'once'), { ...stopped, retry: 'never' }, moment)).toMatchObject({
+      status: { outcome: 'lost', error: { code: 'worker_stopped' } },
+    });
+  });
+});
+
+describe('completeStoppedAttempt()', () => {
+  test('requeues a repeatable task without using a retry or counting a crash', () => {
+    expect(completeStoppedAttempt(attemptOf(1), 1_000)).toMatchObject({
+      kind: 'retry',
+      record: { attempts: 1, workersLost: 1, workersStopped: 1, notBefore: 0, lastError: { code: 'worker_stopped' } },
+    });
+  });
+
+  test('ends an at-most-once task as lost', () => {
+    expect(completeStoppedAttempt(attemptOf(1, 0, 'once'), 1_000)).toMatchObject({
+      kind: 'final',
       status: { outcome: 'lost', error: { code: 'worker_stopped' } },
     });
   });
@@ -245,6 +262,18 @@ describe('a deferred attempt', () => {
   });
 
   test.each([
+    ['is at-most-once', attemptOf(1, 0, 'once'), 'failed'],
+    ['was deferred too often', { ...attemptOf(1_001, 1_000), deferrals: 1_000 }, 'failed'],
+    ['cannot complete its clean-up', { ...attemptOf(1_001, 1_000), deferrals: 1_000, cleanUp: {} }, 'cancelled'],
+  ])('holds its key although it ends because it %s', (_, attempt, outcome) => {
+    const result = { ...later, tryAfterMs: 500, holdKey: 'api' };
+    expect(completeAttempt({ ...attempt, keys: ['api:a'] }, result, moment)).toMatchObject({
+      status: { outcome },
+      holds: [{ key: 'api:a', until: 1_500 }],
+    });
+  });
+
+  test.each([
     ['api:acme', ['api:acme']],
     ['api', ['api:acme']],
     ['api:other', []],
@@ -284,6 +313,9 @@ describe('completeAttempt() of a durable task', () => {
     ['deferral', { durable: 'handler', isCleaningUp: true }, keys.slice(1)],
     ['failure', { keptKeys: keys }, keys.slice(2)],
     ['deferral', {}, undefined],
+    ['failure', { keepOrder: true }, keys.slice(1)],
+    ['deferral', { keepOrder: true, durable: 'handler' }, keys.slice(1)],
+    ['suspension', { keepOrder: true, durable: 'workflow' }, keys],
   ] as const)('after a %s with %j keeps %j', (end, fields, keeps) => {
     const completion = completeAttempt({ ...attemptOf(1), keys, ...fields }, results[end], now);
     expect(completion.kind === 'retry' && completion.record.keeps).toEqual(keeps);

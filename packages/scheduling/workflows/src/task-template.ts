@@ -60,7 +60,7 @@ export function withPlaceholders(task: TaskTemplate): TaskTemplate {
   return mapDynamicFields(task, (value, field) => {
     const parts = isConcat(value) ? value.$concat : [value];
     // A reference at the start of a concurrency key may supply the family too.
-    if (field.startsWith('keys.') && isReference(parts[0])) return 'family:value';
+    if (field.startsWith('keys.') && isReference(parts[0])) return `${task.keepOrder ? 'serial' : 'family'}:value`;
     return parts.map((part) => (isReference(part) ? 'value' : String(part))).join('');
   });
 }

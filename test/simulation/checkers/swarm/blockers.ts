@@ -1,6 +1,6 @@
 /* The reference model of limits: what may keep a due task from starting. A task holds only what the guides say. */
 import { findKeyRate, LIMITS, OFFER, OWN_LIMIT, RATES, type Rate, TUNED } from '../../settings.ts';
-import { listWaits } from './due.ts';
+import { listWaits, type Wait } from './due.ts';
 import { type Evidence, findCancellation, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, overlap, type Period, timeOf } from './timing.ts';
 
@@ -146,6 +146,12 @@ function isPredecessor(other: Subject, { task, from }: Subject): boolean {
   return unique !== undefined && !unique.while && other.task.spec.unique?.hash === unique.hash && other.from < from;
 }
 
+/** With `keepOrder`, no task with the same serial key starts between a task's first backoff or deferral and its end. */
+export function keepsOrder(subject: Subject, wait: Wait, evidence: Evidence): boolean {
+  const hasBackedOff = ({ cause, from }: Wait) => from <= wait.from && (cause === 'backoff' || cause === 'deferral');
+  return Boolean(subject.args.keepOrder) && listWaits(subject, evidence).some(hasBackedOff);
+}
+
 /** Only a task that is delayed or waits for a retry lets later ones pass. */
 function keepsSerialPlace(
   { other, subject, evidence }: { readonly other: Subject; readonly subject: Subject; readonly evidence: Evidence },
@@ -154,7 +160,7 @@ function keepsSerialPlace(
   const keys = listSerialKeys(subject);
   if (!listSerialKeys(other).some((key) => keys.includes(key))) return false;
   const wait = listWaits(other, evidence).find(({ from, to }) => from <= window.from && window.to <= to);
-  if (wait === undefined || wait.cause === 'suspension') return true;
+  if (wait === undefined || wait.cause === 'suspension' || keepsOrder(other, wait, evidence)) return true;
   // A durable task that has begun keeps its debounce key during a backoff, and all its serial keys during its clean-up.
   const sharesDebounceKey = listSerialKeys(other).some((key) => key.startsWith('debounce') && keys.includes(key));
   const isKept = sharesDebounceKey || findCancellation(other, evidence).from <= wait.from;

@@ -36,6 +36,9 @@ export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<F
   const { status } = run;
   const failures = listWaits(subject, evidence).filter(({ cause }) => cause === 'backoff').length;
   if (args.once && passes.length > 1) yield ['at-most-once', `started ${passes.length} times in one run`];
+  // Bulk retries and restores read only the spec.
+  if (args.once && passes.length > 0 && subject.task.spec.repeat !== 'once' && !subject.task.spec.handlerOnce)
+    yield ['at-most-once', 'started, and its spec does not say that it is an at-most-once task'];
   if (kind !== 'fan-out' && failures >= toPolicy(subject).attempts + countCleanUpRetries(subject, evidence))
     yield ['retry-policy', `was retried after ${failures} failures`];
   yield* checkPasses(subject, evidence);

@@ -2,6 +2,7 @@
 import { type TaskId, taskIdTime } from '@reeve/tasks';
 import {
   findQueue,
+  keepsOrder,
   listBlockers,
   listBuckets,
   listConcurrencyLimits,
@@ -108,6 +109,8 @@ function* checkSerialOrder(subject: Subject, own: Wait, evidence: Evidence): Gen
     const isCancelled = findCancellation(other, evidence).from <= atMs;
     if (wait === undefined || wait.cause === 'suspension')
       yield ['serial-overlap', `started while ${other.task.id} was ${wait ? 'suspended' : 'assigned'} with ${key}`];
+    else if (keepsOrder(other, wait, evidence))
+      yield ['keep-order', `passed ${other.task.id}, which has keepOrder, during its ${wait.cause} with ${key}`];
     else if (isKeptDuring(wait, other, key))
       yield ['serial-overlap', `started while ${other.task.id} kept ${key} during its ${wait.cause}`];
     else if (isEarlier && isReady && !isCancelled && own.cause === 'first' && !other.args.startWithinMs)

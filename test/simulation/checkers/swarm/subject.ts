@@ -1,7 +1,7 @@
 /* Joins the stored tasks with what their handlers and clients saw. The checkers of generated tasks read only this view. */
 import type { Call, History } from '../../history.ts';
 import type { Job, Observations, Pass } from '../../swarm/observations.ts';
-import { listKeys, type OptionArgs, PRESET, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
+import { applyPreset, listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
 import { findRun } from '../attempts.ts';
 import { groupBy } from '../groups.ts';
 import type { JournalWrite } from '../journals.ts';
@@ -103,7 +103,7 @@ export function listSubjects(ledger: Ledger, history: History, { passes }: Obser
 function selectArgs(args: OptionArgs, role: 'all' | 'whole' | 'part'): OptionArgs {
   const applies = (name: string) =>
     role === 'all' || OF_BOTH.includes(name) || OF_WHOLE.includes(name) === (role === 'whole');
-  return Object.fromEntries(Object.entries({ ...(args.preset && PRESET), ...args }).filter(([name]) => applies(name)));
+  return Object.fromEntries(Object.entries(applyPreset(args)).filter(([name]) => applies(name)));
 }
 
 type Draft = Pick<Subject, 'task' | 'run' | 'job' | 'kind' | 'parent' | 'part' | 'calls'>;

@@ -131,7 +131,8 @@ function formatPolicy({ spec }: TaskReport): string {
     attemptsMax === 1 ? 'no retries' : `${attemptsMax} attempts, initial backoff ${formatDuration(backoffMs)}`;
   const repeat = spec.repeat === 'once' ? ['at most once'] : [];
   const timeout = spec.timeoutMs === 0 ? [] : [`timeout ${formatDuration(spec.timeoutMs)}`];
-  return [retries, ...timeout, ...repeat].join(', ');
+  const order = spec.keepOrder ? ['keeps its order'] : [];
+  return [retries, ...timeout, ...repeat, ...order].join(', ');
 }
 
 function retriedText({ retried }: TaskReport, now: number): string | undefined {

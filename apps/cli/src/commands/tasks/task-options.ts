@@ -31,6 +31,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly backoffMax?: number;
   readonly once?: true;
   readonly key?: readonly string[];
+  readonly keepOrder?: true;
   readonly cost?: Readonly<Record<string, number>>;
   readonly on?: Pairs;
   readonly memory?: number;
@@ -187,6 +188,10 @@ const TASK_FLAGS = {
       (key, before: readonly string[] = []) => [...before, key],
     ),
     value: (raw) => raw.key,
+  },
+  keepOrder: {
+    flags: flag('--keep-order', 'Keep later tasks with the same "serial:…" key waiting during retries'),
+    value: (raw) => raw.keepOrder,
   },
   cost: {
     flags: flag('--cost <key=number>', "Amount taken from the key's rate limit (default: 1; repeatable)", addCost),

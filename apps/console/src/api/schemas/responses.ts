@@ -458,6 +458,7 @@ const taskSpec = z
     timeoutMs: z.number().describe('Timeout per attempt. 0 means none.'),
     retry: z.looseObject({ attemptsMax: z.int() }),
     keys: z.array(z.string()).optional().describe('Concurrency keys.'),
+    keepOrder: z.literal(true).optional().describe('It keeps its place under its serial key during retries.'),
     needs: z
       .record(z.string(), z.number())
       .optional()

@@ -10,7 +10,7 @@ export interface HandlerRunOptions {
   readonly concurrency?: number;
   /** Whether it is a durable handler. */
   readonly durable?: true;
-  /** The retries and the timeout of tasks whose submitter did not set them. */
+  /** The options of tasks whose submitter did not set them. */
   readonly defaults?: AttemptOptions;
   /** The queue that its tasks are submitted to by default. */
   readonly queue?: string;

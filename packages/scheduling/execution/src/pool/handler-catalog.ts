@@ -20,6 +20,11 @@ export class HandlerCatalog {
     return [...this.#options.values()].flatMap((options) => (isQueueName(options?.queue) ? [options.queue] : []));
   }
 
+  /** The handlers with the default `once`. */
+  get onceNames(): readonly string[] {
+    return [...this.#options].flatMap(([name, options]) => (options?.defaults?.repeat === 'once' ? [name] : []));
+  }
+
   get hasDurableFallback(): boolean {
     return this.#options.get(FALLBACK_HANDLER)?.durable === true;
   }

@@ -24,7 +24,10 @@ export interface WorkerPool {
   /** Whether one of those attempts holds resources. */
   readonly hasBlockedHolder?: boolean;
   /** The loaded handlers. HTTP workers have none. */
-  readonly handlers?: Pick<HandlerCatalog, 'hasDurableFallback' | 'findDefaults' | 'isDurable' | 'queues'>;
+  readonly handlers?: Pick<
+    HandlerCatalog,
+    'hasDurableFallback' | 'findDefaults' | 'isDurable' | 'onceNames' | 'queues'
+  >;
   /** Changes the number of slots. Running attempts continue. */
   resize(slots: number): void;
   /** Queues an attempt. Attempts start in this order. */

@@ -42,6 +42,7 @@ export interface ActiveAssignment {
   readonly parent: TaskId | undefined;
   readonly retainMs: Attempt['retainMs'];
   readonly keys: readonly string[] | undefined;
+  readonly keepOrder: Attempt['keepOrder'];
   /** The keys that the task kept while it waited for this attempt. */
   readonly keptKeys: readonly string[] | undefined;
   readonly submittedAt: number;
@@ -85,6 +86,7 @@ export function toActiveAssignment(task: AssignedTask, workerId: string, nowMs: 
     parent: spec?.value.parent,
     retainMs: spec?.value.retainMs,
     keys: spec?.value.keys,
+    keepOrder: spec?.value.keepOrder,
     keptKeys: task.progress?.keptKeys,
     submittedAt: spec?.value.submittedAt ?? 0,
     hasBegun: hasBegun({ wasAttempted: !isFirstAttempt(value), hasJournal: task.hasJournal === true }),
@@ -154,6 +156,7 @@ export function toAttempt(
     parent,
     retainMs,
     keys,
+    keepOrder,
     keptKeys,
     batch,
     output,
@@ -183,6 +186,7 @@ export function toAttempt(
     batch,
     deferrals,
     keys,
+    keepOrder,
     keptKeys,
   };
 }

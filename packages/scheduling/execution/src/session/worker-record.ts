@@ -4,11 +4,12 @@ import type { WorkerSettings } from '../worker/worker-options.ts';
 
 export interface WorkerState extends Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'> {
   readonly hasDurableFallback?: boolean | undefined;
+  readonly onceHandlers?: readonly string[] | undefined;
 }
 
 /** Builds the record with which a worker registers. */
 export function workerRecord(settings: WorkerSettings, state: WorkerState): WorkerRecord {
-  const { handlers, startedAt, phase, hasDurableFallback } = state;
+  const { handlers, startedAt, phase, hasDurableFallback, onceHandlers = [] } = state;
   const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs, resources, devices } = settings;
   const runs: WorkerRecord['runs'] = [
     ...(handlers.length > 0 ? (['handlers'] as const) : []),
@@ -28,6 +29,7 @@ export function workerRecord(settings: WorkerSettings, state: WorkerState): Work
     slots,
     queues,
     handlers,
+    ...(onceHandlers.length > 0 && { onceHandlers }),
     runs,
     phase,
     labels,

@@ -227,6 +227,9 @@ export class WorkerSession {
     };
     const announce = async (): Promise<StartAnswer> => {
       if (this.#phase === 'over' || workerId !== this.workerId) return 'withheld';
+      // The submitter of a child does not know that its handler has the default `once`.
+      const parent = this.#assignments.get(taskId)?.parent;
+      if (parent !== undefined) await store.markOnceAncestors(parent);
       const answer = await store.announceStart({ taskId, fence, isActive });
       return this.#isLate(this.#lateAnnouncements, this.#assignments.get(taskId), since) ? 'withheld' : answer;
     };
@@ -660,8 +663,8 @@ export class WorkerSession {
     const { settings, handlers, startedAt } = this.#options;
     const { queues } = this.#live;
     const phase = this.#phase === 'accepting' ? 'accepting' : 'draining';
-    const hasDurableFallback = this.#options.pool.handlers?.hasDurableFallback;
-    const state = { handlers: handlers(), startedAt, phase, hasDurableFallback } as const;
+    const { hasDurableFallback, onceNames: onceHandlers } = this.#options.pool.handlers ?? {};
+    const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers } as const;
     const record = workerRecord({ ...settings, slots: this.slots, queues }, state);
     const { remote } = this.#options;
     // HTTP workers cannot run workflows.

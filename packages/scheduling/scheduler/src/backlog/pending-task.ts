@@ -1,6 +1,8 @@
 import {
   type Assignment,
+  addOrderedKeys,
   findKeepableKeys,
+  isTurnedOff,
   NOT_STARTED,
   type RetryRecord,
   type TaskId,
@@ -85,6 +87,8 @@ export interface StoredSpec {
 /** The fields that most waiting tasks do not need. */
 class Details {
   keys = NO_KEYS;
+  keepOrder: TaskSpec['keepOrder'] = undefined;
+  isOnceOff = false;
   cost: TaskSpec['cost'] = undefined;
   unstarted: string | undefined = undefined;
   line: Line | undefined = undefined;
@@ -149,9 +153,11 @@ export class PendingTask {
       PendingTask.#edit(this).follows = follows;
       PendingTask.#edit(this).headStartMs = Math.max(0, Math.round(spec.submittedAt - since));
     }
+    if (isTurnedOff(spec, 'repeat')) PendingTask.#edit(this).isOnceOff = true;
     if (spec.keys === undefined) return;
     const details = PendingTask.#edit(this);
     details.keys = spec.keys;
+    details.keepOrder = spec.keepOrder;
     details.cost = spec.cost;
     details.submission = { zxid: czxid, position: spec.position ?? 0 };
   }
@@ -207,6 +213,11 @@ export class PendingTask {
   /** Whether it has received its cancellation, and waits as part of its clean-up. */
   get isCleaningUp(): boolean {
     return this.#details.history.isCleaningUp && !this.retryUnread;
+  }
+
+  /** Whether it was submitted with `once: false`, which its handler's default does not replace. */
+  get isOnceOff(): boolean {
+    return this.#details.isOnceOff;
   }
 
   /** What it takes from the rate limits of its keys. */
@@ -344,7 +355,9 @@ export class PendingTask {
   learnRetry(record: RetryRecord | undefined): void {
     const details = PendingTask.#edit(this);
     details.isRetryInherited = false;
-    const { keptKeys, isCleaningUp } = toTaskProgress(record);
+    const { keptKeys: recorded, lastEnd, isCleaningUp } = toTaskProgress(record);
+    // The record lacks the keys of `keepOrder` if the worker was lost, or is of an earlier release.
+    const keptKeys = lastEnd === undefined ? recorded : addOrderedKeys(recorded, details);
     details.history = { ...details.history, readAt: details.history.readingAt, keptKeys, isCleaningUp };
     if (record === undefined) return;
     details.time = this.time;

@@ -1,4 +1,4 @@
-import type { Assignment, TaskId } from '@reeve/tasks';
+import { type Assignment, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { Charge } from '../gates/token-buckets.ts';
 import type { WorkerLoad } from './worker-load.ts';
@@ -12,18 +12,24 @@ export interface Decision {
   readonly unstarted?: string;
   /** Set if it may be assigned in a batch, which records only its id. */
   readonly batch?: 'possible';
+  /** Set if only its handler makes it an at-most-once task. Its spec must record that before it is assigned. */
+  readonly once?: 'by_handler';
   /** What it takes from rate limits, if anything. */
   readonly charges?: readonly Charge[];
 }
 
 export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonly Charge[]): Decision {
   const { taskId, unstarted } = task;
-  const assignment = assignmentFor(task, load);
+  const own = task.assignment;
+  const becomesOnce =
+    own.repeat === 'repeatable' && runsOnce(load.record, task.requirements as TaskRequirements) && !task.isOnceOff;
+  const assignment = withAnnouncement(becomesOnce ? { ...own, repeat: 'once' } : own, load);
   const decision: { -readonly [K in keyof Decision]: Decision[K] } = {
     taskId,
     workerId: load.worker.workerId,
     assignment,
   };
+  if (becomesOnce) decision.once = 'by_handler';
   if (unstarted !== undefined) decision.unstarted = unstarted;
   if (task.isUntried && assignment.repeat === 'repeatable' && load.record.takes === 'batches')
     decision.batch = 'possible';
@@ -31,7 +37,7 @@ export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonl
 }
 
 /** An at-most-once task that never started may still be reassigned, so its worker must announce the start. */
-function assignmentFor({ assignment }: PendingTask, { record }: WorkerLoad): Assignment {
+function withAnnouncement(assignment: Assignment, { record }: WorkerLoad): Assignment {
   const isAnnounced = assignment.repeat === 'once' && record.announces === 'starts';
   return isAnnounced ? { ...assignment, started: 'not_yet' } : assignment;
 }

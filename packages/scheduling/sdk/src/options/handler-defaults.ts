@@ -4,6 +4,7 @@ import type { Handler } from '../handlers/handler.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid, within } from '../submit/invalid-task.ts';
+import { parseKeepOrder } from './keep-order.ts';
 import { resolveOptions } from './resolve-options.ts';
 import { parseRetain } from './retain.ts';
 import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
@@ -35,12 +36,16 @@ export function mergeDefaults<T extends SubmitOptions>(defaults: HandlerDefaults
 
 /** Returns the defaults that a worker applies to every task of the handler. @throws ReeveError `invalid_task` */
 export function toAttemptOptions(defaults: HandlerDefaults): AttemptOptions {
-  const { retries, backoffMs, backoffMaxMs, timeoutMs } = resolveOptions(defaults);
+  const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat, keepOrder } = resolveOptions(defaults);
   const given = Object.entries({ retries, backoffMs, backoffMaxMs, timeoutMs }).flatMap(([name, value]) => {
     const max = name === 'retries' ? RETRIES_MAX : Number.MAX_SAFE_INTEGER;
     return value === undefined ? [] : [[name, within(value, { name, min: 0, max })] as const];
   });
-  return { ...Object.fromEntries(given), ...parseRetain(defaults.retain) };
+  const flags = {
+    ...(repeat === 'once' && { repeat }),
+    ...(parseKeepOrder(keepOrder) && { keepOrder: true as const }),
+  };
+  return { ...Object.fromEntries(given), ...parseRetain(defaults.retain), ...flags };
 }
 
 const HANDLER_OPTIONS = {

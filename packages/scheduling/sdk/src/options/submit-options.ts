@@ -53,6 +53,11 @@ export interface TaskOptions {
    */
   readonly keys?: readonly string[];
   /**
+   * Keeps the task's place under its `serial:` key while it waits for a retry or after `RetryAfter`. Without it, later tasks
+   * with that key pass it meanwhile.
+   */
+  readonly keepOrder?: boolean;
+  /**
    * What each start of the task takes from the rate limit of a key, by key or family: `{ 'llm:acme': 1800 }`. Each name must
    * match one of `keys`. Default: 1.
    */

@@ -118,6 +118,12 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
       return keys?.length === 0 ? undefined : keys;
     },
   },
+  keepOrder: {
+    description: 'Whether later tasks with the same "serial:" key wait while this one waits for a retry.',
+    schema: (z) => z.boolean(),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.keepOrder,
+  },
   cost: {
     description: 'Tokens that each start takes from the rate limit of a key, by key or family; 1 by default.',
     schema: (z) => z.record(z.string(), z.int('must be a whole number, such as 1800')),

@@ -36,6 +36,8 @@ export class KeyLoads {
   readonly #holders = new Map<string, TaskId[]>();
   /** By key or queue: the ancestors of the tasks that wait for it. */
   readonly #ancestors = new Map<string, Set<TaskId>>();
+  /** The keys that a task keeps during a backoff or a deferral. */
+  readonly #keptInBackoff = new Set<string>();
   #shares: SlotShares | undefined;
 
   private constructor(limits: KeyLimits, queueLimits: ReadonlyMap<string, number>) {
@@ -80,7 +82,8 @@ export class KeyLoads {
       if (keptKeys.includes(name)) return [];
       const limit = name === spec.queue ? this.#queueLimits.get(name) : findKeyLimit(name, this.#limits);
       const holders = this.#holders.get(name) ?? [];
-      return limit !== undefined && holders.length >= limit ? [{ key: name, limit, holders }] : [];
+      if (limit === undefined || holders.length < limit) return [];
+      return [{ key: name, limit, holders, isBackingOff: limit === 1 && this.#keptInBackoff.has(name) }];
     });
     const isHeldByAncestors = ({ key, holders }: FullKey) =>
       holders.length > 0 && holders.every((holder) => this.#ancestors.get(key)?.has(holder));
@@ -106,8 +109,11 @@ export class KeyLoads {
     // A retry record outlives its task for a moment.
     const statuses = keepers.map(([taskId]) => scan.layout.status(taskId));
     const finished = await existAll(client, statuses, scan.request);
-    for (const [at, [taskId, retry]] of keepers.entries())
-      if (finished[at] !== true) this.#addHolder(taskId, toTaskProgress(retry).keptKeys);
+    for (const [taskId, retry] of keepers.filter((_, at) => finished[at] !== true)) {
+      const { keptKeys, lastEnd } = toTaskProgress(retry);
+      this.#addHolder(taskId, keptKeys);
+      if (lastEnd === 'failure' || lastEnd === 'deferral') for (const key of keptKeys) this.#keptInBackoff.add(key);
+    }
   }
 
   #addHolder(taskId: TaskId, names: readonly string[]): void {

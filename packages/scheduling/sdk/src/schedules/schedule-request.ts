@@ -134,7 +134,7 @@ export async function buildSchedule(name: string, given: AnyScheduleRequest): Pr
     }),
     overlap,
     missed,
-    task: buildScheduledTask(await withCheckedWorkflow(request.task)),
+    task: buildScheduledTask(await withCheckedWorkflow(request.task), overlap),
   };
   if (schedule.from !== undefined && schedule.until !== undefined && schedule.until <= schedule.from) {
     throw invalid('"until" must be after "from".');
@@ -231,8 +231,11 @@ function parseRule({
 /** A schedule and each of its tasks must fit into one request to the coordinator. */
 const TASK_BYTES_MAX = 1_000_000;
 
-function buildScheduledTask(request: ScheduledTaskRequest): ScheduledTask {
-  const spec = buildSpec(request, 0);
+function buildScheduledTask(request: ScheduledTaskRequest, overlap: Schedule['overlap']): ScheduledTask {
+  const { keepOrder, ...unordered } = request;
+  // Runs that wait for each other get a serial key from their schedule.
+  const isSerial = keepOrder === true && overlap === 'wait' && request.keys === undefined;
+  const spec = isSerial ? { ...buildSpec(unordered, 0), keepOrder } : buildSpec(request, 0);
   const bytes = encodeSpec(spec).length;
   if (bytes > TASK_BYTES_MAX)
     throw invalid(

@@ -21,6 +21,7 @@ import {
   buildSchedules,
   type PutResult,
   putSchedule,
+  requireFeatures,
   type WriteContext,
 } from './schedule-apply.ts';
 import { buildReport, listRelevantTasks, type ScheduleReport } from './schedule-report.ts';
@@ -76,7 +77,10 @@ export class Schedules {
   put(name: string, request: ScheduleRequest, options?: CallOptions): Promise<PutReport>;
   async put(name: string, request: AnyScheduleRequest, options?: CallOptions): Promise<PutReport> {
     const schedule = await buildSchedule(name, request);
-    return this.#change(name, options, (context, before) => putSchedule(context, schedule, { before }));
+    return this.#change(name, options, async (context, before) => {
+      await requireFeatures(context.store, [schedule]);
+      return putSchedule(context, schedule, { before });
+    });
   }
 
   /** Lists the names of all schedules, sorted. */

@@ -419,7 +419,9 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const moved = (a.moved ?? b.moved) === undefined ? {} : { queue: undefined, moved: undefined };
   // Earlier releases do not store a backoff without retries either.
   const unretried = a.retry.attemptsMax === 1 && b.retry.attemptsMax === 1 ? { retry: undefined } : {};
-  const ignored = { ...given, ...inherited, ...moved, ...unretried };
+  // The primary has applied the `once` of the handler.
+  const once = (a.handlerOnce ?? b.handlerOnce) && { handlerOnce: undefined, repeat: undefined, retry: undefined };
+  const ignored = { ...given, ...inherited, ...moved, ...unretried, ...once };
   const hasBlob = (findPayloadBlob(a.work) ?? findPayloadBlob(b.work)) !== undefined;
   const asked = (spec: TaskSpec) => {
     // These depend on the task that held the key before.

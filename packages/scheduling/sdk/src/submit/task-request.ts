@@ -30,6 +30,7 @@ import {
 import { parseCost } from '../options/cost.ts';
 import { withDebounce } from '../options/debounce.ts';
 import { isFanOut, parseShard, toFanOutRequest } from '../options/fan-out.ts';
+import { withKeepOrder } from '../options/keep-order.ts';
 import { parseNeeds } from '../options/needs.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { parseRetain } from '../options/retain.ts';
@@ -94,7 +95,7 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
     throw invalid(`Invalid trace ${quoteValue(task.trace)}.`, 'Use "link" or "child".');
   const full = Object.assign(plain, parseRareOptions(task, work));
-  const spec = task.debounce === undefined ? full : withDebounce(full, task);
+  const spec = withKeepOrder(task.debounce === undefined ? full : withDebounce(full, task), task.keepOrder);
   const valid = validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
   return isFanOut(task) ? buildSpec(toFanOutRequest(task, work), now) : valid;
 }
@@ -107,9 +108,12 @@ export function expandFanOut(request: TaskRequest): TaskRequest {
 }
 
 /** Records options such as `retries: 0`, so that the handler's defaults do not replace them. */
-function markExplicit(spec: TaskSpec, { retries, backoffMs, backoffMaxMs, timeoutMs }: TaskRequest): TaskSpec {
-  if ((retries ?? backoffMs ?? backoffMaxMs ?? timeoutMs) === undefined) return spec;
-  const explicit = listExplicitOptions({ retries, backoffMs, backoffMaxMs, timeoutMs });
+function markExplicit(spec: TaskSpec, task: TaskRequest): TaskSpec {
+  const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat, keepOrder } = task;
+  if ((retries ?? backoffMs ?? backoffMaxMs ?? timeoutMs ?? repeat ?? keepOrder) === undefined) return spec;
+  const explicit: string[] = [...listExplicitOptions({ retries, backoffMs, backoffMaxMs, timeoutMs })];
+  if (repeat === 'repeatable') explicit.push('repeat');
+  if (keepOrder === false) explicit.push('keepOrder');
   return explicit.length === 0 ? spec : { explicit, ...spec };
 }
 

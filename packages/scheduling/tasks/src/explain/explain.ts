@@ -35,6 +35,8 @@ export interface FullKey {
   readonly key: string;
   readonly limit: number;
   readonly holders: readonly TaskId[];
+  /** Whether its only holder waits for a retry or has deferred itself. */
+  readonly isBackingOff?: boolean;
 }
 
 /** A waiting task, with the limits and pauses that apply to it. */
@@ -289,9 +291,10 @@ function freeSlotMessage({ unique, needs, keys = [] }: TaskSpec, retry: RetryRec
 const HELD_BY_PARENTS =
   'held by parents of waiting tasks, which is a deadlock if they wait for their children; add workers, or give the children a queue with its own workers';
 
-function keyMessage({ key, limit, holders }: FullKey): string {
+function keyMessage({ key, limit, holders, isBackingOff }: FullKey): string {
   if (limit === 0) return `${key} is blocked: its concurrency limit is 0`;
   const [holder] = holders;
+  if (isBackingOff) return `${key} allows one task at a time, and ${holder} keeps its place until its next attempt`;
   if (limit === 1) return `${key} allows one task at a time, and ${holder} holds it`;
   return `${key} is limited to ${limit} at a time: ${holders.length} running`;
 }

@@ -1,7 +1,11 @@
+import { canKeepOrder } from '../limits/kept-keys.ts';
 import { type DefaultableOption, SPEC_DEFAULTS, type TaskSpec } from '../records/task.ts';
 
 /** The options that a worker takes from the handler if the submitter did not set them. */
-export type AttemptOptions = { readonly [Name in DefaultableOption]?: number | undefined } & Pick<TaskSpec, 'retainMs'>;
+export type AttemptOptions = { readonly [Name in DefaultableOption]?: number | undefined } & Pick<
+  TaskSpec,
+  'retainMs' | 'keepOrder'
+> & { readonly repeat?: 'once' };
 
 const NAMES: readonly DefaultableOption[] = ['retries', 'backoffMs', 'backoffMaxMs', 'timeoutMs'];
 
@@ -25,10 +29,17 @@ export function readAttemptOptions({ retry, timeoutMs, explicit = [] }: TaskSpec
   return Object.fromEntries(NAMES.filter((name) => !unset.includes(name)).map((name) => [name, values[name]]));
 }
 
+/** Whether the submitter has set `once: false` or `keepOrder: false`, which the handler's default does not replace. */
+export function isTurnedOff({ explicit }: TaskSpec, name: 'repeat' | 'keepOrder'): boolean {
+  return explicit?.includes(name) === true;
+}
+
 /** Applies a handler's defaults to the options that the submitter did not set. An at-most-once task gets no retries. */
 export function applyHandlerDefaults(spec: TaskSpec, defaults: AttemptOptions): TaskSpec {
   const { retries, backoffMs, backoffMaxMs, timeoutMs } = complete({ ...defaults, ...readAttemptOptions(spec) });
-  const retry = spec.repeat === 'once' ? spec.retry : { attemptsMax: retries + 1, backoffMs, backoffMaxMs };
+  const repeat = defaults.repeat === undefined || isTurnedOff(spec, 'repeat') ? spec.repeat : defaults.repeat;
+  const retry = { attemptsMax: repeat === 'once' ? 1 : retries + 1, backoffMs, backoffMaxMs };
+  const keepOrder = defaults.keepOrder === true && canKeepOrder(spec) && !isTurnedOff(spec, 'keepOrder');
   const retainMs = spec.retainMs ?? defaults.retainMs;
-  return { ...spec, retry, timeoutMs, ...(retainMs && { retainMs }) };
+  return { ...spec, repeat, retry, timeoutMs, ...(retainMs && { retainMs }), ...(keepOrder && { keepOrder }) };
 }

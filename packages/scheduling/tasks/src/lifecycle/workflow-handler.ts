@@ -82,6 +82,15 @@ export function hasWaitSteps(task: HandlerCall): boolean {
   );
 }
 
+/** Whether this is a workflow or fan-out in which a task has `keepOrder`, at any depth. */
+export function hasOrderedSteps(task: HandlerCall): boolean {
+  if (!isWorkflow({ work: task })) return false;
+  const steps = read(read(task.payload, 'workflow'), 'steps');
+  return Object.values(typeof steps === 'object' ? { ...steps } : {})
+    .map((step) => read(step, 'task') ?? {})
+    .some((step) => read(step, 'keepOrder') === true || hasOrderedSteps(step));
+}
+
 /** A payload may be any JSON. */
 function read(value: unknown, key: string): unknown {
   return typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;

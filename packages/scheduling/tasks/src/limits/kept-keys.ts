@@ -1,4 +1,5 @@
 import { isDebounceLimitKey } from '../deduplication/debounce.ts';
+import type { TaskSpec } from '../records/task.ts';
 import type { AttemptEnd } from '../records/task-progress.ts';
 import { isSerialKey } from './limit-key.ts';
 
@@ -9,6 +10,7 @@ export type DurableKind = 'handler' | 'workflow';
 export interface KeyKeeper {
   /** The task's keys. */
   readonly keys?: readonly string[] | undefined;
+  readonly keepOrder?: TaskSpec['keepOrder'] | undefined;
   readonly durable?: DurableKind | undefined;
   /** The keys that it kept while it waited for this attempt. */
   readonly keptKeys?: readonly string[] | undefined;
@@ -27,5 +29,18 @@ export function findKeptKeys(attempt: KeyKeeper, end: AttemptEnd): readonly stri
   // An attempt may end before it shows that its task is durable.
   const keepable = durable === undefined ? keptKeys : findKeepableKeys(keys, durable);
   // Later tasks pass one that backs off. A newer debounced task would replace it, and leave its steps without a clean-up.
-  return isBackoff && isCleaningUp !== true ? keepable.filter(isDebounceLimitKey) : keepable;
+  return addOrderedKeys(isBackoff && isCleaningUp !== true ? keepable.filter(isDebounceLimitKey) : keepable, attempt);
+}
+
+/** Adds the serial keys of a task with `keepOrder` to those that it keeps after an attempt. */
+export function addOrderedKeys(
+  kept: readonly string[],
+  { keys = [], keepOrder }: Pick<KeyKeeper, 'keys' | 'keepOrder'>,
+): readonly string[] {
+  return keepOrder === true ? keys.filter((key) => isSerialKey(key) || kept.includes(key)) : kept;
+}
+
+/** Whether `keepOrder` can apply. A debounce key does not count, because its tasks replace each other. */
+export function canKeepOrder({ keys }: Pick<KeyKeeper, 'keys'>): boolean {
+  return keys?.some((key) => isSerialKey(key) && !isDebounceLimitKey(key)) === true;
 }

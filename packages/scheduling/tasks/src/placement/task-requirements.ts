@@ -48,6 +48,12 @@ export function offers(record: WorkerRecord, requirements: TaskRequirements): bo
   return runsWork(record, requirements) && meets(record, requirements);
 }
 
+/** Whether the handler with which a worker runs such a task has the default `once`. */
+export function runsOnce({ handlers, onceHandlers }: WorkerRecord, { handler, isWorkflow }: TaskRequirements): boolean {
+  if (onceHandlers === undefined || handler === undefined || isWorkflow === true) return false;
+  return onceHandlers.includes(handlers.includes(handler) ? handler : FALLBACK_HANDLER);
+}
+
 /** Whether a worker serves the queue and can run the handler or command. */
 export function runsWork(record: WorkerRecord, requirements: TaskRequirements): boolean {
   const { queue, handler, feature, isWorkflow, hasJournal } = requirements;

@@ -81,7 +81,9 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     retry: isDefaultPolicy(retry) ? undefined : retry,
     explicit,
     repeat: repeat === SPEC_DEFAULTS.repeat ? undefined : repeat,
+    handlerOnce: spec.handlerOnce,
     keys,
+    keepOrder: spec.keepOrder,
     cost: spec.cost,
     unique,
     on,
@@ -119,7 +121,8 @@ export function decodeSpec(data: Uint8Array | null): TaskSpec {
 }
 
 function toSpec(raw: Raw): TaskSpec {
-  return plainSpec(raw, SPEC_DEFAULTS) ?? validate('spec', withDefaults(raw));
+  const spec = plainSpec(raw, SPEC_DEFAULTS) ?? validate('spec', withDefaults(raw));
+  return spec.handlerOnce === undefined ? spec : { ...spec, repeat: 'once', retry: { ...spec.retry, attemptsMax: 1 } };
 }
 
 function withDefaults(raw: Raw): Raw {
@@ -127,10 +130,16 @@ function withDefaults(raw: Raw): Raw {
   return raw;
 }
 
-/** A manual change to a waiting task: a new queue, or the removal of its delay. */
-export type SpecChange = { readonly queue: string } | { readonly notBefore: 0 };
+/**
+ * A change to a waiting task: a new queue, the removal of its delay, or the `once` of its handler. That leaves the stored
+ * `repeat` alone, because a client of an earlier release compares it when it repeats the submit.
+ */
+export type SpecChange =
+  | { readonly queue: string }
+  | { readonly notBefore: 0 }
+  | Required<Pick<TaskSpec, 'handlerOnce'>>;
 
-/** Applies a manual change to an encoded spec, preserving its version and fields from later releases. */
+/** Applies a change to an encoded spec, preserving its version and fields from later releases. */
 export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer {
   const { moved, ...raw } = open('spec', data);
   return encode({ ...raw, ...change, moved: (isCount(moved) ? moved : 0) + 1 });

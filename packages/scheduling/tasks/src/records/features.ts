@@ -11,6 +11,7 @@ export type Feature =
   | 'durable_fallback'
   | 'fairness'
   | 'history'
+  | 'keep_order'
   | 'kept_keys'
   | 'rates'
   | 'resources'
@@ -25,6 +26,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
   'durable',
   'fairness',
   'history',
+  'keep_order',
   'kept_keys',
   'rates',
   'resources',

@@ -70,6 +70,8 @@ const spec = z.object({
     .array(z.string().refine(isLimitKey, LIMIT_KEY_RULE))
     .max(KEYS_MAX + 1)
     .exactOptional(),
+  keepOrder: z.literal(true).exactOptional(),
+  handlerOnce: z.object({ version: count, previousWriteAt: z.number() }).exactOptional(),
   cost: z.record(z.string(), count).exactOptional(),
   unique: z
     .object({
@@ -262,6 +264,7 @@ const worker = z.object({
   slots: z.int().min(1),
   queues: z.array(queueName),
   handlers: z.array(z.string()),
+  onceHandlers: z.array(z.string()).exactOptional(),
   runs: z.array(z.enum(['handlers', 'commands'])),
   phase: z.enum(['accepting', 'draining']),
   labels: strings,

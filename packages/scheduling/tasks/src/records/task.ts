@@ -98,7 +98,7 @@ export interface Shard {
   readonly count: number;
 }
 
-/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual moves change it after submission. */
+/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual changes and `handlerOnce` rewrite it. */
 export interface TaskSpec {
   readonly work: Work;
   /** The queue name: up to 128 letters, digits, `.`, `_` and `-`. Default: `default`. */
@@ -121,8 +121,17 @@ export interface TaskSpec {
   readonly explicit?: readonly string[];
   /** `once` makes it an at-most-once task (invariant I5). It finishes as `lost` if its outcome is unknown. */
   readonly repeat: 'repeatable' | 'once';
+  /** Set by the primary if `repeat` is `once` because of the handler's default. It describes the write that set it. */
+  readonly handlerOnce?: {
+    /** The version that the write gave the task's znode. */
+    readonly version: number;
+    /** The time of the write before it, from which the deadlines keep counting. */
+    readonly previousWriteAt: number;
+  };
   /** Up to 4 concurrency keys, each `family:value`. */
   readonly keys?: readonly string[];
+  /** It holds its serial keys while it waits for a retry or after a deferral, so that later tasks do not pass it. */
+  readonly keepOrder?: true;
   /** What each start takes from the rate limit of a key, by key or family. Default: 1. */
   readonly cost?: Readonly<Record<string, number>>;
   /** Up to 8 labels that its worker must have. */
@@ -163,7 +172,7 @@ export interface TaskSpec {
   readonly notify?: string;
   /** The span that submitted it. */
   readonly trace?: TraceContext;
-  /** Number of manual changes while it waited: moves to another queue, and immediate starts. */
+  /** Number of changes while it waited: moves to another queue, immediate starts, and `handlerOnce`. */
   readonly moved?: number;
   /** Orders tasks with a serial key that were submitted in one transaction. */
   readonly position?: number;
@@ -411,6 +420,8 @@ export interface WorkerRecord {
   readonly queues: readonly string[];
   /** The handlers that it has loaded. */
   readonly handlers: readonly string[];
+  /** Those of them that have the default `once`. */
+  readonly onceHandlers?: readonly string[];
   /** Includes `commands` if it may run commands. */
   readonly runs: readonly ('handlers' | 'commands')[];
   /** `draining`: it finishes its tasks and takes no new ones. */

@@ -16,6 +16,8 @@ interface Pair {
   readonly late: Readonly<Record<Direction, (() => void)[]>>;
   /** Bytes that may still pass, in both directions together, before the proxy resets the connection. */
   budget: number;
+  /** The directions that have used up their bandwidth for now. */
+  readonly busy: Set<Direction>;
 }
 
 /** The address that a proxy listens on. */
@@ -33,6 +35,7 @@ export class FaultProxy {
   #server: Server | undefined;
   readonly #port: number;
   #delayMs = 0;
+  #bytesPerSecond = Number.POSITIVE_INFINITY;
   #budget: () => number = () => Number.POSITIVE_INFINITY;
   #accepted = 0;
 
@@ -108,6 +111,11 @@ export class FaultProxy {
     this.#delayMs = delayMs;
   }
 
+  /** Limits each direction of each connection. The sender's socket fills up, as on a slow link. */
+  throttle(bytesPerSecond: number): void {
+    this.#bytesPerSecond = bytesPerSecond;
+  }
+
   /**
    * Resets each new connection after a random number of bytes between 1 and `bytesMax`, usually in the middle of a
    * frame. `bytesMax: 0` turns this off.
@@ -120,7 +128,8 @@ export class FaultProxy {
   #admit(client: Socket): void {
     this.#accepted += 1;
     const server = connect(this.#target, '127.0.0.1');
-    const pair: Pair = { client, server, late: { to_server: [], to_client: [] }, budget: this.#budget() };
+    const late = { to_server: [], to_client: [] };
+    const pair: Pair = { client, server, late, budget: this.#budget(), busy: new Set() };
     this.#pairs.add(pair);
     client.setNoDelay(true);
     server.setNoDelay(true);
@@ -139,6 +148,7 @@ export class FaultProxy {
     const to = way === 'to_server' ? pair.server : pair.client;
     const passed = chunk.length <= pair.budget ? chunk : chunk.subarray(0, pair.budget);
     pair.budget -= chunk.length;
+    this.#occupy(pair, way, (chunk.length / this.#bytesPerSecond) * 1000);
     const send = () => {
       if (to.destroyed) return;
       to.write(passed, () => {
@@ -152,11 +162,22 @@ export class FaultProxy {
     setTimeout(() => late.shift()?.(), this.#delayMs);
   }
 
+  /** Stops reading for the time that a chunk takes. Less than a timer's resolution is free. */
+  #occupy(pair: Pair, way: Direction, ms: number): void {
+    if (ms < 1) return;
+    pair.busy.add(way);
+    this.#regulate(pair);
+    setTimeout(() => {
+      pair.busy.delete(way);
+      this.#regulate(pair);
+    }, ms);
+  }
+
   /** Pausing a socket fills the sender's TCP window, as a silent network does. */
   #regulate(pair: Pair): void {
-    if (this.#stalled.has('to_server')) pair.client.pause();
+    if (this.#stalled.has('to_server') || pair.busy.has('to_server')) pair.client.pause();
     else pair.client.resume();
-    if (this.#stalled.has('to_client')) pair.server.pause();
+    if (this.#stalled.has('to_client') || pair.busy.has('to_client')) pair.server.pause();
     else pair.server.resume();
   }
 

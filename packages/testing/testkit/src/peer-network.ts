@@ -62,6 +62,11 @@ export class PeerNetwork {
     for (const { proxies } of this.#links.filter(joins(one, other))) for (const proxy of proxies) proxy.delay(delayMs);
   }
 
+  /** Limits the bandwidth of every connection between members. `heal` leaves this limit in place. */
+  throttle(bytesPerSecond: number): void {
+    for (const proxy of this.#links.flatMap(({ proxies }) => proxies)) proxy.throttle(bytesPerSecond);
+  }
+
   /** Removes every fault and delivers buffered data. */
   async heal(): Promise<void> {
     for (const proxy of this.#links.flatMap(({ proxies }) => proxies)) {

@@ -17,7 +17,8 @@ export function atTestEnd(cleanUp: CleanUp): () => void {
  */
 export async function endTest(): Promise<void> {
   const failures: unknown[] = [];
-  for (const cleanUp of [...pending].reverse()) {
+  // A cleanup can register another, such as the failure for a process's last log line.
+  for (let cleanUp = [...pending].pop(); cleanUp !== undefined; cleanUp = [...pending].pop()) {
     pending.delete(cleanUp);
     try {
       await cleanUp();

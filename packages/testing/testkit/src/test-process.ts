@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { setTimeout } from '@reeve/base/timers';
 import { eventually } from './eventually.ts';
+import { checkLogLines } from './forbidden-events.ts';
 import { reapLater, release } from './reaper.ts';
 import { atTestEnd } from './test-end.ts';
 import { TestkitError } from './testkit-error.ts';
@@ -55,6 +56,7 @@ export class TestProcess {
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-OUTPUT_CHARACTERS_MAX);
     });
+    if (this.#child.stderr) createInterface({ input: this.#child.stderr }).on('line', checkLogLines);
     this.#child.stdin?.on('error', () => {}).write(options.input ?? '');
     if (options.answer === undefined) this.#child.stdin?.end();
     else this.#replyToLines(options.answer);

@@ -26,6 +26,8 @@ export interface Forwarded {
   readonly kind: 'forwarded';
   readonly op: Proposal['op'];
   readonly parts: Proposal['parts'];
+  /** The size of the client's request. */
+  readonly bytes: number;
   readonly connection: Connection;
 }
 

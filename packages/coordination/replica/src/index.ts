@@ -8,6 +8,7 @@ export {
 } from '@reeve/tree';
 export { counterOf, type Entry, epochOf, nextZxid } from '@reeve/zab';
 export type { AuditedOperation, AuditNote } from './audit.ts';
+export { isDisputed } from './comparison/comparisons.ts';
 export * from './event.ts';
 export { membershipText } from './membership-text.ts';
 export { type ReplicaOptions, replicaDefaults } from './options.ts';

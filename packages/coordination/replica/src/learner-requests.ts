@@ -1,9 +1,10 @@
 import type { Preparation, Pressure } from '@reeve/tree';
 import type { Identity, Reader, SessionId } from '@reeve/wire';
 import type { MemberId, Zab } from '@reeve/zab';
+import type { Comparisons } from './comparison/comparisons.ts';
 import type { Connections } from './connections.ts';
 import { type StepContext, timingSafeEqual } from './leader-service.ts';
-import { type MemberMessage, readMemberMessage, readResources, writeMemberMessage } from './member-messages.ts';
+import { type MemberMessage, readMemberMessage, readResources, sendMemberMessage } from './member-messages.ts';
 import type { ProposalQueue } from './proposal-queue.ts';
 import type { Proposer } from './proposer.ts';
 import { findOperation } from './routes.ts';
@@ -28,6 +29,7 @@ export interface LearnerRequestsOptions {
   readonly syncs: Syncs;
   readonly id: MemberId;
   readonly pressure: Pressure;
+  readonly comparisons: Comparisons;
 }
 
 /** Handles, on the leader, the requests that learners forward for their clients. */
@@ -65,6 +67,10 @@ export class LearnerRequests {
         return this.#parts.syncs.ask({ learner, request: message.request });
       case 'capacity':
         return this.#learnCapacities(message);
+      case 'comparable':
+        return this.#parts.comparisons.learnerJoined(learner);
+      case 'digest':
+        return this.#parts.comparisons.digestReceived(learner, message);
       default:
         throw reader.malformed(`unexpected ${message.kind} message from a learner`);
     }
@@ -72,11 +78,7 @@ export class LearnerRequests {
 
   /** Sends a message to a learner, if it is still connected. */
   tell(learner: MemberId, message: MemberMessage): void {
-    const { zab } = this.#parts;
-    const writer = zab.carry(learner);
-    if (writer === undefined) return;
-    writeMemberMessage(writer, message);
-    zab.endCarry();
+    sendMemberMessage(this.#parts.zab, learner, message);
   }
 
   /** Tells a learner that a session has moved to another member. */

@@ -3,6 +3,7 @@ import { type ConnectRequest, ops, type Reader, type RequestOf, type SessionId }
 import type { MemberId, Zab } from '@reeve/zab';
 import type { AuditTrail } from './audit.ts';
 import type { ClientService, Frame } from './client-service.ts';
+import type { Comparisons } from './comparison/comparisons.ts';
 import type { Barrier, Connection, Forwarded, Proposal, Question } from './connection.ts';
 import type { Connections } from './connections.ts';
 import { type MemberMessage, readMemberMessage, writeMemberMessage, writeResources } from './member-messages.ts';
@@ -34,6 +35,7 @@ export interface LearnerServiceOptions {
   readonly audit: AuditTrail | undefined;
   readonly outbox: Outbox;
   readonly pressure: Pressure;
+  readonly comparisons: Comparisons;
   /** The first request number. Must not collide with numbers used by an earlier process of this member. */
   readonly firstRequest: number;
   /** Maximum number of waiting requests. */
@@ -47,6 +49,7 @@ export class LearnerService implements ClientService {
   readonly #parts: LearnerServiceOptions;
   /** Keyed by request number minus `firstRequest`, because small integer keys are faster. */
   readonly #sent = new Map<number, Forwarded | Barrier | Returning>();
+  #sentBytes = 0;
   #request: number;
   /** When active sessions were last reported to the leader, on the session clock. */
   #reportedMs = Number.NEGATIVE_INFINITY;
@@ -66,11 +69,16 @@ export class LearnerService implements ClientService {
     return this.#sent.size + this.#parts.proposals.outstanding;
   }
 
+  /** The size of the writes that wait for the leader. */
+  get outstandingBytes(): number {
+    return this.#sentBytes;
+  }
+
   open(connection: Connection, _request: ConnectRequest, timeoutMs: number): void {
     const { connections, sessions } = this.#parts;
     const session = sessions.open(sessions.newId(), timeoutMs);
     connections.attach(connection, session);
-    const request = this.#forward({ kind: 'forwarded', op: 'connect', parts: [], connection });
+    const request = this.#forward({ kind: 'forwarded', op: 'connect', parts: [], bytes: 0, connection });
     if (request !== undefined) this.#send({ kind: 'open', request, session: session.id, timeoutMs });
   }
 
@@ -84,7 +92,8 @@ export class LearnerService implements ClientService {
 
   write(connection: Connection, { xid, op, request }: Pick<Question, 'xid' | 'op' | 'request'>, frame: Frame): void {
     this.#identify(connection);
-    const item: Forwarded = { kind: 'forwarded', op, parts: multiOps(op, request), connection };
+    const bytes = frame.end - frame.start;
+    const item: Forwarded = { kind: 'forwarded', op, parts: multiOps(op, request), bytes, connection };
     const number = this.#forward(item);
     if (number === undefined) return;
     this.#parts.audit?.proposed(item, request);
@@ -102,7 +111,7 @@ export class LearnerService implements ClientService {
     const session = connection.sessionId;
     this.#parts.outbox.notes.push({ kind: 'closed', session, connection: connection.id });
     connection.phase = 'ending';
-    const request = this.#forward({ kind: 'forwarded', op: 'closeSession', parts: [], connection });
+    const request = this.#forward({ kind: 'forwarded', op: 'closeSession', parts: [], bytes: 0, connection });
     if (request !== undefined) this.#send({ kind: 'close', request, session, xid });
   }
 
@@ -141,6 +150,10 @@ export class LearnerService implements ClientService {
         return this.#learnCapacities(message);
       case 'moved':
         return this.#moved(this.#parts.sessions.get(message.session));
+      case 'compare':
+        return this.#parts.comparisons.digestRequested(this.#parts.leader, message);
+      case 'diverged':
+        return this.#parts.comparisons.diverged(message.zxid);
       default:
         throw reader.malformed(`unexpected ${message.kind} message from the leader`);
     }
@@ -176,6 +189,7 @@ export class LearnerService implements ClientService {
     }
     const request = this.#request;
     this.#request += 1;
+    if (item.kind === 'forwarded') this.#sentBytes += item.bytes;
     this.#sent.set(request - this.#parts.firstRequest, item);
     return request;
   }
@@ -184,6 +198,7 @@ export class LearnerService implements ClientService {
     const key = request - this.#parts.firstRequest;
     const item = this.#sent.get(key);
     this.#sent.delete(key);
+    if (item?.kind === 'forwarded') this.#sentBytes -= item.bytes;
     return item;
   }
 

@@ -16,6 +16,7 @@ import {
   vector,
   type Writer,
 } from '@reeve/wire';
+import type { MemberId, Zab } from '@reeve/zab';
 
 /*
  * Messages between a learner and its leader outside the entry stream. The learner forwards client requests, and the
@@ -56,6 +57,13 @@ const moved = record({ session: sessionId });
  * resources, which answers with those that were missing. Version 1.1 rejects this message.
  */
 const capacity = record({ members: vector(record({ member: long, capacityBytes: long })) });
+/** A learner offers to compare its tree. It does so only on a link of a revision that has this and the next three. */
+const comparable = record({});
+/** The leader requests the digest of the tree at `zxid`. */
+const compare = record({ round: long, zxid: long });
+const digest = record({ round: long, digest: ustring });
+/** The learner's digest at `zxid` differs from the majority's. */
+const diverged = record({ zxid: long });
 
 const records = {
   write,
@@ -70,6 +78,10 @@ const records = {
   synced,
   moved,
   capacity,
+  comparable,
+  compare,
+  digest,
+  diverged,
 } as const;
 type Kind = keyof typeof records;
 const kinds = Object.keys(records) as readonly Kind[];
@@ -84,6 +96,14 @@ export function writeMemberMessage(writer: Writer, message: MemberMessage): void
   const code = kinds.indexOf(message.kind);
   writer.int(code);
   codecs[code]?.encode(writer, message);
+}
+
+/** Sends a message to the leader or a learner, if it is still connected. */
+export function sendMemberMessage(zab: Zab, to: MemberId, message: MemberMessage): void {
+  const writer = zab.carry(to);
+  if (writer === undefined) return;
+  writeMemberMessage(writer, message);
+  zab.endCarry();
 }
 
 /**

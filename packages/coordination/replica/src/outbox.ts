@@ -2,6 +2,7 @@ import type { QuotaExcess } from '@reeve/tree';
 import { type SessionId, Writer } from '@reeve/wire';
 import type { Entry, Membership } from '@reeve/zab';
 import type { AuditNote } from './audit.ts';
+import type { ComparisonResult } from './comparison/comparisons.ts';
 import type { ConnectionId } from './event.ts';
 import { MemberOutbox } from './member-outbox.ts';
 
@@ -19,6 +20,11 @@ export interface QuotaNote {
   readonly excess: QuotaExcess;
 }
 
+/** This member differs from the majority, which the server must remember, or the replicas differ without a majority. */
+export type Difference =
+  | { readonly kind: 'diverged'; readonly zxid: number }
+  | { readonly kind: 'disputed'; readonly result: ComparisonResult };
+
 /** Limits on the writers that are kept for the next turn. */
 const KEPT_REPLY_BYTES_MAX = 64 * 1024;
 const KEPT_WRITERS_MAX = 1024;
@@ -26,7 +32,7 @@ const KEPT_WRITERS_MAX = 1024;
 /**
  * The effects of one turn's steps. The server performs them once per event loop turn, in field order:
  *
- * 1. `secret` and `membership`, if set, are written to disk before anything else.
+ * 1. `secret`, `membership` and `differences`, if any, are written to disk before anything else.
  * 2. `zab` is performed in its own order. All `entries` go to the storage with one fsync, then `persisted` is stepped.
  * 3. `replies` go to their sockets, one write each. A write is only acknowledged once a quorum has it on disk.
  * 4. `closing` connections are closed after their last bytes.
@@ -36,6 +42,8 @@ export class Outbox {
   secret: Buffer | undefined;
   /** The new membership. It must take effect before messages go to other members. */
   membership: Membership | undefined;
+  /** The differences between the replicas that a comparison has found. */
+  readonly differences: Difference[] = [];
   readonly zab = new MemberOutbox();
   /** This turn's output buffer for each connection with bytes to send. */
   readonly replies = new Map<ConnectionId, Writer>();
@@ -75,6 +83,7 @@ export class Outbox {
   clear(): void {
     this.secret = undefined;
     this.membership = undefined;
+    this.differences.length = 0;
     this.zab.clear();
     for (const writer of this.replies.values()) this.#keep(writer);
     this.replies.clear();

@@ -11,12 +11,16 @@ export class ProposalQueue {
   readonly #outbox: Outbox;
   readonly #payload = new Writer();
   readonly #outstanding: BoundedQueue<Proposal | Barrier>;
+  /** The payload size of each outstanding proposal, in the same order. */
+  readonly #sizes: BoundedQueue<number>;
+  #bytes = 0;
 
   /** @param outstandingMax capacity for proposals and barriers, far above the congestion threshold of connections */
   constructor(parts: { readonly zab: Zab; readonly outbox: Outbox; readonly outstandingMax: number }) {
     this.#zab = parts.zab;
     this.#outbox = parts.outbox;
     this.#outstanding = new BoundedQueue(parts.outstandingMax);
+    this.#sizes = new BoundedQueue(parts.outstandingMax);
   }
 
   /** The last zxid assigned. */
@@ -34,6 +38,11 @@ export class ProposalQueue {
     return this.#outstanding.length;
   }
 
+  /** The size of the uncommitted proposals. */
+  get outstandingBytes(): number {
+    return this.#bytes;
+  }
+
   /** Whether another proposal fits. */
   get hasRoom(): boolean {
     return this.#outstanding.length < this.#outstanding.limit;
@@ -42,7 +51,10 @@ export class ProposalQueue {
   /** Proposes a transaction with `nextZxid`. `membership` is set for a reconfiguration. */
   propose(proposal: Proposal, origin: Origin | undefined, membership: Membership | undefined): void {
     encodeTxn(this.#payload, proposal, proposal.txn);
-    this.#outbox.proposedBytes += this.#payload.length;
+    const { length } = this.#payload;
+    this.#outbox.proposedBytes += length;
+    this.#bytes += length;
+    this.#sizes.offer(length);
     this.#zab.propose({ zxid: proposal.zxid, payload: this.#payload.take() }, origin, membership);
     invariant(this.#outstanding.offer(proposal), 'a proposal fits into the outstanding queue');
   }
@@ -55,13 +67,19 @@ export class ProposalQueue {
   /** Removes and returns the next proposal or barrier at or below the committed `zxid`. */
   takeCommitted(zxid: number): Proposal | Barrier | undefined {
     const next = this.#outstanding.peek();
-    return next !== undefined && next.zxid <= zxid ? this.#outstanding.take() : undefined;
+    return next !== undefined && next.zxid <= zxid ? this.#take() : undefined;
   }
 
   /** Drops and returns everything outstanding. The zxids are not reused. */
   abandon(): (Proposal | Barrier)[] {
     const abandoned: (Proposal | Barrier)[] = [];
-    for (let next = this.#outstanding.take(); next !== undefined; next = this.#outstanding.take()) abandoned.push(next);
+    for (let next = this.#take(); next !== undefined; next = this.#take()) abandoned.push(next);
     return abandoned;
+  }
+
+  #take(): Proposal | Barrier | undefined {
+    const next = this.#outstanding.take();
+    if (next?.kind === 'proposal') this.#bytes -= this.#sizes.take() ?? 0;
+    return next;
   }
 }

@@ -17,6 +17,7 @@ import { AuditTrail } from './audit.ts';
 import { Authenticator } from './authenticator.ts';
 import { ClientFrames } from './client-frames.ts';
 import type { ClientService } from './client-service.ts';
+import { Comparisons } from './comparison/comparisons.ts';
 import { Connection, type Forwarded, type Proposal } from './connection.ts';
 import { Connections } from './connections.ts';
 import type { ConnectionId, ReplicaEvent, StorageFault } from './event.ts';
@@ -67,6 +68,7 @@ export class Replica {
   readonly #learners: LearnerRequests;
   readonly #leaderService: LeaderService;
   readonly #audit: AuditTrail | undefined;
+  readonly #comparisons: Comparisons;
   readonly #recovery: Recovery;
   #cluster: string | undefined;
   #phase: 'loading' | 'running' = 'loading';
@@ -112,10 +114,12 @@ export class Replica {
       answer: (learner, { request, zxid }) => this.#learners.tell(learner, { kind: 'synced', request, zxid }),
     });
     const shared = { options, context, sessionPassword, sessions, connections, proposals, proposer, closer, syncs };
-    this.#learners = new LearnerRequests({ ...shared, id: options.zab.id, zab, pressure });
+    const { id } = options.zab;
+    this.#comparisons = new Comparisons({ id, tree, zab, outbox });
+    this.#learners = new LearnerRequests({ ...shared, id, zab, pressure, comparisons: this.#comparisons });
     this.#leaderService = new LeaderService({
       ...shared,
-      id: options.zab.id,
+      id,
       tree,
       replyWriter,
       order,
@@ -152,6 +156,7 @@ export class Replica {
     this.#advanceClock(now);
     this.#firstRequest = now * REQUESTS_PER_MS;
     const remembered = this.#recovery.end(this.#zab);
+    if (this.#options.divergedZxid !== undefined) this.#comparisons.withdraw(this.#options.divergedZxid);
     this.#zab.start(this.#sessions.elapsedMs);
     return remembered;
   }
@@ -173,7 +178,7 @@ export class Replica {
         this.#frames.waitingBytes = 0;
         return this.#zab.step(event, this.#sessions.elapsedMs);
       case 'zab':
-        return this.#zab.step(event.event, this.#sessions.elapsedMs);
+        return this.#replicate(event.event);
       case 'opened':
         return this.#opened(event);
       case 'closed':
@@ -214,6 +219,8 @@ export class Replica {
     const waiting = connection?.waiting.length ?? 0;
     if (waiting > this.#options.requestsPerConnectionMax) return true;
     if (waiting === 0) return false;
+    const { outstandingBytes } = this.#learnerService ?? this.#proposals;
+    if (outstandingBytes > UNCOMMITTED_BYTES_MAX && !isStandalone(this.#options)) return true;
     return this.#outstanding() > this.#options.writesMax || this.#frames.waitingBytes > WAITING_BYTES_MAX;
   }
 
@@ -245,8 +252,14 @@ export class Replica {
       pendingZnodes: this.#proposer.pendingZnodes,
       fault: this.#context.fault,
       zab: this.#zab.status(this.#sessions.elapsedMs),
+      comparison: this.#comparisons.status,
       service: this.#frames.service instanceof ReadOnly ? 'reading' : 'any',
     });
+  }
+
+  /** Makes a leader begin a comparison of the replicas at its next timer event. */
+  requestComparison(): void {
+    this.#comparisons.request();
   }
 
   /** An estimate of the size of a snapshot. */
@@ -279,6 +292,13 @@ export class Replica {
   skipTo(zxid: number): void {
     invariant(isStandalone(this.#options), 'the zxids of an ensemble follow its epochs');
     this.#tree.lastZxid = Math.max(this.#tree.lastZxid, zxid);
+  }
+
+  #replicate(event: Extract<ReplicaEvent, { kind: 'zab' }>['event']): void {
+    const { elapsedMs } = this.#sessions;
+    if (event.kind === 'timer') this.#comparisons.advance(elapsedMs);
+    else if (event.kind === 'link_opened') this.#comparisons.linkOpened(event.peer, event.revision);
+    this.#zab.step(event, elapsedMs);
   }
 
   #opened({ connection: id, address, x509 }: Extract<ReplicaEvent, { kind: 'opened' }>): void {
@@ -359,6 +379,7 @@ export class Replica {
     if (connection !== undefined && item !== undefined) this.#order.flushBefore(connection, item);
     this.#replyWriter.apply(proposal);
     this.#proposer.applied(proposal.zxid);
+    this.#comparisons.applied(proposal.zxid);
     // Only the leader audits changes that no local client requested.
     if (item !== undefined) this.#audit?.committed(proposal, item);
     if (connection !== undefined && item !== undefined) this.#order.settle(connection, proposal, item);
@@ -395,6 +416,7 @@ export class Replica {
 
   #lead(): void {
     this.#serve(this.#leaderService);
+    this.#comparisons.leads();
     this.#frames.admission = this.#options.leaderServes === 'clients' ? 'open' : 'closed';
     const { membership, role } = this.#zab.status(this.#sessions.elapsedMs);
     this.#proposer.finishRestore(this.#context.nowMs);
@@ -419,11 +441,13 @@ export class Replica {
       audit: this.#audit,
       outbox: this.outbox,
       pressure: this.#pressure,
+      comparisons: this.#comparisons,
       firstRequest: this.#firstRequest,
       outstandingMax: this.#options.outstandingMax,
       lastApplied: () => this.#tree.lastZxid,
     });
     this.#serve(this.#learnerService);
+    this.#comparisons.follows(leader);
   }
 
   /** Enters the looking state. The outcome of all outstanding requests is unknown. */
@@ -439,6 +463,7 @@ export class Replica {
     this.#closer.forget();
     this.#syncs.forget();
     this.#learners.forget();
+    this.#comparisons.looks();
   }
 
   #onMemberMessage(from: MemberId, reader: Reader): void {
@@ -473,6 +498,7 @@ export class Replica {
 
   #tick(): void {
     this.#pressure.tick(this.#sessions.elapsedMs);
+    this.#comparisons.advance(this.#sessions.elapsedMs);
     this.#watches.sweep(SWEPT_PER_STEP_MAX);
     if (this.#watches.pairs > this.#options.watchesMax) this.#closeHeaviestWatcher();
     if (this.#frames.service === undefined) this.#enterReadOnlyMode();
@@ -483,7 +509,7 @@ export class Replica {
   #enterReadOnlyMode(): void {
     const { readOnlyMode, tickMs } = this.#options;
     const hasWaited = this.#sessions.elapsedMs - this.#lookingSinceMs >= Math.max(READ_ONLY_AFTER_MS, tickMs);
-    if (readOnlyMode === 'disabled' || !hasWaited) return;
+    if (readOnlyMode === 'disabled' || !hasWaited || this.#comparisons.hasDiverged) return;
     this.#frames.service = new ReadOnly({
       sessions: this.#sessions,
       connections: this.#connections,
@@ -530,6 +556,11 @@ const READ_ONLY_AFTER_MS = 2000;
 const SWEPT_PER_STEP_MAX = 20_000;
 /** Bytes of requests waiting for the disk above which every connection with such a request is congested. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+/**
+ * The same limit for the writes that wait for a quorum. They queue on the links between members, where they delay every
+ * other client's writes, and where a flood would otherwise grow until the leader disconnects all its followers.
+ */
+const UNCOMMITTED_BYTES_MAX = 2 * 1024 * 1024;
 /** More than a learner can forward per millisecond, so a restarted process starts above all earlier numbers. */
 const REQUESTS_PER_MS = 1000;
 

@@ -1,6 +1,7 @@
 import type { Pressure, Tree, Watches } from '@reeve/tree';
 import type { SessionId } from '@reeve/wire';
 import type { ZabStatus } from '@reeve/zab';
+import type { ComparisonStatus } from './comparison/comparisons.ts';
 import type { Connections } from './connections.ts';
 import type { ConnectionId, StorageFault } from './event.ts';
 import type { Session, Sessions } from './sessions.ts';
@@ -27,6 +28,7 @@ export interface ReplicaStatus {
    */
   readonly mode: 'standalone' | 'read-only' | 'leader' | 'follower' | 'observer' | 'looking';
   readonly zab: ZabStatus;
+  readonly comparison: ComparisonStatus;
   readonly fault: StorageFault | undefined;
   /** The last transaction applied. */
   readonly lastZxid: number;
@@ -68,6 +70,7 @@ export interface StatusSources {
   readonly pendingZnodes: number;
   readonly fault: StorageFault | undefined;
   readonly zab: ZabStatus;
+  readonly comparison: ComparisonStatus;
   /** `reading` in read-only mode. */
   readonly service: 'reading' | 'any';
 }
@@ -77,6 +80,7 @@ export function buildStatus(parts: StatusSources): ReplicaStatus {
   return {
     mode: service === 'reading' ? 'read-only' : getMode(zab, fault),
     zab,
+    comparison: parts.comparison,
     fault,
     lastZxid: tree.lastZxid,
     outstanding,

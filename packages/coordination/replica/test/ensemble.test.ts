@@ -25,6 +25,21 @@ describe('three-member ensemble', () => {
     expect(ensemble.ask(there, 'getData', { path: '/a', watch: false })).toMatchObject([{ error: 'ok' }]);
   });
 
+  test.each(['leader', 'follower'])('stops reading a flood of large writes at the %s until they commit', (role) => {
+    const ensemble = new TestEnsemble(3);
+    const member = role === 'leader' ? ensemble.leader : (ensemble.followers[0] as TestMember);
+    const [flooding, other] = [ensemble.connect(member), ensemble.connect(member)];
+    let writes = 0;
+    for (; writes < 100 && !member.replica.congested(flooding.connection); writes += 1) {
+      ensemble.send(flooding, 'create', { ...persistent(`/n${writes}`), data: Buffer.alloc(200_000) });
+    }
+    expect(writes).toBe(11);
+    expect(member.replica.congested(other.connection)).toBe(false);
+    ensemble.rest();
+    ensemble.send(flooding, 'create', persistent('/small'));
+    expect(member.replica.congested(flooding.connection)).toBe(false);
+  });
+
   test('replies in request order for local and forwarded requests', () => {
     const ensemble = new TestEnsemble(3);
     const client = ensemble.connect(ensemble.followers[0] as TestMember);

@@ -1,6 +1,14 @@
-import { type Entry, Replica, type ReplicaOptions } from '@reeve/replica';
+import { type Entry, type Outbox, Replica, type ReplicaOptions } from '@reeve/replica';
 import { type OpName, type RequestOf, type SessionId, Writer } from '@reeve/wire';
-import { type LinkId, type MemberId, writeSlice, writeSnapshotEnd, ZAB_DEFAULTS, type ZabOptions } from '@reeve/zab';
+import {
+  type LinkId,
+  type MemberId,
+  REVISIONS,
+  writeSlice,
+  writeSnapshotEnd,
+  ZAB_DEFAULTS,
+  type ZabOptions,
+} from '@reeve/zab';
 import { type Arrival, TestClient } from './test-client.ts';
 import { testOptions } from './test-replica.ts';
 
@@ -14,6 +22,7 @@ export interface TestMember {
   readonly id: MemberId;
   replica: Replica;
   log: Entry[];
+  readonly differences: Outbox['differences'];
   dialling: MemberId | undefined;
   readonly links: Map<LinkId, { readonly member: TestMember; readonly link: LinkId }>;
   phase: 'up' | 'down';
@@ -22,6 +31,8 @@ export interface TestMember {
 /** Several replicas connected by instant, lossless links, for testing how an ensemble serves clients. */
 export class TestEnsemble {
   now = 1_000_000;
+  /** The revision of the links that open from now on. */
+  revision: number = REVISIONS.verified;
   readonly members: readonly TestMember[];
   readonly #clients = new Map<TestClient, { readonly member: TestMember; readonly arrivals: Arrival[] }>();
   readonly closed = new Set<TestClient>();
@@ -34,7 +45,7 @@ export class TestEnsemble {
       const zab = { ...ZAB_DEFAULTS, ...zabOptions, id, membership: { version: 0, members }, epochs: undefined };
       const own = { reconfiguration: 'offered', readPlace, firstSessionId, zab } as const;
       const replica = new Replica({ ...testOptions, ...own, ...options });
-      return { id, replica, log: [], dialling: undefined, links: new Map(), phase: 'up' };
+      return { id, replica, log: [], differences: [], dialling: undefined, links: new Map(), phase: 'up' };
     });
     for (const { replica } of this.members) replica.start(this.now);
     this.rest();
@@ -138,6 +149,7 @@ export class TestEnsemble {
     const { dial, truncate, install } = zab;
     const closing = [...zab.closing];
     this.#deliver(member);
+    member.differences.push(...outbox.differences);
     outbox.clear();
     if (dial !== undefined) member.dialling = dial.leader;
     member.log.push(...entries);
@@ -198,7 +210,7 @@ export class TestEnsemble {
     const [here, there] = [this.#numbers - 1, this.#numbers];
     member.links.set(here, { member: other, link: there });
     other.links.set(there, { member, link: here });
-    const opened = { kind: 'link_opened' } as const;
+    const opened = { kind: 'link_opened', revision: this.revision } as const;
     other.replica.step(
       { kind: 'zab', event: { ...opened, link: there, peer: member.id, origin: 'accepted' } },
       this.now,

@@ -36,6 +36,8 @@ export interface CoordinatorFacts {
   readonly connections: readonly ConnectionFacts[];
   /** The connections to other members. */
   readonly links: readonly LinkFacts[];
+  /** The number of corrupt or malformed frames from other members. */
+  readonly invalidFrames?: number;
   /** Log bytes not yet written to disk. */
   readonly backlogBytes: number;
   readonly pressure: PressureReport;

@@ -11,6 +11,7 @@ import {
   type ZabNote,
   type ZabOutbox,
 } from '@reeve/zab';
+import { reportDifference } from './differences.ts';
 import { LineageWriter } from './lineage-file.ts';
 import { sameMembers, writeDynamicConfig } from './peers/dynamic-config.ts';
 import type { EnsembleConfig } from './peers/ensemble-config.ts';
@@ -82,11 +83,16 @@ export class EnsembleIo {
     return this.#peers.links;
   }
 
+  get invalidFrames(): number {
+    return this.#peers.invalidFrames;
+  }
+
   /**
    * Persists the state that must be durable before any other part of the outbox takes effect. If that fails, it returns
    * `false` and restarts the member, and the rest of the outbox must be discarded.
    */
-  persist({ membership, secret, zab }: Outbox): boolean {
+  persist({ membership, secret, differences, zab }: Outbox): boolean {
+    for (const difference of differences) reportDifference(difference, this.#dataDirectory, this.#logger);
     try {
       if (membership !== undefined) this.#reconfigured(membership);
       if (secret !== undefined) replaceSessionSecret(this.#dataDirectory, secret);

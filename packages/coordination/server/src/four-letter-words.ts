@@ -1,10 +1,12 @@
-import { unreachable } from '@reeve/base';
+import { formatZxid, unreachable } from '@reeve/base';
+import { isDisputed } from '@reeve/replica';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 import type { CoordinatorConfig } from './config.ts';
 import { monitorLines } from './monitor-value.ts';
 import type { ConnectionReport, CoordinatorReport, EnsembleReport, SizeReport } from './report.ts';
 
 const WORDS = [
+  'cmpr',
   'conf',
   'cons',
   'crst',
@@ -56,10 +58,11 @@ export function fourLetterWord(bytes: Buffer): WordRequest | 'more' | 'none' {
 
 /**
  * Whether a word is enabled. As in ZooKeeper's `FourLetterCommands.isEnabled`, two bypass the whitelist: `srvr`, which
- * status scripts use, and in read-only mode `isro`, which clients use to find a writable server.
+ * status scripts use, and in read-only mode `isro`, which clients use to find a writable server. So does Reeve's own
+ * `cmpr`, so that the replicas can be compared without a change to the configuration.
  */
 function isAllowed(word: FourLetterWord, { fourLetterWords, ensemble }: AnswerRules): boolean {
-  if (word === 'srvr' || fourLetterWords === 'all' || fourLetterWords.has(word)) return true;
+  if (word === 'srvr' || word === 'cmpr' || fourLetterWords === 'all' || fourLetterWords.has(word)) return true;
   return word === 'isro' && ensemble?.readOnlyMode === 'enabled';
 }
 
@@ -92,6 +95,8 @@ function compose(word: Exclude<FourLetterWord, 'stmk'>, report: CoordinatorRepor
       return server(report, ['Clients:', ...report.connections().map(formatBrief), '']);
     case 'mntr':
       return monitor(report);
+    case 'cmpr':
+      return comparison(report);
     case 'conf':
       return configuration(report);
     case 'cons':
@@ -106,7 +111,7 @@ function compose(word: Exclude<FourLetterWord, 'stmk'>, report: CoordinatorRepor
     case 'dump':
       return dump(report);
     case 'hash':
-      // ZooKeeper lists tree digests here. Reeve does not compute them.
+      // ZooKeeper lists its own kind of digest here. Reeve's are in `cmpr`.
       return '';
     case 'wchs':
       return watchSummary(report);
@@ -191,7 +196,9 @@ function server(report: CoordinatorReport, clients: readonly string[]): string {
       `Mode: ${mode}`,
       `Node count: ${znodes}`,
       ...(proposalBytes === undefined ? [] : [proposalSizes(proposalBytes)]),
-    ]) + formatShortages(report)
+    ]) +
+    formatShortages(report) +
+    formatDispute(report)
   );
 }
 
@@ -201,6 +208,22 @@ function formatShortages(report: CoordinatorReport): string {
     .shortages()
     .map(({ resource, level, detail }) => `Pressure: ${resource} ${level}: ${detail}\n`)
     .join('');
+}
+
+function formatDispute({ comparison: { result } }: CoordinatorReport): string {
+  if (result === undefined || !isDisputed(result)) return '';
+  const ids = result.members.filter(({ verdict }) => verdict === 'disputed').map(({ id }) => id);
+  return `Mismatch: the data of members ${ids.join(', ')} differs at zxid ${formatZxid(result.zxid)}\n`;
+}
+
+/**
+ * A Reeve extension, which also makes a leader begin a comparison. The result of that one is the first with a `round`
+ * above `rounds`.
+ */
+function comparison(report: CoordinatorReport): string {
+  const { rounds, result } = report.comparison;
+  const { isLeader = false, epoch = 0 } = report.quorum() ?? {};
+  return `${JSON.stringify({ isLeader, epoch, rounds, result })}\n`;
 }
 
 function proposalSizes({ last, min, max }: SizeReport): string {

@@ -118,6 +118,11 @@ export class CoordinatorReport {
     return this.#facts.status.zab.obstacle;
   }
 
+  /** The latest comparison of the replicas, while this member leads, and the number that it has begun. */
+  get comparison(): CoordinatorFacts['status']['comparison'] {
+    return this.#facts.status.comparison;
+  }
+
   /** Whether writes are rejected, because the disk has failed or there is no quorum. */
   get isReadOnly(): boolean {
     return this.#facts.status.mode === 'read-only';

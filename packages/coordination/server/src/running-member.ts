@@ -15,6 +15,7 @@ import { epochOf, type Membership, ZAB_DEFAULTS, type ZabOptions } from '@reeve/
 import { type AuditRecord, auditRecord } from './audit-record.ts';
 import { openClientListeners } from './client-listeners.ts';
 import type { CoordinatorConfig } from './config.ts';
+import { readDivergence } from './differences.ts';
 import { readLineage } from './lineage-file.ts';
 import type { Ports } from './listener.ts';
 import { Member } from './member.ts';
@@ -123,6 +124,7 @@ async function replicaOptions(config: CoordinatorConfig, logger: Logger): Promis
     containerNeverUsedMs: config.containerNeverUsedMs,
     containerCheckIntervalMs: config.reapIntervalMs,
     zab: zabOptions(config, logger),
+    divergedZxid: config.ensemble === undefined ? undefined : readDivergence(config.dataDirectory),
     readPlace,
     leaderServes: config.ensemble?.leaderServes ?? 'clients',
     readOnlyMode: config.ensemble?.readOnlyMode ?? 'disabled',

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import type { Logger } from '@reeve/base';
-import { eventually, RawClient, temporaryDirectory } from '@reeve/testkit';
+import { checkedLogger, eventually, RawClient, temporaryDirectory } from '@reeve/testkit';
 import type { EnsembleMember, Membership } from '@reeve/zab';
 import { coordinatorConfig } from '../src/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
@@ -43,7 +43,7 @@ class TestMember {
       reconfiguration: 'unimplemented',
       accessLists: 'skipped',
     });
-    this.coordinator = await createServer(config, { logger });
+    this.coordinator = await createServer(config, { logger: checkedLogger(logger) });
     running.push(this.coordinator);
   }
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, test } from '@jest/globals';
 import { eventually, startFaultProxy } from '@reeve/testkit';
-import type { Membership } from '@reeve/zab';
+import { type Membership, REVISIONS } from '@reeve/zab';
 import { membershipOf, outbox, TestPeer, type TestPeerOptions } from './test-peer.ts';
 
 describe('election notifications', () => {
@@ -88,6 +88,26 @@ describe('a link', () => {
       what: 'both ends close the link',
     });
     expect(learner.heard).toEqual(['last']);
+  });
+});
+
+describe('members of different revisions', () => {
+  const { original, verified } = REVISIONS;
+  test.each([
+    [original, verified],
+    [verified, original],
+  ])('exchange votes and messages if the leader has revision %i and the learner %i', async (leaders, learners) => {
+    const membership = await membershipOf([1, 2]);
+    const leader = await TestPeer.start(1, membership, { parts: { revision: leaders } });
+    const learner = await TestPeer.start(2, membership, { parts: { revision: learners } });
+    await learner.follow(leader);
+    leader.say('down');
+    learner.say('up');
+    leader.notify(2, 1);
+    learner.notify(1, 1);
+    await Promise.all([learner.hasHeard('down'), leader.hasHeard('up')]);
+    await eventually(() => leader.notifications.length + learner.notifications.length === 2, { what: 'votes arrive' });
+    expect([...leader.warnings, ...learner.warnings]).toEqual([]);
   });
 });
 
@@ -201,6 +221,7 @@ describe('a misbehaving member', () => {
     learner.sayRaw(Buffer.from([0x7f, 0xff, 0xff, 0xff, 1]));
     await eventually(() => leader.links.includes('closed'), { what: 'the link is closed' });
     expect(leader.warnings.join()).toContain('member_message_invalid');
+    expect(leader.peers.invalidFrames).toBe(1);
   });
 });
 

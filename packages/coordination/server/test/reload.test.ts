@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { CodedError, type Logger, silent } from '@reeve/base';
 import { nodeDisk } from '@reeve/storage';
-import { atTestEnd, eventually, RawClient, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, checkedLogger, eventually, RawClient, temporaryDirectory } from '@reeve/testkit';
 import type { Membership } from '@reeve/zab';
 import { coordinatorConfig } from '../src/config.ts';
 import { type Coordinator, type CoordinatorOptions, createServer } from '../src/coordinator.ts';
@@ -33,7 +33,7 @@ async function start(
 ): Promise<Coordinator> {
   const ensemble = wholeConfig(id, membership);
   const config = coordinatorConfig({ dataDirectory, port: 0, tickMs: 200, snapshotEntries: 5, ensemble });
-  const coordinator = await createServer(config, options);
+  const coordinator = await createServer(config, { ...options, logger: checkedLogger(options.logger ?? silent) });
   atTestEnd(() => coordinator.stop());
   return coordinator;
 }

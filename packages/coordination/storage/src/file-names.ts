@@ -10,5 +10,8 @@ export const EPOCHS_FILE = 'epochs';
 /** Written by a restore. Contains the zxid that all new writes must exceed. */
 export const ZXID_FLOOR_FILE = 'zxid.floor';
 
+/** Exists once the data of an ensemble member has differed from the majority's. The member then refuses to join. */
+export const DIVERGED_FILE = 'diverged';
+
 /** Records how far the log of an ensemble member is committed, and in which epochs. */
 export const LINEAGE_FILE = 'lineage';

@@ -90,6 +90,7 @@ function createZnode(tree: Tree, origin: NumberedOrigin, part: PartOf<'create'>,
   const parent = tree.parent(path);
   // During replay, a later transaction has already deleted the parent.
   if (parent === undefined) return;
+  tree.digest?.include(parent.id);
   parent.creates = parentCreates;
   parent.pzxid = origin.zxid;
   // During replay, the znode may already exist, possibly with later changes.
@@ -105,6 +106,7 @@ function createZnode(tree: Tree, origin: NumberedOrigin, part: PartOf<'create'>,
 function deleteZnode(tree: Tree, zxid: number, path: string, observer: ApplyObserver): void {
   const parent = tree.parent(path);
   if (parent === undefined) return;
+  tree.digest?.include(parent.id);
   parent.pzxid = zxid;
   const znode = tree.child(parent.id, path);
   if (znode === undefined) return;
@@ -131,6 +133,7 @@ function setData(tree: Tree, origin: NumberedOrigin, part: PartOf<'set_data'>, o
 function setAcl(tree: Tree, part: PartOf<'set_acl'>): void {
   const znode = tree.get(part.path);
   if (znode === undefined) return;
+  tree.digest?.include(znode.id);
   znode.acl = part.acl;
   znode.aversion = part.version;
 }

@@ -1,5 +1,6 @@
 import { NO_SESSION, type Octets, type SessionId, Span } from '@reeve/wire';
 import { type AccessList, openList, readOnlyList } from './access-list.ts';
+import { TreeDigest } from './digest.ts';
 import { Quotas } from './quotas.ts';
 import { addChild, buildPath, findChild, findParent, lastSlash, SLASH } from './store/paths.ts';
 import { RecentParents } from './store/recent-parents.ts';
@@ -22,6 +23,7 @@ export class Tree {
   /** Incremented by `clear`, so that work in progress can detect that the tree was replaced. */
   clearings = 0;
   #isWhole = true;
+  #digest: TreeDigest | undefined;
   #store = new ZnodeStore();
   readonly #ephemerals = new Map<SessionId, Set<ZnodeId>>();
   readonly #containers = new Set<ZnodeId>();
@@ -126,6 +128,21 @@ export class Tree {
     for (const id of this.#store.ttls.keys()) yield new Znode(this.#store, id);
   }
 
+  /** The digest in progress. Pass a znode to its `include` before changing any of its fields. */
+  get digest(): TreeDigest | undefined {
+    return this.#digest;
+  }
+
+  /** Begins a digest of the current state, in place of any earlier one. */
+  beginDigest(): TreeDigest {
+    this.#digest = new TreeDigest(this.#store, this.lastZxid, this.sessions);
+    return this.#digest;
+  }
+
+  endDigest(): void {
+    this.#digest = undefined;
+  }
+
   /** Adds a child, which must not exist. */
   create(parent: Znode, path: string, initial: NewZnode): void {
     const id = addChild(this.#store, parent.id, path, initial);
@@ -138,6 +155,7 @@ export class Tree {
   /** Removes a childless znode. */
   remove(znode: Znode, path: string): void {
     const { id } = znode;
+    this.#digest?.include(id);
     this.#dataBytes -= this.#store.pathLength(id) + znode.dataLength;
     this.#unregister(znode);
     this.#store.remove(id);
@@ -147,6 +165,7 @@ export class Tree {
   }
 
   replaceData(znode: Znode, data: NewZnode['data']): void {
+    this.#digest?.include(znode.id);
     this.#dataBytes += (data?.length ?? 0) - znode.dataLength;
     this.#store.replaceData(znode.id, data);
   }
@@ -157,6 +176,7 @@ export class Tree {
   clear(): void {
     this.clearings += 1;
     this.#isWhole = false;
+    this.#digest = undefined;
     this.#store = new ZnodeStore();
     this.#recent.clear();
     this.#parents.clear();

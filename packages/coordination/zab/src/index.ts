@@ -1,6 +1,6 @@
 /** Zab, the atomic broadcast protocol, over opaque entries. A pure state machine with no znodes, sockets or disks. */
 
-export type { LinkId, ZabEvent } from './event.ts';
+export { type LinkId, REVISIONS, type ZabEvent } from './event.ts';
 export type { Entry, Origin, SnapshotSource, ZabHost } from './host.ts';
 export type { EpochStart, Lineage } from './lineage.ts';
 export type { EnsembleMember, MemberId, Membership } from './membership.ts';
@@ -16,7 +16,7 @@ export {
   writeSnapshotEnd,
 } from './message.ts';
 export type { Notification, Vote } from './notification.ts';
-export type { Obstacle } from './obstacle.ts';
+export { diverged, type Obstacle } from './obstacle.ts';
 export { ZAB_DEFAULTS, type ZabOptions } from './options.ts';
 export type { Epochs, OutgoingSnapshot, ZabNote, ZabOutbox } from './outbox.ts';
 export type { LearnerStatus, Timing, ZabStatus, ZabTally } from './status.ts';

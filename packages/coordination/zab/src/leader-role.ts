@@ -170,6 +170,11 @@ export class LeaderRole implements Role {
     this.#confirmations.confirm(token, this.#quorum);
   }
 
+  receiving(link: LinkId): void {
+    const learner = this.#learners.at(link);
+    if (learner !== undefined) learner.heardMs = this.#member.awakeMs;
+  }
+
   received({ link, message, reader }: Received): void {
     const learner = this.#learners.at(link);
     if (learner === undefined || this.#member.turning) return;

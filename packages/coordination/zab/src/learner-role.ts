@@ -46,6 +46,8 @@ export class LearnerRole implements Role {
   /** When the link opened or the leader was last heard, on the member's `awakeMs` clock. */
   #heardMs: number;
   #keptAliveMs: number;
+  /** Whether part of a message has arrived since the last keep-alive. */
+  #isReceiving = false;
 
   constructor(member: Member, election: Election) {
     this.#member = member;
@@ -134,8 +136,15 @@ export class LearnerRole implements Role {
     if (this.#leftMs <= 0) return this.#timedOut();
     if (nowMs < this.#keptAliveMs + options.pingIntervalMs) return;
     this.#keptAliveMs = nowMs;
-    // Keep the link alive while the leader's pings wait behind a snapshot, or are not read.
-    if (this.#transfer !== undefined || this.#isPaused) this.#send({ kind: 'pong', round: 0 });
+    // Keep the link alive while the leader's pings wait behind a snapshot or a large proposal, or are not read.
+    if (this.#transfer !== undefined || this.#isReceiving || this.#isPaused) this.#send({ kind: 'pong', round: 0 });
+    this.#isReceiving = false;
+  }
+
+  receiving(link: LinkId): void {
+    if (link !== this.#link) return;
+    this.#heardMs = this.#member.awakeMs;
+    this.#isReceiving = true;
   }
 
   reading(state: 'paused' | 'resumed'): void {

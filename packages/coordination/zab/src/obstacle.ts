@@ -3,7 +3,7 @@ import type { MemberId } from './membership.ts';
 
 /** Why a member does not serve although it reaches other members. It lasts until an operator acts. */
 export interface Obstacle {
-  readonly code: 'other_cluster' | 'leader_lacks_writes' | 'awaiting_members' | 'majority_lost';
+  readonly code: 'other_cluster' | 'leader_lacks_writes' | 'awaiting_members' | 'majority_lost' | 'diverged';
   /** One line that says what happened and what to do. */
   readonly message: string;
 }
@@ -36,6 +36,12 @@ export function majorityLost(recovering: readonly MemberId[], survivor: MemberId
   const what = `${formatMembers(recovering)} started with empty or restored data, and member ${survivor} may lack the latest writes`;
   const fix = `Put their data back. If it is lost, run "reeve coordinator backup --config" on member ${survivor}, and restore all members from that backup`;
   return { code: 'majority_lost', message: `${what}. ${fix}` };
+}
+
+export function diverged(zxid: number): Obstacle {
+  const what = `this member's data differed from that of the majority at zxid ${formatZxid(zxid)}`;
+  const fix = 'Move its data directory aside, check its memory and disk, and start it with an empty data directory';
+  return { code: 'diverged', message: `${what}. Its files are unchanged. ${fix}` };
 }
 
 function formatMembers(ids: readonly MemberId[]): string {

@@ -21,8 +21,8 @@ export interface EarlyLink {
   join: Extract<Message, { kind: 'join' }> | undefined;
 }
 
-/** Why a member cannot take part: its storage failed, its disk stalled, or it must reload from disk. */
-export type Failure = 'storage_failed' | 'disk_silent' | 'reload_needed';
+/** Why a member cannot take part: its storage failed, its disk stalled, it must reload, or its host withdrew it. */
+export type Failure = 'storage_failed' | 'disk_silent' | 'reload_needed' | 'withdrawn';
 
 /** The next role and the reason for the change. */
 export type Transition =

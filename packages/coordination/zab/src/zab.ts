@@ -10,6 +10,7 @@ import type { Lineage } from './lineage.ts';
 import { Member } from './member.ts';
 import type { MemberId, Membership } from './membership.ts';
 import { beginMessage, type Message, readMessage } from './message.ts';
+import type { Obstacle } from './obstacle.ts';
 import type { ZabOptions } from './options.ts';
 import type { ZabOutbox } from './outbox.ts';
 import type { Transition } from './role.ts';
@@ -32,6 +33,7 @@ export class Zab {
   readonly #member: Member;
   readonly #reader = new Reader();
   #role: ElectionRole | LeaderRole | LearnerRole | FailedRole | undefined;
+  #isWithdrawn = false;
   #carrying: { readonly writer: Writer; readonly start: number } | undefined;
 
   constructor(options: ZabOptions, host: ZabHost, outbox: ZabOutbox) {
@@ -85,6 +87,16 @@ export class Zab {
     this.#settle();
   }
 
+  /**
+   * Takes this member out of the ensemble for good, at the end of the current or next step. It then neither votes nor
+   * writes to its disk. May be called before `start`.
+   */
+  withdraw(obstacle: Obstacle): void {
+    this.#isWithdrawn = true;
+    this.#member.obstructed(obstacle);
+    this.#member.turn({ to: 'failed', failure: 'withdrawn', why: obstacle.code });
+  }
+
   /** Updates the clock between steps, so that proposals are timed correctly. */
   pass(nowMs: number): void {
     this.#member.advanceClock(nowMs);
@@ -105,6 +117,11 @@ export class Zab {
     if (turning) return 0;
     const atMs = Math.min(this.#role?.wakeAtMs ?? NEVER_MS, this.#diskDeadlineMs);
     return atMs === NEVER_MS ? undefined : Math.max(0, atMs - nowMs);
+  }
+
+  /** The last zxid in this member's log. */
+  get lastLogged(): number {
+    return this.#member.history.last;
   }
 
   /** The last zxid assigned by this leader. */
@@ -129,6 +146,11 @@ export class Zab {
   /** Checks that a quorum still follows this leader. The answer is `ZabHost.confirmed` or `ZabHost.looks`. */
   confirm(token: number): void {
     this.#leaderRole().confirm(token);
+  }
+
+  /** Whether there is a link for host messages to a peer. */
+  isLinked(peer: MemberId): boolean {
+    return this.#role?.linkTo(peer) !== undefined;
   }
 
   /**
@@ -202,6 +224,8 @@ export class Zab {
         return role.opened(event);
       case 'link_closed':
         return role.closed(event.link);
+      case 'receiving':
+        return role instanceof LearnerRole || role instanceof LeaderRole ? role.receiving(event.link) : undefined;
       case 'reading':
         return role instanceof LearnerRole ? role.reading(event.state) : undefined;
       case 'storage_failed':
@@ -265,6 +289,7 @@ export class Zab {
 
   #become(next: Transition): ElectionRole | LeaderRole | LearnerRole | FailedRole {
     const member = this.#member;
+    if (this.#isWithdrawn) return new FailedRole(member, 'withdrawn');
     switch (next.to) {
       case 'looking':
         return new ElectionRole(member, next.why);

@@ -19,6 +19,8 @@ export interface MemberWorld {
   readonly network: Network;
   readonly sabotage: Sabotage;
   readonly setup: Pick<Setup, 'learnerBacklogBytesMax'>;
+  /** The revision of all links between members. */
+  readonly revision: number;
   member(id: MemberId): Member | undefined;
   replicaOptions(member: Member): ReplicaOptions;
   /** Called when a leader announces its epoch to a member. */
@@ -31,6 +33,8 @@ export interface MemberWorld {
   stepped(member: Member): void;
   /** Called when the replica throws. */
   broke(member: Member, reason: string): void;
+  /** Called when a comparison has found that the replicas differ. */
+  differs(member: Member): void;
   note(who: Member, what: string): void;
 }
 
@@ -194,7 +198,13 @@ export class Member implements DiskListener, LinkOwner {
   /** Accepts a connection from another member. */
   accept(link: PeerLink): void {
     this.#links.set(link.id, link);
-    this.#zab({ kind: 'link_opened', link: link.id, peer: link.peer, origin: 'accepted' });
+    this.#zab({
+      kind: 'link_opened',
+      link: link.id,
+      peer: link.peer,
+      origin: 'accepted',
+      revision: this.#world.revision,
+    });
   }
 
   /** Creates this member's end of a connection to `peer`. */
@@ -359,7 +369,11 @@ export class Member implements DiskListener, LinkOwner {
     if (this.#killBefore !== undefined) return this.#die();
     if (outbox.zab.restart !== undefined) return this.#restart();
     const stalled = [...outbox.stalled];
-    for (const { message, facts } of outbox.zab.notes) this.#world.note(this, `${message} ${JSON.stringify(facts)}`);
+    for (const { message, facts } of outbox.zab.notes) {
+      this.#world.note(this, `${message} ${JSON.stringify(facts)}`);
+      if (facts.event === 'member_message_invalid') this.#world.broke(this, message);
+    }
+    if (outbox.differences.length > 0) this.#world.differs(this);
     outbox.clear();
     for (const connection of stalled) this.step({ kind: 'resumed', connection });
     this.#wakeLater();
@@ -437,7 +451,7 @@ export class Member implements DiskListener, LinkOwner {
     far.attach(streams.far);
     this.#links.set(near.id, near);
     other.accept(far);
-    this.#zab({ kind: 'link_opened', link: near.id, peer: leader, origin: 'dialled' });
+    this.#zab({ kind: 'link_opened', link: near.id, peer: leader, origin: 'dialled', revision: this.#world.revision });
   }
 
   #wakeLater(): void {

@@ -1,6 +1,6 @@
 import { type ReplicaOptions, replicaDefaults } from '@reeve/replica';
 import { sessionIdOf } from '@reeve/wire';
-import { type EnsembleMember, type MemberId, type Membership, ZAB_DEFAULTS } from '@reeve/zab';
+import { type EnsembleMember, type MemberId, type Membership, REVISIONS, ZAB_DEFAULTS } from '@reeve/zab';
 import { CommitOrder, type CommittedTxn } from './checkers/commit-order.ts';
 import { Leaders } from './checkers/leaders.ts';
 import { CLIENT_TIMEOUT_MS, Client, type ClientWorld } from './client.ts';
@@ -37,6 +37,8 @@ export const TIMING = {
 
 export interface WorldOptions {
   readonly sabotage?: Sabotage;
+  /** The revision of the links between members. Default: the original one, without comparisons of the replicas. */
+  readonly revision?: number;
   /** Receives the lines of the trace. */
   readonly trace?: (line: string) => void;
   /** Called once for each transaction, in commit order. */
@@ -49,6 +51,7 @@ export class World implements MemberWorld, ClientWorld {
   readonly timeline = new Timeline();
   readonly network: Network;
   readonly sabotage: Sabotage;
+  readonly revision: number;
   readonly members = new Map<MemberId, Member>();
   readonly clients = new Map<string, Client>();
   readonly violations: Violation[] = [];
@@ -62,9 +65,13 @@ export class World implements MemberWorld, ClientWorld {
   readonly #trace: ((line: string) => void) | undefined;
   #position = 0;
 
-  constructor(setup: Setup, { sabotage = noSabotage, trace, onCommit }: WorldOptions = {}) {
+  constructor(
+    setup: Setup,
+    { sabotage = noSabotage, revision = REVISIONS.original, trace, onCommit }: WorldOptions = {},
+  ) {
     this.setup = setup;
     this.sabotage = sabotage;
+    this.revision = revision;
     this.#trace = trace;
     this.network = new Network(this.timeline, setup.seed);
     const report = (rule: Violation['rule'], message: string): void => this.report(rule, message);
@@ -168,6 +175,11 @@ export class World implements MemberWorld, ClientWorld {
 
   broke(member: Member, reason: string): void {
     this.report('no-bug-found-by-itself', `member ${member.id}: ${reason}`);
+  }
+
+  differs(member: Member): void {
+    if (!this.mayFork)
+      this.report('equal-members', `member ${member.id} found that the digests of the replicas differ`);
   }
 
   misread(client: Client, reason: string): void {

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { Writer } from '@reeve/wire';
 import type { OutgoingSnapshot, SnapshotSource } from '@reeve/zab';
+import type { Framing } from './checksums.ts';
 
 /** Maximum time spent serializing a snapshot per event loop iteration. */
 const TIME_SLICE_MS = 5;
@@ -26,14 +27,16 @@ interface SnapshotTransfer {
  */
 export class LinkOutput {
   readonly #socket: Socket;
+  readonly #framing: Framing;
   readonly #frames: SnapshotFrames;
   readonly #queue: (Buffer | SnapshotTransfer)[] = [];
   #queuedBytes = 0;
   #resumeTimer: NodeJS.Immediate | undefined;
   readonly #pump = () => this.#send();
 
-  constructor(socket: Socket, frames: SnapshotFrames) {
+  constructor(socket: Socket, framing: Framing, frames: SnapshotFrames) {
     this.#socket = socket;
+    this.#framing = framing;
     this.#frames = frames;
     socket.on('drain', this.#pump);
   }
@@ -82,7 +85,7 @@ export class LinkOutput {
     for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
       if (Buffer.isBuffer(next)) {
         this.#queuedBytes -= next.length;
-        this.#socket.write(next);
+        this.#socket.write(this.#framing.wrap(next));
       } else if (this.#streamSnapshot(next) === 'not_yet') return;
       this.#queue.shift();
     }
@@ -102,7 +105,7 @@ export class LinkOutput {
         if (writer.length >= PORTION_BYTES || performance.now() >= untilMs) break;
       }
       if (slice.done === true) this.#frames.writeSnapshotEnd(writer, source.lastZxidSeen());
-      this.#socket.write(writer.take());
+      this.#socket.write(this.#framing.wrap(writer.take()));
       if (slice.done === true) return 'done';
     }
     return 'not_yet';

@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
-import { FrameSplitter, WireError } from '@reeve/wire';
-import type { LinkId, MemberId, OutgoingSnapshot } from '@reeve/zab';
+import { type LinkId, type MemberId, type OutgoingSnapshot, REVISIONS } from '@reeve/zab';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { LinkOutput, type SnapshotFrames } from './link-output.ts';
 import { type LinkFacts, LinkTraffic } from './link-traffic.ts';
+import { type InvalidInput, MessageReader } from './message-reader.ts';
 import type { AuthenticatedPeer } from './run-handshake.ts';
 
 /** How long a closing link waits for its output to flush. */
@@ -19,6 +19,10 @@ export interface LinkHost {
   readonly backlogBytesMax: number;
   /** Processes one frame, `bytes[start, end)`. */
   message(link: Link, bytes: Buffer, range: { readonly start: number; readonly end: number }): void;
+  /** Called for a chunk that completes no message. */
+  receiving(link: Link): void;
+  /** Called before the link is closed because of its input. */
+  invalid(peer: MemberId, error: InvalidInput): void;
   /** Called once the link is closed. */
   closed(link: Link): void;
 }
@@ -28,10 +32,11 @@ export class Link {
   readonly id: LinkId;
   readonly peer: MemberId;
   readonly origin: 'dialled' | 'accepted';
+  readonly revision: number;
   readonly #socket: Socket;
   readonly #host: LinkHost;
   readonly #output: LinkOutput;
-  readonly #splitter: FrameSplitter;
+  readonly #reader: MessageReader;
   readonly #sinceMs = Date.now();
   readonly #traffic = new LinkTraffic();
   readonly #sink = (bytes: Buffer, start: number, end: number): void => {
@@ -43,17 +48,18 @@ export class Link {
   #largestWriteBytes = 0;
 
   constructor(
-    { peer, socket }: AuthenticatedPeer,
+    { peer, socket, revision, framing }: AuthenticatedPeer,
     { id, origin }: { readonly id: LinkId; readonly origin: Link['origin'] },
     host: LinkHost,
   ) {
     this.id = id;
     this.peer = peer;
     this.origin = origin;
+    this.revision = revision;
     this.#socket = socket;
     this.#host = host;
-    this.#output = new LinkOutput(socket, host.frames);
-    this.#splitter = new FrameSplitter(host.frameBytesMax);
+    this.#output = new LinkOutput(socket, framing, host.frames);
+    this.#reader = new MessageReader(framing, host.frameBytesMax, this.#sink);
     // A half-closed link is useless, so discard any unsent output.
     socket.on('error', () => {}).on('end', () => this.destroy());
     socket.on('close', () => {
@@ -127,16 +133,13 @@ export class Link {
 
   #read(chunk: Buffer): void {
     if (this.#isClosing) return;
-    try {
-      this.#splitter.push(chunk, this.#sink);
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      const facts = { member: this.peer, ...error.facts };
-      this.#host.throttledLog.warn(
-        { event: 'member_message_invalid', ...facts },
-        `invalid message from a member, connection closed: ${error.message}`,
-      );
-      this.destroy();
+    const { received } = this.#traffic;
+    const error = this.#reader.push(chunk);
+    if (error !== undefined) {
+      this.#host.invalid(this.peer, error);
+      return this.destroy();
     }
+    // Without checksums, a corrupt length would make every later ping look like a part of one long message.
+    if (received === this.#traffic.received && this.revision >= REVISIONS.verified) this.#host.receiving(this);
   }
 }

@@ -11,6 +11,7 @@ export interface LinksOptions {
   readonly backlogBytesMax: number;
   readonly frameBytesMax: number;
   readonly emit: (event: ZabEvent) => void;
+  readonly invalid: LinkHost['invalid'];
 }
 
 /** All links of a member, by id. */
@@ -19,15 +20,17 @@ export class Links implements LinkHost {
   readonly frames: SnapshotFrames;
   readonly backlogBytesMax: number;
   readonly frameBytesMax: number;
+  readonly invalid: LinkHost['invalid'];
   readonly #emit: LinksOptions['emit'];
   readonly #links = new Map<LinkId, Link>();
   #lastId = 0;
 
-  constructor({ throttledLog, frames, backlogBytesMax, frameBytesMax, emit }: LinksOptions) {
+  constructor({ throttledLog, frames, backlogBytesMax, frameBytesMax, emit, invalid }: LinksOptions) {
     this.throttledLog = throttledLog;
     this.frames = frames;
     this.backlogBytesMax = backlogBytesMax;
     this.frameBytesMax = frameBytesMax;
+    this.invalid = invalid;
     this.#emit = emit;
   }
 
@@ -45,7 +48,7 @@ export class Links implements LinkHost {
     this.#lastId += 1;
     const link = new Link(known, { id: this.#lastId, origin }, this);
     this.#links.set(link.id, link);
-    this.#emit({ kind: 'link_opened', link: link.id, peer: link.peer, origin });
+    this.#emit({ kind: 'link_opened', link: link.id, peer: link.peer, origin, revision: link.revision });
     link.start(known.rest);
   }
 
@@ -76,6 +79,10 @@ export class Links implements LinkHost {
 
   message({ id }: Link, bytes: Buffer, { start, end }: { readonly start: number; readonly end: number }): void {
     this.#emit({ kind: 'message', link: id, bytes, start, end });
+  }
+
+  receiving({ id }: Link): void {
+    this.#emit({ kind: 'receiving', link: id });
   }
 
   closed({ id }: Link): void {

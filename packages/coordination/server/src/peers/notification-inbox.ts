@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
-import { FrameSplitter, WireError } from '@reeve/wire';
 import type { MemberId, Notification } from '@reeve/zab';
-import type { RateLimitedLog } from '../rate-limited-log.ts';
+import { type InvalidInput, MessageReader } from './message-reader.ts';
 import { NOTIFICATION_BYTES_MAX, readNotification } from './notification-frame.ts';
 import type { AuthenticatedPeer } from './run-handshake.ts';
 
@@ -9,23 +8,38 @@ const ECHO_BYTES = 4;
 /** Maximum size of the echoes that the sender may leave unread. */
 const UNREAD_BYTES_MAX = 64 * 1024;
 
+export interface InboxListener {
+  notified(notification: Notification): void;
+  /** Called before a connection is closed because of its input. */
+  invalid(peer: MemberId, error: InvalidInput): void;
+}
+
 /** Receives election notifications, over one connection per member. */
 export class NotificationInbox {
-  readonly #throttledLog: RateLimitedLog;
-  readonly #onNotification: (notification: Notification) => void;
+  readonly #listener: InboxListener;
   readonly #sockets = new Map<MemberId, Socket>();
 
-  constructor(throttledLog: RateLimitedLog, onNotification: (notification: Notification) => void) {
-    this.#throttledLog = throttledLog;
-    this.#onNotification = onNotification;
+  constructor(listener: InboxListener) {
+    this.#listener = listener;
   }
 
   /** Adds a connection, replacing any earlier one from the same member. */
-  add({ peer, socket, rest }: AuthenticatedPeer): void {
+  add({ peer, socket, framing, rest }: AuthenticatedPeer): void {
     this.#sockets.get(peer)?.destroy();
     this.#sockets.set(peer, socket);
-    const splitter = new FrameSplitter(NOTIFICATION_BYTES_MAX);
-    const take = (chunk: Buffer) => this.#take(chunk, splitter, { peer, socket });
+    let unechoed = 0;
+    const reader = new MessageReader(framing, NOTIFICATION_BYTES_MAX, (bytes, start, end) => {
+      unechoed += 1;
+      if (end > start) this.#listener.notified(readNotification(bytes.subarray(start, end), peer));
+    });
+    const take = (chunk: Buffer): void => {
+      if (socket.destroyed) return;
+      const error = reader.push(chunk);
+      if (error !== undefined) this.#listener.invalid(peer, error);
+      if (error !== undefined || socket.writableLength > UNREAD_BYTES_MAX) return void socket.destroy();
+      if (unechoed > 0) socket.write(Buffer.alloc(unechoed * ECHO_BYTES));
+      unechoed = 0;
+    };
     socket.on('data', take);
     socket.on('error', () => {}).on('end', () => socket.destroy());
     socket.on('close', () => {
@@ -37,25 +51,5 @@ export class NotificationInbox {
 
   stop(): void {
     for (const socket of this.#sockets.values()) socket.destroy();
-  }
-
-  #take(chunk: Buffer, splitter: FrameSplitter, { peer, socket }: Pick<AuthenticatedPeer, 'peer' | 'socket'>): void {
-    if (socket.destroyed) return;
-    let frames = 0;
-    try {
-      splitter.push(chunk, (bytes, start, end) => {
-        frames += 1;
-        if (end > start) this.#onNotification(readNotification(bytes.subarray(start, end), peer));
-      });
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      this.#throttledLog.warn(
-        { event: 'member_vote_invalid', member: peer, ...error.facts },
-        `invalid vote from a member, connection closed: ${error.message}`,
-      );
-      return void socket.destroy();
-    }
-    if (socket.writableLength > UNREAD_BYTES_MAX) return void socket.destroy();
-    if (frames > 0) socket.write(Buffer.alloc(frames * ECHO_BYTES));
   }
 }

@@ -3,6 +3,7 @@ import { type Backoff, backoffMs } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { Writer } from '@reeve/wire';
 import type { MemberId, Notification } from '@reeve/zab';
+import { type Framing, NO_CHECKSUMS } from './checksums.ts';
 import { writeNotification } from './notification-frame.ts';
 import { PeerCall } from './peer-call.ts';
 import type { PeerContext } from './peer-context.ts';
@@ -35,6 +36,7 @@ export class NotificationSender {
   #retry: NodeJS.Timeout | undefined;
   #failures = 0;
   #socket: Socket | undefined;
+  #framing: Framing = NO_CHECKSUMS;
   #heartbeatTimer: NodeJS.Timeout | undefined;
   #latest: Buffer | undefined;
   /** Whether the latest notification still has to be written. */
@@ -102,10 +104,11 @@ export class NotificationSender {
     this.#retry = setTimeout(() => this.#connect(), backoffMs(retry, this.#failures, Math.random));
   }
 
-  #open({ socket }: AuthenticatedPeer): void {
+  #open({ socket, framing }: AuthenticatedPeer): void {
     this.#call = undefined;
     this.#failures = 0;
     this.#socket = socket;
+    this.#framing = framing;
     this.#unechoed = 0;
     this.#isDue = this.#latest !== undefined;
     this.#heartbeatTimer = setInterval(() => this.#heartbeat(), HEARTBEAT_MS);
@@ -137,7 +140,7 @@ export class NotificationSender {
 
   #write(frame: Buffer): void {
     this.#unechoed += 1;
-    this.#socket?.write(frame);
+    this.#socket?.write(this.#framing.wrap(frame));
   }
 
   #echoed(frames: number): void {

@@ -11,6 +11,8 @@ export interface PeerContext {
   readonly self: MemberId;
   /** The ensemble's shared secret, if any. */
   readonly secret: Buffer | undefined;
+  /** The latest of `REVISIONS` that this member offers. */
+  readonly revision: number;
   readonly transport: PeerTransport;
   /** The source address allowlist, used when members do not authenticate. Undefined allows any address. */
   readonly addresses: MemberAllowlist | undefined;
@@ -25,9 +27,9 @@ export interface PeerContext {
 
 /** Creates the local parameters of a handshake, with a fresh nonce. */
 export function createHandshakeParams(
-  { self, secret }: PeerContext,
+  { self, secret, revision }: PeerContext,
   purpose: Purpose,
   binding: Buffer,
 ): HandshakeParams {
-  return { self, purpose, secret, binding, nonce: randomBytes(NONCE_BYTES) };
+  return { self, purpose, secret, binding, revision, nonce: randomBytes(NONCE_BYTES) };
 }

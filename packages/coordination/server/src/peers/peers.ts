@@ -1,5 +1,5 @@
 import type { Logger } from '@reeve/base';
-import { type MemberId, type Membership, ZAB_DEFAULTS, type ZabEvent, type ZabOutbox } from '@reeve/zab';
+import { type MemberId, type Membership, REVISIONS, ZAB_DEFAULTS, type ZabEvent, type ZabOutbox } from '@reeve/zab';
 import { RateLimitedLog } from '../rate-limited-log.ts';
 import { Dialler } from './dialler.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
@@ -9,6 +9,7 @@ import type { LinkFacts } from './link-traffic.ts';
 import { Links } from './links.ts';
 import { type MemberAddress, parseMemberAddress } from './member-address.ts';
 import { MemberAllowlist } from './member-allowlist.ts';
+import type { InvalidInput } from './message-reader.ts';
 import { NotificationInbox } from './notification-inbox.ts';
 import { NotificationSender } from './notification-sender.ts';
 import type { PeerContext } from './peer-context.ts';
@@ -28,6 +29,8 @@ export interface PeersOptions {
   readonly emit: (event: ZabEvent) => void;
   /** Above this many unsent bytes, a learner is disconnected. */
   readonly backlogBytesMax?: number;
+  /** The latest of `REVISIONS` to offer. Tests lower it to act as an older release. */
+  readonly revision?: number;
 }
 
 /**
@@ -47,17 +50,25 @@ export class Peers {
   readonly #senders = new Map<MemberId, NotificationSender>();
   readonly #inbox: NotificationInbox;
   readonly #links: Links;
+  readonly #revision: number;
+  #invalidFrames = 0;
   #context: PeerContext | undefined;
   #dialler: Dialler | undefined;
   #listeners: PeerListener[] = [];
 
-  constructor({ config, logger, frames, emit, backlogBytesMax = ZAB_DEFAULTS.learnerBacklogBytesMax }: PeersOptions) {
+  constructor(options: PeersOptions) {
+    const { config, logger, frames, emit, backlogBytesMax = ZAB_DEFAULTS.learnerBacklogBytesMax } = options;
+    this.#revision = options.revision ?? REVISIONS.verified;
     this.#config = config;
     this.#logger = logger;
     const throttledLog = new RateLimitedLog(logger);
     this.#throttledLog = throttledLog;
-    this.#inbox = new NotificationInbox(throttledLog, (notification) => emit({ kind: 'notified', notification }));
-    this.#links = new Links({ throttledLog, frames, backlogBytesMax, frameBytesMax: FRAME_BYTES_MAX, emit });
+    this.#inbox = new NotificationInbox({
+      notified: (notification) => emit({ kind: 'notified', notification }),
+      invalid: (member, error) => this.#invalidVote(member, error),
+    });
+    const invalid = (member: MemberId, error: InvalidInput) => this.#invalidMessage(member, error);
+    this.#links = new Links({ throttledLog, frames, backlogBytesMax, frameBytesMax: FRAME_BYTES_MAX, emit, invalid });
     this.#loadAddresses(config.membership);
   }
 
@@ -69,6 +80,7 @@ export class Peers {
   async listen(): Promise<void> {
     const context = {
       ...(await createContext(this.#config, this.#logger, this.#throttledLog)),
+      revision: this.#revision,
       hostOf: (member: MemberId) => this.#addresses.get(member)?.host,
     };
     this.#context = context;
@@ -91,6 +103,11 @@ export class Peers {
 
   get links(): readonly LinkFacts[] {
     return this.#links.facts;
+  }
+
+  /** The number of corrupt or malformed frames that other members have sent. */
+  get invalidFrames(): number {
+    return this.#invalidFrames;
   }
 
   /** Performs the network actions of an outbox, in the order that `ZabOutbox` specifies. */
@@ -152,6 +169,22 @@ export class Peers {
     await links.listen({ host, port: own.peerPort, setting: 'peerPort' });
   }
 
+  #invalidMessage(member: MemberId, error: InvalidInput): void {
+    this.#invalidFrames += 1;
+    this.#throttledLog.warn(
+      { event: 'member_message_invalid', member, ...error.facts },
+      `invalid message from a member, connection closed: ${error.message}`,
+    );
+  }
+
+  #invalidVote(member: MemberId, error: InvalidInput): void {
+    this.#invalidFrames += 1;
+    this.#throttledLog.warn(
+      { event: 'member_vote_invalid', member, ...error.facts },
+      `invalid vote from a member, connection closed: ${error.message}`,
+    );
+  }
+
   /** An incoming connection shows that the member is up, so connect to it without waiting for the backoff. */
   #onElectionConnection(peer: AuthenticatedPeer): void {
     this.#inbox.add(peer);
@@ -191,7 +224,7 @@ async function createContext(
   { id: self, connectTimeoutMs, security, membership, peerAddresses }: EnsembleConfig,
   logger: Logger,
   throttledLog: RateLimitedLog,
-): Promise<Omit<PeerContext, 'hostOf'>> {
+): Promise<Omit<PeerContext, 'hostOf' | 'revision'>> {
   const { secretFile, tls } = security;
   const isOpen = secretFile === undefined && tls === undefined;
   if (isOpen) warnIfUnauthenticated(membership, logger);

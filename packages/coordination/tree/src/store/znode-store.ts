@@ -318,6 +318,12 @@ export class ZnodeStore {
     writer.copyWords(this.heap.view(address), start, end);
   }
 
+  /** Returns where the name of a znode is stored. Its data follows. */
+  nameView(id: ZnodeId): { readonly view: DataView; readonly start: number; readonly end: number } {
+    const { start, end } = this.#nameRange(id);
+    return { view: this.heap.view(this.base.int(id, BASE.address)), start, end };
+  }
+
   /** Copies the name of a znode into `bytes` at offset `at`. */
   copyName(id: ZnodeId, bytes: Buffer, at: number): void {
     const name = this.#nameRange(id);

@@ -124,6 +124,20 @@ groups:
           summary: "{{ $value }} coordinators are down or lagging"
           description: The cluster stops if it loses a majority. Check "reeve coordinator status".
 
+      - alert: ReeveReplicasDiffer
+        expr: reeve_coordinator_data_mismatch == 1
+        labels: { severity: critical }
+        annotations:
+          summary: Coordinator {{ $labels.instance }} reports that the replicas differ
+          description: Run "reeve coordinator compare", and follow "Repair a member whose data differs" in the runbook.
+
+      - alert: ReeveReplicationCorrupted
+        expr: increase(reeve_coordinator_invalid_frames[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Coordinator {{ $labels.instance }} has received corrupt frames from another member
+          description: It has discarded them. Its log names the sender; check the network and the memory of both machines.
+
       - alert: ReeveCoordinatorTakesNoWrites
         expr: reeve_coordinator_read_only == 1
         for: 1m

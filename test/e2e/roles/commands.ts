@@ -22,6 +22,7 @@ export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   demo: 'starts coordinators of its own',
   coordinator: 'is one',
   'coordinator backup': 'reads files, or needs permissions on all znodes',
+  'coordinator compare': 'uses four-letter words, and needs an ensemble',
   'coordinator restore': 'writes files',
   'coordinator inspect': 'reads files',
   init: 'writes files',

@@ -33,6 +33,7 @@ const OBSTACLE_PROBLEMS: Readonly<Record<string, string>> = {
   leader_lacks_writes: 'has writes that the leader lacks',
   awaiting_members: 'waits for an absent member',
   majority_lost: 'waits for a restore',
+  diverged: 'has stopped: its data differs from the majority',
 };
 
 /** Combines the members' own reports. */
@@ -92,6 +93,7 @@ function computeLag(member: MemberView, { leader, learner }: LeaderContext): num
 function describeProblem(member: MemberView, { leader, learner }: LeaderContext): string {
   if (member.state === 'unreachable') return 'is unreachable';
   if (member.obstacle !== undefined) return OBSTACLE_PROBLEMS[member.obstacle.code] ?? 'cannot join';
+  if (member.mismatch !== undefined) return `reports that ${member.mismatch}`;
   const clusters = new Set([member.clusterId, leader?.clusterId]);
   if (clusters.size > 1 && !clusters.has(undefined)) return OTHER_CLUSTER;
   if (member.pressure?.level === 'critical') return describeShortage(member.pressure);

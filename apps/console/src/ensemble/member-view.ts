@@ -41,6 +41,8 @@ export interface MemberView {
   readonly clusterId?: string | undefined;
   /** Why it cannot join the ensemble, and what to do. */
   readonly obstacle?: { readonly code: string; readonly message: string } | undefined;
+  /** Present for a leader whose members have different data, while no majority shows which is right. */
+  readonly mismatch?: string;
   /** Present for a leader that allows `mntr`. */
   readonly leading: LeaderView | undefined;
   /** Its worst shortage, if any. */
@@ -68,12 +70,18 @@ export function memberView(address: string, srvr: string | undefined, mntr: stri
     obstacle: parseObstacle(srvr ?? ''),
     leading: role === 'leader' ? parseLeader(figures) : undefined,
     ...parsePressure(srvr ?? ''),
+    ...parseMismatch(srvr ?? ''),
   };
 }
 
 function parsePressure(srvr: string): Pick<MemberView, 'pressure'> {
   const [, resource, level, detail = ''] = /^Pressure: (\w+) (warning|critical): (.*)$/m.exec(srvr) ?? [];
   return resource === undefined ? {} : { pressure: { resource, level: level as Shortage['level'], detail } };
+}
+
+function parseMismatch(srvr: string): Pick<MemberView, 'mismatch'> {
+  const mismatch = /^Mismatch: (.+)$/m.exec(srvr)?.[1];
+  return mismatch === undefined ? {} : { mismatch };
 }
 
 function toState(srvr: string | undefined, role: string | undefined): MemberView['state'] {

@@ -38,7 +38,7 @@ export async function queryMember(target: ClientAddress, tls: ClientTls | undefi
 }
 
 /** Sends a four-letter word. Resolves to `undefined` if there is no response. */
-function sendWord(word: string, target: ClientAddress, tls: ClientTls | undefined): Promise<string | undefined> {
+export function sendWord(word: string, target: ClientAddress, tls: ClientTls | undefined): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = tls === undefined ? connect(target) : connectSecurely(target, tls);
     let answer = '';

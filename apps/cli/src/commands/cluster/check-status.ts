@@ -78,14 +78,14 @@ async function ensembleOrNothing({ settings }: Context): Promise<EnsembleView | 
 
 /** An unreachable cluster is critical, as is a full disk, which opens no sessions. Otherwise its health is unknown. */
 export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResult {
-  const full = listFullCoordinators(ensemble);
-  const isDown = full.length > 0 || ['unreachable', 'deadline_exceeded'].includes(codeOf(error) ?? '');
-  return { status: isDown ? 'critical' : 'unknown', problems: [...full, messageOf(error)] };
+  const critical = listCriticalCoordinators(ensemble);
+  const isDown = critical.length > 0 || ['unreachable', 'deadline_exceeded'].includes(codeOf(error) ?? '');
+  return { status: isDown ? 'critical' : 'unknown', problems: [...critical, messageOf(error)] };
 }
 
 /**
- * `critical` if no task can run or a coordinator is full; `warning` if a coordinator is missing or unhealthy, a worker
- * is lost, history is down, or some tasks have no suitable worker.
+ * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
+ * unhealthy, a worker is lost, history is down, or some tasks have no suitable worker.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [] }: Overview,
@@ -93,7 +93,7 @@ export function checkOverview(
   history?: Pick<HistoryState, 'servers' | 'problem'>,
 ): CheckResult {
   const critical = [
-    listFullCoordinators(ensemble),
+    listCriticalCoordinators(ensemble),
     primary === undefined ? 'no primary master' : [],
     primary?.failing === undefined ? [] : formatPrimaryFailure(primary.failing),
     workers === 0 ? 'no workers' : [],
@@ -115,9 +115,12 @@ function listHistoryProblems({ servers, problem }: Pick<HistoryState, 'servers' 
   return problem === undefined ? [] : [`history is not archiving: ${problem}`];
 }
 
-function listFullCoordinators(ensemble: EnsembleView | undefined): readonly string[] {
-  const full = ensemble?.members.filter(({ pressure }) => pressure?.level === 'critical') ?? [];
-  return full.map(({ address, problem }) => `coordinator ${address} ${problem}`);
+function listCriticalCoordinators(ensemble: EnsembleView | undefined): readonly string[] {
+  const critical = (ensemble?.members ?? []).filter(
+    ({ pressure, obstacle, mismatch }) =>
+      pressure?.level === 'critical' || obstacle?.code === 'diverged' || mismatch !== undefined,
+  );
+  return critical.map(({ address, problem }) => `coordinator ${address} ${problem}`);
 }
 
 function listCoordinatorProblems({ status, members, participants }: EnsembleView): readonly string[] {

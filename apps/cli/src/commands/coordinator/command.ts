@@ -12,6 +12,7 @@ import { serve } from '../../processes/serve.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { addBackup, addRestore } from './backup-command.ts';
+import { addCoordinatorCompare } from './compare-command.ts';
 import { addInspect } from './inspect-command.ts';
 import { addCoordinatorMembers } from './members-command.ts';
 import { addCoordinatorStatus } from './status-command.ts';
@@ -67,6 +68,7 @@ export function addCoordinator(program: Command, act: Act): void {
   addRestore(command, act);
   addInspect(command, act);
   addCoordinatorStatus(command, act);
+  addCoordinatorCompare(command, act);
   addCoordinatorMembers(command, act);
 }
 

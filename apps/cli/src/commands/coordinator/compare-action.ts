@@ -1,0 +1,98 @@
+import { formatZxid } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
+import { type Comparison, compareReplicas } from '@reeve/console/compare-replicas';
+import { type EnsembleView, parseAddresses, queryEnsemble } from '@reeve/console/ensemble';
+import { CliError } from '../../cli-error.ts';
+import type { Context } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { clientTls } from '../../input/tls-files.ts';
+import type { Output } from '../../output/output.ts';
+import { renderTable } from '../../output/table.ts';
+import type { RawCompare } from './compare-command.ts';
+
+const TIMEOUT_MS = 600_000;
+/** A leader that differs resigns during the comparison. This is how long the others get to elect a new one. */
+const ELECTION = { polls: 20, pollMs: 500 } as const;
+
+type ComparedMember = Comparison['members'][number];
+
+/** The result of `reeve coordinator compare`. */
+export interface ComparisonView extends Comparison {
+  readonly status: 'same' | 'different' | 'incomplete';
+  /** The members in `--connect` that have stopped serving because their data differs. */
+  readonly stopped: readonly { readonly address: string; readonly message: string }[];
+}
+
+const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
+  agrees: 'agrees',
+  differs: 'differs from the majority, and has stopped serving',
+  disputed: 'differs from another member, and there is no majority',
+  absent: 'not compared: it is not serving, lags behind, or runs a version before 1.3',
+};
+
+/** `reeve coordinator compare`. */
+export async function showComparison(context: Context, { timeout = TIMEOUT_MS }: RawCompare): Promise<ExitCode> {
+  const deadline = AbortSignal.timeout(Math.min(timeout, 2 ** 31 - 1));
+  const view = await compare(context, AbortSignal.any([context.signal, deadline])).catch((error: unknown) => {
+    if (!deadline.aborted) throw error;
+    const facts = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, advice: 'Raise --timeout.' } as const;
+    throw new CliError(facts, 'The comparison has not finished in time');
+  });
+  await context.output.show(view, () => formatComparison(view, context.output));
+  return view.status === 'same' ? EXIT_CODES.ok : EXIT_CODES.failed;
+}
+
+async function compare({ settings }: Context, signal: AbortSignal): Promise<ComparisonView> {
+  const { tls } = clientTls(settings.tls);
+  for (let pollsLeft = 0; ; ) {
+    const ensemble = await queryEnsemble(settings.connect, tls);
+    const leader = ensemble.members.find(({ address }) => address === ensemble.leader);
+    if (leader === undefined && pollsLeft === 0) throw noLeader();
+    if (leader?.role === 'standalone') throw refusal('A single coordinator has no replicas to compare');
+    const [address] = leader === undefined ? [] : parseAddresses(leader.address);
+    const result = address === undefined ? undefined : await compareReplicas(address, { tls, signal });
+    if (typeof result === 'object') return toComparisonView(result, await queryEnsemble(settings.connect, tls));
+    if (result === 'unsupported') {
+      throw refusal(`The leader ${ensemble.leader} cannot compare replicas`, 'Upgrade all members to Reeve 1.3.');
+    }
+    pollsLeft = result === 'leader_changed' ? ELECTION.polls : pollsLeft - 1;
+    await sleep(ELECTION.pollMs, { signal });
+  }
+}
+
+export function toComparisonView(comparison: Comparison, { members }: Pick<EnsembleView, 'members'>): ComparisonView {
+  const stopped = members.flatMap(({ address, obstacle }) =>
+    obstacle?.code === 'diverged' ? { address, message: obstacle.message } : [],
+  );
+  const verdicts = new Set(comparison.members.map(({ verdict }) => verdict));
+  const isDifferent = stopped.length > 0 || verdicts.has('differs') || verdicts.has('disputed');
+  const otherwise = verdicts.has('absent') ? 'incomplete' : 'same';
+  return { status: isDifferent ? 'different' : otherwise, ...comparison, stopped };
+}
+
+function formatComparison(view: ComparisonView, output: Pick<Output, 'colors' | 'width'>): string {
+  const { colors } = output;
+  const at = `at zxid ${formatZxid(view.zxid)}`;
+  const summaries = {
+    same: `${colors.green('same')}: all ${view.members.length} members have the same data ${at}`,
+    different: `${colors.red('different')}: the members do not have the same data`,
+    incomplete: `${colors.yellow('incomplete')}: not every member could be compared ${at}`,
+  };
+  const columns = [
+    { head: 'ID', text: ({ id }: ComparedMember) => String(id), align: 'right' },
+    { head: 'DIGEST', text: ({ digest }: ComparedMember) => digest ?? '-' },
+    { head: 'RESULT', text: ({ verdict }: ComparedMember) => VERDICTS[verdict] },
+  ] as const;
+  const advice = view.stopped.map(({ address, message }) => `${address}: ${message}.`);
+  return [summaries[view.status], renderTable(columns, view.members, output), ...advice].join('\n\n');
+}
+
+function noLeader(): CliError {
+  const advice = 'List every member in --connect, and check them with "reeve coordinator status".';
+  return new CliError({ code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice }, 'No leader is reachable');
+}
+
+function refusal(message: string, advice?: string): CliError {
+  const facts = { code: 'refused', exitCode: EXIT_CODES.refused } as const;
+  return new CliError(advice === undefined ? facts : { ...facts, advice }, message);
+}

@@ -1,0 +1,25 @@
+import type { Command } from 'commander';
+import { duration } from '../../input/duration.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+
+export interface RawCompare {
+  readonly timeout?: number;
+}
+
+export function addCoordinatorCompare(coordinator: Command, act: Act): void {
+  const command = coordinator
+    .command('compare')
+    .summary('Check that all members have the same data')
+    .description(
+      'Make every member compute a digest of its data at the same zxid, and show the result. Writes continue ' +
+        'meanwhile. A member that differs from the majority stops serving. Exits with 0 if all members agree, and ' +
+        'with 1 if one differs or could not be compared.',
+    )
+    .option('--timeout <duration>', 'Maximum time to wait for the result (default: 10m)', duration);
+  withSettings(command)
+    .addHelpText('after', examples('reeve coordinator compare --connect a:2181,b:2181,c:2181'))
+    .action((raw: RawCompare, self: Command) =>
+      act(self, async (context) => (await import('./compare-action.ts')).showComparison(context, raw)),
+    );
+}

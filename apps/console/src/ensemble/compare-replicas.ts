@@ -1,0 +1,64 @@
+import { sleep } from '@reeve/base/timers';
+import type { ClientTls } from '@reeve/client/tls';
+import { z } from 'zod';
+import { type ClientAddress, sendWord } from './query-member.ts';
+
+const POLL_MS = 250;
+
+const comparisonSchema = z.object({
+  zxid: z.number(),
+  members: z.array(
+    z.object({
+      id: z.number(),
+      digest: z.string().optional(),
+      verdict: z.enum(['agrees', 'differs', 'disputed', 'absent']),
+    }),
+  ),
+});
+
+/** The answer to the four-letter word `cmpr`. */
+const answerSchema = z.object({
+  isLeader: z.boolean(),
+  epoch: z.number(),
+  rounds: z.number(),
+  result: comparisonSchema.extend({ round: z.number() }).optional(),
+});
+
+/** The digests of all members at one zxid. */
+export type Comparison = z.infer<typeof comparisonSchema>;
+
+export interface CompareOptions {
+  readonly tls: ClientTls | undefined;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Makes a leader compare the replicas, and waits for the result. Returns `unsupported` if the server does not know
+ * the request, and `leader_changed` if it stops leading first.
+ *
+ * @throws the abort reason of `signal`
+ */
+export async function compareReplicas(
+  leader: ClientAddress,
+  { tls, signal }: CompareOptions,
+): Promise<Comparison | 'unsupported' | 'leader_changed'> {
+  const text = await sendWord('cmpr', leader, tls);
+  if (text === undefined) return 'unsupported';
+  const first = parseAnswer(text);
+  for (let answer = first; answer?.isLeader && answer.epoch === first?.epoch; ) {
+    const { result } = answer;
+    if (result !== undefined && result.round > first.rounds) return { zxid: result.zxid, members: result.members };
+    await sleep(POLL_MS, { signal });
+    answer = parseAnswer(await sendWord('cmpr', leader, tls));
+  }
+  return 'leader_changed';
+}
+
+/** A member without a leader answers with a sentence instead. */
+function parseAnswer(text: string | undefined): z.infer<typeof answerSchema> | undefined {
+  try {
+    return answerSchema.parse(JSON.parse(text ?? ''));
+  } catch {
+    return undefined;
+  }
+}

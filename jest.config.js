@@ -36,6 +36,9 @@ const COORDINATOR_SIMULATOR = 'packages/testing/simulator/test/';
 /** Reverts past fixes one at a time, and checks that the simulator finds each bug. */
 const REVERTS = 'test/simulation/reverts.test.ts';
 
+/** Floods an ensemble whose links are slow. It needs both cores, so it runs alone. */
+const SLOW_LINKS = 'test/e2e/replication/slow-links.soak.test.ts';
+
 /** Installs with pnpm and from git, which builds the project again each time. */
 const INSTALLERS = 'test/package/other-ways.test.ts';
 
@@ -116,6 +119,7 @@ export default {
     defineProject('reverts', [REVERTS]),
     defineProject('third-party', THIRD_PARTY),
     defineProject('installers', [INSTALLERS]),
-    defineProject('soak', ['{apps,packages,test}/**/*.soak.test.ts'], []),
+    defineProject('soak', ['{apps,packages,test}/**/*.soak.test.ts'], [SLOW_LINKS]),
+    defineProject('slow-links', [SLOW_LINKS], []),
   ],
 };

@@ -59,6 +59,12 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
       commands: [jest('--selectProjects', 'soak')],
     },
     {
+      name: 'slow-links',
+      description:
+        'Large payloads on slow links between real coordinators, with pauses, then a comparison of the replicas',
+      commands: [jest('--selectProjects', 'slow-links')],
+    },
+    {
       name: 'upgrade',
       description: 'Upgrade and rollback of a loaded cluster from each release',
       // One after another, because three clusters and their builds overload two cores.

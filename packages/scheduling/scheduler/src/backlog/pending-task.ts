@@ -93,6 +93,7 @@ class Details {
   unstarted: string | undefined = undefined;
   line: Line | undefined = undefined;
   follows: TaskId | undefined = undefined;
+  after: TaskId | 'none' | undefined = undefined;
   headStartMs = 0;
   /** Kept for a retry, which returns out of order and so is compared with many other tasks. */
   time: number | undefined = undefined;
@@ -149,8 +150,9 @@ export class PendingTask {
     if (isDue !== true) this.notBefore = Math.max(this.notBefore, spec.notBefore);
     this.unstarted = spec.unique?.hash;
     if (spec.unique !== undefined) {
-      const { follows, since = spec.submittedAt } = spec.unique;
+      const { follows, after, since = spec.submittedAt } = spec.unique;
       PendingTask.#edit(this).follows = follows;
+      PendingTask.#edit(this).after = after;
       PendingTask.#edit(this).headStartMs = Math.max(0, Math.round(spec.submittedAt - since));
     }
     if (isTurnedOff(spec, 'repeat')) PendingTask.#edit(this).isOnceOff = true;
@@ -242,6 +244,11 @@ export class PendingTask {
   /** The cancelled task from which it took its deduplication key. */
   get follows(): TaskId | undefined {
     return this.#details.follows;
+  }
+
+  /** For a debounced task, the earlier task of its key that may be waiting without a retry record. Undefined if unknown. */
+  get after(): TaskId | 'none' | undefined {
+    return this.#details.after;
   }
 
   /** Its place in the start order: its submission time, or that of the first task that it replaced. */

@@ -31,6 +31,6 @@ export function toRetrySpec({ taskId, spec }: ArchivedRun, { now, by }: { now: n
   const retry = { ...own, notBefore: 0, submittedAt: now, retryOf: taskId, ...(by !== undefined && { by }) };
   if (unique === undefined) return retry;
   // An old payload must not replace a newer one that is waiting.
-  const { ifTaken: _i, replaceWithinMs: _r, since: _s, due: _d, follows: _f, ...key } = unique;
+  const { ifTaken: _i, replaceWithinMs: _r, since: _s, due: _d, follows: _f, after: _e, ...key } = unique;
   return { ...retry, unique: key };
 }

@@ -425,7 +425,13 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const hasBlob = (findPayloadBlob(a.work) ?? findPayloadBlob(b.work)) !== undefined;
   const asked = (spec: TaskSpec) => {
     // These depend on the task that held the key before.
-    const unique = spec.unique && { ...spec.unique, since: undefined, due: undefined, follows: undefined };
+    const unique = spec.unique && {
+      ...spec.unique,
+      since: undefined,
+      due: undefined,
+      follows: undefined,
+      after: undefined,
+    };
     const work = hasBlob ? toHashedWork(spec.work) : spec.work;
     return JSON.parse(JSON.stringify({ ...spec, ...ignored, work, unique })) as unknown;
   };

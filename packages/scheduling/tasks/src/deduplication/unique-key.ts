@@ -40,6 +40,11 @@ export interface UniqueKey {
   readonly due?: { readonly delayMs: number; readonly latestAt: number };
   /** The cancelled task from which it took the key. It starts after that task has finished. */
   readonly follows?: TaskId;
+  /**
+   * For a debounced task: the last earlier task of its key that had started and was unfinished. Any other earlier task has
+   * finished or has a retry record, so a primary can order the key without reading every waiting task. Absent if unknown.
+   */
+  readonly after?: TaskId | 'none';
 }
 
 /** The holder of a deduplication key, stored in the znode `uniques/<bucket>/<hash>`. It may outlive its task. */
@@ -54,6 +59,11 @@ export interface UniqueRecord {
   readonly storedSince?: number;
   /** The task that has to finish before the holder starts. */
   readonly follows?: TaskId;
+  /**
+   * The `after` of a debounced holder. Absent if the holder was submitted by an earlier release or retried manually, in which
+   * case its start says nothing about earlier tasks.
+   */
+  readonly after?: TaskId | 'none' | 'unknown';
   /** Set if the holder has a deadline, so that submitters read its spec only then. */
   readonly hasDeadline?: true;
 }

@@ -86,6 +86,7 @@ const spec = z.object({
       since: z.number().exactOptional(),
       due: z.object({ delayMs: z.number(), latestAt: z.number() }).exactOptional(),
       follows: z.string().refine(isTaskId).exactOptional(),
+      after: z.union([z.literal('none'), z.string().refine(isTaskId)]).exactOptional(),
     })
     .exactOptional(),
   on: strings
@@ -313,6 +314,7 @@ const unique = z.object({
   while: z.literal('waiting').exactOptional(),
   takenUntil: count.exactOptional(),
   follows: z.string().refine(isTaskId).exactOptional(),
+  after: z.union([z.enum(['none', 'unknown']), z.string().refine(isTaskId)]).exactOptional(),
   hasDeadline: z.literal(true).exactOptional(),
   storedSince: z.number().exactOptional(),
   since: z.number().exactOptional(),

@@ -109,3 +109,64 @@ test('a task that was selected by its worker still matches after it has gone to 
   await eventually(async () => (await reeve.tasks.count({ phase: 'sleeping' })) === 1, { what: 'it sleeps' });
   expect(await selection.stillFitting(selection.taskIds.slice(0, 1), signal)).toEqual([taskId]);
 });
+
+test.each([{}, { force: true }, { cascade: true }])(
+  'a plain parent that is cancelled with its children ends as cancelled, with %j',
+  async (options) => {
+    const parent = handler({
+      run: async (depth: number, context) => {
+        const child = await context.submit(depth === 0 ? 'unserved' : 'parent', depth - 1);
+        return child.result({ signal: context.signal });
+      },
+    });
+    const { reeve, stop } = await startReeve({ handlers: { parent } });
+    atTestEnd(stop);
+    const filter = { tags: { customer: '42' } };
+    await reeve.submit('parent', 1, filter);
+    await eventually(async () => (await reeve.tasks.count(filter)) === 3, { what: 'the grandchild is submitted' });
+    // One task at a time, and oldest last.
+    expect(await reeve.tasks.cancel(filter, { ...options, perSecond: 2 })).toMatchObject({ tasks: 3, done: 3 });
+    const { tasks } = await reeve.tasks.list(filter);
+    const statuses = await Promise.all(tasks.map(({ taskId }) => reeve.task(taskId).finished()));
+    expect(statuses.map(({ outcome }) => outcome)).toEqual(['cancelled', 'cancelled', 'cancelled']);
+  },
+);
+
+test('a bulk retry runs the tasks of a serial key in the order of their submits', async () => {
+  const ran: number[] = [];
+  let isDown = true;
+  const apply = (n: number) => (isDown ? Promise.reject(new Error('down')) : void ran.push(n));
+  const { reeve, stop } = await startReeve({ handlers: { apply } });
+  atTestEnd(stop);
+  const numbers = Array.from({ length: 30 }, (_, n) => n);
+  const tasks = await reeve.submitAll(
+    numbers.map((payload) => ({ handler: 'apply', payload, keys: ['serial:account'] })),
+  );
+  await Promise.all(tasks.map((task) => task.finished()));
+  isDown = false;
+  expect(await reeve.tasks.retry({ handler: 'apply' }, { limit: 2 })).toMatchObject({ done: 2 });
+  expect(await reeve.tasks.retry({ handler: 'apply' })).toMatchObject({ done: 28 });
+  await Promise.all(tasks.map((task) => task.result()));
+  expect(ran).toEqual(numbers);
+});
+
+test('a bulk retry runs only the newest payload of a debounce key', async () => {
+  const ran: string[] = [];
+  let isDown = true;
+  const index = (text: string) => (isDown ? Promise.reject(new Error('down')) : void ran.push(text));
+  const { reeve, stop } = await startReeve({ handlers: { index } });
+  atTestEnd(stop);
+  const run = async (key: string, revision: number) => {
+    const task = await reeve.submit('index', `${key}${revision}`, { debounce: { key, wait: '1ms' } });
+    await task.finished();
+    return task;
+  };
+  for (const key of ['a', 'b']) await run(key, 1);
+  const newest = await run('a', 2);
+  isDown = false;
+  await run('b', 2);
+  expect(await reeve.tasks.retry({ handler: 'index' })).toMatchObject({ done: 1, skipped: 2, failed: 0 });
+  await newest.result();
+  expect(await reeve.tasks.retry({ handler: 'index' })).toMatchObject({ done: 0, skipped: 2 });
+  expect(ran).toEqual(['b2', 'a2']);
+});

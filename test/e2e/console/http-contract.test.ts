@@ -142,6 +142,19 @@ describe('Idempotency-Key', () => {
     expect(await call('POST /tasks/change', move, { key: 'another' })).toMatchObject({ done: 1 });
   });
 
+  test('does not go beyond the limit of a repeated bulk retry', async () => {
+    const task = { handler: 'fail', tags: { case: 'limited' } };
+    for (let count = 0; count < 3; count += 1) await finish((await call('POST /tasks', task)).taskId);
+    const retry = { do: 'retry', filter: { 'tag.case': 'limited' }, limit: 1 };
+    expect(await call('POST /tasks/change', retry, { key: 'trial' })).toMatchObject({
+      done: 1,
+      taskId: expect.any(String),
+    });
+    expect(await call('POST /tasks/change', retry, { key: 'trial', via: second })).toMatchObject({ tasks: 0 });
+    const inSeconds = { do: 'retry', filter: { since: 1_700_000_000 } };
+    expect((await send('POST /tasks/change', inSeconds)).status).toBe(400);
+  });
+
   test('returns the same API key, but never revives a revoked one', async () => {
     const request = { name: 'deploy', may: ['read'] };
     const create = (via = first) => call<{ key: string }>('POST /tokens', request, { key: 'token', via });

@@ -87,9 +87,10 @@ describe('a bulk change from the CLI', () => {
     });
     broken.kill('SIGINT');
     expect((await broken.exited).code).toBe(130);
-    const [, done] = /\b(\d+) of 60\b.*\bcontinue/.exec(broken.stderr) ?? [];
+    const [, done, upTo = ''] = /\b(\d+) of 60\b.*--up-to (\d+) to continue/.exec(broken.stderr) ?? [];
     expect(Number(done)).toBeGreaterThan(0);
-    const whole = await give(...words, '--json');
+    await submit('slow', 1);
+    const whole = await give(...words, '--up-to', upTo, '--json');
     expect(lastOf(whole.stdout)).toMatchObject({ done: 60 - Number(done), tasks: 60 - Number(done) });
     await eventually(async () => (await countOf('cancelled', 'slow')) === 60, {
       what: 'all match',
@@ -164,6 +165,7 @@ describe('a bulk change from the CLI', () => {
     [['retry'], /No tasks were selected/],
     [['retry', '--state', 'failed'], /nothing was changed\nPass --yes/],
     [['delete', '--since', 'soon', '--yes'], /Invalid time "soon"/],
+    [['delete', '--since', '1700000000', '--yes'], /Multiply epoch seconds by 1000/],
     [['delete', '01a1f9d8-ea13-7650-9fc1-40191144f53a', '--dry-run'], /cannot be combined/],
   ])('%j is rejected with a reason', async (words, reason) => {
     const { code, stderr } = await give(...words);

@@ -69,18 +69,29 @@ function spanText(by: readonly TaskGroup[]): string {
   return from === to ? from : `${from} to ${to}`;
 }
 
+/** Says how to continue a change without counting its tasks again. */
+export function describeContinuation(upTo: number): string {
+  return `run the same command again with --up-to ${upTo} to continue`;
+}
+
+const SKIPPED: Readonly<Record<Change, string>> = {
+  retry: 'their state changed, an unfinished task needs them, or a newer task replaces them',
+  cancel: 'their state changed',
+  move: 'their state changed',
+  delete: 'their state changed or an unfinished task needs them',
+};
+
 /**
  * Formats the progress or result of a bulk change: `retried 812 of 2,318 tasks; 3 skipped because their state changed`.
  */
-export function outcomeText(what: Change, { done, skipped, failed, tasks }: ChangeProgress): string {
-  const other = what === 'delete' || what === 'retry' ? ' or an unfinished task needs them' : '';
+export function outcomeText(what: Change, { done, skipped, failed, tasks }: ChangeProgress, upTo: number): string {
   const isComplete = done + skipped + failed >= tasks;
   return [
     `${DONE[what]} ${isComplete ? '' : `${withThousands(done)} of `}${count(isComplete ? done : tasks, 'task')}`,
-    ...(skipped > 0 ? [`${withThousands(skipped)} skipped because their state changed${other}`] : []),
+    ...(skipped > 0 ? [`${withThousands(skipped)} skipped because ${SKIPPED[what]}`] : []),
     ...(failed > 0
       ? [`${withThousands(failed)} failed because another task holds their deduplication key, or they need --fresh`]
       : []),
-    ...(isComplete ? [] : ['run the same command again to continue']),
+    ...(isComplete ? [] : [describeContinuation(upTo)]),
   ].join('; ');
 }

@@ -1,8 +1,8 @@
 /** Bulk changes of tasks, for Reeve's own processes. */
 export { type ChangeProgress, changeTasks } from './admin/change-tasks.ts';
-export { takeNewest } from './admin/queued-tasks.ts';
 export { RetryScope } from './admin/retry-scope.ts';
 export { createRecheck, type Selection, selectTasks } from './admin/select-tasks.ts';
+export { takeLimited } from './admin/take-limited.ts';
 export { TaskDeleter } from './admin/task-deleter.ts';
 export { getSession } from './connection/session-access.ts';
 export { addArchivedMatches, countArchivedMatches, indexArchived, toHistoryFilter } from './history/archived-index.ts';

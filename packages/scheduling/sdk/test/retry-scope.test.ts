@@ -168,7 +168,25 @@ test('a bulk retry skips a task, and its children, if a rerun replaces it after 
   await finished('job', { parent });
   setCurrentTaskProvider(() => undefined);
   const choice = { do: 'retry', filter: {}, upTo: Date.now() + 1_000 } as const;
-  const { taskIds, stillFitting } = await selectTasks(getSession(reeve), choice, { signal });
+  const selection = await selectTasks(getSession(reeve), choice, { signal });
   for (const retryOf of [replaced, parent]) await reeve.submit('job', 'edited', { retryOf });
-  expect([taskIds.length, await stillFitting(taskIds.slice(0, 3), signal)]).toEqual([3, [kept]]);
+  const { value } = await changeTasks(getSession(reeve), { ...selection, do: 'retry', by: 'ada' }, { signal }).next();
+  expect([value, (await reeve.task(kept).describe()).state]).toEqual([
+    { tasks: 3, done: 1, skipped: 2, failed: 0 },
+    'waiting',
+  ]);
+});
+
+test('a bulk retry looks for a rerun when it reaches the task, not only when it reaches its batch', async () => {
+  const { signal } = new AbortController();
+  const retryOf = await finished('job');
+  const choice = { do: 'retry', filter: {}, upTo: Date.now() + 1_000 } as const;
+  const selection = await selectTasks(getSession(reeve), choice, { signal });
+  const stillFitting = async (taskIds: readonly TaskId[]) => {
+    const fitting = await selection.stillFitting(taskIds, signal);
+    await reeve.submit('job', 'edited', { retryOf });
+    return fitting;
+  };
+  const order = { ...selection, do: 'retry', by: 'ada', stillFitting } as const;
+  expect((await changeTasks(getSession(reeve), order, { signal }).next()).value).toMatchObject({ skipped: 1 });
 });

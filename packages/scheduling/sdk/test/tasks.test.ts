@@ -63,6 +63,13 @@ test.each<[unknown, unknown]>([
   [{ queue: 'default', tenant: 'acme' }, {}],
   [{ state: 'failed' }, {}],
   [{ since: '1700000000000' }, {}],
+  [{ since: 1_000 }, {}],
+  [{ since: -3_600_000 }, {}],
+  [{ since: 1_700_000_000 }, {}],
+  [{ since: new Date(1_700_000_000) }, {}],
+  [{ finishedSince: 60_000 }, {}],
+  [{ until: 1_700_000_000 }, {}],
+  [{ queue: 'default' }, { upTo: '1h' }],
   [{ queue: 'default' }, { dryrun: true }],
   [{ queue: 'default' }, { perSecond: 0 }],
 ])('tasks.cancel() refuses the filter %p with the options %p', async (filter, options) => {

@@ -10,6 +10,7 @@ export interface IndexFilter {
   /** Waiting, and in one of these phases at the time `at`. */
   readonly phase?: { readonly among: readonly Phase[]; readonly at: number } | undefined;
   readonly queue?: readonly string[] | undefined;
+  readonly exceptQueue?: string | undefined;
   readonly handler?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;
   readonly schedule?: readonly string[] | undefined;
@@ -40,4 +41,22 @@ export interface IndexFilter {
   readonly finishedSince?: number | undefined;
   /** Finished at or before this time. */
   readonly finishedUntil?: number | undefined;
+}
+
+/** The fields that a user can set. A bulk change derives the others. */
+export type FilterField = Exclude<keyof IndexFilter, 'repeat' | 'exceptQueue'>;
+
+/** The fields that hold a time. */
+export const TIME_FIELDS = ['since', 'until', 'finishedSince', 'finishedUntil'] as const;
+
+/** As milliseconds, these are in January 1970 and in 1973. As seconds, they are in 2001 and in the year 5138. */
+const EPOCH_SECONDS = { min: 1e9, max: 1e11 } as const;
+
+/**
+ * Whether a number was probably meant as an age or as epoch seconds. As the start of a period, it would make a bulk change
+ * select every task.
+ */
+export function isMistakenTimestamp(field: (typeof TIME_FIELDS)[number], ms: number): boolean {
+  const isStart = field === 'since' || field === 'finishedSince';
+  return ms < EPOCH_SECONDS.max && (isStart ? ms !== 0 : ms >= EPOCH_SECONDS.min);
 }

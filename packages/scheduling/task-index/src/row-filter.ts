@@ -38,6 +38,7 @@ export function cellMask(rows: IndexRows, filter: IndexFilter): Uint8Array {
     state: stateMask(filter),
     kind: valueMask(rows.kinds, [
       isAmong(filter.queue, ({ queue }) => queue),
+      filter.exceptQueue === undefined ? undefined : ({ queue }) => queue !== filter.exceptQueue,
       isAmong(filter.handler, ({ handler }) => handler),
       isAmong(filter.command, ({ command }) => command),
       isAmong(filter.schedule, ({ schedule }) => schedule),

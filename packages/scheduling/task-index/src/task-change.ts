@@ -1,4 +1,4 @@
-import { OUTCOMES, type TaskSpec } from '@reeve/tasks';
+import { NOTICE_QUEUE, OUTCOMES, type TaskSpec } from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import { type GroupKey, groupTasks, type TaskGroup } from './task-groups.ts';
@@ -60,7 +60,9 @@ export function chosenBy({ do: what, filter, upTo, once }: ChangeChoice): IndexF
   const later =
     what === 'retry' || what === 'delete' ? { finishedUntil: Math.min(filter.finishedUntil ?? upTo, upTo) } : {};
   const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, upTo + 1);
-  return { ...filter, state, ...repeat, ...later, until };
+  // The deliveries of webhooks are Reeve's own tasks. Stopping the application's tasks must not lose their webhooks.
+  const sparesNotices = (what === 'cancel' || what === 'move') && (filter.queue ?? filter.handler) === undefined;
+  return { ...filter, state, ...repeat, ...later, until, ...(sparesNotices && { exceptQueue: NOTICE_QUEUE }) };
 }
 
 function skipsAtMostOnce({ do: what, once }: Pick<ChangeChoice, 'do' | 'once'>): boolean {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { NOTICE_QUEUE, newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import fc from 'fast-check';
 import { type Change, ChangeCount, chosenBy, type IndexedState, TaskIdList, TaskIndex } from '../src/index.ts';
 
@@ -18,16 +18,20 @@ function newId(at: number): TaskId {
 interface Made {
   readonly state: IndexedState;
   readonly handler?: string;
+  readonly queue?: string;
   readonly repeat?: TaskSpec['repeat'];
   /** The submission and finish time. */
   readonly at?: number;
 }
 
-function add(index: TaskIndex, { state, handler = 'resize', repeat = 'repeatable', at = NOW }: Made): TaskId {
+function add(
+  index: TaskIndex,
+  { state, handler = 'resize', queue = 'default', repeat = 'repeatable', at = NOW }: Made,
+): TaskId {
   const taskId = newId(at);
   index.submitted(taskId);
   const work = { kind: 'handler', handler, payload: null } as const;
-  index.learnSpec(taskId, { ...SPEC_DEFAULTS, work, repeat, submittedAt: at });
+  index.learnSpec(taskId, { ...SPEC_DEFAULTS, work, queue, repeat, submittedAt: at });
   if (state === 'running') index.assigned(taskId, { workerId: 'w' }, at);
   else if (state !== 'waiting') index.ended(taskId, { outcome: state, attempts: 1, finishedAt: at });
   return taskId;
@@ -54,6 +58,17 @@ describe('bulk operations', () => {
         .toSorted();
     expect(statesOf()).toEqual([...defaults].toSorted());
     expect(statesOf(STATES)).toEqual([...possible].toSorted());
+  });
+
+  test.each<Change>(['cancel', 'move'])('%s selects the deliveries of webhooks only by their queue', (what) => {
+    const some = new TaskIndex();
+    const [own, delivery] = [add(some, { state: 'waiting' }), add(some, { state: 'waiting', queue: NOTICE_QUEUE })];
+    const select = (filter: object) => some.ids(chosenBy({ do: what, filter, upTo: NOW }));
+    expect([select({}), select({ state: ['waiting'] }), select({ queue: [NOTICE_QUEUE] })]).toEqual([
+      [own],
+      [own],
+      [delivery],
+    ]);
   });
 
   test('skip tasks submitted or failed later, and at-most-once tasks', () => {

@@ -2,18 +2,27 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import type { ChangeProgress, Selection } from '@reeve/sdk/changing';
 import type { Change, ChangeChoice } from '@reeve/task-index';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { prompt } from '../../input/prompt.ts';
-import { countsText, DONE, describeArchived, outcomeText, QUESTIONS } from '../../output/bulk-change.ts';
+import {
+  countsText,
+  DONE,
+  describeArchived,
+  describeContinuation,
+  outcomeText,
+  QUESTIONS,
+} from '../../output/bulk-change.ts';
 import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { FILTER_OPTIONS, type RawFilter, toFilter } from './filter-options.ts';
 
 /** After Ctrl-C, in-flight changes get this long to finish, so that the final count is accurate. */
 const GRACE_MS = 3_000;
+/** A change of more tasks than this takes several seconds. */
+const LONG_CHANGE_TASKS = 1_000;
 
 /** Parsed options of a bulk change. */
 export interface RawChange extends RawFilter {
@@ -54,11 +63,13 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
       'Confirmation is required when not running interactively; nothing was changed',
       'Pass --yes, or --dry-run to count the matching tasks.',
     );
-  const filter = (await toFilter(raw)) ?? {};
+  await requirePlausibleTimes(raw);
+  const { upTo = Date.now() } = raw;
+  const filter = (await toFilter(raw, Math.min(upTo, Date.now()))) ?? {};
   const once = raw.includeOnce === true ? { once: 'too' as const } : {};
-  const choice: ChangeChoice = { do: what, filter, upTo: raw.upTo ?? Date.now(), ...once };
+  const choice: ChangeChoice = { do: what, filter, upTo, ...once };
   return withReeve(context, async (reeve) => {
-    const selection = await scanTasks(context, reeve, { ...choice, limit: raw.limit, fresh: raw.fresh });
+    const selection = await scanTasks(context, reeve, { choice, raw });
     const { taskIds, counts, incomplete, archived } = selection;
     if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
     if (archived !== undefined) output.note(describeArchived(archived));
@@ -73,22 +84,31 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
       !(await confirm(context, formatQuestion(what, { ...raw, tasks: taskIds.length, all: counts.tasks })))
     )
       return EXIT_CODES.ok;
-    return changeAll(context, reeve, { raw, what, ...selection });
+    return changeAll(context, reeve, { raw, what, upTo, ...selection });
   });
+}
+
+async function requirePlausibleTimes(raw: RawChange): Promise<void> {
+  const { isMistakenTimestamp, TIME_FIELDS } = await import('@reeve/task-index');
+  const wrong = TIME_FIELDS.find((name) => isMistakenTimestamp(name, Number(raw[name])));
+  if (wrong === undefined) return;
+  throw usageError(
+    `Invalid time ${quote(raw[wrong] ?? '')}: as milliseconds since the epoch, that is before 1974`,
+    'For an age, add a unit, as in 2h. Multiply epoch seconds by 1000. To select all tasks, pass --all.',
+  );
 }
 
 async function scanTasks(
   { output, signal }: Context,
   reeve: Reeve,
-  { limit, fresh, ...choice }: ChangeChoice & { readonly limit: number | undefined; readonly fresh: true | undefined },
+  { choice, raw }: { readonly choice: ChangeChoice; readonly raw: RawChange },
 ): Promise<Selection> {
   const { getSession, selectTasks } = await import('@reeve/sdk/changing');
   const progress = showProgress({ label: 'tasks scanned', total: 0, stream: barStream(output) });
   try {
     return await selectTasks(getSession(reeve), choice, {
+      ...raw,
       signal,
-      limit,
-      fresh,
       onScanned: (tasks) => progress.advance(tasks),
     });
   } finally {
@@ -103,7 +123,7 @@ interface Confirmation {
 }
 
 function formatQuestion(what: Change, { tasks, all, to }: Confirmation): string {
-  const which = tasks < all ? `the newest ${count(tasks, 'task')}` : 'them';
+  const which = tasks < all ? `${count(tasks, 'task')} of them` : 'them';
   return QUESTIONS[what](which, to);
 }
 
@@ -116,12 +136,13 @@ async function confirm({ output, signal }: Context, question: string): Promise<b
 interface BulkChange extends Selection {
   readonly raw: RawChange;
   readonly what: Change;
+  readonly upTo: number;
 }
 
 async function changeAll(
   context: Context,
   reeve: Reeve,
-  { raw, what, taskIds, finishedUntil, queuedUntil, stillFitting, incomplete }: BulkChange,
+  { raw, what, upTo, taskIds, finishedUntil, queuedUntil, stillFitting, scope, incomplete }: BulkChange,
 ): Promise<ExitCode> {
   const { output, signal: stop } = context;
   const { getSession, changeTasks } = await import('@reeve/sdk/changing');
@@ -142,7 +163,11 @@ async function changeAll(
     finishedUntil,
     queuedUntil,
     stillFitting,
+    scope,
   };
+  // A process that is killed cannot print this afterwards.
+  const isLong = taskIds.length > Math.min(perSecond ?? LONG_CHANGE_TASKS, LONG_CHANGE_TASKS);
+  if (isLong && raw.upTo === undefined) output.note(`If this is interrupted, ${describeContinuation(upTo)}.`);
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });
   let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: taskIds.length };
   const processed = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;
@@ -154,12 +179,12 @@ async function changeAll(
     }
   } catch (error) {
     progress.stop();
-    if (last.done > 0) output.note(outcomeText(what, last));
+    if (last.done > 0) output.note(outcomeText(what, last, upTo));
     throw error;
   } finally {
     progress.stop();
   }
-  output.note(outcomeText(what, last));
+  output.note(outcomeText(what, last, upTo));
   if (processed(last) < taskIds.length) return EXIT_CODES.interrupted;
   return last.failed > 0 ? EXIT_CODES.refused : EXIT_CODES.ok;
 }

@@ -262,7 +262,7 @@ function withBulkOptions(command: Command): Command {
     )
     .option(
       '--up-to <ms>',
-      'Ignore tasks after this timestamp; use the "upTo" value of a dry run',
+      'Ignore tasks after this timestamp; use the value from a dry run or an interrupted change',
       wholeNumber({ min: 0, max: 2 ** 48 }),
     );
 }

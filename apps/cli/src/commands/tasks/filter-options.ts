@@ -1,4 +1,4 @@
-import type { IndexFilter, Phase } from '@reeve/task-index';
+import type { FilterField, IndexFilter, Phase } from '@reeve/task-index';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { quote, usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
@@ -33,7 +33,7 @@ export interface RawFilter {
 }
 
 /** Fails to compile when `IndexFilter` gains a condition that has no flag. */
-const OPTIONS: Readonly<Record<Exclude<keyof IndexFilter, 'repeat'>, true>> = {
+const OPTIONS: Readonly<Record<FilterField, true>> = {
   state: true,
   phase: true,
   queue: true,
@@ -98,8 +98,13 @@ export function withFilter(command: Command): Command {
     .option('--finished-until <time>', 'Finished at or before this time');
 }
 
-/** Builds the filter, or returns undefined if no filter option is set. @throws CliError `usage` */
-export async function toFilter(raw: RawFilter): Promise<IndexFilter | undefined> {
+/**
+ * Builds the filter, or returns undefined if no filter option is set.
+ *
+ * @param now the time from which relative times count
+ * @throws CliError `usage`
+ */
+export async function toFilter(raw: RawFilter, now: number = Date.now()): Promise<IndexFilter | undefined> {
   const given = FILTER_OPTIONS.filter((name) => raw[name] !== undefined);
   if (given.length === 0) return undefined;
   const [{ parseTime: parseSpan, TIME_FORMS }, { taskIdOf }] = await Promise.all([
@@ -109,7 +114,7 @@ export async function toFilter(raw: RawFilter): Promise<IndexFilter | undefined>
   const parseTime = (name: 'since' | 'until' | 'finishedSince' | 'finishedUntil') => {
     const text = raw[name];
     if (text === undefined) return {};
-    const span = parseSpan(text, { now: Date.now(), clocks: 'local' });
+    const span = parseSpan(text, { now, clocks: 'local' });
     if (span === undefined) throw usageError(`Invalid time ${quote(text)}`, `Examples: ${TIME_FORMS}.`);
     return { [name]: span.from };
   };

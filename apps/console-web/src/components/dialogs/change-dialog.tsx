@@ -84,7 +84,7 @@ function useBulkChange(asked: PendingChange) {
         setStep({ is: 'running', progress });
       }
       if (limit === undefined) setStep({ is: 'done', progress: last });
-      else setTried({ taskId: newestTaskId(preview) });
+      else setTried({ taskId: last.taskId ?? '' });
     } catch (error) {
       showError(error);
     }
@@ -179,12 +179,6 @@ function Change({ asked }: { readonly asked: PendingChange }) {
       </form>
     </Dialog>
   );
-}
-
-/** Returns the newest task, which "Retry one first" retries. */
-function newestTaskId(preview: ChangePreview | undefined): string {
-  const latest = preview?.by.map((group) => group.latest) ?? [];
-  return latest.toSorted().at(-1) ?? '';
 }
 
 function Preview({ preview }: { readonly preview: ChangePreview }) {

@@ -4,7 +4,7 @@ import {
   countArchivedMatches,
   createRecheck,
   RetryScope,
-  takeNewest,
+  takeLimited,
 } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
 import {
@@ -43,7 +43,10 @@ const order = z
     }),
     once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
-    limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
+    limit: z.int().min(1).optional().meta({
+      description:
+        'Change only this many tasks, newest first. A retry prefers the tasks that have gone longest without one.',
+    }),
     reason: z.string().max(500).optional().describe('Cancellation reason.'),
     ...cancelFields,
     ...retryFields,
@@ -105,14 +108,23 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         taskIds: await applyLimit(context, choice, live.filter((taskId) => !leftOut.has(taskId)).concat(archived)),
         finishedUntil: chosen.finishedUntil,
         queuedUntil: upTo,
-        stillFitting: createRecheck(session, choice, { scope, releases: index.rows.releases }),
+        stillFitting: createRecheck(session, choice, index.rows.releases),
+        scope,
       };
-      return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), partial);
+      const fields = { ...partial, ...(body.limit === 1 && { taskId: tasks.taskIds[0] }) };
+      return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), fields);
     },
   }),
 ];
 
-/** Returns the newest tasks. A repeated request stops at the same task, although the ones that it changed match no more. */
+/** Where the first request with an idempotency key has stopped. */
+interface LimitEnd {
+  readonly oldest?: TaskId;
+  /** For a retry, which does not go by age alone: the number of matches that it has not taken. */
+  readonly untaken?: number;
+}
+
+/** Applies the limit. A repeated request takes no further tasks in place of those that the first one has changed. */
 async function applyLimit(
   context: RequestContext<unknown, z.infer<typeof order>>,
   choice: ChangeChoice,
@@ -121,9 +133,17 @@ async function applyLimit(
   const { state, body, signal } = context;
   const { limit } = body;
   if (limit === undefined) return taskIds;
-  const newest = await takeNewest(getSession(state.reeve), taskIds.toSorted().reverse(), { choice, limit, signal });
-  const { oldest }: { readonly oldest?: TaskId } = await runOnce(context, async () => ({ oldest: newest.at(-1) }));
-  return oldest === undefined ? [] : newest.filter((taskId) => taskId >= oldest);
+  const take = (count: number) =>
+    takeLimited(getSession(state.reeve), taskIds.toSorted().reverse(), { ...body, choice, limit: count, signal });
+  const taken = await take(limit);
+  const untaken = taskIds.length - taken.length;
+  const end: LimitEnd = await runOnce(context, async () =>
+    body.do === 'retry' ? { untaken } : { oldest: taken.at(-1) },
+  );
+  if (end.untaken !== undefined)
+    return end.untaken <= untaken ? taken : take(Math.max(0, taskIds.length - end.untaken));
+  const { oldest } = end;
+  return oldest === undefined ? [] : taken.filter((taskId) => taskId >= oldest);
 }
 
 async function* withFields<Line, Fields>(lines: AsyncIterable<Line>, fields: Fields): AsyncGenerator<Line & Fields> {
@@ -136,7 +156,7 @@ interface Selected {
   readonly leftOut: ReadonlyMap<TaskId, LeftOutTask>;
 }
 
-/** The console follows `latest` after a trial retry, so it must not be a task that is left out. */
+/** `latest` must not be a task that is left out. */
 function withSelectedLatest(group: TaskGroup, { index, chosen, leftOut }: Selected): TaskGroup {
   if (!leftOut.has(group.latest)) return group;
   const { queue = '', handler = '', command = '' } = group;

@@ -586,7 +586,16 @@ export const changePreview = z
 export type ChangePreview = z.infer<typeof changePreview>;
 
 export const changeProgress = z
-  .object({ done: count, skipped: count, failed: count, tasks: count, incomplete, ...loading, ...searchRange })
+  .object({
+    done: count,
+    skipped: count,
+    failed: count,
+    tasks: count,
+    taskId: taskId.optional().describe('With a limit of 1, the selected task.'),
+    incomplete,
+    ...loading,
+    ...searchRange,
+  })
   .meta({ id: 'ChangeProgress', description: 'Running totals of a bulk change.' });
 export type ChangeProgress = z.infer<typeof changeProgress>;
 

@@ -1,4 +1,4 @@
-import type { IndexFilter } from '@reeve/task-index';
+import { type FilterField, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import * as z from 'zod';
 import { parseTaskId } from '../tasks/requested-task.ts';
 import { taskState } from './responses.ts';
@@ -77,7 +77,7 @@ export const filterFields = {
   until: time.meta({ description: 'Submitted before this time.' }),
   finishedSince: time.meta({ description: 'Finished at or after this time.' }),
   finishedUntil: time.meta({ description: 'Finished at or before this time.' }),
-} satisfies Record<Exclude<keyof IndexFilter, 'repeat'>, z.ZodType>;
+} satisfies Record<FilterField, z.ZodType>;
 
 /** Collects flat `tag.customer=42` fields into a `tag` object. */
 export function withTags(given: unknown): unknown {
@@ -89,4 +89,13 @@ export function withTags(given: unknown): unknown {
   return { ...Object.fromEntries(all.filter((one) => !isTag(one))), tag: Object.fromEntries(tags) };
 }
 
-export const filter = z.preprocess(withTags, z.strictObject(filterFields)) satisfies z.ZodType<IndexFilter>;
+/** The filter of a bulk change. */
+export const filter = z.preprocess((given, context) => {
+  for (const name of TIME_FIELDS) {
+    const input = (given as Record<string, unknown> | null | undefined)?.[name];
+    if (!isMistakenTimestamp(name, Number(input ?? Number.NaN))) continue;
+    const message = 'must be in milliseconds since the epoch, not in seconds, or be an age such as 2h';
+    context.issues.push({ code: 'custom', message, input, path: [name] });
+  }
+  return withTags(given);
+}, z.strictObject(filterFields)) satisfies z.ZodType<IndexFilter>;

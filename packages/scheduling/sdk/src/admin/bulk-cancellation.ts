@@ -1,11 +1,10 @@
 import { chunk } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { existAll, findCleanUpTasks, TaskChangesStore } from '@reeve/task-store';
-import type { TaskId } from '@reeve/tasks';
+import { existAll, findCleanUpTasks, readCancellation, TaskChangesStore } from '@reeve/task-store';
+import { findValue, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { readQueued, type TaskIdSequence } from './queued-tasks.ts';
+import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
 
-const TASKS_PER_REQUEST = 200;
 /** The wait for cancelled tasks ends once none has finished for this long. */
 const QUIET_MS = 2_000;
 const POLL_MS = 100;
@@ -14,7 +13,7 @@ interface BulkCancellationOptions {
   /** All selected tasks. */
   readonly taskIds: TaskIdSequence;
   readonly queuedUntil?: number | undefined;
-  readonly by: string;
+  readonly by?: string | undefined;
   readonly reason?: string | undefined;
   readonly force?: boolean | undefined;
   readonly cascade?: boolean | undefined;
@@ -22,15 +21,24 @@ interface BulkCancellationOptions {
   readonly stop: AbortSignal;
 }
 
+/** How many tasks a part of a cancellation has changed, and how many it has skipped. */
+interface Cancelled {
+  readonly done: number;
+  readonly skipped: number;
+}
+
 /**
- * Cancels a selection of tasks. The attached child of a selected parent is left to that parent's cancellation. Otherwise
- * the parent would see its child fail first, and its own cancellation would then interrupt its compensation. The tasks
- * of a clean-up inherit their parent's tags, so a repeated cancellation selects them, and must skip them.
+ * Cancels a selection of tasks. A parent must learn of its own cancellation before that of its child, or it would fail,
+ * or be interrupted in its compensation. So a child that the cancellation of a selected parent reaches is left to that,
+ * and any other child of such a parent is cancelled after it. The tasks of a clean-up inherit their parent's tags, so a
+ * repeated cancellation selects them, and must skip them.
  */
 export class BulkCancellation {
   readonly #session: ReeveSession;
   readonly #options: BulkCancellationOptions;
   readonly #leftToParents = new Set<TaskId>();
+  /** The children to cancel after their parents, with those parents. */
+  readonly #postponed = new Map<TaskId, TaskId>();
   /** Built for the first child. */
   #selected: ReadonlySet<TaskId> | undefined;
 
@@ -39,22 +47,83 @@ export class BulkCancellation {
     this.#options = options;
   }
 
-  /** Cancels a part of the selection, and returns to how many tasks that applied. */
-  async cancel(taskIds: readonly TaskId[]): Promise<number> {
+  /** Cancels a part of the selection. The result does not count the children that `cancelPostponed` takes. */
+  async cancel(taskIds: readonly TaskId[]): Promise<Cancelled> {
+    const { force, cascade } = this.#options;
+    const direct: TaskId[] = [];
+    let [left, postponed] = [0, 0];
+    for (const [taskId, spec] of await this.#readUnspared(taskIds)) {
+      const parent = spec?.parent !== undefined && this.#isSelected(spec.parent) ? spec.parent : undefined;
+      if (parent === undefined || (force && spec?.attached !== undefined)) direct.push(taskId);
+      else if (spec?.attached ?? cascade) {
+        this.#leftToParents.add(taskId);
+        left += 1;
+      } else {
+        this.#postponed.set(taskId, parent);
+        postponed += 1;
+      }
+    }
+    const done = left + (await this.#request(direct));
+    return { done, skipped: taskIds.length - postponed - done };
+  }
+
+  /** Cancels the postponed children, one generation at a time. Call it after the last `cancel`. */
+  async *cancelPostponed(): AsyncGenerator<Cancelled> {
+    const postponed = this.#postponed;
+    while (postponed.size > 0) {
+      const eldest = [...postponed.keys()].filter((taskId) => !postponed.has(postponed.get(taskId) as TaskId));
+      // Deleting and resubmitting ids can form a cycle.
+      const children = eldest.length > 0 ? eldest : [...postponed.keys()];
+      await this.#awaitQuiet([...new Set(children.map((taskId) => postponed.get(taskId) as TaskId))]);
+      for (const some of chunk(children, TASKS_PER_READ)) {
+        if (this.#options.stop.aborted) return;
+        const done = await this.#request(some);
+        for (const taskId of some) postponed.delete(taskId);
+        yield { done, skipped: some.length - done };
+      }
+    }
+  }
+
+  /**
+   * Waits for the primary, so that a deletion or a count that follows finds the tasks finished. Then cancels the children
+   * that no parent has ended, as when it had finished already.
+   */
+  async finish(): Promise<void> {
+    const unfinished = await this.#awaitQuiet(this.#options.taskIds);
+    const children = unfinished.filter((taskId) => this.#leftToParents.has(taskId));
+    for (const some of chunk(children, TASKS_PER_READ)) await this.#request(some);
+  }
+
+  /** Returns the tasks for which `cancel` would request more than an earlier cancellation has. */
+  async findUnrequested(taskIds: readonly TaskId[]): Promise<readonly TaskId[]> {
+    const { connection, layout } = this.#session;
+    const { force, cascade, signal } = this.#options;
+    const unspared = [...(await this.#readUnspared(taskIds)).keys()];
+    const paths = unspared.map((taskId) => layout.cancel(taskId));
+    return connection.run(
+      async (client, request) => {
+        const isRequested = await existAll(client, paths, request);
+        const addsOption = async (taskId: TaskId) => {
+          const earlier = force || cascade ? await readCancellation(client, { layout, taskId }) : undefined;
+          return (force && !earlier?.force) || (cascade && !earlier?.cascade);
+        };
+        const isNew = await Promise.all(unspared.map((taskId, at) => !isRequested[at] || addsOption(taskId)));
+        return unspared.filter((_, at) => isNew[at]);
+      },
+      { signal },
+    );
+  }
+
+  /** Returns the specs of the tasks, except those that were queued after the count or belong to a clean-up. */
+  async #readUnspared(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, TaskSpec | undefined>> {
     const { connection, layout } = this.#session;
     const { signal, force } = this.#options;
-    if (force) return this.#request(taskIds);
     const specs = await readQueued(this.#session, taskIds, this.#options);
     const search = { layout, specs, isOwner: (taskId: TaskId) => this.#isSelected(taskId) };
-    const spared = await connection.run((client, request) => findCleanUpTasks(client, search, request), { signal });
-    const direct: TaskId[] = [];
-    for (const [taskId, spec] of specs) {
-      if (spared.has(taskId)) continue;
-      const parent = spec.kind === 'found' && spec.value.attached === true ? spec.value.parent : undefined;
-      if (parent !== undefined && this.#isSelected(parent)) this.#leftToParents.add(taskId);
-      else direct.push(taskId);
-    }
-    return specs.size - spared.size - direct.length + (await this.#request(direct));
+    const spared = force
+      ? undefined
+      : await connection.run((client, request) => findCleanUpTasks(client, search, request), { signal });
+    return new Map([...specs].flatMap(([taskId, spec]) => (spared?.has(taskId) ? [] : [[taskId, findValue(spec)]])));
   }
 
   #isSelected(taskId: TaskId): boolean {
@@ -63,26 +132,15 @@ export class BulkCancellation {
     return this.#selected.has(taskId);
   }
 
-  /**
-   * Waits for the primary, so that a deletion or a count that follows finds the tasks finished. Then cancels the children
-   * that no parent has ended, as when it had finished already.
-   */
-  async finish(): Promise<void> {
-    const unfinished = await this.#awaitQuiet();
-    const children = unfinished.filter((taskId) => this.#leftToParents.has(taskId));
-    for (const some of chunk(children, TASKS_PER_REQUEST)) await this.#request(some);
-  }
-
   /** Returns the unfinished tasks, or none after a stop. */
-  async #awaitQuiet(): Promise<readonly TaskId[]> {
+  async #awaitQuiet(taskIds: TaskIdSequence): Promise<readonly TaskId[]> {
     const { connection, layout } = this.#session;
-    const { taskIds, signal, stop } = this.#options;
+    const { signal, stop } = this.#options;
     let [unfinished, changedAt] = [taskIds, performance.now()];
     for (;;) {
       const left: TaskId[] = [];
-      for (let start = 0; start < unfinished.length; start += TASKS_PER_REQUEST) {
+      for (const some of slices(unfinished)) {
         if (stop.aborted) return [];
-        const some = unfinished.slice(start, start + TASKS_PER_REQUEST);
         const paths = some.map((taskId) => layout.status(taskId));
         const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });
         left.push(...some.filter((_, at) => exists[at] !== true));
@@ -98,8 +156,8 @@ export class BulkCancellation {
     const { connection, layout } = this.#session;
     const { by, reason, force, cascade, queuedUntil, signal } = this.#options;
     const details = {
-      by,
       queuedUntil,
+      ...(by !== undefined && { by }),
       ...(reason !== undefined && { reason }),
       ...(force && { force }),
       ...(cascade && { cascade }),

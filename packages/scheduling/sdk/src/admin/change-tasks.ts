@@ -7,6 +7,8 @@ import type { ReeveSession } from '../connection/session-access.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import type { TaskIdSequence } from './queued-tasks.ts';
+import { RetryOrder } from './retry-order.ts';
+import type { RetryScope } from './retry-scope.ts';
 import { TaskDeleter } from './task-deleter.ts';
 
 /** The number of tasks changed between two progress reports. */
@@ -36,7 +38,9 @@ export interface ChosenTasks {
   readonly finishedUntil?: number | undefined;
   /** For a cancellation or a move, the end of the selection. A task that is submitted or retried later is skipped. */
   readonly queuedUntil?: number | undefined;
-  /** Returns those that still match. A rate-limited change can take hours, and tasks change meanwhile. */
+  /** For a retry, the scope from which it was selected. */
+  readonly scope?: Pick<RetryScope, 'hasRerun'> | undefined;
+  /** Returns those that still match, in the same order. A rate-limited change can take hours, and tasks change meanwhile. */
   readonly stillFitting: (taskIds: readonly TaskId[], signal: AbortSignal) => Promise<readonly TaskId[]>;
 }
 
@@ -66,56 +70,80 @@ export async function* changeTasks(
   { signal, stop = signal }: ChangeSignals,
 ): AsyncGenerator<ChangeProgress> {
   const counts = { done: 0, skipped: 0, failed: 0 };
-  const retrier = new TaskRetrier(session);
-  const deleter = new TaskDeleter(session);
+  const retryOrder = order.do === 'retry' ? await RetryOrder.read(session, taskIds, signal) : undefined;
   const cancellation = new BulkCancellation(session, { ...order, taskIds, signal, stop });
+  const changers = { retrier: new TaskRetrier(session), retryOrder, deleter: new TaskDeleter(session), cancellation };
   const { perSecond = Number.POSITIVE_INFINITY } = order;
   const size = Math.min(STEP, perSecond);
   for (let start = 0; start < taskIds.length && !stop.aborted; start += size) {
     const startedAt = performance.now();
-    const chosen = taskIds.slice(start, start + size);
+    const chosen = (retryOrder ?? taskIds).slice(start, start + size);
     const fitting = await stillFitting(chosen, signal);
     counts.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ session, retrier, deleter, cancellation, taskIds: fitting, order, signal, stop, counts });
+    await CHANGES[order.do]({ session, ...changers, taskIds: fitting, order, signal, stop, counts });
     yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
   }
   if (taskIds.length === 0) yield { ...counts, tasks: 0 };
+  for await (const { done, skipped } of cancellation.cancelPostponed()) {
+    counts.done += done;
+    counts.skipped += skipped;
+    yield { ...counts, tasks: taskIds.length };
+  }
   if (order.do === 'cancel' && counts.done > 0) await cancellation.finish();
 }
 
 interface Step extends Required<ChangeSignals> {
   readonly session: ReeveSession;
   readonly retrier: TaskRetrier;
+  readonly retryOrder: RetryOrder | undefined;
   readonly deleter: TaskDeleter;
   readonly cancellation: BulkCancellation;
   readonly taskIds: readonly TaskId[];
-  readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil' | 'queuedUntil'>;
+  readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil' | 'queuedUntil' | 'scope'>;
   readonly counts: { done: number; skipped: number; failed: number };
 }
 
-async function retryAll({ retrier, taskIds, order, signal, stop, counts }: Step): Promise<void> {
-  await eachLimited(taskIds, IN_FLIGHT, async (taskId) => {
-    if (stop.aborted) return;
-    try {
-      const { by, fresh = false, finishedUntil } = order;
-      await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, fresh, finishedUntil });
-      counts.done += 1;
-    } catch (error) {
-      const code = codeOf(error);
-      // Another client retried the task first, or retention deleted it.
-      if (code === 'task_not_finished' || code === 'task_unknown') counts.skipped += 1;
-      else if (code === 'key_taken' || code === 'task_not_resumable') counts.failed += 1;
-      else throw error;
-    }
+/** Retries the tasks of a `serial` key one by one, because the first to be waiting may start at once. */
+async function retryAll(step: Step): Promise<void> {
+  const lastByKey = new Map<string, Promise<void>>();
+  await eachLimited(step.taskIds, IN_FLIGHT, (taskId) => {
+    const keys = step.retryOrder?.listSerialKeys(taskId) ?? [];
+    const retried = Promise.all(keys.map((key) => lastByKey.get(key))).then(async () => {
+      if (step.stop.aborted) return;
+      const outcome = await retryOne(step, taskId);
+      step.counts[outcome] += 1;
+    });
+    for (const key of keys) lastByKey.set(key, retried);
+    return retried;
   });
 }
 
+async function retryOne({ retrier, retryOrder, order, signal }: Step, taskId: TaskId): Promise<keyof Step['counts']> {
+  const { by, fresh = false, finishedUntil, scope } = order;
+  if (retryOrder?.isSuperseded(taskId) || (await scope?.hasRerun(taskId, signal))) return 'skipped';
+  try {
+    await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, fresh, finishedUntil });
+    return 'done';
+  } catch (error) {
+    const outcome = toRetryOutcome(codeOf(error));
+    if (outcome === undefined) throw error;
+    return outcome;
+  }
+}
+
+/** Returns how a bulk retry counts a task that was refused with this code, or undefined if the error ends the retry. */
+export function toRetryOutcome(code: string | undefined): 'skipped' | 'failed' | undefined {
+  // Another client retried the task first, or retention deleted it.
+  if (code === 'task_not_finished' || code === 'task_unknown') return 'skipped';
+  return code === 'key_taken' || code === 'task_not_resumable' ? 'failed' : undefined;
+}
+
 async function cancelAll({ cancellation, taskIds, counts }: Step): Promise<void> {
-  const done = await cancellation.cancel(taskIds);
+  const { done, skipped } = await cancellation.cancel(taskIds);
   counts.done += done;
-  counts.skipped += taskIds.length - done;
+  counts.skipped += skipped;
 }
 
 async function moveAll({ session, taskIds, order, signal, counts }: Step): Promise<void> {

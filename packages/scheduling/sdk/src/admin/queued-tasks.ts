@@ -1,9 +1,8 @@
-import type { ChangeChoice } from '@reeve/task-index';
 import { isQueuedAfter, readAll, toSpecResult } from '@reeve/task-store';
 import { findValue, type RecordResult, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
-const TASKS_PER_READ = 200;
+export const TASKS_PER_READ = 200;
 
 /** Task ids, newest first. */
 export interface TaskIdSequence {
@@ -28,18 +27,8 @@ export async function readQueued(
   return specs;
 }
 
-/** Returns the first `limit` tasks of a change. A task that was queued after the count does not use up the limit. */
-export async function takeNewest(
-  session: ReeveSession,
-  taskIds: TaskIdSequence,
-  { choice, limit, signal }: { readonly choice: ChangeChoice; readonly limit: number; readonly signal: AbortSignal },
-): Promise<readonly TaskId[]> {
-  // The finish time has already excluded such a task.
-  if (choice.do === 'retry' || choice.do === 'delete') return taskIds.slice(0, limit);
-  const taken: TaskId[] = [];
-  for (let start = 0; start < taskIds.length && taken.length < limit; start += TASKS_PER_READ) {
-    const some = taskIds.slice(start, start + TASKS_PER_READ);
-    taken.push(...(await readQueued(session, some, { queuedUntil: choice.upTo, signal })).keys());
-  }
-  return taken.slice(0, limit);
+/** Splits the tasks into slices of one read each. */
+export function* slices(taskIds: TaskIdSequence): Iterable<readonly TaskId[]> {
+  for (let start = 0; start < taskIds.length; start += TASKS_PER_READ)
+    yield taskIds.slice(start, start + TASKS_PER_READ);
 }

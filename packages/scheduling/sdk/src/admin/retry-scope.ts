@@ -107,10 +107,10 @@ export class RetryScope {
     return leftOut;
   }
 
-  /** Returns the tasks that no rerun has replaced since `findLeftOut`. */
-  async dropReplaced(taskIds: readonly TaskId[], signal: AbortSignal): Promise<readonly TaskId[]> {
-    for (const some of this.#batchWithAncestors(taskIds)) await this.#readReplaced(some, signal);
-    return taskIds.filter((taskId) => !this.#isReplaced(taskId));
+  /** Whether a rerun has replaced the task or one of its ancestors since `findLeftOut`. */
+  async hasRerun(taskId: TaskId, signal: AbortSignal): Promise<boolean> {
+    for (const some of this.#batchWithAncestors([taskId])) await this.#readReplaced(some, signal);
+    return this.#isReplaced(taskId);
   }
 
   /** Returns one key for all the tasks that a step has had in the runs of its workflow. Their tags name the step. */
@@ -149,8 +149,9 @@ export class RetryScope {
 
   async #readReplaced(taskIds: readonly TaskId[], signal: AbortSignal): Promise<void> {
     const { connection, layout } = this.#session;
-    const replaced = await connection.run(
-      (client, request) => new RerunStore(client, layout).findReplaced(taskIds, request),
+    const [, replaced] = await connection.run(
+      (client, request) =>
+        Promise.all([client.sync(layout.root, request), new RerunStore(client, layout).findReplaced(taskIds, request)]),
       { signal },
     );
     for (const taskId of replaced) this.#originals.add(taskId);

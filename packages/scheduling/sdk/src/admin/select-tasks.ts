@@ -3,20 +3,18 @@ import type { ReeveSession } from '../connection/session-access.ts';
 import { type ArchivedMatches, addArchivedMatches, countArchivedMatches } from '../history/archived-index.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
 import type { ChosenTasks } from './change-tasks.ts';
-import { takeNewest } from './queued-tasks.ts';
 import { RetryScope } from './retry-scope.ts';
+import { type ChangeSettings, takeLimited } from './take-limited.ts';
 
 /** The tasks of a bulk change. `counts` ignores the limit. */
 export interface Selection extends ChosenTasks, ArchivedMatches {
   readonly counts: ChangeCounts;
 }
 
-interface SelectOptions {
+interface SelectOptions extends ChangeSettings {
   readonly signal: AbortSignal;
-  /** Selects only this many tasks, newest first. */
+  /** Selects only this many tasks; see `takeLimited`. */
   readonly limit?: number | undefined;
-  /** For a retry; see `RetryOptions`. */
-  readonly fresh?: boolean | undefined;
   readonly onScanned?: (tasks: number) => void;
 }
 
@@ -24,8 +22,9 @@ interface SelectOptions {
 export async function selectTasks(
   session: ReeveSession,
   choice: ChangeChoice,
-  { signal, limit = Number.POSITIVE_INFINITY, fresh, onScanned }: SelectOptions,
+  { limit = Number.POSITIVE_INFINITY, onScanned, ...options }: SelectOptions,
 ): Promise<Selection> {
+  const { signal, fresh } = options;
   const chosen = chosenBy(choice);
   const counted = new ChangeCount(choice);
   let taskIds = new TaskIdList();
@@ -56,25 +55,23 @@ export async function selectTasks(
     ...partial,
     ...(scope && (await countArchivedMatches(session, chosen, signal))),
     counts: counted.counts,
-    taskIds: limit < taskIds.length ? await takeNewest(session, taskIds, { choice, limit, signal }) : taskIds,
+    taskIds: limit < taskIds.length ? await takeLimited(session, taskIds, { ...options, choice, limit }) : taskIds,
     finishedUntil: chosen.finishedUntil,
     queuedUntil: choice.upTo,
-    stillFitting: createRecheck(session, choice, { scope }),
+    stillFitting: createRecheck(session, choice),
+    scope,
   };
 }
 
-interface RecheckOptions {
-  /** The scope of a retry. */
-  readonly scope: RetryScope | undefined;
-  /** See `MatchingTasks`. */
-  readonly releases?: ReadonlyMap<string, string> | undefined;
-}
-
-/** Returns a `stillFitting` that reads the coordinators. A deletion also keeps the tasks that are only in history. */
+/**
+ * Returns a `stillFitting` that reads the coordinators. A deletion also keeps the tasks that are only in history.
+ *
+ * @param releases see `MatchingTasks`
+ */
 export function createRecheck(
   session: ReeveSession,
   choice: ChangeChoice,
-  { scope, releases }: RecheckOptions,
+  releases?: ReadonlyMap<string, string>,
 ): ChosenTasks['stillFitting'] {
   const chosen = chosenBy(choice);
   const current = new MatchingTasks(session, chosen, chosen.release && releases);
@@ -84,7 +81,7 @@ export function createRecheck(
     const archived = choice.do === 'delete' ? taskIds.filter((taskId) => !index.has(taskId)) : [];
     // The records of a sleeping task do not name its last worker, so that part of the selection stands.
     const sleeping = (worker ?? host ?? release) ? index.ids(anywhere).filter((id) => index.get(id)?.suspended) : [];
-    const fitting = [...new Set([...index.ids(chosen), ...sleeping, ...archived])];
-    return scope === undefined ? fitting : scope.dropReplaced(fitting, signal);
+    const fitting = new Set([...index.ids(chosen), ...sleeping, ...archived]);
+    return taskIds.filter((taskId) => fitting.has(taskId));
   };
 }

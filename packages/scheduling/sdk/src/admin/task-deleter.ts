@@ -32,14 +32,31 @@ export class TaskDeleter {
     { finishedUntil, ...options }: CallOptions & { readonly finishedUntil?: number | undefined },
   ): Promise<readonly TaskId[]> {
     const { connection, layout } = this.#session;
+    const unneeded = await this.#dropUnreaching(taskIds, options);
+    return connection.runGuarded(
+      (client, request) => new TaskChangesStore(client, layout).remove(unneeded, { ...request, finishedUntil }),
+      options,
+    );
+  }
+
+  /** Returns the tasks that `delete` would not keep. */
+  async findDeletable(taskIds: readonly TaskId[], options: CallOptions): Promise<readonly TaskId[]> {
+    const { connection, layout } = this.#session;
+    const candidates = await this.#dropUnreaching(taskIds, options);
+    const needed = await connection.run(
+      (client, request) => new TaskChangesStore(client, layout).findNeeded(candidates, request),
+      options,
+    );
+    return candidates.filter((taskId) => !needed.includes(taskId));
+  }
+
+  /** Drops the cancelled parents whose cancellation has yet to reach a child. */
+  async #dropUnreaching(taskIds: readonly TaskId[], options: CallOptions): Promise<readonly TaskId[]> {
     const unneeded = new Set(taskIds);
     await eachLimited(await this.#findCancelledParents(taskIds, options), PARENTS_IN_FLIGHT, async (parent) => {
       if (await this.#hasUnreachedChild(parent, options)) unneeded.delete(parent.taskId);
     });
-    return connection.runGuarded(
-      (client, request) => new TaskChangesStore(client, layout).remove([...unneeded], { ...request, finishedUntil }),
-      options,
-    );
+    return [...unneeded];
   }
 
   #findCancelledParents(taskIds: readonly TaskId[], options: CallOptions): Promise<readonly CancelledParent[]> {

@@ -1,14 +1,15 @@
-import { type Change, chosenBy, type IndexFilter } from '@reeve/task-index';
+import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { listWithArchived } from '../history/list-archived.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
-import { FILTER_FIELDS, requireFields, type TaskFilter, toIndexFilter } from '../query/task-filter.ts';
+import { FILTER_FIELDS, type FilterTime, requireFields, type TaskFilter, toIndexFilter } from '../query/task-filter.ts';
 import type { PageOptions, TaskPage } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
 import {
   invalidArgument,
+  quoteValue,
   requireBoolean,
   requireCount,
   requireQueueName,
@@ -22,10 +23,15 @@ import { selectTasks } from './select-tasks.ts';
 export interface BulkOptions extends Pick<CallOptions, 'signal'> {
   /** Counts the tasks without changing them. */
   readonly dryRun?: boolean | undefined;
-  /** Changes only this many tasks, newest first. */
+  /** Changes only this many tasks, newest first. A retry prefers the tasks that have gone longest without one. */
   readonly limit?: number | undefined;
   /** Maximum number of changes per second. */
   readonly perSecond?: number | undefined;
+  /**
+   * Leaves alone the tasks that are submitted, retried or finished after this time, from which ages in the filter count
+   * too. Default: now. To continue an interrupted change, repeat the call with the same value.
+   */
+  readonly upTo?: Date | number | undefined;
 }
 
 /** Options for `tasks.cancel()`. */
@@ -61,7 +67,7 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   readonly tasks: number;
   /** How many of them were changed. */
   readonly done: number;
-  /** How many no longer qualified when their turn came, or were not deleted because an unfinished task needs them. */
+  /** How many no longer qualified when their turn came, were not deleted because an unfinished task needs them, or were not retried because a newer task has their debounce key. */
   readonly skipped: number;
   /** How many could not be retried, because their deduplication key is held or they cannot resume. */
   readonly failed: number;
@@ -134,31 +140,53 @@ export class Tasks {
   }
 
   async #change(action: Change, given: TaskFilter, options: AnyOptions): Promise<BulkResult> {
-    const filter = parseChangeFilter(action, given);
     checkOptions(action, options);
     const { signal = new AbortController().signal, dryRun, limit, includeOnce, by = 'sdk', ...rest } = options;
-    const choice = { do: action, filter, upTo: Date.now(), once: includeOnce ? ('too' as const) : undefined };
+    const upTo = parseUpTo(options.upTo);
+    const filter = parseChangeFilter(action, given, Math.min(upTo, Date.now()));
+    const choice = { do: action, filter, upTo, once: includeOnce ? ('too' as const) : undefined };
     const { counts, incomplete, archived, ...selected } = await selectTasks(this.#session, choice, {
+      ...rest,
       signal,
       limit,
-      fresh: rest.fresh,
     });
     let progress = { tasks: selected.taskIds.length, done: 0, skipped: 0, failed: 0 };
     const order = { ...rest, ...selected, do: action, by };
     if (dryRun !== true) for await (const update of changeTasks(this.#session, order, { signal })) progress = update;
     if (signal.aborted)
-      throw new ReeveError({ code: 'aborted' }, `Aborted after ${progress.done} of ${progress.tasks} tasks.`);
+      throw new ReeveError(
+        { code: 'aborted', advice: `To continue, repeat the call with { upTo: ${upTo} }.` },
+        `Aborted after ${progress.done} of ${progress.tasks} tasks.`,
+      );
     return { ...progress, leftOut: counts.leftOut, ...(archived && { archived }), ...(incomplete && { incomplete }) };
   }
 }
 
-function parseFilter(filter: TaskFilter): IndexFilter {
+function parseFilter(filter: TaskFilter, now?: number): IndexFilter {
   requireFields(filter, 'filter', FILTER_FIELDS);
-  return toIndexFilter(filter);
+  return toIndexFilter(filter, now);
 }
 
-function parseChangeFilter(action: Change, given: TaskFilter): IndexFilter {
-  const filter = parseFilter(given);
+function parseUpTo(upTo: Date | number = Date.now()): number {
+  const ms = upTo instanceof Date ? upTo.getTime() : upTo;
+  if (!Number.isSafeInteger(ms))
+    throw invalidArgument(`Invalid \`upTo\` ${quoteValue(upTo)}: expected a Date or epoch milliseconds.`);
+  return ms;
+}
+
+function requirePlausibleTime(time: FilterTime | undefined, name: (typeof TIME_FIELDS)[number]): void {
+  // An early date can be meant, unless it is what `new Date()` makes of epoch seconds: the second half of January 1970.
+  const isSeconds = time instanceof Date && time.getTime() >= 1e9 && time.getTime() < 2.5e9;
+  if (!isSeconds && !(typeof time === 'number' && isMistakenTimestamp(name, time))) return;
+  throw invalidArgument(`Invalid \`${name}\` ${Number(time)}: as milliseconds since the epoch, that is before 1974.`, {
+    advice:
+      "For an age, pass a string such as '2h'. Multiply epoch seconds by 1000. To select all tasks, pass { since: 0 }.",
+  });
+}
+
+function parseChangeFilter(action: Change, given: TaskFilter, now: number): IndexFilter {
+  const filter = parseFilter(given, now);
+  for (const name of TIME_FIELDS) requirePlausibleTime(given[name], name);
   // With `{ queue, fairnessKey: user.tenant }`, a missing tenant must not select the tasks of all tenants.
   const unset = FILTER_FIELDS.find((name) => name in given && !((name === 'tags' ? 'tag' : name) in filter));
   if (unset !== undefined)
@@ -178,7 +206,7 @@ function parseChangeFilter(action: Change, given: TaskFilter): IndexFilter {
 }
 
 function checkOptions(action: Change, options: AnyOptions): void {
-  requireFields(options, 'option', [...OWN_OPTIONS[action], 'dryRun', 'limit', 'perSecond', 'signal']);
+  requireFields(options, 'option', [...OWN_OPTIONS[action], 'dryRun', 'limit', 'perSecond', 'upTo', 'signal']);
   for (const name of ['dryRun', 'cascade', 'force', 'fresh', 'includeOnce'] as const)
     requireBoolean(options[name], name);
   for (const name of ['limit', 'perSecond'] as const) requireCount(options[name], name);

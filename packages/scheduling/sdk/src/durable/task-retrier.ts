@@ -50,6 +50,15 @@ export class TaskRetrier {
     await this.#redrive(root, { ...options, retried, fresh, finishedUntil });
   }
 
+  /** Throws what `retry` would throw before it retries any task, and writes nothing. */
+  async check(taskId: TaskId, { fresh = false, ...options }: Omit<RetryRequest, 'retried'>): Promise<void> {
+    await this.#check({ taskId, run: undefined }, options);
+    if (fresh) return;
+    await this.#requireResumable(taskId, options);
+    const parent = await this.#children.readParent(taskId, options);
+    if (parent !== undefined) await this.#checkKeys(await this.#findDescendants(parent, options), options);
+  }
+
   /** Returns the children to retry, then the grandchildren, and so on. */
   async #findDescendants(
     root: FinishedParent,
@@ -74,8 +83,7 @@ export class TaskRetrier {
     { at, by }: Retried,
     options: CallOptions,
   ): Promise<void> {
-    const keyed = generations.flat().filter(({ keyHash }) => keyHash !== undefined);
-    await eachLimited(keyed, RETRIES_IN_FLIGHT, (child) => this.#check(child, options).catch(ignoreChanged));
+    await this.#checkKeys(generations, options);
     // Children first, or the parent would see their old statuses.
     for (const children of generations.toReversed()) {
       await eachLimited(toSequences(children), RETRIES_IN_FLIGHT, async (sequence) => {
@@ -85,6 +93,11 @@ export class TaskRetrier {
         }
       });
     }
+  }
+
+  async #checkKeys(generations: readonly (readonly FailedChild[])[], options: CallOptions): Promise<void> {
+    const keyed = generations.flat().filter(({ keyHash }) => keyHash !== undefined);
+    await eachLimited(keyed, RETRIES_IN_FLIGHT, (child) => this.#check(child, options).catch(ignoreChanged));
   }
 
   #requireResumable(taskId: TaskId, options: CallOptions): Promise<void> {

@@ -1,5 +1,5 @@
 import { nearest, parseDurationMs } from '@reeve/base';
-import { ANY_SIGNAL, type IndexFilter, PHASES } from '@reeve/task-index';
+import { ANY_SIGNAL, type FilterField, type IndexFilter, PHASES } from '@reeve/task-index';
 import type { TaskDescription } from '@reeve/task-store';
 import { OUTCOMES } from '@reeve/tasks';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
@@ -63,10 +63,10 @@ export interface TaskFilter {
 
 const STATES: readonly TaskState[] = ['waiting', 'running', ...OUTCOMES];
 
-type Parser<Field extends keyof IndexFilter> = (value: unknown, name: string) => IndexFilter[Field];
+type Parser<Field extends keyof IndexFilter> = (value: unknown, name: string, now: number) => IndexFilter[Field];
 
 /** Fails to compile when `IndexFilter` gains a condition that the SDK lacks. */
-const PARSERS: { readonly [Field in Exclude<keyof IndexFilter, 'repeat' | 'tag'>]: Parser<Field> } & {
+const PARSERS: { readonly [Field in Exclude<FilterField, 'tag'>]: Parser<Field> } & {
   readonly tags: Parser<'tag'>;
 } = {
   state: (value, name) => parseChoices(value, name, STATES),
@@ -98,10 +98,15 @@ const PARSERS: { readonly [Field in Exclude<keyof IndexFilter, 'repeat' | 'tag'>
 
 export const FILTER_FIELDS = Object.keys(PARSERS) as readonly (keyof TaskFilter)[];
 
-/** Converts the fields that restrict the selection. @throws ReeveError `invalid_argument`, `invalid_task` */
-export function toIndexFilter(filter: TaskFilter): IndexFilter {
+/**
+ * Converts the fields that restrict the selection.
+ *
+ * @param now the time from which ages count
+ * @throws ReeveError `invalid_argument`, `invalid_task`
+ */
+export function toIndexFilter(filter: TaskFilter, now: number = Date.now()): IndexFilter {
   const conditions = FILTER_FIELDS.flatMap((name) => {
-    const condition = filter[name] === undefined ? undefined : PARSERS[name](filter[name], name);
+    const condition = filter[name] === undefined ? undefined : PARSERS[name](filter[name], name, now);
     return condition === undefined ? [] : [[name === 'tags' ? 'tag' : name, condition] as const];
   });
   return Object.fromEntries(conditions);
@@ -150,10 +155,10 @@ function parseTagValues(value: unknown): IndexFilter['tag'] {
   return tags.length === 0 ? undefined : Object.fromEntries(tags);
 }
 
-function parseTime(value: unknown, name: string): number {
+function parseTime(value: unknown, name: string, now: number): number {
   // Digits alone could be a timestamp as well as an age.
   const ageMs = typeof value === 'string' && Number.isNaN(Number(value)) ? parseDurationMs(value) : undefined;
-  const time = ageMs === undefined ? value : Date.now() - ageMs;
+  const time = ageMs === undefined ? value : now - ageMs;
   const ms = time instanceof Date ? time.getTime() : time;
   if (typeof ms === 'number' && Number.isFinite(ms)) return Math.max(0, Math.ceil(ms));
   throw invalidArgument(

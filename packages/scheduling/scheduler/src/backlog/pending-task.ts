@@ -78,6 +78,8 @@ const UNTRIED: AttemptHistory = {
 export interface StoredSpec {
   readonly value: TaskSpec;
   readonly czxid: number;
+  /** When it was stored, on the coordinators' clock. Its throttle counts from then. */
+  readonly ctime?: number | undefined;
   /** Whether `notBefore` only starts its deadlines. Waiting for it on a lagging clock would let later serial tasks pass. */
   readonly isDue?: boolean | undefined;
   /** Set if the payload was dropped, on which a workflow's requirements depend. */

@@ -51,8 +51,12 @@ export interface UniqueKey {
 export interface UniqueRecord {
   readonly taskId: TaskId;
   readonly while?: 'waiting';
-  /** The key is held at least until this time, whatever happens to the task. */
+  /** The end of its throttle by the submitters' clocks. Earlier releases read and write only this. */
   readonly takenUntil?: number;
+  /** The end of its throttle by the coordinators' clock. */
+  readonly storedUntil?: number;
+  /** Its throttle also lasts for this long after this record's write. A reader adds that to `storedUntil`. */
+  readonly storedForMs?: number;
   /** When the first of the replaced tasks was submitted. */
   readonly since?: number;
   /** `since` by the coordinators' clock. 0 stands for the time of this record's write. Earlier releases omit it. */
@@ -71,17 +75,19 @@ export interface UniqueRecord {
 /** A key's holder and the state of its task, which is `started` from its first assignment on. */
 export interface KeyHolder extends UniqueRecord {
   readonly task: 'waiting' | 'started' | 'finished' | 'gone';
-  /** Set if the task is being cancelled or, with `takenUntil`, if it was cancelled or has expired. */
+  /** Set if the task is being cancelled or, with `takenUntil`, if its outcome has ended the throttle. */
   readonly isCancelled?: boolean;
   /** Set if the unfinished task has missed a deadline by the coordinators' clock, so that the primary will end it. */
   readonly isOverdue?: boolean;
+  /** Whether `storedUntil` lies ahead, if the reader has checked that on the coordinators' clock. */
+  readonly isThrottled?: boolean;
 }
 
 export function isUniqueKey(text: unknown): text is string {
   return typeof text === 'string' && TEXT.test(text) && Buffer.byteLength(text) <= UNIQUE_KEY_BYTES_MAX;
 }
 
-/** Whether a task with this status ends its throttle. */
+/** Whether a task with this status ends its throttle. A lost task may have done its work, so it does not. */
 export function isUndone({ outcome }: { readonly outcome: string }): boolean {
   return outcome === 'cancelled' || outcome === 'expired';
 }
@@ -105,5 +111,10 @@ export function decideClaim(
   if (holder === undefined) return 'take';
   if (holder.task === 'waiting' && ifTaken === 'replace' && holder.isCancelled !== true) return 'replace';
   if (isAbandoned(holder) && key?.startsWith(IDEMPOTENCY_KEY_PREFIX) !== true) return 'take';
-  return isHolding(holder) || now < (holder.takenUntil ?? 0) ? 'taken' : 'take';
+  return isHolding(holder) || (holder.isThrottled ?? now < findThrottleEnd(holder)) ? 'taken' : 'take';
+}
+
+/** Returns 0 for a key without a throttle. */
+export function findThrottleEnd({ storedUntil, takenUntil }: UniqueRecord): number {
+  return storedUntil ?? takenUntil ?? 0;
 }

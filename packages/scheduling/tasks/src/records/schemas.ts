@@ -313,6 +313,8 @@ const unique = z.object({
   taskId: z.string().refine(isTaskId),
   while: z.literal('waiting').exactOptional(),
   takenUntil: count.exactOptional(),
+  storedUntil: z.number().exactOptional(),
+  storedForMs: count.exactOptional(),
   follows: z.string().refine(isTaskId).exactOptional(),
   after: z.union([z.enum(['none', 'unknown']), z.string().refine(isTaskId)]).exactOptional(),
   hasDeadline: z.literal(true).exactOptional(),

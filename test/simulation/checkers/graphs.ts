@@ -2,6 +2,7 @@
 
 import type { Call, Violation } from '../history.ts';
 import { FAILING_RUNS_MAX, type Graph, type GraphNode, generateGraph } from '../workloads/graph.ts';
+import { checkUndoSteps, groupStepRuns, listUndoRuns, type StepRuns } from './graph-undos.ts';
 import { groupBy } from './groups.ts';
 import { type Run, readHandler, readPayload, type Task } from './task.ts';
 
@@ -12,6 +13,8 @@ interface Unit {
   readonly steps: readonly Place[];
   /** The runs of all its tasks, oldest first. */
   readonly runs: readonly Run[];
+  /** The runs of the undo steps of the unit and of the enclosing steps. */
+  readonly undos: readonly Run[];
 }
 
 interface Place {
@@ -30,6 +33,8 @@ const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
 const hasSucceeded = (run: Run | undefined) => run?.status?.outcome === 'succeeded';
 const findLatest = ({ runs }: Pick<Unit, 'runs'>, before: number) =>
   runs.findLast(({ start }) => start.position < before);
+const wasUndone = ({ undos }: Unit, run: Run | undefined, before: number) =>
+  undos.some(({ start }) => run !== undefined && run.start.position < start.position && start.position < before);
 const listCauses = ({ steps }: Unit) => steps.flatMap(({ node, upstream }) => [node, ...upstream]);
 const isConditional = (unit: Unit) => listCauses(unit).some(({ run }) => run === 'unsuccessful');
 const isWithin = ({ steps }: Unit, nodes: readonly GraphNode[]) => steps.some(({ node }) => nodes.includes(node));
@@ -45,11 +50,13 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
   for (const [root, family] of groupBy(tasks.values(), (task) => findGraphRoot(task, tasks))) {
     const { shape } = (readPayload(root) as { readonly input: { readonly shape: number } }).input;
     const members = family.map((task) => endWithDurableParent(task, tasks.get(task.spec.parent ?? '')));
-    const units = listUnits(generateGraph(shape), { tasks: groupBy(members, toUnitName), enclosing: [] });
+    const [graph, stepRuns] = [generateGraph(shape), groupStepRuns(root, tasks)];
+    const units = listUnits(graph, { tasks: groupBy(members, toUnitName), stepRuns, enclosing: [] });
     const subject = { root, units, calls: calls.filter(({ taskId }) => taskId === root.id) };
     const findings = [
       ...units.flatMap((unit) => [...checkRepeats(unit, subject), ...checkOrder(unit, subject)]),
       ...root.runs.flatMap((run) => [...checkEnd(run, subject)]),
+      ...checkUndoSteps(graph, { ...subject, stepRuns }),
     ];
     for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
   }
@@ -70,20 +77,28 @@ function toUnitName(task: Task): string | undefined {
   return readHandler(task) === 'work' ? `${node.slice(node.indexOf('/') + 1)}#${part}` : undefined;
 }
 
-function listUnits(
-  { nodes }: Graph,
-  { tasks, enclosing }: { readonly tasks: ReadonlyMap<string, Task[]>; readonly enclosing: readonly Place[] },
-): readonly Unit[] {
+interface Family {
+  readonly tasks: ReadonlyMap<string, Task[]>;
+  readonly stepRuns: StepRuns;
+  readonly enclosing: readonly Place[];
+}
+
+function listUnits({ nodes }: Graph, { tasks, stepRuns, enclosing }: Family): readonly Unit[] {
   const listUpstream = ({ after }: GraphNode): readonly GraphNode[] =>
     nodes.filter(({ name }) => after.includes(name)).flatMap((node) => [node, ...listUpstream(node)]);
   return nodes.flatMap((node) => {
     const steps = [...enclosing, { node, upstream: listUpstream(node) }];
-    if (node.inner !== undefined) return listUnits(node.inner, { tasks, enclosing: steps });
+    if (node.inner !== undefined) return listUnits(node.inner, { tasks, stepRuns, enclosing: steps });
     if (node.kind === 'sleep' || node.kind === 'skipped') return [];
     return (node.kind === 'task' ? [0] : [0, 1]).map((part) => {
       const name = `${steps.map((step) => step.node.name).join('/')}#${part}`;
       const runs = (tasks.get(name) ?? []).flatMap((task) => task.runs);
-      return { name, steps, runs: runs.sort((a, b) => a.start.position - b.start.position) };
+      const undos = listUndoRuns(
+        stepRuns,
+        steps.map((step) => step.node),
+        part,
+      );
+      return { name, steps, undos, runs: runs.sort((a, b) => a.start.position - b.start.position) };
     });
   });
 }
@@ -108,7 +123,12 @@ function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
     if (findLatest(subject.root, span.from) === findLatest(subject.root, span.to))
       yield `${unit.name} ran twice in one run`;
     if (endOf(previous) > span.to) yield `${unit.name} was submitted while its earlier task was unfinished`;
-    if (hasSucceeded(previous) && !followsCleanUp && !wasReset(unit, subject, span))
+    if (
+      hasSucceeded(previous) &&
+      !followsCleanUp &&
+      !wasReset(unit, subject, span) &&
+      !wasUndone(unit, previous, span.to)
+    )
       yield `${unit.name} ran again after it had succeeded`;
   }
 }
@@ -120,7 +140,8 @@ function* checkOrder(unit: Unit, { units }: Subject): Generator<string> {
       const mustSucceed = node.run === 'succeeded' && !isConditional(other);
       const isEarly = ({ start: { position } }: Run) => {
         const needed = findLatest(other, position);
-        return (needed !== undefined && endOf(needed) > position) || (mustSucceed && !hasSucceeded(needed));
+        const isCurrent = hasSucceeded(needed) && !wasUndone(other, needed, position);
+        return (needed !== undefined && endOf(needed) > position) || (mustSucceed && !isCurrent);
       };
       if (unit.runs.some(isEarly)) yield `${unit.name} did not wait for ${other.name}`;
     }
@@ -143,7 +164,10 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
     const latest = findLatest(unit, to);
     const since = latest?.start.position ?? 0;
     const isStale = (other: Unit) => (findLatest(other, to)?.start.position ?? 0) > since;
-    const isOutdated = before.some(isStale) || wasReset(unit, subject, { from: since, to });
+    // The repeat of an undone step repeats no other step.
+    const outdates = (other: Unit) => isStale(other) && !wasUndone(other, findLatest(other, since), to);
+    const isOutdated =
+      before.some(outdates) || wasReset(unit, subject, { from: since, to }) || wasUndone(unit, latest, to);
     if (outcome === 'succeeded' && !isConditional(unit) && (isOutdated || !hasSucceeded(latest)))
       yield `run ${number} succeeded without a current result of ${unit.name}`;
     const guarded = listPredecessors({ ...unit, steps: unit.steps.slice(-1) }, units);

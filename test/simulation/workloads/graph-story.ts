@@ -2,11 +2,11 @@ import { sleep } from '@reeve/base/timers';
 import { newTaskId } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import type { Client } from './client.ts';
-import { generateGraph, REPLAYED_SHAPES_FROM, toHeldKey, toWorkflow } from './graph.ts';
+import { generateGraph, REPLAYED_SHAPES_FROM, toHeldKey, toWorkflow, UNDO_SHAPES_FROM } from './graph.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
-const SHAPES = Array.from({ length: 1.5 * REPLAYED_SHAPES_FROM }, (_, shape) => shape);
+const SHAPES = Array.from({ length: 2 * UNDO_SHAPES_FROM }, (_, shape) => shape);
 const RUNS_MAX = 6;
 
 /**
@@ -26,8 +26,8 @@ export const graphStory = story(
   },
   async (client, { shape, cancelRun, cancelMs, force, freshRun, fromRun, fromStep }) => {
     const [id, graph] = [newTaskId(), generateGraph(shape)];
-    const holder =
-      shape >= REPLAYED_SHAPES_FROM && (await client.reeve.submit('work', { ms: 1_000 }, { unique: toHeldKey(id) }));
+    const isReplayed = shape >= REPLAYED_SHAPES_FROM && shape < UNDO_SHAPES_FROM;
+    const holder = isReplayed && (await client.reeve.submit('work', { ms: 1_000 }, { unique: toHeldKey(id) }));
     const workflow = await client.reeve.workflows.submit('graph', toWorkflow(graph, id), { shape }, { id });
     const from = graph.nodes.filter(({ kind }) => kind !== 'sleep' && kind !== 'skipped')[fromStep]?.name;
     for (let run = 1; run <= RUNS_MAX; run += 1) {

@@ -19,12 +19,17 @@ export interface GraphNode {
   /** Its last part fails in this many runs of the outermost workflow. */
   readonly failingRuns: number;
   readonly inner?: Graph;
+  /** Its undo step, which is named by `toUndoName`. */
+  readonly undo?: Pick<GraphNode, 'ms' | 'failingRuns'>;
 }
 
 export const FAILING_RUNS_MAX = 2;
 const DEPTH_MAX = 2;
 /** From this shape on, a workflow is replayed after outcomes that have left no task. */
 export const REPLAYED_SHAPES_FROM = 10_000;
+/** From this shape on, steps have undo steps instead. */
+export const UNDO_SHAPES_FROM = 15_000;
+export const toUndoName = (name: string) => `${name}-undo`;
 /** Another task holds this deduplication key during the first second of a workflow. */
 export const toHeldKey = (path: string) => `held-${path.split('/')[0]}`;
 
@@ -33,6 +38,7 @@ export function generateGraph(shape: number): Graph {
   const random = new SeededRandom(shape, 'graph');
   const graph = drawGraph(random, 0);
   if (shape < REPLAYED_SHAPES_FROM) return graph;
+  if (shape >= UNDO_SHAPES_FROM) return addUndoSteps(graph, random);
   const plain = graph.nodes.filter(({ run }) => run === 'succeeded');
   const [refused, skipped] = [random.pick(plain), random.pick(plain)];
   const nodes = graph.nodes.map((node): GraphNode => {
@@ -42,6 +48,18 @@ export function generateGraph(shape: number): Graph {
   });
   const long = { name: 'z', kind: 'task', after: [], run: 'succeeded', option: 'none', failingRuns: 0 } as const;
   return { ...graph, nodes: [...nodes, { ...long, ms: 3_500 }] };
+}
+
+function addUndoSteps(graph: Graph, random: SeededRandom): Graph {
+  const nodes = graph.nodes.map((node): GraphNode => {
+    const undo = { ms: random.pick([1, 20, 150, 150, 2_300]), failingRuns: random.pick([0, 0, 0, 0, 1, 2]) };
+    return {
+      ...node,
+      ...(node.inner && { inner: addUndoSteps(node.inner, random) }),
+      ...(node.kind !== 'sleep' && random.happens(0.6) && { undo }),
+    };
+  });
+  return { ...graph, nodes };
 }
 
 function drawGraph(random: SeededRandom, depth: number): Graph {
@@ -71,7 +89,15 @@ export function toWorkflow({ onFailure, nodes }: Graph, path: string): WorkflowD
     const { name, after, run } = node;
     return [name, { ...(after.length > 0 && { after, run }), ...toStep(node, `${path}/${name}`) }];
   });
-  return { onFailure, steps: Object.fromEntries(steps) };
+  const undoSteps = nodes.flatMap(({ name, kind, undo }) => {
+    const payload = {
+      ...undo,
+      node: `${path}/${toUndoName(name)}`,
+      ...(kind === 'each' && { part: { $from: 'item' } }),
+    };
+    return undo === undefined ? [] : [[toUndoName(name), { undoes: name, task: { handler: 'work', payload } }]];
+  });
+  return { onFailure, steps: Object.fromEntries([...steps, ...undoSteps]) };
 }
 
 function toStep({ kind, option, ms, failingRuns, inner }: GraphNode, node: string): object {

@@ -76,7 +76,7 @@ function classifyInWorkflow([top, , field, ...rest]: readonly PathSegment[]): Sc
   if (top?.key === 'result') return 'data';
   if (top?.key !== 'steps' || field === undefined) return 'setting';
   if (field.key === 'task') return classifyInTask(rest);
-  if (['envFrom', 'after', 'signal'].includes(field.key)) return 'text';
+  if (['envFrom', 'after', 'undoes', 'signal'].includes(field.key)) return 'text';
   // A command receives its items as strings anyway.
   if (field.key === 'each') return field.sibling('task', 'handler') === undefined ? 'item' : 'data';
   return field.key === 'when' && (rest[0]?.key === 'value' || rest[0]?.key === 'equals') ? 'data' : 'setting';

@@ -4,7 +4,7 @@ import { listFolders } from './journal-folders.ts';
 import { addMarkers } from './markers.ts';
 import { writeMulti } from './multi-write.ts';
 
-const MARKER = /^~(tolerated|items_[\da-f]+)-(\d+)-(.+)$/;
+const MARKER = /^~(tolerated|undone|items_[\da-f]+)-(\d+)-(.+)$/;
 
 /** A step of the workflow `taskId`. */
 interface WorkflowStep {
@@ -12,8 +12,11 @@ interface WorkflowStep {
   readonly step: string;
 }
 
-/** `tolerated`: the step has succeeded although some of its items failed. `items_`: the digest of its list. */
-export type StepFact = 'tolerated' | `items_${string}`;
+/**
+ * `tolerated`: the step has succeeded although some of its items failed. `items_`: the digest of its list. `undone`: every
+ * item of that list has been undone.
+ */
+export type StepFact = 'tolerated' | 'undone' | `items_${string}`;
 
 export interface RunFact {
   readonly run: number;

@@ -1,5 +1,5 @@
 import { nearest } from '@reeve/base';
-import { commandField, findTarget, listPaths, listStepPaths } from './dependencies.ts';
+import { commandField, findTarget, listPaths, listStepPaths, viewFrom } from './dependencies.ts';
 import { isReference, pathRoot, referencesItem } from './reference.ts';
 import { quote, suggest } from './schema.ts';
 import { isCommandStep, isFanOutTask, STATUS_FIELDS } from './step-outcome.ts';
@@ -19,12 +19,12 @@ export function checkReferences(workflow: Workflow): void {
     const { task = {}, when, each } = step;
     checkSyntax([splitPayload(task).payload, listDynamicFields(task), when?.value, when?.equals, each], subject, roots);
     checkBarePaths(step, subject, workflow);
-    checkItemUse(step, subject);
+    checkItemUse(step, subject, workflow);
     if (!isWaitStep(step)) {
       checkTaskFields(step, subject);
       checkArguments(step, subject);
     }
-    for (const path of listStepPaths(step)) checkPath(path, subject, workflow);
+    for (const path of listStepPaths(step)) checkPath(path, subject, viewFrom(step, workflow));
   }
   const subject = 'The result';
   checkSyntax(workflow.result, subject, roots);
@@ -77,9 +77,10 @@ function checkBarePaths({ when, each }: AnyStep, subject: string, { steps }: Wor
   );
 }
 
-function checkItemUse(step: AnyStep, subject: string): void {
+function checkItemUse(step: AnyStep, subject: string, { steps }: Workflow): void {
   if (referencesItem(step.each)) throw invalidWorkflow(`${subject} cannot reference "item" in "each".`);
-  if (step.each === undefined && listStepPaths(step).some((path) => pathRoot(path) === 'item'))
+  const { each } = step.undoes === undefined ? step : (steps[step.undoes] as AnyStep);
+  if (each === undefined && listStepPaths(step).some((path) => pathRoot(path) === 'item'))
     throw invalidWorkflow(`${subject} references "item", which requires "each".`);
 }
 

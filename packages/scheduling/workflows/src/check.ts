@@ -1,4 +1,5 @@
 import { checkReferences } from './check-references.ts';
+import { checkUndoSteps } from './check-undo-steps.ts';
 import { isItemCondition } from './condition.ts';
 import { findCycle, findDependencies, listPaths, listStepPaths } from './dependencies.ts';
 import { findReferences, pathRoot } from './reference.ts';
@@ -8,7 +9,6 @@ import { listDynamicFields, normalizeTask, splitPayload } from './task-template.
 import { isWaitStep } from './wait-step.ts';
 import {
   type AnyStep,
-  FORMAT_VERSION,
   invalidWorkflow,
   isCleanupStep,
   NAME,
@@ -37,7 +37,8 @@ export function checkWorkflow(value: unknown): Workflow {
   checkDefinition(parsed);
   const steps = Object.entries(parsed.steps).map(([name, step]) => [name, normalizeStep(name, step)] as const);
   const workflow = { ...parsed, steps: Object.fromEntries(steps) };
-  return needsVersion2(workflow) ? { ...workflow, version: FORMAT_VERSION } : workflow;
+  if (hasUndoSteps(workflow)) return { ...workflow, version: 3 };
+  return needsVersion2(workflow) ? { ...workflow, version: 2 } : workflow;
 }
 
 function normalizeStep(name: StepName, step: AnyStep): AnyStep {
@@ -51,6 +52,14 @@ function normalizeStep(name: StepName, step: AnyStep): AnyStep {
     if (error instanceof WorkflowError) throw invalidWorkflow(`Step ${name}: ${error.message}`);
     throw error;
   }
+}
+
+/** Takes a workflow whose nested workflows have their versions. An older worker must not start the outer one either. */
+function hasUndoSteps({ steps }: Workflow): boolean {
+  return Object.values(steps).some(
+    ({ undoes, task = {} }) =>
+      undoes !== undefined || (splitPayload(task).nested as Workflow | undefined)?.version === 3,
+  );
 }
 
 /** Task options that a worker of version 1 would drop when it submits the step. */
@@ -88,6 +97,7 @@ function checkDefinition(workflow: Workflow): void {
   if (steps.length === 0) throw invalidWorkflow('A workflow requires at least one step.');
   if (steps.length > STEPS_MAX)
     throw invalidWorkflow(`The workflow has ${steps.length} steps; the limit is ${STEPS_MAX}.`);
+  checkUndoSteps(workflow);
   for (const [name, step] of steps) checkStep(name, step);
   checkReferences(workflow);
   checkDependencies(workflow);
@@ -99,7 +109,7 @@ function checkStep(name: StepName, step: AnyStep): void {
   if (name === 'input' || name === 'item')
     throw invalidWorkflow(`The step name "${name}" is reserved. Choose another.`);
   if (task === undefined) return;
-  if (each === undefined && (parallel ?? failuresMax) !== undefined)
+  if (each === undefined && step.undoes === undefined && (parallel ?? failuresMax) !== undefined)
     throw invalidWorkflow(
       `Step ${name} has "${parallel === undefined ? 'failuresMax' : 'parallel'}", which requires "each".`,
     );

@@ -1,7 +1,7 @@
 import { findReferences } from './reference.ts';
 import { isCommandStep } from './step-outcome.ts';
 import { listDynamicFields, splitPayload } from './task-template.ts';
-import type { AnyStep, StepName, Workflow } from './workflow.ts';
+import type { AnyStep, Step, StepName, Workflow } from './workflow.ts';
 
 export type OutputStream = 'stdout' | 'stderr';
 
@@ -50,11 +50,25 @@ export function commandField({ keys }: PathTarget, { each, task = {} }: AnyStep)
   return task.shards === undefined ? first : second;
 }
 
-/** A step depends on the steps in its `after` and on those that it references. */
+/** Returns the workflow as the references of a step see it. The undo of an item reads only the result of that item. */
+export function viewFrom({ undoes }: AnyStep, workflow: Workflow): Workflow {
+  if (undoes === undefined || workflow.steps[undoes]?.each === undefined) return workflow;
+  const { each: _, ...single } = workflow.steps[undoes] as Step;
+  return { ...workflow, steps: { ...workflow.steps, [undoes]: single } };
+}
+
+/** An undo handler without a payload gets the result of the step that it undoes. */
+export function withDefaultPayload(step: Step): Step {
+  const { undoes, task } = step;
+  if (undoes === undefined || isCommandStep(step) || task.payload !== undefined) return step;
+  return { ...step, task: { ...task, payload: { $from: undoes } } };
+}
+
+/** A step depends on the steps in its `after` or `undoes`, and on those that it references. */
 export function findDependencies(workflow: Workflow): Dependencies {
   const entries = Object.entries(workflow.steps).map(([name, step]) => {
     const referenced = listStepPaths(step).flatMap((path) => findTarget(path, workflow)?.step ?? []);
-    return [name, [...new Set([step.after ?? [], referenced].flat())]] as const;
+    return [name, [...new Set([step.after ?? step.undoes ?? [], referenced].flat())]] as const;
   });
   return new Map(entries);
 }
@@ -69,14 +83,19 @@ export function findUsage(workflow: Workflow): StepUsage {
   const keep = (name: StepName, stream: OutputStream) =>
     usage.streams.set(name, new Set(usage.streams.get(name)).add(stream));
   for (const [name, { output }] of Object.entries(steps)) if (output === 'json') keep(name, 'stdout');
-  const paths = [...Object.values(steps).flatMap(listStepPaths), ...listPaths(result)];
-  for (const target of paths.flatMap((path) => findTarget(path, workflow) ?? [])) {
-    usage[target.part === 'status' ? 'statuses' : 'results'].add(target.step);
-    const step = steps[target.step];
-    if (target.part === 'status' || step === undefined || !isCommandStep(step)) continue;
-    const field = commandField(target, step) ?? 'stdout';
-    if (field === 'stdout' || field === 'stderr') keep(target.step, field);
-  }
+  const read = (paths: readonly string[], view: Workflow, undoes?: StepName) => {
+    for (const target of paths.flatMap((path) => findTarget(path, view) ?? [])) {
+      // An undo step reads the task that it undoes when it starts.
+      if (target.step !== undoes) usage[target.part === 'status' ? 'statuses' : 'results'].add(target.step);
+      const step = view.steps[target.step];
+      if (target.part === 'status' || step === undefined || !isCommandStep(step)) continue;
+      const field = commandField(target, step) ?? 'stdout';
+      if (field === 'stdout' || field === 'stderr') keep(target.step, field);
+    }
+  };
+  for (const step of Object.values(steps))
+    read(listStepPaths(step.task ? withDefaultPayload(step) : step), viewFrom(step, workflow), step.undoes);
+  read(listPaths(result), workflow);
   return usage;
 }
 
@@ -108,4 +127,20 @@ export function findCycle(dependencies: Dependencies): readonly StepName[] | und
     }
   }
   return undefined;
+}
+
+/** Orders each step after its dependencies, and otherwise as written. */
+export function sortTopologically(dependencies: Dependencies): readonly StepName[] {
+  const sorted = new Set<StepName>();
+  const remaining = new Set(dependencies.keys());
+  // Stops when a pass adds nothing, so that a cycle cannot hang the caller.
+  for (let size = -1; size < sorted.size; ) {
+    size = sorted.size;
+    for (const name of remaining) {
+      if (!dependencies.get(name)?.every((other) => sorted.has(other))) continue;
+      sorted.add(name);
+      remaining.delete(name);
+    }
+  }
+  return [...sorted, ...remaining];
 }

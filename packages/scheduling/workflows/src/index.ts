@@ -10,6 +10,7 @@ export { parseRun } from './schema.ts';
 export * from './step-outcome.ts';
 export * from './step-task.ts';
 export * from './task-template.ts';
+export * from './undo.ts';
 export * from './wait-step.ts';
 export * from './workflow.ts';
 export * from './workflow-state.ts';

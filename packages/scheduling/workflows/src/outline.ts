@@ -1,6 +1,6 @@
 import type { JournalEntry, Outcome, Tags, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
 import { isItemCondition } from './condition.ts';
-import { type Dependencies, findDependencies } from './dependencies.ts';
+import { findDependencies, sortTopologically } from './dependencies.ts';
 import { failuresAllowed } from './items.ts';
 import { isUnsuccessful, SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
 import { chooseTagNames, readStepTags } from './step-task.ts';
@@ -26,6 +26,10 @@ export interface StepSummary {
   readonly name: StepName;
   /** The steps that it depends on. */
   readonly after: readonly StepName[];
+  /** For an undo step, the step that it undoes. */
+  readonly undoes?: StepName;
+  /** Set if its undo step has succeeded, so that a retry runs it again. */
+  readonly undone?: true;
   /** `open`: the step has not been reached yet. */
   readonly state: 'open' | 'waiting' | 'running' | 'succeeded' | 'failed' | 'skipped';
   /** Why it was skipped. */
@@ -57,6 +61,8 @@ export interface OutlineOptions {
 
 type Verdict = Pick<StepSummary, 'state' | 'why' | 'message'>;
 type StepRecords = NonNullable<TaskError['steps']>;
+
+const NOTHING_TO_UNDO: Verdict = { state: 'skipped', why: 'not_needed', message: 'there was nothing to undo' };
 
 /** The facts from which the state of a step is derived. */
 interface Evidence {
@@ -91,11 +97,22 @@ export function summarizeSteps({ workflow, status, children, entries = [] }: Out
     const wait = summarizeWait(waits.get(name), status);
     const verdict =
       readRecord(evidence) ??
+      inferIdleUndo(evidence) ??
       inferUnneeded(evidence) ??
       wait ??
       (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
     const times = verdict.state === wait?.state ? wait : {};
-    summaries.set(name, { name, after, ...summarizeTasks(tasks, verdict.state), ...times, ...verdict });
+    const { undoes } = evidence.step;
+    summaries.set(name, {
+      name,
+      after,
+      ...(undoes && { undoes }),
+      ...summarizeTasks(tasks, verdict.state),
+      ...times,
+      ...verdict,
+    });
+    const undone = verdict.state === 'succeeded' && undoes !== undefined ? summaries.get(undoes) : undefined;
+    if (undone !== undefined) summaries.set(undone.name, { ...undone, undone: true });
   }
   return [...summaries.values()];
 }
@@ -124,6 +141,12 @@ function groupByStep(workflow: Workflow, children: Iterable<ChildTask>): Readonl
     steps.set(step, items);
     const earlier = items.get(item);
     if (earlier === undefined || earlier.submittedAt < child.submittedAt) items.set(item, child);
+  }
+  for (const [name, items] of steps) {
+    const undoes = workflow.steps[name]?.undoes;
+    // The undo of an earlier task says nothing about a step that has run again since.
+    for (const [item, undo] of undoes === undefined ? [] : items)
+      if ((steps.get(undoes as StepName)?.get(item)?.submittedAt ?? 0) > undo.submittedAt) items.delete(item);
   }
   return new Map([...steps].map(([name, items]) => [name, [...items.values()]]));
 }
@@ -166,11 +189,23 @@ function hasFailed({ state }: ChildTask): boolean {
   return state !== 'succeeded' && state !== 'waiting' && state !== 'running';
 }
 
-function readRecord({ name, status, upstream }: Evidence): Verdict | undefined {
+function readRecord({ name, step, status, upstream }: Evidence): Verdict | undefined {
   const records = status?.error?.steps ?? {};
   const { state = '', message } = (Object.hasOwn(records, name) ? records[name] : undefined) ?? {};
   if (state === 'succeeded' || state === 'failed') return { state, ...(message !== undefined && { message }) };
+  if (step.undoes !== undefined && state === 'not_needed') return NOTHING_TO_UNDO;
   return Object.hasOwn(SKIP_MESSAGES, state) ? skipped(state as SkipReason, upstream) : undefined;
+}
+
+/** An undo step of a finished workflow that has no record and no current task. */
+function inferIdleUndo({ step, tasks, status, upstream }: Evidence): Verdict | undefined {
+  if (step.undoes === undefined || status === undefined) return undefined;
+  if (status.outcome === 'succeeded') return NOTHING_TO_UNDO;
+  if (tasks.length > 0) return undefined;
+  const hasBegun = upstream.some(({ name, startedAt }) => name === step.undoes && startedAt !== undefined);
+  return hasBegun
+    ? { state: 'skipped', why: 'stopped', message: 'the workflow ended without its clean-up' }
+    : NOTHING_TO_UNDO;
 }
 
 /** A run that succeeded has skipped the steps for failures, although an earlier run may have left tasks of them. */
@@ -212,20 +247,4 @@ function skipped(why: SkipReason, upstream: readonly StepSummary[]): Verdict {
 function toOutcome({ state, why, startedAt }: StepSummary): StepOutcome {
   if (why !== undefined) return { kind: 'skipped', why };
   return state === 'succeeded' ? { kind: 'succeeded' } : { kind: 'failed', started: startedAt !== undefined };
-}
-
-/** Orders each step after its dependencies, and otherwise as written. */
-function sortTopologically(dependencies: Dependencies): readonly StepName[] {
-  const sorted = new Set<StepName>();
-  const remaining = new Set(dependencies.keys());
-  // Stops when a pass adds nothing, so that a cycle cannot hang the caller.
-  for (let size = -1; size < sorted.size; ) {
-    size = sorted.size;
-    for (const name of remaining) {
-      if (!dependencies.get(name)?.every((other) => sorted.has(other))) continue;
-      sorted.add(name);
-      remaining.delete(name);
-    }
-  }
-  return [...sorted, ...remaining];
 }

@@ -9,6 +9,8 @@ export interface Scope {
   readonly schedule?: { readonly name: string; readonly at: string; readonly previousAt?: string } | undefined;
   /** The finished steps. A step named `steps` or `schedule` hides the built-in root of that name. */
   readonly steps: ReadonlyMap<StepName, StepOutcome>;
+  /** The step that is being undone. If it has no result, every path into that result is null. */
+  readonly undone?: StepName;
 }
 
 /** The value at a path, or the reason why there is none. */
@@ -85,6 +87,7 @@ function resolveReference(reference: Reference, scope: Scope): unknown {
   const { $from: path } = reference;
   const found = lookUp(path, scope);
   if (('missing' in found || found.value === null) && 'default' in reference) return resolve(reference.default, scope);
+  if (pathRoot(path) === scope.undone && lacksResult(path, scope)) return null;
   if ('missing' in found)
     throw new StepError({ code: 'reference_missing' }, `Cannot resolve "${path}": ${found.missing}`);
   if (readsTruncatedOutput(path, scope)) throw truncatedOutput(`Cannot resolve "${path}"`);

@@ -5,7 +5,7 @@ import { isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 /**
  * Returns a test of whether a retry may run the succeeded task with these tags again. That can happen to every step that
- * is able to succeed although a task before it has failed.
+ * is able to succeed although a task before it has failed, and to every step that can be undone.
  */
 export function buildRerunTest(workflow: Workflow): (tags: Tags) => boolean {
   const { steps } = workflow;
@@ -19,6 +19,7 @@ export function buildRerunTest(workflow: Workflow): (tags: Tags) => boolean {
     }),
   );
   for (const name of names) for (const dependent of listDependents(name)) names.add(dependent);
+  for (const { undoes } of Object.values(steps)) if (undoes !== undefined) names.add(undoes);
   return toTagTest(names, chooseTagNames(workflow));
 }
 

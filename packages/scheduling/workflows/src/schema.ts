@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { toDurationMs } from './wait-step.ts';
 import { FORMAT_VERSION, invalidWorkflow, type Workflow, type WorkflowRun } from './workflow.ts';
 
-const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output'] as const;
+const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output', 'undoes'] as const;
 const PERCENTAGE = /^(100|\d{1,2})%$/;
 const FAILURES_RULE = 'must be a number, or a percentage such as "5%"';
 
@@ -35,6 +35,7 @@ const step = z.strictObject({
   timeout: duration.exactOptional(),
   after: z.union([z.string(), z.array(z.string())], 'must be a step name or a list of step names').exactOptional(),
   run: z.enum(['succeeded', 'finished', 'failed', 'unsuccessful']).exactOptional(),
+  undoes: z.string('must be the name of one step').exactOptional(),
   when: condition.exactOptional(),
   each: z.unknown().optional(),
   parallel: z.int().min(1).exactOptional(),

@@ -17,6 +17,7 @@ export interface ReadyStep {
 
 /** The state of one workflow run. It decides which steps run next from the outcomes of the others. */
 export class WorkflowState {
+  /** Without the undo steps, which never become ready. */
   readonly dependencies: Dependencies;
   readonly scope: Scope;
   readonly #workflow: Workflow;
@@ -28,7 +29,8 @@ export class WorkflowState {
 
   constructor({ workflow, input }: WorkflowRun, tick?: ScheduleTick) {
     this.#workflow = workflow;
-    this.dependencies = findDependencies(workflow);
+    const all = [...findDependencies(workflow)];
+    this.dependencies = new Map(all.filter(([name]) => workflow.steps[name]?.undoes === undefined));
     this.scope = { input, schedule: tick && toScheduleValue(tick), steps: this.#outcomes };
     for (const [name, dependencies] of this.dependencies) {
       this.#unfinishedDependencies.set(name, dependencies.length);

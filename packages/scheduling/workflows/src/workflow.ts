@@ -41,6 +41,11 @@ export interface Step {
    * or a cancellation.
    */
   readonly run?: 'succeeded' | 'finished' | 'failed' | 'unsuccessful';
+  /**
+   * Makes this the undo step of another step. It runs only when the workflow fails or is cancelled, if that step has begun,
+   * and a retry then runs that step again. Its default payload is the result of that step, or null if there is none.
+   */
+  readonly undoes?: StepName;
   /** Skips the step unless the condition holds; dependent steps still run. A condition on `item` filters the items of `each`. */
   readonly when?: Condition;
   /** Runs one task per element of a list, or per line of a string. */
@@ -125,8 +130,8 @@ export function invalidWorkflow(message: string): WorkflowError {
 }
 
 /** Whether a step runs after failures, and so keeps running when the workflow stops or is cancelled. */
-export function isCleanupStep({ run = 'succeeded' }: AnyStep): boolean {
-  return run !== 'succeeded';
+export function isCleanupStep({ run = 'succeeded', undoes }: AnyStep): boolean {
+  return run !== 'succeeded' || undoes !== undefined;
 }
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -134,7 +139,7 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 }
 
 /** The newest format version that this release runs. */
-export const FORMAT_VERSION = 2;
+export const FORMAT_VERSION = 3;
 export const STEPS_MAX = 1_000;
 /** Maximum number of items in one step. */
 export const ITEMS_MAX = 10_000;

@@ -46,7 +46,7 @@ test.each([
   ['Unknown key "step" in the workflow. Did you mean "steps"?', { step: { a: { task } } }],
   ['Unknown key "handler" in steps.a', { steps: { a: { handler: 'work' } } }],
   ['steps.a.task: is required', { steps: { a: {} } }],
-  ['upgrade Reeve', { ...withStep({}), version: 3 }],
+  ['upgrade Reeve', { ...withStep({}), version: 4 }],
   ['Did you mean "after"?', withStep({ afer: 'b' })],
   ['after the unknown step "lits". Did you mean "list"?', withStep({ after: 'lits' })],
   ['references the unknown step "lits"', withPayload({ x: [{ $from: 'lits.0' }] })],

@@ -16,6 +16,10 @@ export interface TaskFailure {
   readonly isStopped?: boolean;
 }
 
+export function failedToStart(key: string, message: string): TaskFailure {
+  return { kind: 'failed', key, message, started: false, diagnostics: { error: message } };
+}
+
 /** The part of a workflow's checkpoint that `RunRecord` owns. */
 interface RunCheckpoint {
   /** The run that is halted. Earlier releases read only this and `cause`. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Deferred, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { childId, expandFanOut } from '@reeve/sdk/child-tasks';
@@ -12,7 +13,7 @@ import {
   toCascadeReason,
   toHaltReason,
 } from '@reeve/tasks';
-import { isRecord, type RunId, type TaskTemplate } from '@reeve/workflows';
+import { isRecord, type PastTask, type RunId, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
 import { StepOwners, type StepRun } from './step-owners.ts';
@@ -44,6 +45,8 @@ export interface StepTaskRequest extends TaskLookup {
   readonly mode: 'run' | 'cancel' | 'cleanup';
   /** Whether the failed task of an earlier run stands. */
   readonly keepsFailure?: boolean | undefined;
+  /** Whether it references a step that may have been undone and run again, with another result. */
+  readonly mayHaveNewInput?: boolean | undefined;
   readonly shard?: Shard | undefined;
 }
 
@@ -65,6 +68,7 @@ interface PendingTask {
 }
 
 interface ExistingTask extends Pick<FinishedTask, 'taskId' | 'run'> {
+  readonly submittedIn: number;
   readonly report: TaskReport;
   readonly how: 'found' | 'joined';
 }
@@ -85,6 +89,11 @@ export class StepTasks {
     this.#owner = owner;
     this.#requester = requester;
     this.#log = log;
+  }
+
+  /** The number of this run. */
+  get redriven(): number {
+    return this.#owner.redriven;
   }
 
   /** Runs a task to completion. Idempotent: a later attempt of the same run finds the same task. */
@@ -157,6 +166,37 @@ export class StepTasks {
     return found.run === redriven ? undefined : found.report.status;
   }
 
+  /** Lists the tasks that the runs up to `untilRun` have submitted for a step or item, newest first. */
+  async listPast({ key, sinceRun }: TaskLookup, untilRun: number): Promise<readonly PastTask[]> {
+    const past: PastTask[] = [];
+    for (let until = untilRun; ; ) {
+      const found = await this.#findLatest({ key, sinceRun }, until);
+      if (found === undefined) return past;
+      const { taskId, submittedIn, report } = found;
+      const run = await this.#findRunOfOutcome(found);
+      past.push({ taskId, submittedIn, run, status: report.status, wasRetried: report.retried !== undefined });
+      until = submittedIn - 1;
+    }
+  }
+
+  /** Whether the latest submit of a step or item has joined the task of another submitter. */
+  async hasJoined(lookup: TaskLookup): Promise<boolean> {
+    return (await this.#findLatest({ ...lookup, mayJoin: true }, this.#owner.redriven))?.how === 'joined';
+  }
+
+  /** Resolves when the task has finished. A cancellation of the workflow does not end the wait. */
+  async awaitPast({ taskId, status }: PastTask): Promise<TaskStatus> {
+    return status ?? this.#requester.request<TaskStatus>({ do: 'finished', taskId, how: 'found' });
+  }
+
+  /** Unless the task succeeds, retries it once per run, under its own id and so with the same input. */
+  async completePast(task: PastTask): Promise<TaskStatus> {
+    const status = await this.awaitPast(task);
+    if (status.outcome === 'succeeded') return status;
+    await this.#requester.request({ do: 'resume_step', taskId: task.taskId, isAnyKind: true });
+    return this.awaitPast({ ...task, status: undefined });
+  }
+
   /** Ends the task of a step without its clean-up, because no worker is left to run it. */
   async abandon(lookup: TaskLookup, reason: string): Promise<void> {
     const found = await this.#findLatest(lookup, this.#owner.redriven);
@@ -203,7 +243,9 @@ export class StepTasks {
   }
 
   /** Retries a durable task in place, because a new task would repeat its steps. Returns false for any other task. */
-  async #resume(lookup: TaskLookup, { taskId }: ExistingTask): Promise<boolean> {
+  async #resume(lookup: StepTaskRequest, { taskId, report: { spec } }: ExistingTask): Promise<boolean> {
+    // Its payload cannot change, so it would continue with a result that has been undone.
+    if (lookup.mayHaveNewInput && !hasPayload(spec, lookup.build().payload)) return false;
     // A worker of an earlier release may have replaced it already.
     if (await this.#hasSubmitted(lookup)) return false;
     return (await this.#requester.request({ do: 'resume_step', taskId })) === true;
@@ -315,16 +357,16 @@ export class StepTasks {
       const taskId = childId(id, { key });
       const report = await this.#describe(taskId);
       const joined = report === undefined && mayJoin ? await this.#findJoined(id, taskId) : undefined;
-      if (joined !== undefined) return { ...joined, run };
+      if (joined !== undefined) return { ...joined, run, submittedIn: run };
       if (report === undefined) continue;
       const { taskId: resumer, redriven } = report.retried?.resumedBy ?? {};
       const resumedIn = runs.find(([, other]) => other.taskId === resumer && other.redriven === redriven);
-      return { taskId, report, how: 'found', run: resumedIn?.[0] ?? run };
+      return { taskId, report, how: 'found', run: resumedIn?.[0] ?? run, submittedIn: run };
     }
     return undefined;
   }
 
-  async #findJoined(run: RunId, ownId: TaskId): Promise<Omit<ExistingTask, 'run'> | undefined> {
+  async #findJoined(run: RunId, ownId: TaskId): Promise<Omit<ExistingTask, 'run' | 'submittedIn'> | undefined> {
     const taskId = await this.#requester.request<TaskId | undefined>({
       do: 'find_joined',
       taskId: run.taskId,
@@ -351,6 +393,11 @@ function withResumedRuns(given: TaskTemplate, resumes: readonly RunId[] | undefi
   if (!isWorkflow({ work: task }) || !isRecord(task.payload)) return task;
   const { resumes: _, ...payload } = task.payload;
   return { ...task, payload: { ...payload, ...(resumes && { resumes }) } };
+}
+
+/** A payload in the blob store counts as different. */
+function hasPayload({ work }: TaskReport['spec'], payload: unknown): boolean {
+  return work.kind === 'handler' && isDeepStrictEqual(work.payload, JSON.parse(JSON.stringify(payload ?? null)));
 }
 
 function missingTaskError(): ReeveError {

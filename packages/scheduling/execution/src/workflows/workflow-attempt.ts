@@ -5,12 +5,14 @@ import {
   chooseTagNames,
   describeTimeout,
   failuresAllowed,
+  findTarget,
   findUsage,
   hasPassed,
   type Item,
   isCleanupStep,
   isWaitStep,
   lacksResult,
+  listStepPaths,
   PARALLEL_DEFAULT,
   type ReadyStep,
   resolveResult,
@@ -27,6 +29,7 @@ import {
   toDiagnostics,
   toStepRecords,
   toStepResult,
+  type UndoState,
   type WaitStep,
   type WorkflowRun,
   WorkflowState,
@@ -37,10 +40,12 @@ import type { Journal } from '../durable/journal.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import { fanOut } from './fan-out.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
-import { RunRecord, type RunRecordOptions, type TaskFailure } from './run-record.ts';
+import { failedToStart, RunRecord, type RunRecordOptions, type TaskFailure } from './run-record.ts';
 import { StepFacts } from './step-facts.ts';
+import { StepRuns } from './step-runs.ts';
 import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks, type TaskLookup } from './step-tasks.ts';
 import { StepWaits } from './step-waits.ts';
+import { UndoSteps } from './undo-steps.ts';
 
 export interface WorkflowAttemptOptions extends Pick<RunRecordOptions, 'saved' | 'save'> {
   readonly owner: Owner;
@@ -53,6 +58,8 @@ export interface WorkflowAttemptOptions extends Pick<RunRecordOptions, 'saved' |
   readonly signal: AbortSignal;
   readonly journal: Journal;
   readonly suspender: Suspender;
+  /** Returns the failure of a result that cannot be stored. */
+  readonly checkResult?: (result: unknown) => TaskError | undefined;
 }
 
 type TaskOutcome = Extract<StepOutcome, { kind: 'succeeded' }> | TaskFailure;
@@ -79,8 +86,8 @@ export class WorkflowAttempt {
   readonly #halted = new AbortController();
   readonly #usage: StepUsage;
   readonly #tagNames: TagNames;
-  /** The latest run in which each step executed. A skipped step takes the value of its dependencies. */
-  readonly #lastRun = new Map<StepName, number>();
+  readonly #runs: StepRuns;
+  readonly #undos: UndoSteps;
   /** When the tasks or the wait of each step began and ended. A replay cannot measure that. */
   readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
@@ -102,6 +109,10 @@ export class WorkflowAttempt {
     const requester = new RetryingRequester({ send: ask, signal, onBlocked, suspender });
     this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, requester, log);
     this.#facts = new StepFacts(requester, this.#tasks);
+    const { workflow } = run;
+    this.#runs = new StepRuns(workflow, this.#state);
+    const shared = { tasks: this.#tasks, facts: this.#facts, runs: this.#runs, tagNames: this.#tagNames };
+    this.#undos = new UndoSteps({ ...shared, workflow, scope: this.#state.scope, signal });
     this.#waits = new StepWaits({ journal, suspender, requester, tasks: this.#tasks, redriven: owner.redriven });
     this.#record = new RunRecord({ redriven: owner.redriven, saved, save, onTooLarge: () => suspender.stay() });
     const { halt } = this.#record;
@@ -118,13 +129,26 @@ export class WorkflowAttempt {
   /** Resolves when all steps have finished. Rejects if the attempt is aborted. */
   async run(): Promise<AttemptResult> {
     await this.#advance();
+    const result = this.#conclude();
+    if (result.kind === 'succeeded') return result;
+    const [undoFailure] = await this.#undo();
+    // A cancellation may have arrived meanwhile.
+    const error = this.#cancelCause ?? result.error;
+    const message = undoFailure ? `${error.message} (then undo step ${formatFailure(undoFailure)})` : error.message;
+    const steps = toStepRecords(this.#state.outcomes, this.#errors);
+    return { kind: 'failed', error: { ...error, message, steps }, retry: 'never' };
+  }
+
+  #conclude(): AttemptResult {
     if (this.#cancelCause !== undefined) return this.#fail(this.#cancelCause);
     if (this.#firstFailure !== undefined)
       return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
     // A client of an earlier release can retry the failed task of a step before the workflow has finished.
     if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });
     try {
-      return { kind: 'succeeded', result: resolveResult(this.#options.run.workflow.result, this.#state.scope) };
+      const result = resolveResult(this.#options.run.workflow.result, this.#state.scope);
+      const error = this.#options.checkResult?.(result);
+      return error === undefined ? { kind: 'succeeded', result } : this.#fail(error);
     } catch (error) {
       const code = error instanceof StepError ? error.code : 'reference_missing';
       return this.#fail({ code, message: `Cannot build the workflow result. ${messageOf(error)}` });
@@ -141,8 +165,25 @@ export class WorkflowAttempt {
   }
 
   #fail(error: TaskError): AttemptResult {
-    const steps = toStepRecords(this.#state.outcomes, this.#errors);
-    return { kind: 'failed', error: { ...error, steps }, retry: 'never' };
+    return { kind: 'failed', error, retry: 'never' };
+  }
+
+  /** Runs the undo steps one after the other, even if some fail. Returns the first failure of each. */
+  async #undo(): Promise<readonly TaskFailure[]> {
+    const firstFailures: TaskFailure[] = [];
+    for (const pair of this.#undos.pairs) {
+      const { name, undoneName } = pair;
+      await this.#record.saved();
+      this.#options.progress({ fraction: 1, note: `undoing ${undoneName}` });
+      const { outcome, failures } = await this.#undos.run(pair);
+      const [first] = failures;
+      this.#logFailures(failures);
+      if (first !== undefined) this.#recordError(name, first.message);
+      firstFailures.push(...failures.slice(0, 1));
+      this.#options.log(`${name} ${outcome.kind}: undo of ${undoneName}`);
+      this.#state.finish(name, outcome);
+    }
+    return firstFailures;
   }
 
   #halt(): void {
@@ -162,7 +203,7 @@ export class WorkflowAttempt {
     const started: Promise<void>[] = [];
     for (const ready of this.#state.takeReady()) {
       const { name, skip } = ready;
-      this.#lastRun.set(name, this.#sinceRun(name));
+      this.#runs.begin(name);
       if (skip === undefined) started.push(this.#runStep(ready));
       else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
       else this.#options.log(`${name} skipped: ${SKIP_MESSAGES[skip]}`);
@@ -175,17 +216,22 @@ export class WorkflowAttempt {
     const { name, step } = ready;
     if (isWaitStep(step) || (await this.#hasStarted(name, step))) return this.#runStep(ready);
     this.#options.log(`${name} skipped: ${SKIP_MESSAGES.stopped}`);
-    this.#state.finish(name, { kind: 'skipped', why: 'stopped' });
+    return this.#finish(name, { kind: 'skipped', why: 'stopped' });
+  }
+
+  #finish(name: StepName, outcome: StepOutcome): Promise<void> {
+    this.#runs.finish(name, outcome, { run: this.#tasks.redriven, isUndoable: this.#undos.isUndoable(name) });
+    this.#state.finish(name, outcome);
     return this.#advance();
   }
 
   /** Also true if the step has its outcome without a new task, because later steps may then have started. */
   async #hasStarted(name: StepName, step: Step): Promise<boolean> {
     if (this.#record.hasFailure(name)) return true;
-    if (step.each === undefined) return this.#tasks.exists(this.#lookup(name, step, undefined));
+    if (step.each === undefined) return this.#exists(name, step, undefined);
     const items = orUndefined(() => selectItems(step, this.#state.scope));
     if (items === undefined) return false;
-    if (items.length === 0 || (await this.#tasks.exists(this.#lookup(name, step, items[0])))) return true;
+    if (items.length === 0 || (await this.#exists(name, step, items[0]))) return true;
     return this.#hasSucceededBefore(name, step, items);
   }
 
@@ -202,8 +248,7 @@ export class WorkflowAttempt {
     const detail =
       outcome.kind === 'skipped' ? `: ${SKIP_MESSAGES[outcome.why]}` : ` after ${((to - from) / 1_000).toFixed(1)} s`;
     this.#options.log(`${name} ${outcome.kind}${detail}`);
-    this.#state.finish(name, outcome);
-    await this.#advance();
+    await this.#finish(name, outcome);
   }
 
   async #execute({ name, step, error }: ReadyStep): Promise<StepOutcome> {
@@ -220,9 +265,9 @@ export class WorkflowAttempt {
   async #runWait(name: StepName, step: WaitStep): Promise<StepOutcome> {
     const stop = isCleanupStep(step) ? this.#options.signal : this.#halted.signal;
     try {
-      const { entry, run } = await this.#waits.run({ name, step, sinceRun: this.#sinceRun(name), stop });
+      const { entry, run } = await this.#waits.run({ name, step, sinceRun: this.#runs.since(name), stop });
       if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
-      this.#lastRun.set(name, run);
+      this.#runs.count(name, run);
       this.#extendSpan(name, entry);
       const { signal } = entry;
       const result = signal && { name: signal.name, payload: signal.payload ?? null };
@@ -258,7 +303,7 @@ export class WorkflowAttempt {
       mayStart: (item) => {
         const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
         if (!isStopped || this.#kept.has(name) || this.#record.findFailure(name, item.index)) return true;
-        return this.#tasks.exists(this.#lookup(name, step, item));
+        return this.#exists(name, step, item);
       },
       run: async (item) => {
         const outcome = this.#recallFailure(name, item) ?? (await this.#runTask(name, step, item));
@@ -291,7 +336,7 @@ export class WorkflowAttempt {
   async #selectItems(name: StepName, step: Step): Promise<readonly Item[]> {
     const items = selectItems(step, this.#state.scope);
     const isFixed = this.#state.dependencies.get(name)?.length === 0;
-    if (isFixed || (await this.#facts.confirmItems(name, this.#sinceRun(name), items))) return items;
+    if (isFixed || (await this.#facts.confirmItems(name, this.#runs.since(name), items))) return items;
     const message = `The list of "each" has changed since the step began. To run all its items, retry with --from ${name}.`;
     throw new StepError({ code: 'value_invalid' }, message);
   }
@@ -302,23 +347,31 @@ export class WorkflowAttempt {
     if (failuresLeft === 0 || (await this.#tasks.listRuns()).length === 1) return false;
     let isItemMissing = false;
     await eachLimited(items, PARALLEL_DEFAULT, async (item) => {
-      const status = failuresLeft < 0 ? undefined : await this.#tasks.findEarlierStatus(this.#lookup(name, step, item));
+      if (failuresLeft < 0) return;
+      const lookup = await this.#lookup(name, step, item);
+      const found = await this.#tasks.findEarlierStatus(lookup);
+      // An item that was undone has to run again, whatever its outcome.
+      const status = found === 'missing' && lookup.sinceRun > this.#runs.since(name) ? undefined : found;
       isItemMissing ||= status === 'missing';
       if (status === undefined || (status !== 'missing' && findCanceller(status) === 'parent')) failuresLeft = -1;
       else if (status === 'missing' || status.outcome !== 'succeeded') failuresLeft -= 1;
     });
     // An item without a task has either failed or never started.
-    return failuresLeft >= 0 && (!isItemMissing || this.#facts.wasTolerated(name, this.#sinceRun(name)));
+    return failuresLeft >= 0 && (!isItemMissing || this.#facts.wasTolerated(name, this.#runs.since(name)));
   }
 
   /** Rejects only if the attempt is aborted. */
   async #runTask(name: StepName, step: Step, item?: Item): Promise<TaskOutcome> {
-    const lookup = this.#lookup(name, step, item);
+    const key = taskKey(name, item?.index);
     const { scope } = this.#state;
     let task: FinishedTask;
     try {
+      const lookup = this.#undos.isUndoable(name)
+        ? await this.#prepareRedo(name, step, item)
+        : this.#toLookup(name, step, item);
       task = await this.#tasks.run({
         ...lookup,
+        mayHaveNewInput: this.#readsUndoable(name, step),
         mode: this.#chooseMode(step),
         keepsFailure: this.#kept.has(name),
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
@@ -327,19 +380,19 @@ export class WorkflowAttempt {
       });
     } catch (error) {
       this.#options.signal.throwIfAborted();
-      const failure = failedToStart(lookup.key, error);
+      const failure = failedToStart(key, describeThrown(error));
       // The failure of an earlier run is tolerated again, even after a halt.
       if (this.#kept.has(name)) return failure;
       return this.#record.addFailure(name, { ...failure, isStopped: this.#isStopped(step) }, item?.index);
     }
     const { taskId, status, run, isJoined } = task;
     this.#extendSpan(name, status);
-    this.#countRun(name, run);
+    this.#runs.count(name, run);
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
     const failure = (message: string): TaskFailure => {
       const failed: TaskFailure = {
         kind: 'failed',
-        key: lookup.key,
+        key,
         taskId,
         message,
         started: status.attempts > 0,
@@ -360,12 +413,8 @@ export class WorkflowAttempt {
 
   #recallFailure(name: StepName, item?: Item): TaskFailure | undefined {
     const failure = this.#record.findFailure(name, item?.index);
-    if (failure?.run !== undefined) this.#countRun(name, failure.run);
+    if (failure?.run !== undefined) this.#runs.count(name, failure.run);
     return failure;
-  }
-
-  #countRun(name: StepName, run: number): void {
-    this.#lastRun.set(name, Math.max(run, this.#lastRun.get(name) ?? run));
   }
 
   /** Drops a result that nothing references. @throws StepError */
@@ -377,14 +426,38 @@ export class WorkflowAttempt {
     throw new StepError({ code: 'output_invalid' }, message);
   }
 
-  #lookup(name: StepName, { task }: Step, item: Item | undefined): TaskLookup {
-    return { key: taskKey(name, item?.index), sinceRun: this.#sinceRun(name), mayJoin: task.unique !== undefined };
+  async #exists(name: StepName, step: Step, item: Item | undefined): Promise<boolean> {
+    return this.#tasks.exists(await this.#lookup(name, step, item));
   }
 
-  /** The latest run in which a dependency of the step executed; -Infinity if it has none. */
-  #sinceRun(name: StepName): number {
-    const dependencies = this.#state.dependencies.get(name) ?? [];
-    return Math.max(...dependencies.flatMap((other) => this.#lastRun.get(other) ?? []));
+  /** A step that is half undone can neither be reused nor run again, so its undo is completed first. @throws StepError */
+  async #prepareRedo(name: StepName, step: Step, item: Item | undefined): Promise<TaskLookup> {
+    const { incomplete, ...lookup } = await this.#lookup(name, step, item);
+    if (incomplete === undefined) return lookup;
+    await this.#undos.complete(name, incomplete);
+    if (!this.#isStopped(step)) return lookup;
+    throw new StepError({ code: 'value_invalid' }, `Not started: ${SKIP_MESSAGES.stopped}.`);
+  }
+
+  #readsUndoable(name: StepName, step: Step): boolean {
+    const isUndoable = (other: StepName | undefined) => other !== undefined && this.#undos.isUndoable(other);
+    if (!this.#state.dependencies.get(name)?.some(isUndoable)) return false;
+    return listStepPaths(step).some((path) => isUndoable(findTarget(path, this.#options.run.workflow)?.step));
+  }
+
+  /** Leaves out the tasks that have been undone. */
+  async #lookup(
+    name: StepName,
+    step: Step,
+    item: Item | undefined,
+  ): Promise<TaskLookup & Pick<UndoState, 'incomplete'>> {
+    const lookup = this.#toLookup(name, step, item);
+    const { sinceRun = lookup.sinceRun, incomplete } = (await this.#undos.recall(name, item)) ?? {};
+    return { ...lookup, sinceRun: Math.max(sinceRun, lookup.sinceRun), incomplete };
+  }
+
+  #toLookup(name: StepName, { task }: Step, item: Item | undefined): TaskLookup {
+    return { key: taskKey(name, item?.index), sinceRun: this.#runs.since(name), mayJoin: task.unique !== undefined };
   }
 
   #chooseMode(step: Step): StepTaskRequest['mode'] {
@@ -398,13 +471,13 @@ export class WorkflowAttempt {
   }
 
   #failToStart(name: StepName, error: unknown): StepOutcome {
-    return this.#failStep(name, [this.#record.addFailure(name, failedToStart(name, error))]);
+    return this.#failStep(name, [this.#record.addFailure(name, failedToStart(name, describeThrown(error)))]);
   }
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
     const [first] = failures;
     // Its clean-up steps run again, as after a task that has failed again.
-    if (failures.some(({ taskId }) => taskId === undefined)) this.#countRun(name, this.#options.owner.redriven);
+    if (failures.some(({ taskId }) => taskId === undefined)) this.#runs.count(name, this.#options.owner.redriven);
     this.#logFailures(failures);
     if (first !== undefined) this.#recordError(name, first.message);
     this.#applyFailurePolicy(first);
@@ -436,11 +509,6 @@ export class WorkflowAttempt {
     const fraction = this.#state.outcomes.size / this.#state.dependencies.size;
     this.#options.progress({ fraction, note: [...this.#progressNotes.values()].join(', ') });
   }
-}
-
-function failedToStart(key: string, error: unknown): TaskFailure {
-  const message = describeThrown(error);
-  return { kind: 'failed', key, message, started: false, diagnostics: { error: message } };
 }
 
 function combineResults(outcomes: readonly TaskOutcome[]): StepResult {

@@ -120,11 +120,12 @@ export class WorkflowExecutor implements Executor {
       const { save } = timer;
       const kind = findFanOutKind(work);
       const resultBytesMax = this.#resultBytesMax;
+      const checkResult = (result: unknown) => this.#checkResult(result)?.error;
       // A fan-out stays on its worker, which reports the progress of its parts.
       if (kind !== undefined) suspender.stay();
       running.attempt =
         kind === undefined
-          ? new WorkflowAttempt({ ...options, save, run: checkRun(payload) })
+          ? new WorkflowAttempt({ ...options, save, run: checkRun(payload), checkResult })
           : new FanOutAttempt({ ...options, save, run: parseFanOutRun(kind, payload), resultBytesMax });
     } catch (error) {
       return failed('payload_invalid', `Invalid workflow: ${messageOf(error)}`, 'never');
@@ -135,9 +136,12 @@ export class WorkflowExecutor implements Executor {
     if (running.isCancelled) attempt.cancel();
     const result = await attempt.run();
     running.startedAt = Date.now() - timer.elapsedMs;
-    if (result.kind === 'failed') return result;
-    const encoded = encodeValue(result.result, { bytesMax: this.#resultBytesMax, what: 'result' });
-    return encoded.kind === 'failed' ? encoded : result;
+    return result.kind === 'failed' ? result : (this.#checkResult(result.result) ?? result);
+  }
+
+  #checkResult(result: unknown): Extract<AttemptResult, { kind: 'failed' }> | undefined {
+    const encoded = encodeValue(result, { bytesMax: this.#resultBytesMax, what: 'result' });
+    return encoded.kind === 'failed' ? encoded : undefined;
   }
 
   /** Does nothing if the workflow was already aborted or reclaimed. */

@@ -45,8 +45,11 @@ export type ChildRequest =
   | { readonly do: 'list_hosts'; readonly task: TaskRequest }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
-  /** Retries the failed task of a workflow step if it has a journal, at most once per run. Answers whether it has one. */
-  | { readonly do: 'resume_step'; readonly taskId: TaskId }
+  /**
+   * Retries the failed task of a workflow step, at most once per run. Without `isAnyKind` it must have a journal. Answers
+   * whether the task qualifies.
+   */
+  | { readonly do: 'resume_step'; readonly taskId: TaskId; readonly isAnyKind?: true }
   | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string; readonly fresh?: boolean }
   | {
       readonly do: 'cancel';

@@ -144,7 +144,7 @@ export class ChildTasks {
         return this.#handle(taskId).retry(options);
       }
       case 'resume_step':
-        return resumeStep(this.#handles, { taskId: request.taskId, workflow: parent, signal });
+        return resumeStep(this.#handles, { ...request, workflow: parent, signal });
       case 'cancel': {
         const { taskId, do: _, canceller = 'handler', ...options } = request;
         return this.#handle(taskId).cancelAs(canceller, options);

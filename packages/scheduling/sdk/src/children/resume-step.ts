@@ -9,6 +9,8 @@ import type { Parent } from './child-id.ts';
 
 interface StepResumption {
   readonly taskId: TaskId;
+  /** Also retries a task that is not a durable handler. */
+  readonly isAnyKind?: true;
   readonly workflow: Parent;
   /** Aborted when the workflow's attempt ends. A late retry would run beside the steps of its next run. */
   readonly signal: AbortSignal;
@@ -20,21 +22,21 @@ interface StepResumption {
  */
 export async function resumeStep(
   context: Pick<HandleContext, 'connection' | 'layout'>,
-  { taskId, workflow, signal }: StepResumption,
+  { taskId, isAnyKind, workflow, signal }: StepResumption,
 ): Promise<boolean> {
   const { connection, layout } = context;
   const task = await connection.run(async (client, request) => {
-    const journal = await client.exists(layout.stepsOf(taskId), request);
-    return journal && new TaskStore(client, layout).describe(taskId, request);
+    const qualifies = isAnyKind ?? (await client.exists(layout.stepsOf(taskId), request));
+    return qualifies && new TaskStore(client, layout).describe(taskId, request);
   }, {});
-  if (task === undefined || isWorkflow(task.spec)) return false;
+  if (task === undefined || (!isAnyKind && isWorkflow(task.spec))) return false;
   const resumedBy = { taskId: workflow.taskId, redriven: workflow.redriven };
   if (isDeepStrictEqual(task.retried?.resumedBy, resumedBy)) return true;
   try {
     await new TaskRetrier(context).retry(taskId, { retried: { at: Date.now(), resumedBy }, signal });
   } catch (error) {
     if (error instanceof ReeveError && error.facts.reason === 'no_auth') {
-      const message = `only an operator may resume the durable task ${taskId}. Retry that task, and then the workflow.`;
+      const message = `only an operator may resume the task ${taskId}. Retry that task, and then the workflow.`;
       throw new ReeveError(error.facts, message, { cause: error });
     }
     if (codeOf(error) !== 'task_not_finished') throw error;

@@ -40,8 +40,8 @@ async function resolveTask(step: Fields, library: Library): Promise<Fields> {
   if (!library.isRecord(handler) || !('run' in handler)) return task;
   const named = handler as unknown as AnyNamedHandler;
   const name = requireName(named);
-  // A fan-out without a payload passes each item.
-  const isKnown = payload !== undefined || step.each === undefined;
+  // Without a payload, a fan-out passes each item, and an undo step the result of its step.
+  const isKnown = payload !== undefined || (step.each ?? step.undoes) === undefined;
   if (library.listPaths(payload).length > 0) await checkFixedParts(named, toStoredForm(payload), library);
   else if (isKnown) await checkedName(named, payload);
   // Keeps unknown options, so that they are rejected like those of any step.

@@ -206,6 +206,11 @@ function requireTaskStep({ steps }: Workflow, name: string): void {
     const advice = `Available steps: ${Object.keys(steps).join(', ')}.`;
     throw new ReeveError({ code: 'invalid_argument', advice }, `Unknown step ${JSON.stringify(name.slice(0, 200))}.`);
   }
+  const undoes = steps[name]?.undoes;
+  if (undoes !== undefined) {
+    const advice = `Name the step that it undoes, "${undoes}". Any retry completes an undo that has failed.`;
+    throw new ReeveError({ code: 'invalid_argument', advice }, `Cannot retry from the undo step "${name}".`);
+  }
   if (steps[name]?.task === undefined) {
     const advice = 'Name a step that it depends on. A wait that did not succeed runs again in any retry.';
     throw new ReeveError({ code: 'invalid_argument', advice }, `Cannot retry from the sleep or signal step "${name}".`);

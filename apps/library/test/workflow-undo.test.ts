@@ -1,0 +1,226 @@
+import { randomUUID } from 'node:crypto';
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
+import { durableHandler, handler, type Reeve, type WorkflowDefinition } from '@reeve/sdk';
+import { atTestEnd } from '@reeve/testkit';
+import { startReeve } from '../src/testing.ts';
+
+const act = (name: string, value?: unknown) => ({ handler: 'act', payload: { name, value } });
+const undo = (name: string, undoes: string) => ({ undoes, task: act(name, { $from: undoes }) });
+const nest = (workflow: WorkflowDefinition) => ({ task: { handler: 'workflow:inner', payload: { workflow } } });
+
+const order = {
+  reserve: { task: act('reserve') },
+  mail: { after: 'reserve', task: act('mail') },
+  charge: { after: 'mail', task: act('charge') },
+  ship: { after: 'charge', task: act('ship') },
+  label: { after: 'ship', task: act('label') },
+  release: undo('release', 'reserve'),
+  refund: undo('refund', 'charge'),
+  recall: undo('recall', 'ship'),
+  shred: undo('shred', 'label'),
+};
+
+const ran: string[] = [];
+const broken = new Set<string>();
+const calls = new Map<string, number>();
+let hanging = deferred<undefined>();
+let reeve: Reeve;
+
+/** Records `name(value)` and returns the name with the number of its call. It fails while either is in `broken`. */
+function perform({ name, value }: { readonly name: string; readonly value?: unknown }): string {
+  const call = value === undefined ? name : `${name}(${value})`;
+  ran.push(call);
+  calls.set(name, (calls.get(name) ?? 0) + 1);
+  if (broken.has(name) || broken.has(call)) throw new TypeError('broken');
+  return `${name}${calls.get(name)}`;
+}
+
+beforeAll(async () => {
+  const handlers = {
+    act: perform,
+    echo: (value: unknown) => void ran.push(`echo(${value})`),
+    list: () => ['a', 'b'].map((item) => item + perform({ name: 'list' }).at(-1)),
+    hang: handler({
+      run: (_: unknown, { signal }) =>
+        new Promise((_resolve, reject) => {
+          signal.addEventListener('abort', () => reject(signal.reason));
+          hanging.resolve(undefined);
+        }),
+    }),
+    stages: durableHandler({
+      run: async (value: unknown, { step }) => {
+        for (const name of ['first', 'second']) await step(name, () => perform({ name, value }));
+      },
+    }),
+    book: durableHandler({
+      run: async (_: unknown, { step }) => {
+        try {
+          for (const name of ['hold', 'pay']) await step(name, () => perform({ name }));
+        } catch (error) {
+          await step('free', () => perform({ name: 'free' }));
+          throw error;
+        }
+      },
+    }),
+    trip: durableHandler({ run: async (_: unknown, { submit }) => (await submit('book', null)).result() }),
+  };
+  const started = await startReeve({ handlers, onError: () => {} });
+  atTestEnd(started.stop);
+  reeve = started.reeve;
+});
+
+async function start(workflow: WorkflowDefinition, ...failing: readonly string[]) {
+  for (const collection of [broken, calls]) collection.clear();
+  for (const name of failing) broken.add(name);
+  ran.length = 0;
+  hanging = deferred();
+  const tags = { test: randomUUID() };
+  const run = await reeve.workflows.submit('order', workflow, undefined, { tags });
+  /** Returns the outcome of the run and its calls. */
+  const finish = async () => [(await run.finished()).outcome, ...ran.splice(0)];
+  const retry = async (options = {}, ...next: readonly string[]) => {
+    broken.clear();
+    for (const name of next) broken.add(name);
+    await reeve.workflows.retry(run.taskId, options);
+    return finish();
+  };
+  const states = async () => {
+    const { steps } = await reeve.workflows.get(run.taskId);
+    return Object.fromEntries(steps.map(({ name, state, undone }) => [name, undone ? `${state}, undone` : state]));
+  };
+  return { tags, run, finish, retry, states, hanging: hanging.promise };
+}
+
+describe.each([
+  ['a workflow', { steps: order }],
+  ['a nested workflow', { steps: { inner: nest({ steps: order }) } }],
+])('%s with undo steps', (_, workflow) => {
+  const undone = (run: number) => ['recall(null)', `refund(charge${run})`, `release(reserve${run})`];
+
+  test('undoes the steps that began after every failure, and its retry repeats only those', async () => {
+    const { finish, retry } = await start(workflow, 'ship');
+    expect(await finish()).toEqual(['failed', 'reserve', 'mail', 'charge', 'ship', ...undone(1)]);
+    expect(await retry({}, 'ship')).toEqual(['failed', 'reserve', 'charge', 'ship', ...undone(2)]);
+    expect(await retry({}, 'reserve')).toEqual(['failed', 'reserve', 'release(null)']);
+    expect(await retry()).toEqual(['succeeded', 'reserve', 'charge', 'ship', 'label']);
+  });
+
+  test('continues after a failed undo, and completes that before it runs the step again', async () => {
+    const { finish, retry } = await start(workflow, 'ship', 'refund');
+    expect((await finish()).slice(-3)).toEqual(undone(1));
+    expect(await retry({}, 'refund')).toEqual(['failed', 'reserve', 'refund(charge1)', 'release(reserve2)']);
+    expect(await retry()).toEqual(['succeeded', 'reserve', 'refund(charge1)', 'charge', 'ship', 'label']);
+  });
+});
+
+test('workflows.get() and the error show what was undone', async () => {
+  const { run, finish, retry, states } = await start({ steps: order }, 'ship', 'release');
+  await finish();
+  expect((await run.finished()).error?.message).toMatch(/^step ship.*undo step release.*broken/);
+  expect(await states()).toMatchObject({
+    ...{ reserve: 'succeeded', charge: 'succeeded, undone', ship: 'failed, undone' },
+    ...{ release: 'failed', refund: 'succeeded', shred: 'skipped' },
+  });
+  await retry();
+  expect(await states()).toMatchObject({ charge: 'succeeded', release: 'skipped', refund: 'skipped' });
+});
+
+test('a cancellation undoes the interrupted step, unless it is forced', async () => {
+  const steps = { reserve: order.reserve, charge: { after: 'reserve', task: { handler: 'hang' } } };
+  const undoSteps = { release: { undoes: 'reserve', task: { handler: 'echo' } }, refund: order.refund };
+  const plain = await start({ steps: { ...steps, ...undoSteps } });
+  await plain.hanging;
+  await plain.run.cancel();
+  expect(await plain.finish()).toEqual(['cancelled', 'reserve', 'refund(null)', 'echo(reserve1)']);
+
+  const failing = { after: 'reserve', task: act('check') };
+  const forced = await start({ steps: { ...steps, ...undoSteps, failing }, onFailure: 'continue' }, 'check');
+  await forced.hanging;
+  await forced.run.cancel({ force: true });
+  expect(await forced.finish()).not.toContain('echo(reserve1)');
+  expect(await forced.states()).toMatchObject({ reserve: 'succeeded', release: 'skipped' });
+});
+
+test('--from and --fresh start over, and --from rejects an undo step', async () => {
+  const { finish, retry } = await start({ steps: order }, 'ship', 'refund');
+  await finish();
+  await expect(retry({ from: 'refund' })).rejects.toMatchObject({ code: 'invalid_argument' });
+  expect((await retry({ from: 'charge' }, 'ship')).slice(0, 4)).toEqual(['failed', 'reserve', 'charge', 'ship']);
+  expect(await retry({ fresh: true })).toEqual(['succeeded', 'reserve', 'mail', 'charge', 'ship', 'label']);
+});
+
+test('each item that began is undone with its own result, and the retry may have another list', async () => {
+  const steps = {
+    list: { task: { handler: 'list' } },
+    book: { each: { $from: 'list' }, parallel: 1, failuresMax: 2, task: act('book', { $from: 'item' }) },
+    pay: { after: 'book', task: act('pay') },
+    unlist: { undoes: 'list', task: act('unlist') },
+    unbook: { undoes: 'book', task: act('unbook', [{ $from: 'item' }, { $from: 'book' }]) },
+  };
+  const { finish, retry } = await start({ steps }, 'book(b2)', 'pay');
+  expect((await finish()).slice(3)).toEqual([
+    'book(a1)',
+    'book(b2)',
+    'pay',
+    'unbook(b2,)',
+    'unbook(a1,book1)',
+    'unlist',
+  ]);
+  expect(await retry()).toEqual(['succeeded', 'list', 'list', 'book(a3)', 'book(b4)', 'pay']);
+});
+
+test.each([
+  ['it was undone', { second: { undoes: 'stages', task: act('undo') } }, 'x', ['first(x)', 'second(x)']],
+  [
+    'its payload has changed',
+    { release: order.release },
+    { $from: 'reserve' },
+    ['first(reserve2)', 'second(reserve2)'],
+  ],
+  ['neither', { release: order.release }, { $from: 'reserve.x', default: 'x' }, ['second(x)']],
+])(
+  'a failed durable step starts over only if it was undone or its payload has changed: %s',
+  async (_, more, payload, calls) => {
+    const stages = { after: 'reserve', task: { handler: 'stages', payload } };
+    const { finish, retry } = await start({ steps: { reserve: order.reserve, stages, ...more } }, 'second');
+    await finish();
+    expect((await retry()).filter((call) => call !== 'reserve')).toEqual(['succeeded', ...calls]);
+  },
+);
+
+test('an undone nested workflow starts over, and a step whose undo was skipped is kept', async () => {
+  const steps = {
+    inner: nest({ steps: { reserve: order.reserve, release: order.release } }),
+    charge: { after: 'inner', task: act('charge') },
+    ship: order.ship,
+    outer: { undoes: 'inner', task: act('outer') },
+    refund: { ...order.refund, when: { value: { $from: 'charge' }, equals: 'other' } },
+  };
+  const { finish, retry } = await start({ steps }, 'ship');
+  expect(await finish()).toEqual(['failed', 'reserve', 'charge', 'ship', 'outer']);
+  expect(await retry()).toEqual(['succeeded', 'reserve', 'ship']);
+});
+
+test('a result that cannot be built undoes the steps', async () => {
+  const { finish } = await start({
+    steps: { reserve: order.reserve, release: order.release },
+    result: { $from: 'reserve.id' },
+  });
+  expect(await finish()).toEqual(['failed', 'reserve', 'release(reserve1)']);
+});
+
+test('a clean-up step runs again after a step that is redone', async () => {
+  const steps = { ...order, tidy: { after: 'mail', run: 'finished', task: act('tidy') } } as const;
+  const { finish, retry } = await start({ steps }, 'ship');
+  await finish();
+  expect(await retry()).toContain('tidy');
+});
+
+test('a bulk retry leaves out a workflow that would redo an at-most-once step', async () => {
+  const charge = { ...order.charge, task: { ...order.charge.task, repeat: 'once' } };
+  const { tags, finish, retry } = await start({ steps: { ...order, charge } }, 'ship');
+  await finish();
+  expect(await reeve.tasks.retry({ handler: 'workflow:order', tags })).toMatchObject({ done: 0, leftOut: { once: 1 } });
+  expect(await retry()).toContain('charge');
+});

@@ -1,0 +1,106 @@
+/* Decides what a failed workflow undoes, and what its retry runs again. */
+
+import type { TaskId, TaskStatus } from '@reeve/tasks';
+import { isConditionMet } from './condition.ts';
+import { findDependencies, sortTopologically, withDefaultPayload } from './dependencies.ts';
+import type { Item } from './items.ts';
+import type { Scope } from './reference.ts';
+import { type StepOutcome, toDiagnostics, toStepResult } from './step-outcome.ts';
+import { type Step, StepError, type StepName, type Workflow } from './workflow.ts';
+
+/** An undo step and the step that it undoes. */
+export interface UndoPair {
+  readonly name: StepName;
+  readonly step: Step;
+  readonly undoneName: StepName;
+  readonly undone: Step;
+}
+
+/** A task that a run of the workflow has submitted for a step or an item. */
+export interface PastTask {
+  readonly taskId: TaskId;
+  readonly submittedIn: number;
+  /** The run that its outcome belongs to. It is later than `submittedIn` if the task was retried under its id. */
+  readonly run: number;
+  /** Undefined while it is unfinished. */
+  readonly status: TaskStatus | undefined;
+  readonly wasRetried: boolean;
+}
+
+/** The tasks of a step or item, and those that earlier runs have submitted to undo it. Both lists are newest first. */
+export interface UndoHistory {
+  readonly tasks: readonly PastTask[];
+  readonly undos: readonly PastTask[];
+}
+
+export interface UndoState {
+  /** The earliest run whose task has not been undone. */
+  readonly sinceRun: number;
+  /** The latest task that has begun and has not been undone. */
+  readonly standing: PastTask | undefined;
+  /** An undo that has begun and has not succeeded. Until it does, the work is neither in place nor gone. */
+  readonly incomplete: PastTask | undefined;
+}
+
+/** Lists the undo steps in the order in which they run: the reverse of the order of the steps that they undo. */
+export function listUndoPairs(workflow: Workflow): readonly UndoPair[] {
+  const pairs = new Map<StepName, UndoPair>();
+  for (const [name, step] of Object.entries(workflow.steps)) {
+    if (step.undoes === undefined) continue;
+    const undone = workflow.steps[step.undoes] as Step;
+    pairs.set(step.undoes, { name, step: withDefaultPayload(step), undoneName: step.undoes, undone });
+  }
+  if (pairs.size === 0) return [];
+  return sortTopologically(findDependencies(workflow))
+    .flatMap((name) => pairs.get(name) ?? [])
+    .toReversed();
+}
+
+export function findUndoState({ tasks, undos }: UndoHistory): UndoState {
+  const undo = undos.find(mayHaveBegun);
+  const undoneIn = undo?.submittedIn ?? Number.NEGATIVE_INFINITY;
+  // An operator may have retried the latest task by its id since it was undone.
+  const current = tasks.filter(({ submittedIn, run }, at) => (at === 0 ? run : submittedIn) > undoneIn);
+  // `--from` deletes the tasks of the step, and so starts it over whatever became of its undo.
+  const isIncomplete = tasks.length > 0 && current.length === 0 && undo?.status?.outcome !== 'succeeded';
+  return {
+    sinceRun: Math.min(undoneIn + 1, ...current.map(({ submittedIn }) => submittedIn)),
+    standing: current.find(mayHaveBegun),
+    incomplete: isIncomplete ? undo : undefined,
+  };
+}
+
+/** A retry resets the count of attempts. */
+export function mayHaveBegun({ status, wasRetried }: PastTask): boolean {
+  return status === undefined || status.attempts > 0 || wasRetried;
+}
+
+interface UndoneTask {
+  readonly taskId: TaskId;
+  readonly status: TaskStatus;
+  readonly item: Item | undefined;
+}
+
+/**
+ * Returns the scope of the task that undoes this one, in which the undone step stands for this task alone. Returns undefined
+ * if the condition of the undo step does not hold.
+ *
+ * @throws StepError
+ */
+export function buildUndoScope(pair: UndoPair, task: UndoneTask, workflowScope: Scope): Scope | undefined {
+  const { step, undoneName, undone } = pair;
+  const steps = new Map(workflowScope.steps).set(undoneName, toOutcome(undone, task));
+  const scope = { ...workflowScope, steps, undone: undoneName, item: task.item?.value };
+  return step.when === undefined || isConditionMet(step.when, scope) ? scope : undefined;
+}
+
+function toOutcome(step: Step, { taskId, status }: UndoneTask): StepOutcome {
+  const diagnostics = toDiagnostics(step, taskId, status);
+  if (status.outcome !== 'succeeded') return { kind: 'failed', started: true, diagnostics };
+  try {
+    return { kind: 'succeeded', ...toStepResult(step, status.result), diagnostics };
+  } catch (error) {
+    if (!(error instanceof StepError)) throw error;
+    return { kind: 'failed', started: true, diagnostics: { ...diagnostics, error: error.message } };
+  }
+}

@@ -1,0 +1,71 @@
+import { describe, expect, test } from '@jest/globals';
+import type { TaskId, TaskStatus } from '@reeve/tasks';
+import { checkWorkflow, findUndoState, findUsage, listUndoPairs, type PastTask } from '../src/index.ts';
+
+const task = { handler: 'work' };
+const undo = { undoes: 'a', task };
+
+describe('checkWorkflow() with undo steps', () => {
+  test.each([
+    [{ u: { undoes: 'b', task } }, 'unknown step "b"'],
+    [{ u: { undoes: 'constructor', task } }, 'unknown step "constructor"'],
+    [{ u: { undoes: ['a'], task } }, 'the name of one step'],
+    [{ u: { undoes: 'u', task } }, 'which is an undo step'],
+    [{ a: { sleep: 1 }, u: undo }, 'which is a sleep or signal step'],
+    [{ u: { undoes: 'a', sleep: 1 } }, 'requires "task"'],
+    [{ u: undo, v: undo }, 'both undo a'],
+    [{ u: undo, b: { after: 'u', task } }, 'depends on the undo step u'],
+    [{ u: { ...undo, after: 'a' } }, 'Remove "after"'],
+    [{ u: { ...undo, run: 'failed' } }, 'Remove "run"'],
+    [{ u: { ...undo, each: [1] } }, 'Remove "each"'],
+    [{ u: { ...undo, parallel: 2 } }, 'requires "each" in step a'],
+    [{ u: { ...undo, task: { ...task, payload: { $from: 'item' } } } }, 'references "item"'],
+    [{ u: { ...undo, task: { ...task, unique: 'key' } } }, 'Remove "unique"'],
+    [{ a: { task: { ...task, unique: { key: 'key', forMs: 1 } } }, u: undo }, 'Remove "forMs"'],
+  ])('rejects %j', (steps, message) => {
+    expect(() => checkWorkflow({ steps: { a: { task }, ...steps } })).toThrow(message);
+  });
+
+  test('rejects a result that references one', () => {
+    expect(() => checkWorkflow({ steps: { a: { task }, u: undo }, result: { $from: 'u' } })).toThrow('undo step u');
+  });
+
+  test('sets a version that earlier workers reject, also on the outer workflow', () => {
+    const inner = { handler: 'workflow:inner', payload: { workflow: { steps: { a: { task }, u: undo } } } };
+    expect(checkWorkflow({ steps: { inner: { task: inner } } }).version).toBe(3);
+    expect(checkWorkflow({ steps: { a: { sleep: 1 } } }).version).toBe(2);
+  });
+
+  test("lets the undo of an item read that item's output", () => {
+    const a = { each: [1], task: { argv: ['true'] } };
+    const workflow = checkWorkflow({ steps: { a, u: { undoes: 'a', task: { argv: ['rm', { $from: 'a.stderr' }] } } } });
+    expect(findUsage(workflow)).toMatchObject({ results: new Set(), streams: new Map([['a', new Set(['stderr'])]]) });
+  });
+});
+
+test('listUndoPairs() reverses the order of the dependencies, not that of the definition', () => {
+  const steps = { ub: { undoes: 'b', task }, b: { after: 'a', task }, a: { task }, ua: undo };
+  expect(listUndoPairs({ steps }).map(({ name }) => name)).toEqual(['ub', 'ua']);
+});
+
+describe('findUndoState()', () => {
+  const past = (run: number, outcome: TaskStatus['outcome'], more: Partial<PastTask> = {}): PastTask => ({
+    ...{ taskId: `${outcome} ${run}` as TaskId, submittedIn: run, run, wasRetried: false },
+    status: { outcome, attempts: outcome === 'expired' ? 0 : 1, finishedAt: 0 },
+    ...more,
+  });
+  const [done, failed, unstarted] = [past(0, 'succeeded'), past(0, 'failed'), past(0, 'expired')];
+  const retried = past(0, 'succeeded', { run: 1, wasRetried: true });
+
+  test.each([
+    ['a task that never began', [unstarted], [], {}],
+    ['a task behind one that never began', [past(1, 'expired'), failed], [], { standing: failed }],
+    ['an undone task', [done], [done], { sinceRun: 1 }],
+    ['an undo that never began', [done], [unstarted], { standing: done }],
+    ['a failed undo', [done], [failed], { sinceRun: 1, incomplete: failed }],
+    ['a failed undo whose task was deleted', [], [failed], { sinceRun: 1 }],
+    ['a task that was retried by its id after its undo', [retried], [done], { sinceRun: 0, standing: retried }],
+  ])('%s', (_, tasks, undos, state) => {
+    expect(findUndoState({ tasks, undos })).toEqual({ sinceRun: Number.NEGATIVE_INFINITY, ...state });
+  });
+});

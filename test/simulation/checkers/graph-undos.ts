@@ -1,0 +1,141 @@
+/* Generated workflows: when their undo steps run, and in which order. */
+
+import type { Call } from '../history.ts';
+import { type Graph, type GraphNode, toUndoName } from '../workloads/graph.ts';
+import { groupBy } from './groups.ts';
+import { type Run, readHandler, type Task } from './task.ts';
+
+/** The runs of the tasks of each step and item, oldest first, by a path such as `/b/a#1`. The root is `#`. */
+export type StepRuns = ReadonlyMap<string, readonly Run[]>;
+
+interface Subject {
+  readonly root: Task;
+  readonly calls: readonly Call[];
+  readonly stepRuns: StepRuns;
+}
+
+/** A step that has an undo step, or one of its items. */
+interface Pair {
+  readonly name: string;
+  readonly work: readonly Run[];
+  readonly undos: readonly Run[];
+  /** The runs of the workflow that the step belongs to. */
+  readonly owners: readonly Run[];
+  /** The runs of the undo steps of the steps that depend on it. */
+  readonly laterUndos: readonly Run[];
+  /** Whether its workflow has started the step over between two positions. */
+  readonly wasReset: (from: number, to: number) => boolean;
+}
+
+const startOf = ({ start }: Run | Call) => start.position;
+const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
+const hasBegun = ({ status, claims }: Run) => (status?.attempts ?? claims.length) > 0;
+const findLatest = (runs: readonly Run[], before: number) => runs.findLast((run) => startOf(run) < before);
+const startsWithin = (from: number, to: number) => (one: Run | Call) => from < startOf(one) && startOf(one) < to;
+const toPath = (nodes: readonly GraphNode[]) => nodes.map(({ name }) => `/${name}`).join('');
+
+export function groupStepRuns(root: Task, tasks: ReadonlyMap<string, Task>): StepRuns {
+  const findPath = (task: Task): string | undefined => {
+    if (task === root) return '';
+    const parent = tasks.get(task.spec.parent ?? '');
+    const outer = parent && /^workflow:(graph|inner)$/.test(readHandler(parent) ?? '') ? findPath(parent) : undefined;
+    return outer === undefined ? undefined : `${outer}/${task.spec.tags?.step}`;
+  };
+  const groups = groupBy(tasks.values(), (task) => {
+    const path = findPath(task);
+    return path === undefined ? undefined : `${path}#${task.spec.tags?.item ?? ''}`;
+  });
+  const sortRuns = (group: readonly Task[]) =>
+    group.flatMap(({ runs }) => runs).sort((a, b) => startOf(a) - startOf(b));
+  return new Map([...groups].map(([path, group]) => [path, sortRuns(group)]));
+}
+
+/** Lists the runs that have begun to undo a part of the last of these nested steps. */
+export function listUndoRuns(stepRuns: StepRuns, nodes: readonly GraphNode[], part: number): readonly Run[] {
+  return nodes.flatMap(({ kind }, depth) => {
+    const name = `${toUndoName(toPath(nodes.slice(0, depth + 1)))}#${kind === 'each' ? part : ''}`;
+    return (stepRuns.get(name) ?? []).filter(hasBegun);
+  });
+}
+
+export function* checkUndoSteps(graph: Graph, subject: Subject): Generator<string> {
+  for (const pair of listPairs(graph, subject, { nodes: [], followsCleanUp: false })) {
+    yield* checkUndos(pair);
+    yield* checkRepeats(pair);
+    yield* checkFailedRuns(pair, subject);
+  }
+}
+
+function* listPairs(
+  { nodes }: Graph,
+  subject: Subject,
+  outer: { readonly nodes: readonly GraphNode[]; readonly followsCleanUp: boolean },
+): Generator<Pair> {
+  const { root, calls, stepRuns } = subject;
+  const path = toPath(outer.nodes);
+  const read = (name: string, item = '') => stepRuns.get(`${path}/${name}#${item}`) ?? [];
+  const listItems = ({ kind }: GraphNode) => (kind === 'each' ? ['0', '1'] : ['']);
+  const listUpstream = ({ after }: GraphNode): readonly GraphNode[] =>
+    nodes.filter(({ name }) => after.includes(name)).flatMap((node) => [node, ...listUpstream(node)]);
+  const restarts = root.runs.filter((run) => {
+    const call = calls.findLast((one) => one.method === 'retry' && startOf(one) < startOf(run));
+    return call?.isFresh === true || call?.fromStep !== undefined;
+  });
+  for (const node of nodes) {
+    const followsCleanUp = outer.followsCleanUp || [node, ...listUpstream(node)].some(({ run }) => run !== 'succeeded');
+    if (node.inner) yield* listPairs(node.inner, subject, { nodes: [...outer.nodes, node], followsCleanUp });
+    const later = nodes.filter((other) => listUpstream(other).includes(node));
+    // A clean-up, and every step after it, may start over in any run.
+    const resets = [...(followsCleanUp ? root.runs : restarts), ...listUndoRuns(stepRuns, outer.nodes, 0)];
+    for (const item of node.undo ? listItems(node) : []) {
+      yield {
+        name: `${path}/${node.name}#${item}`,
+        work: read(node.name, item),
+        undos: read(toUndoName(node.name), item),
+        owners: stepRuns.get(`${path}#`) ?? [],
+        laterUndos: later.flatMap((other) => listItems(other).flatMap((one) => read(toUndoName(other.name), one))),
+        wasReset: (from, to) => resets.some(startsWithin(from, to)),
+      };
+    }
+  }
+}
+
+function* checkUndos({ name, work, undos, owners, laterUndos }: Pair): Generator<string> {
+  // The retry of a task only completes an undo that has failed.
+  for (const undo of undos.filter(({ isRetry }) => !isRetry)) {
+    const undone = findLatest(work.filter(hasBegun), startOf(undo));
+    const owner = findLatest(owners, startOf(undo)) as Run;
+    if (undone === undefined) yield `${name} was undone although it never began`;
+    else if (endOf(undone) > startOf(undo)) yield `${name} was undone before it had finished`;
+    else if (undos.filter(hasBegun).some(startsWithin(startOf(undone), startOf(undo))))
+      yield `${name} was undone twice`;
+    if (owner.status?.outcome === 'succeeded') yield `${name} was undone in a run that succeeded`;
+    if (laterUndos.filter(startsWithin(startOf(owner), endOf(owner))).some((later) => endOf(later) > startOf(undo)))
+      yield `${name} was undone before a later step`;
+  }
+}
+
+function* checkRepeats({ name, work, undos, wasReset }: Pair): Generator<string> {
+  for (const run of work) {
+    const undo = findLatest(undos.filter(hasBegun), startOf(run));
+    if (undo === undefined || findLatest(work, startOf(undo)) !== findLatest(work, startOf(run))) continue;
+    if (run.isRetry) yield `${name} resumed its task after it was undone`;
+    const isComplete = undo.status?.outcome === 'succeeded' && endOf(undo) < startOf(run);
+    if (!isComplete && !wasReset(startOf(undo), startOf(run))) yield `${name} ran again before its undo had succeeded`;
+  }
+}
+
+function* checkFailedRuns({ name, work, undos, owners, wasReset }: Pair, { root, calls }: Subject): Generator<string> {
+  for (const owner of owners.filter(hasBegun)) {
+    const { outcome } = owner.status ?? {};
+    const from = startOf(findLatest(root.runs, startOf(owner) + 1) as Run);
+    const isForced = calls.some((call) => call.isForced && startsWithin(from, endOf(owner))(call));
+    const done = findLatest(work.filter(hasBegun), endOf(owner));
+    if ((outcome !== 'failed' && outcome !== 'cancelled') || isForced || done === undefined) continue;
+    const undo = undos.findLast(startsWithin(startOf(done), endOf(owner)));
+    if (undo === undefined && !wasReset(startOf(done), endOf(owner)))
+      yield `${name} was not undone in a ${outcome} run`;
+    if (undo !== undefined && startOf(undo) > startOf(owner) && endOf(undo) > endOf(owner))
+      yield `a run ended while the undo of ${name} was unfinished`;
+  }
+}

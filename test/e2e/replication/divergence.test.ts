@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from '@jest/globals';
@@ -23,6 +23,11 @@ function flipByte({ dataDirectory }: EnsembleMember, text: string): void {
   slice.writeUInt8(slice.readUInt8(at) ^ 1, at);
   bytes.writeUInt32BE(crc32(slice), FIRST_SLICE.crc);
   writeFileSync(file, bytes);
+}
+
+function readDataFiles({ dataDirectory }: EnsembleMember): readonly (readonly [string, number])[] {
+  const names = readdirSync(dataDirectory).filter((name) => /^(snapshot|log)\./.test(name));
+  return names.map((name) => [name, statSync(join(dataDirectory, name)).size]);
 }
 
 function awaitBlocked({ port }: EnsembleMember): Promise<unknown> {
@@ -56,14 +61,14 @@ test('a member with a flipped byte stops serving, stays out after a restart, and
     text: expect.stringContaining(`${damaged.address} has stopped: its data differs`),
   });
 
-  const files = readdirSync(damaged.dataDirectory);
-  expect(await (await RawClient.open(leader.port)).create('/later')).toMatchObject({ error: 'ok' });
   await damaged.stop();
+  const files = readDataFiles(damaged);
+  expect(await (await RawClient.open(leader.port)).create('/later')).toMatchObject({ error: 'ok' });
   await damaged.launch();
   await awaitBlocked(damaged);
-  expect(readdirSync(damaged.dataDirectory)).toEqual(files);
-
   await damaged.stop();
+  expect(readDataFiles(damaged)).toEqual(files);
+
   rmSync(damaged.dataDirectory, { recursive: true });
   await damaged.start();
   expect(await (await RawClient.open(damaged.port)).data('/balance')).toBe('one hundred');

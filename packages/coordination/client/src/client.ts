@@ -19,6 +19,7 @@ import { type ClientOptions, type ClientSettings, completeOptions, SASL, type Se
 import type {
   Coordination,
   CreateOptions,
+  MultiReadOptions,
   ReadPart,
   ReadResult,
   RequestOptions,
@@ -156,13 +157,14 @@ export class Client implements Coordination {
     return encodedBytes(wirePart(part, this.#writeContext));
   }
 
-  multiRead(parts: readonly ReadPart[], options: RequestOptions = {}): Promise<readonly ReadResult[]> {
+  multiRead(parts: readonly ReadPart[], options: MultiReadOptions = {}): Promise<readonly ReadResult[]> {
     for (const { op, path } of parts) {
       const fault = validateArguments(path);
       if (fault !== undefined) return rejectInvalid(`multiRead ${op}`, path, fault);
     }
     const body = parts.map((part) => wireRead(part, this.#chroot));
-    return this.#request({ op: 'multiRead', body, path: parts[0]?.path, finish: toReadResults }, options);
+    const trailer = options.truncateAfterBytes;
+    return this.#request({ op: 'multiRead', body, trailer, path: parts[0]?.path, finish: toReadResults }, options);
   }
 
   async watch(path: string, mode: AddWatchMode, listener: WatchListener, options: RequestOptions = {}): Promise<Watch> {

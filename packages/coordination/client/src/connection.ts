@@ -32,6 +32,12 @@ const WITH_FLAG: ReadonlySet<number> = new Set([
   ops.ping.code,
 ]);
 
+interface FrameHeader {
+  readonly xid: number;
+  readonly code: number;
+  readonly trailer?: number | undefined;
+}
+
 /** Callbacks from a connection to its session. */
 export interface ConnectionHandler {
   /** The server responded to the connect request. */
@@ -121,9 +127,9 @@ export class Connection {
   /**
    * Buffers a frame, to be flushed by the end of this event loop iteration.
    *
-   * @returns 0, or the frame size if the frame exceeds the limit and was not written
+   * @returns the frame size. A frame that exceeds `requestBytesMax` is not written.
    */
-  send<T>(header: { readonly xid: number; readonly code: number }, codec: Codec<T>, body: T): number {
+  send<T>(header: FrameHeader, codec: Codec<T>, body: T): number {
     const writer = this.#writer;
     const start = writer.beginFrame();
     writer.int(header.xid);
@@ -131,6 +137,7 @@ export class Connection {
     try {
       codec.encode(writer, body);
       if (this.#skipsFields && WITH_FLAG.has(header.code)) writer.bool(true);
+      if (this.#skipsFields && header.trailer !== undefined) writer.int(header.trailer);
     } catch (error) {
       // A partial frame would corrupt the rest of the stream.
       writer.rewind(start);
@@ -147,7 +154,7 @@ export class Connection {
       this.#flushing = true;
       setImmediate(() => this.#flush());
     }
-    return 0;
+    return bytes;
   }
 
   /** Closes the connection after flushing pending writes. No further callbacks are made. */

@@ -65,6 +65,15 @@ export interface ReadPart {
   readonly path: string;
 }
 
+/** Options of `multiRead`. */
+export interface MultiReadOptions extends RequestOptions {
+  /**
+   * Once the reply has this size, a Reeve coordinator skips the remaining operations, which fail with
+   * `runtime_inconsistency`. Other servers ignore it.
+   */
+  readonly truncateAfterBytes?: number;
+}
+
 /** The result of one operation of a `multiRead`. Operations fail independently. */
 export type ReadResult =
   | { readonly ok: true; readonly data: Buffer | null; readonly stat: Stat }
@@ -142,8 +151,8 @@ export interface Coordination {
   multi(parts: readonly TransactionPart[], options?: RequestOptions): Promise<readonly TransactionResult[]>;
   /** The encoded size of one operation of a `multi`, with the chroot and the ACL that the client adds. */
   partBytes?(part: TransactionPart): number;
-  /** Performs several reads in one request. */
-  multiRead(parts: readonly ReadPart[], options?: RequestOptions): Promise<readonly ReadResult[]>;
+  /** Performs several reads atomically, in one request. For a list whose size in bytes is unknown, use `readMany`. */
+  multiRead(parts: readonly ReadPart[], options?: MultiReadOptions): Promise<readonly ReadResult[]>;
   /** Adds a persistent watch and resolves once the server has registered it. `listener` receives events in order. */
   watch(path: string, mode: AddWatchMode, listener: WatchListener, options?: RequestOptions): Promise<Watch>;
   /** Removes the watches of the given type from a path. */

@@ -5,6 +5,7 @@ export type { AuthInfo, ClientOptions, SessionKey } from './client-options.ts';
 export * from './coordination.ts';
 export { endSession } from './end-session.ts';
 export { monotonicClock } from './monotonic-clock.ts';
+export { estimateDataBytes, type ReadManyOptions, readMany } from './read-many.ts';
 export { isFinal, nextState, type SessionEvent, type SessionState } from './session-state.ts';
 export { waitPatiently } from './stall-timers.ts';
 export type { ClientTls } from './tls.ts';

@@ -2,6 +2,11 @@ import { BoundedQueue } from '@reeve/base';
 import type { Request } from './request.ts';
 
 const XID_MAX = 0x7fffffff;
+/**
+ * No further request is sent while this many request bytes are unanswered. Socket buffers hold several times as much,
+ * and on a slow link a ping would wait behind them for longer than the session timeout.
+ */
+const SENT_BYTES_MAX = 1024 * 1024;
 
 /**
  * The pending requests of a client: those in flight, in response order, and those queued for sending. Settled requests
@@ -13,6 +18,7 @@ export class Pipeline {
   readonly #sent: BoundedQueue<Request>;
   readonly #waiting: BoundedQueue<Request>;
   #xid = 0;
+  #sentBytes = 0;
   /** A lower bound on the earliest request deadline. */
   #nextDeadline = Number.POSITIVE_INFINITY;
 
@@ -26,6 +32,11 @@ export class Pipeline {
   /** The number of requests sent and not yet answered. */
   get inFlight(): number {
     return this.#sent.length;
+  }
+
+  /** The size of the request whose response is due next. */
+  get oldestBytes(): number {
+    return this.#sent.peek()?.bytes ?? 0;
   }
 
   get isEmpty(): boolean {
@@ -46,7 +57,7 @@ export class Pipeline {
 
   /** Dequeues the next request, assigns its xid and marks it as sent. Returns `undefined` if none can be sent. */
   takeToSend(now: number): Request | undefined {
-    while (this.waiting > 0 && this.inFlight < this.#sent.limit) {
+    while (this.waiting > 0 && this.inFlight < this.#sent.limit && this.#sentBytes < SENT_BYTES_MAX) {
       const request = this.#waiting.take() as Request;
       if (request.phase === 'settled') continue;
       this.#xid = this.#xid === XID_MAX ? 1 : this.#xid + 1;
@@ -59,6 +70,11 @@ export class Pipeline {
     return undefined;
   }
 
+  /** Counts the bytes of the request from the last `takeToSend`, once it is encoded. */
+  countSent(request: Request): void {
+    this.#sentBytes += request.bytes;
+  }
+
   /** Undoes the last `takeToSend`, for a request that could not be sent. */
   untake(): void {
     this.#sent.takeLast();
@@ -66,7 +82,9 @@ export class Pipeline {
 
   /** Dequeues the request that a response belongs to. Returns `undefined` if the xid is out of order. */
   takeAnswered(xid: number): Request | undefined {
-    return this.#sent.peek()?.xid === xid ? this.#sent.take() : undefined;
+    if (this.#sent.peek()?.xid !== xid) return undefined;
+    this.#sentBytes -= this.oldestBytes;
+    return this.#sent.take();
   }
 
   /**
@@ -80,6 +98,7 @@ export class Pipeline {
    */
   connectionLost(giveUp: (request: Request) => string | undefined): void {
     const suspect = this.#sent.peek();
+    this.#sentBytes = 0;
     const sent = this.#sent.takeAll().filter((request) => request.phase !== 'settled');
     const waiting = this.#waiting.toArray();
     const writeLost = sent.some((request) => !request.retryable);

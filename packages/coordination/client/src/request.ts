@@ -5,6 +5,8 @@ import { type ClientErrorCode, clientError, type Outcome } from './client-error.
 export interface Call<T> {
   readonly op: OpName;
   readonly body: unknown;
+  /** An integer that follows the body, for servers that ignore unknown fields. */
+  readonly trailer?: number | undefined;
   /** The caller's path, without the chroot, for error messages. */
   readonly path?: string | undefined;
   /** Converts the decoded response to the caller's result. May throw a `ClientError`. */
@@ -28,6 +30,8 @@ export class Request {
   /** The protocol opcode. */
   readonly code: number;
   xid = 0;
+  /** Its encoded size, once it has been sent. */
+  bytes = 0;
   /** When the request was written to the socket, or slightly earlier. */
   sentAt = 0;
   /** How many connections were lost while this was the oldest request in flight and no response had begun. */
@@ -50,6 +54,10 @@ export class Request {
     this.code = ops[call.op].code;
     this.#resolve = settle.resolve;
     this.#reject = settle.reject;
+  }
+
+  get trailer(): number | undefined {
+    return this.call.trailer;
   }
 
   /** Whether the request is safe to resend on another connection. */

@@ -11,7 +11,8 @@ export function sendRequest(connection: Connection, request: Request, bytesMax: 
   const { op, body } = request.call;
   try {
     const bytes = connection.send(request, ops[op].request as Codec<unknown>, body);
-    return bytes > 0
+    request.bytes = bytes;
+    return bytes > bytesMax
       ? `the request is ${bytes} bytes, which exceeds the limit of ${bytesMax} (requestBytesMax)`
       : undefined;
   } catch (error) {

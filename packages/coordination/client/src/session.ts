@@ -51,6 +51,8 @@ const REJECTED_SESSION_ID = sessionIdOf(0xffffffff, 0xffffffff);
 const reconnectBackoff: Backoff = { baseMs: 25, factor: 2, ceilingMs: 1_000, jitter: 0.9 };
 /** A server that has not answered a connect request in this time may be silent, so the next one is asked as well. */
 const NEXT_SERVER_AFTER_MS = 750;
+/** A server that sends data, but leaves this many pings unanswered, is broken. */
+const PINGS_MAX = 1_000;
 
 /** Keeps one session alive across connections, until it expires or the application closes it. */
 export class Session implements ConnectionHandler {
@@ -94,7 +96,8 @@ export class Session implements ConnectionHandler {
   #lastReceivedAt = 0;
   /** The send time of the last answered request. The server renewed the session no earlier than this. */
   #touchedAt = 0;
-  #pingSentAt: number | undefined;
+  /** When each unanswered ping was sent, oldest first. */
+  #pings: number[] = [];
   /** The `closeSession` request, once `close` has been called. */
   #closing: Request | undefined;
 
@@ -235,7 +238,7 @@ export class Session implements ConnectionHandler {
   lost(reason: string, by: DisconnectKind, connection: Connection): void {
     this.#attempts.delete(connection);
     this.#connection = undefined;
-    this.#pingSentAt = undefined;
+    this.#pings = [];
     this.#endLogin();
     this.#lastFailure = reason;
     const { logger } = this.#settings;
@@ -353,7 +356,10 @@ export class Session implements ConnectionHandler {
       if (request === undefined) return;
       this.#lastSentAt = now;
       const reason = sendRequest(connection, request, this.#settings.requestBytesMax);
-      if (reason === undefined) continue;
+      if (reason === undefined) {
+        this.#pipeline.countSent(request);
+        continue;
+      }
       this.#pipeline.untake();
       request.phase = 'waiting';
       request.fail('invalid_argument', reason);
@@ -384,8 +390,7 @@ export class Session implements ConnectionHandler {
   }
 
   #onPong(): void {
-    if (this.#pingSentAt !== undefined) this.#touchedAt = this.#pingSentAt;
-    this.#pingSentAt = undefined;
+    this.#touchedAt = Math.max(this.#touchedAt, this.#pings.shift() ?? 0);
   }
 
   #onAuthResponse(err: number): void {
@@ -465,11 +470,13 @@ export class Session implements ConnectionHandler {
   get #activity(): ConnectionActivity {
     const [sentAt, receivedAt] = [this.#lastSentAt, this.#lastReceivedAt];
     const hasAlternative = this.#hosts.size > 1;
-    return { sentAt, receivedAt, pingSentAt: this.#pingSentAt, deadline: this.deadline, hasAlternative };
+    const uploadBytes = this.#pipeline.oldestBytes;
+    return { sentAt, receivedAt, pingSentAt: this.#pings[0], uploadBytes, deadline: this.deadline, hasAlternative };
   }
 
   #ping(now: number): void {
-    this.#pingSentAt = now;
+    if (this.#pings.length === PINGS_MAX) return this.#connection?.cut('the server does not answer pings');
+    this.#pings.push(now);
     this.#send('ping', SPECIAL_XIDS.ping, NOTHING);
   }
 

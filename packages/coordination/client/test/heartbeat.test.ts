@@ -2,7 +2,15 @@ import { expect, test } from '@jest/globals';
 import { heartbeat, idleTickMs, tickMs } from '../src/heartbeat.ts';
 
 const TIMEOUT_MS = 3_000;
-const quiet = { sentAt: 0, receivedAt: 0, pingSentAt: undefined, deadline: 3_000, hasAlternative: false };
+const quiet = {
+  sentAt: 0,
+  receivedAt: 0,
+  pingSentAt: undefined,
+  deadline: 3_000,
+  uploadBytes: 0,
+  hasAlternative: false,
+};
+const pinged = { ...quiet, sentAt: 1_000, pingSentAt: 1_000 };
 
 test.each([
   [{ ...quiet }, 999, 'nothing'],
@@ -10,10 +18,11 @@ test.each([
   [{ ...quiet, sentAt: 900 }, 1_000, 'ping'],
   [{ ...quiet, receivedAt: 900 }, 1_000, 'ping'],
   [{ ...quiet, sentAt: 500, receivedAt: 500 }, 1_499, 'nothing'],
-  [{ ...quiet, pingSentAt: 1_000 }, 1_999, 'nothing'],
-  [{ ...quiet, pingSentAt: 1_000 }, 2_000, 'cut'],
-  [{ ...quiet, pingSentAt: 1_000, receivedAt: 1_500 }, 2_000, 'nothing'],
-  [{ ...quiet, pingSentAt: 1_000, receivedAt: 1_500 }, 2_500, 'cut'],
+  [{ ...pinged }, 1_999, 'nothing'],
+  [{ ...pinged }, 2_000, 'cut'],
+  [{ ...pinged, receivedAt: 1_500 }, 1_999, 'nothing'],
+  [{ ...pinged, receivedAt: 1_500 }, 2_000, 'ping'],
+  [{ ...pinged, receivedAt: 1_500 }, 2_500, 'cut'],
 ] as const)('with the pulse %j at %d the connection needs: %s', (activity, now, need) => {
   expect(heartbeat(activity, TIMEOUT_MS, now)).toBe(need);
 });
@@ -39,7 +48,19 @@ test('a stalled process pings before it disconnects', () => {
 
 test('a process that stalled past the session deadline disconnects immediately', () => {
   expect(heartbeat(quiet, TIMEOUT_MS, 3_000)).toBe('cut');
-  expect(heartbeat({ ...quiet, sentAt: 2_990, receivedAt: 2_990 }, TIMEOUT_MS, 3_000)).toBe('cut');
+});
+
+test('past the session deadline, a connection is kept only while it delivers data', () => {
+  const receiving = { ...pinged, sentAt: 4_990, receivedAt: 4_990 };
+  expect([5_000, 5_290].map((now) => heartbeat(receiving, TIMEOUT_MS, now))).toEqual(['nothing', 'cut']);
+});
+
+test('a large request postpones the disconnect, but leaves time to reach another server', () => {
+  const uploading = { ...pinged, deadline: 10_000, hasAlternative: true };
+  const isCut = (uploadBytes: number, now: number) => heartbeat({ ...uploading, uploadBytes }, 10_000, now) === 'cut';
+  expect([2_999, 3_000].map((now) => isCut(60_000, now))).toEqual([false, true]);
+  expect([4_000, 4_100].map((now) => isCut(200_000, now))).toEqual([false, true]);
+  expect([6_600, 6_700].map((now) => isCut(1_000_000, now))).toEqual([false, true]);
 });
 
 test.each([100, 1_000, 4_000, 40_000])('tickMs() is at most a twentieth of a %d ms timeout', (timeout) => {
@@ -51,7 +72,12 @@ test.each([
   [{ ...quiet }, 100, 600, 'a fifth of the time-out'],
   [{ ...quiet }, 800, 200, 'until a ping is due'],
   [{ ...quiet, pingSentAt: 1_000 }, 1_900, 100, 'until the server is given up'],
-  [{ ...quiet, sentAt: 2_800, receivedAt: 2_800 }, 2_850, 150, 'until the session may have expired'],
+  [
+    { ...quiet, sentAt: 2_800, receivedAt: 2_800 },
+    2_850,
+    250,
+    'until the session may have expired and the data has stopped',
+  ],
   [{ ...quiet }, 999, 100, 'no less than while there are requests'],
 ] as const)('with the pulse %j at %d nothing is due for %d ms: %s', (activity, now, ms, _) => {
   expect(idleTickMs(activity, TIMEOUT_MS, now)).toBe(ms);

@@ -188,7 +188,8 @@ function readWhoAmI({ requester, writer }: ReadContext): undefined {
  */
 function readMulti(reading: ReadContext, parts: RequestOf<'multiRead'>): undefined {
   const { writer } = reading;
-  const lengthMax = writer.length + MULTI_READ_BYTES_MAX;
+  const { truncateAfterBytes = MULTI_READ_BYTES_MAX } = parts;
+  const lengthMax = writer.length + Math.min(Math.max(0, truncateAfterBytes), MULTI_READ_BYTES_MAX);
   for (const part of parts) {
     const start = writer.length;
     if (start > lengthMax) {

@@ -44,7 +44,20 @@ export type MultiResult =
   | ({ readonly op: 'getChildren' } & ValueOf<typeof m.childrenReply>);
 
 export const multiRequest: Codec<readonly MultiPart[]> = partsCodec<MultiPart>(writes);
-export const multiReadRequest: Codec<readonly MultiReadPart[]> = partsCodec<MultiReadPart>(reads);
+
+/** The operations of a multiRead. Reeve's client may append the reply size after which the rest are to be skipped. */
+export type MultiReadRequest = readonly MultiReadPart[] & { readonly truncateAfterBytes?: number };
+
+const readParts = partsCodec<MultiReadPart>(reads);
+const INT_BYTES = 4;
+
+export const multiReadRequest: Codec<MultiReadRequest> = {
+  ...readParts,
+  decode(reader) {
+    const parts = readParts.decode(reader);
+    return reader.remaining === INT_BYTES ? Object.assign(parts, { truncateAfterBytes: reader.int() }) : parts;
+  },
+};
 
 /** The results of a multi or multiRead, in operation order. */
 export const multiReply: Codec<readonly MultiResult[]> = {

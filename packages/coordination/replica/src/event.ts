@@ -42,6 +42,8 @@ export type ReplicaEvent =
     }
   /** A connection in the outbox's `stalled` list can take more replies. */
   | { readonly kind: 'resumed'; readonly connection: ConnectionId }
+  /** A client is active, but its requests have not arrived in full or are deferred. Renews its session. */
+  | { readonly kind: 'heard'; readonly connection: ConnectionId }
   /** A connection was closed by either side. The session lives on until it expires or is closed. */
   | { readonly kind: 'closed'; readonly connection: ConnectionId }
   /** A replication event. Storage events have their own kinds below. */

@@ -185,6 +185,8 @@ export class Replica {
         return this.#closed(event.connection);
       case 'resumed':
         return this.#resumed(event.connection);
+      case 'heard':
+        return this.#heard(event.connection);
       case 'measured':
         return this.#pressure.measured(event.resources);
       case 'tick':
@@ -313,6 +315,11 @@ export class Replica {
     if (connection === undefined) return;
     this.#frames.executeWill(connection);
     this.#connections.forget(connection);
+  }
+
+  #heard(id: ConnectionId): void {
+    const session = this.#connections.get(id)?.session;
+    if (session !== undefined) this.#sessions.touch(session);
   }
 
   #resumed(id: ConnectionId): void {

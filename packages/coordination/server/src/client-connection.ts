@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import type { ConnectionId } from '@reeve/replica';
-import { FrameSplitter, WireError } from '@reeve/wire';
+import { FrameSplitter, ops, WireError } from '@reeve/wire';
 import { ConnectionStats } from './connection-stats.ts';
 import { fourLetterWord, type WordRequest } from './four-letter-words.ts';
 import type { Accepted } from './listener.ts';
@@ -17,6 +17,14 @@ const UNREAD_BYTES_SOFT = 256 * 1024;
 const UNREAD_BYTES_MAX = 16 * 1024 * 1024;
 /** Partial frames up to this size do not count towards the shared budget. Most chunks end in one. */
 const HALF_FRAME_BYTES_FREE = 64 * 1024;
+/** Once a request has been deferred for this long, the server reads ahead to find the pings behind it. */
+const READ_AHEAD_AFTER_MS = 250;
+/** Reeve's client has at most 2 MiB of requests in flight, in at most 2,048 frames. */
+const READ_AHEAD_BYTES_MAX = 3 * 1024 * 1024;
+/** What a deferred frame counts in addition to its bytes. */
+const HELD_FRAME_OVERHEAD_BYTES = 256;
+/** A ping is an xid and an opcode. Reeve's client appends a flag. */
+const PING = { opcodeOffset: 4, bytesMin: 8, bytesMax: 9 } as const;
 
 /** A deferred frame, `bytes[start, end)`, and its arrival time in milliseconds since the epoch. */
 export interface HeldFrame {
@@ -42,6 +50,8 @@ export interface ConnectionHost {
   heldFrame(connection: ConnectionId, frame: HeldFrame): void;
   /** Resumes requests that were stalled until the client read its earlier responses. */
   resumeStalled(connection: ConnectionId): void;
+  /** Renews the session of a client that is active, although none of its requests has been processed. */
+  heard(connection: ConnectionId): void;
   answer(word: WordRequest): Promise<string>;
   /** Reports the memory held by a partial frame, or 0 to release it. */
   trackPartialFrame(connection: ClientConnection, bytes: number): void;
@@ -76,6 +86,11 @@ export class ClientConnection {
   readonly #sink = (bytes: Buffer, start: number, end: number) => this.#take(bytes, start, end);
   /** Frames that were already read when the connection was paused. */
   #held: HeldFrame[] = [];
+  #heldBytes = 0;
+  /** While it reads ahead, the size of `#held` at which the connection is paused again. Otherwise 0. */
+  #readAheadBytes = 0;
+  /** Whether part of a frame has arrived since the last `keepAlive`. */
+  #isUploading = false;
   #first: Buffer = Buffer.alloc(0);
 
   constructor(id: ConnectionId, { socket, x509 }: Accepted, host: ConnectionHost) {
@@ -108,7 +123,7 @@ export class ClientConnection {
     if (socket.writableLength > UNREAD_BYTES_MAX) return this.evict('it reads responses too slowly');
     socket.write(bytes);
     const left = socket.writableLength;
-    if (left > UNREAD_BYTES_SOFT) socket.pause();
+    if (left > UNREAD_BYTES_SOFT && this.#readAheadBytes === 0) socket.pause();
     if (left > UNREAD_BYTES_FREE) this.#host.trackUnsentOutput(this, left);
   }
 
@@ -118,9 +133,50 @@ export class ClientConnection {
     this.#host.resumeStalled(this.id);
     while (this.#held.length > 0 && !this.#host.mustWait(this.id)) {
       const frame = this.#held.shift();
-      if (frame !== undefined) this.#host.heldFrame(this.id, frame);
+      if (frame === undefined) break;
+      this.#heldBytes -= measureHeld(frame);
+      this.#host.heldFrame(this.id, frame);
     }
-    if (this.#held.length === 0) this.#socket.resume();
+    if (this.#held.length > 0) return;
+    this.#readAheadBytes = 0;
+    this.#socket.resume();
+  }
+
+  /** The memory of the deferred frames. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /**
+   * Keeps the session of a client whose pings are stuck: behind its own large request, behind requests that a congested
+   * server defers, or because the client is still receiving earlier responses. In the last two cases the server reads
+   * ahead, and answers the pings out of turn. Call it periodically.
+   *
+   * @param spareBytes how much more memory the deferred frames may take
+   * @returns how much of that the connection may use
+   */
+  keepAlive(nowMs: number, spareBytes: number): number {
+    const isBackedUp = this.#socket.writableLength > UNREAD_BYTES_SOFT;
+    const isStuck = nowMs - (this.#held[0]?.sinceMs ?? nowMs) >= READ_AHEAD_AFTER_MS;
+    if (this.#closing || !this.isOpen) return 0;
+    // A client that does not read its responses may be frozen, so it has to show a ping.
+    if (this.#isUploading || (isStuck && !isBackedUp)) this.#host.heard(this.id);
+    this.#isUploading = false;
+    if (!isStuck && !isBackedUp) return 0;
+    if (this.#readAheadBytes === 0) this.#answerHeldPings();
+    const grantedBytes = Math.max(0, Math.min(spareBytes, READ_AHEAD_BYTES_MAX - this.#heldBytes));
+    this.#readAheadBytes = this.#heldBytes + grantedBytes;
+    if (grantedBytes > 0) this.#socket.resume();
+    return grantedBytes;
+  }
+
+  #answerHeldPings(): void {
+    const pings = this.#held.filter(isPing);
+    if (pings.length > 0) this.#held = this.#held.filter((frame) => !isPing(frame));
+    for (const ping of pings) {
+      this.#heldBytes -= measureHeld(ping);
+      this.#host.frame(this.id, ping.bytes, ping.start, ping.end);
+    }
   }
 
   /** Stops reading until `resume`. */
@@ -155,6 +211,7 @@ export class ClientConnection {
     try {
       if (this.isOpen) this.#splitter.push(chunk, this.#sink);
       else this.#open(this.#first.length === 0 ? chunk : Buffer.concat([this.#first, chunk]));
+      if (this.#splitter.pending > 0) this.#isUploading = true;
       if (this.#hasPartialFrame || this.#splitter.pending > HALF_FRAME_BYTES_FREE) this.#trackPartialFrame();
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
@@ -204,9 +261,15 @@ export class ClientConnection {
   #take(bytes: Buffer, start: number, end: number): void {
     if (this.#closing) return;
     this.stats.recordRequest(bytes, start, end);
-    if (this.#held.length === 0 && !this.#host.mustWait(this.id)) return this.#host.frame(this.id, bytes, start, end);
-    this.#held.push({ bytes, start, end, sinceMs: Date.now() });
-    this.#socket.pause();
+    const isReadingAhead = this.#readAheadBytes > 0;
+    const isDue = isReadingAhead
+      ? isPing({ bytes, start, end })
+      : this.#held.length === 0 && !this.#host.mustWait(this.id);
+    if (isDue) return this.#host.frame(this.id, bytes, start, end);
+    const frame = { bytes, start, end, sinceMs: Date.now() };
+    this.#held.push(frame);
+    this.#heldBytes += measureHeld(frame);
+    if (this.#heldBytes >= this.#readAheadBytes) this.#socket.pause();
   }
 
   get #name(): string {
@@ -216,4 +279,13 @@ export class ClientConnection {
   #log(error: Error): void {
     this.#host.logger.debug({ client: this.#name, code: codeOf(error) }, `connection lost: ${messageOf(error)}`);
   }
+}
+
+function measureHeld({ start, end }: HeldFrame): number {
+  return end - start + HELD_FRAME_OVERHEAD_BYTES;
+}
+
+function isPing({ bytes, start, end }: Omit<HeldFrame, 'sinceMs'>): boolean {
+  const fits = end - start >= PING.bytesMin && end - start <= PING.bytesMax;
+  return fits && bytes.readInt32BE(start + PING.opcodeOffset) === ops.ping.code;
 }

@@ -27,6 +27,8 @@ const TURN_MS_MAX = 20;
 /** Shared budgets for partial frames and unsent output. When one is exceeded, the slowest client is disconnected. */
 const HALF_FRAME_BYTES_MAX = 256 * 1024 * 1024;
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
+/** Shared budget for reading ahead of deferred requests. Beyond it, pings wait for their turn. */
+const READ_AHEAD_BYTES_MAX = 64 * 1024 * 1024;
 /** How many tick events the replica receives per `tickTime`. */
 const STEPS_PER_TICK = 4;
 /** This many consecutive short frames share one clock read, which costs 40 ns against 700 ns for a `getData`. */
@@ -173,6 +175,10 @@ export class Member implements LogListener, ConnectionHost {
 
   resumeStalled(connection: ConnectionId): void {
     if (this.#replica.stalled(connection)) this.#step({ kind: 'resumed', connection });
+  }
+
+  heard(connection: ConnectionId): void {
+    this.#step({ kind: 'heard', connection });
   }
 
   trackPartialFrame(connection: ClientConnection, bytes: number): void {
@@ -343,8 +349,16 @@ export class Member implements LogListener, ConnectionHost {
     }
   }
 
+  #keepClientsAlive(): void {
+    const nowMs = Date.now();
+    let spareBytes = READ_AHEAD_BYTES_MAX;
+    for (const { heldBytes } of this.#connections.values()) spareBytes -= heldBytes;
+    for (const connection of this.#connections.values()) spareBytes -= connection.keepAlive(nowMs, spareBytes);
+  }
+
   #tick(): void {
     this.#pressure.measure();
+    this.#keepClientsAlive();
     this.#step({ kind: 'tick' });
     const silentSince = Date.now() - HANDSHAKE_TICKS_MAX * this.#config.tickMs;
     for (const connection of this.#connections.values()) {

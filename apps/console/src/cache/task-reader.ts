@@ -1,9 +1,11 @@
 import { type Backoff, backoffMs, deferred, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import type { Reeve } from '@reeve/sdk';
 import { readUnread } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
 import type { TaskIndex, UnreadTask } from '@reeve/task-index';
+import { countTasksPerRead } from '@reeve/task-store';
 
 /** Tasks per read. */
 const BATCH_SIZE = 500;
@@ -101,6 +103,13 @@ export class TaskReader {
   async #read(unread: readonly UnreadTask[], signal: AbortSignal): Promise<void> {
     const { connection, layout } = getSession(this.#reeve);
     const index = this.#index;
-    await connection.run((client, request) => readUnread(client, { index, unread, layout, request }), { signal });
+    for (let at = 0; at < unread.length; ) {
+      const readNext = async (client: Coordination, request: RequestOptions) => {
+        const some = unread.slice(at, at + countTasksPerRead(client, layout.tasks, layout.statuses));
+        await readUnread(client, { index, unread: some, layout, request });
+        return some.length;
+      };
+      at += await connection.run(readNext, { signal });
+    }
   }
 }

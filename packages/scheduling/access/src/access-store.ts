@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { codeOf } from '@reeve/base';
-import type { Acl, Coordination, RequestOptions } from '@reeve/client';
+import { type Acl, type Coordination, type RequestOptions, readMany } from '@reeve/client';
 import { AccessError } from './access-error.ts';
 import { accessPath, summaryPath } from './access-path.ts';
 import { type AccessRecord, decodeAccess, encodeAccess, NO_ROLES } from './access-record.ts';
@@ -334,7 +334,8 @@ async function* walkZnodes(
   yield [root];
   const folders = [root];
   for (let some = folders.splice(0, FOLDERS_PER_READ); some.length > 0; some = folders.splice(0, FOLDERS_PER_READ)) {
-    const found = await client.multiRead(
+    const found = await readMany(
+      client,
       some.map((path) => ({ op: 'getChildren', path })),
       options,
     );

@@ -23,6 +23,7 @@ export * from './namespace-store.ts';
 export { OnceStore } from './once-store.ts';
 export * from './primary-store.ts';
 export { existAll, readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
+export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './read-sizes.ts';
 export { RerunStore } from './rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
 export { SignalAuditStore } from './signal-audit-store.ts';

@@ -1,5 +1,12 @@
-import { eachLimited } from '@reeve/base';
-import type { Coordination, ReadPart, ReadResult, RequestOptions, Znode } from '@reeve/client';
+import {
+  type Coordination,
+  type ReadManyOptions,
+  type ReadPart,
+  type ReadResult,
+  type RequestOptions,
+  readMany,
+  type Znode,
+} from '@reeve/client';
 import {
   type Assignment,
   decodeCarriedTask,
@@ -12,21 +19,25 @@ import {
   type TaskSpec,
 } from '@reeve/tasks';
 
-/** This many records of `RECORD_BYTES_MAX` fit into a client's default reply limit of 16 MiB. */
-const READS_PER_REQUEST = 60;
-/** Likewise for results of at most a few hundred bytes. */
+/** The number of znodes per request whose results have at most a few hundred bytes. */
 export const SMALL_READS_PER_REQUEST = 500;
-/** Maximum concurrent multiReads per call. The 500 records that a primary or worker reads at once take one round trip. */
-const READS_IN_FLIGHT = 9;
+/** Captures a path up to its bucket. The match is greedy, because a namespace can have a name such as `db`. */
+const BUCKETED_FOLDER = /^(.*)\/[0-9a-f]{2}\//;
 
-/** Reads the data of many znodes with few requests. Results are in the order of `paths`. */
+/** Reads the data of many znodes, within the client's bound on bytes in flight. Results are in the order of `paths`. */
 export function readAll(
   client: Coordination,
   paths: readonly string[],
-  options?: RequestOptions,
+  options?: Omit<ReadManyOptions, 'kind' | 'partsMax'>,
 ): Promise<readonly ReadResult[]> {
   const parts = paths.map((path): ReadPart => ({ op: 'getData', path }));
-  return readParts(client, { parts, perRequest: READS_PER_REQUEST }, options);
+  return readMany(client, parts, withKind(parts, options));
+}
+
+/** The records in all buckets of a folder are of one kind, which is named after the folder. */
+function withKind(parts: readonly ReadPart[], options: ReadManyOptions = {}): ReadManyOptions {
+  const kind = parts.length > 1 ? BUCKETED_FOLDER.exec((parts[0] as ReadPart).path)?.[1] : undefined;
+  return kind === undefined ? options : { ...options, kind };
 }
 
 /** Checks whether each childless znode exists, without reading its data. */
@@ -41,21 +52,13 @@ export async function existAll(
   return results.map((result) => result.ok || result.code !== 'no_node');
 }
 
-/** Reads in concurrent chunks that each fit into one reply. Results are in the order of `parts`. */
-export async function readParts(
+/** Like `readAll`, for any operations, and with at most `perRequest` of them in one request. */
+export function readParts(
   client: Coordination,
   { parts, perRequest }: { readonly parts: readonly ReadPart[]; readonly perRequest: number },
   options?: RequestOptions,
 ): Promise<readonly ReadResult[]> {
-  if (parts.length <= perRequest) return parts.length === 0 ? [] : await client.multiRead(parts, options);
-  const results: ReadResult[] = new Array(parts.length);
-  const starts: number[] = [];
-  for (let start = 0; start < parts.length; start += perRequest) starts.push(start);
-  await eachLimited(starts, READS_IN_FLIGHT, async (start) => {
-    const answers = await client.multiRead(parts.slice(start, start + perRequest), options);
-    for (let i = 0; i < answers.length; i += 1) results[start + i] = answers[i] as ReadResult;
-  });
-  return results;
+  return readMany(client, parts, withKind(parts, { ...options, partsMax: perRequest }));
 }
 
 /** Decodes a read result into a record. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { chunk, codeOf, type Logger, messageOf, tryParseJson } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
+import { type Coordination, readMany } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
@@ -102,7 +102,10 @@ async function claimRecord(client: Coordination, { directory, key, fresh }: Clai
 
 async function deleteExpired(client: Coordination, directory: string, now: number): Promise<void> {
   for (const names of chunk(await client.getChildren(directory), SWEEP_BATCH_SIZE)) {
-    const found = await client.multiRead(names.map((name) => ({ op: 'getData', path: `${directory}/${name}` })));
+    const found = await readMany(
+      client,
+      names.map((name) => ({ op: 'getData', path: `${directory}/${name}` })),
+    );
     const deletions = found.flatMap((znode, at) => {
       const known = 'data' in znode ? decode(znode.data) : undefined;
       if (!('data' in znode) || known === undefined || !isExpired(known, now)) return [];

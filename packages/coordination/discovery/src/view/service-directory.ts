@@ -1,10 +1,10 @@
 import { codeOf } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
+import { type Coordination, readMany } from '@reeve/client';
 import { decodeInstance } from '../instance/instance-record.ts';
 import type { ServiceInstance } from '../instance/service-instance.ts';
 import { DEFAULT_SERVICES_ROOT, servicePath } from '../instance/service-paths.ts';
 
-/** Maximum number of znodes per multiRead. */
+/** Maximum number of records that are held undecoded. */
 const READ_BATCH_SIZE = 64;
 
 /** A snapshot of a service. */
@@ -32,7 +32,10 @@ export async function readService(
   const broken = new Map<string, string>();
   for (let at = 0; at < ids.length; at += READ_BATCH_SIZE) {
     const batch = ids.slice(at, at + READ_BATCH_SIZE);
-    const results = await client.multiRead(batch.map((id) => ({ op: 'getData' as const, path: `${path}/${id}` })));
+    const results = await readMany(
+      client,
+      batch.map((id) => ({ op: 'getData' as const, path: `${path}/${id}` })),
+    );
     for (const [i, result] of results.entries()) {
       const id = batch[i] as string;
       // The instance was removed after the listing.

@@ -1,5 +1,5 @@
 import { codeOf } from '@reeve/base';
-import type { Coordination, ReadPart, SessionId } from '@reeve/client';
+import { type Coordination, type ReadPart, readMany, type SessionId } from '@reeve/client';
 import { sortContenders } from './sequence-order.ts';
 
 /** Maximum number of znodes per multiRead. */
@@ -34,7 +34,7 @@ export async function listParticipants(
   for (let from = 0; from < contenders.length; from += READ_BATCH_SIZE) {
     const names = contenders.slice(from, from + READ_BATCH_SIZE);
     const parts = names.map((name): ReadPart => ({ op: 'getData', path: `${path}/${name}` }));
-    const results = await client.multiRead(parts);
+    const results = await readMany(client, parts);
     for (const [at, result] of results.entries()) {
       // Deleted since the listing.
       if (!result.ok || !('data' in result)) continue;

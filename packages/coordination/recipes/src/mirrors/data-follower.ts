@@ -5,8 +5,10 @@ import type { MirrorEvent } from './mirror-events.ts';
 import type { PathEvent } from './path-follower.ts';
 import { PathSet } from './path-set.ts';
 
-/** Maximum number of concurrent reads. */
+/** Maximum number of concurrent reads, and their expected size, judging by the largest znode of the reads before. */
 const CONCURRENT_READS_MAX = 64;
+const CONCURRENT_BYTES_MAX = 512 * 1024;
+const FIRST_READS = 8;
 
 export interface DataFollowerOptions {
   readonly client: Coordination;
@@ -37,6 +39,7 @@ export class DataFollower {
   readonly #reading = new Set<string>();
   #steps: Step[] = [];
   #working = false;
+  #concurrency = FIRST_READS;
 
   constructor(options: DataFollowerOptions) {
     this.#options = options;
@@ -75,11 +78,18 @@ export class DataFollower {
     while (this.#steps.length > 0) {
       const steps = this.#steps;
       this.#steps = [];
-      for (let at = 0; at < steps.length; at += CONCURRENT_READS_MAX) {
-        const some = steps.slice(at, at + CONCURRENT_READS_MAX);
+      for (let at = 0; at < steps.length; ) {
+        const some = steps.slice(at, at + this.#concurrency);
+        at += some.length;
         const reads = await Promise.all(some.map((step) => this.#read(step)));
         if (this.#options.ended.aborted) return;
         this.#reading.clear();
+        const largest = Math.max(1, ...reads.map((znode) => znode?.data?.length ?? 0));
+        this.#concurrency = Math.min(
+          CONCURRENT_READS_MAX,
+          2 * this.#concurrency,
+          Math.ceil(CONCURRENT_BYTES_MAX / largest),
+        );
         for (const [i, step] of some.entries()) this.#apply(step, reads[i]);
       }
     }

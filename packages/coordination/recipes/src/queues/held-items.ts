@@ -37,7 +37,7 @@ export class HeldItems {
 
   add(item: QueueItem): void {
     this.#items.add(item);
-    if (this.#client.state !== 'connected') this.#guard();
+    if (this.#safety === undefined) this.#guard();
   }
 
   delete(item: QueueItem): void {
@@ -55,15 +55,21 @@ export class HeldItems {
   }
 
   #sessionChanged({ to }: SessionChange): void {
-    clearTimeout(this.#safety);
     if (isFinal(to)) this.#loseAll('session_over');
-    else if (to !== 'connected' && this.#items.size > 0) this.#guard();
+    this.#guard();
   }
 
-  /** While disconnected, keeps the items only until the safety deadline. */
+  /** Keeps the items only until the safety deadline, which can also pass on a connection that still delivers data. */
   #guard(): void {
     clearTimeout(this.#safety);
-    this.#safety = setTimeout(() => this.#loseAll('session_suspended'), Math.max(0, this.#leftMs()));
+    this.#safety = undefined;
+    if (this.#items.size === 0) return;
+    const onDue = () => {
+      if (this.#client.state === 'connected') this.check();
+      else this.#loseAll('session_suspended');
+      this.#guard();
+    };
+    this.#safety = setTimeout(onDue, Math.max(0, this.#leftMs()));
   }
 
   #leftMs(): number {

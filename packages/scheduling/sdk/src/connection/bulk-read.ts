@@ -1,14 +1,11 @@
-import { chunk } from '@reeve/base';
-import type { Coordination, ReadPart, ReadResult, RequestOptions } from '@reeve/client';
+import { type Coordination, type ReadPart, type ReadResult, type RequestOptions, readMany } from '@reeve/client';
 
-/** Reads `parts` in batches of `perRequest`, chosen so that each reply stays below the size limit. */
-export async function bulkRead(
+/** Reads `parts` with at most `perRequest` in one request, chosen so that each reply stays below the size limit. */
+export function bulkRead(
   client: Coordination,
   { parts, perRequest, request }: BulkRead,
 ): Promise<readonly ReadResult[]> {
-  const results: ReadResult[] = [];
-  for (const batch of chunk(parts, perRequest)) results.push(...(await client.multiRead(batch, request)));
-  return results;
+  return readMany(client, parts, { ...request, partsMax: perRequest });
 }
 
 export interface BulkRead {

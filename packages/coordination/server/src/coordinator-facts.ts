@@ -37,7 +37,7 @@ export interface CoordinatorFacts {
   /** The connections to other members. */
   readonly links: readonly LinkFacts[];
   /** The number of corrupt or malformed frames from other members. */
-  readonly invalidFrames?: number;
+  readonly invalidFrames: number;
   /** Log bytes not yet written to disk. */
   readonly backlogBytes: number;
   readonly pressure: PressureReport;

@@ -159,6 +159,7 @@ export class Member implements LogListener, ConnectionHost {
   }
 
   answer(word: WordRequest): Promise<string> {
+    if (word.word === 'cmpr') this.#replica.requestComparison();
     return answer(word, this.report(), this.#config);
   }
 
@@ -235,6 +236,7 @@ export class Member implements LogListener, ConnectionHost {
       status,
       connections,
       links: this.#ensembleIo?.links ?? [],
+      invalidFrames: this.#ensembleIo?.invalidFrames ?? 0,
       backlogBytes: this.#storage?.backlogBytes ?? 0,
       pressure: this.#pressure.report(),
       trace: this.#trace,

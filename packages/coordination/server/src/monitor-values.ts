@@ -45,7 +45,7 @@ function state({ status, backlogBytes, uptimeMs }: CoordinatorFacts): MonitorVal
   ];
 }
 
-function integrity({ config, status: { zab, comparison }, invalidFrames = 0 }: CoordinatorFacts): MonitorValue[] {
+function integrity({ config, status: { zab, comparison }, invalidFrames }: CoordinatorFacts): MonitorValue[] {
   if (config.ensemble === undefined) return [];
   return [
     gauge(

@@ -70,7 +70,8 @@ export function SchedulePage({ name }: { readonly name: string }) {
 }
 
 function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
-  const { task, overlap, missed, counts, from, until, times, except, spreadMs, lateMs, pauseAfterFailures } = schedule;
+  const { task, overlap, missed, counts, from, until, runsLeft, except, spreadMs, lateMs, pauseAfterFailures } =
+    schedule;
   const { work, queue } = task;
   return (
     <div class="card">
@@ -83,7 +84,10 @@ function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
           ['Queue', <QueueLink key="" name={queue} />],
           ['On overlap', OVERLAP_TEXTS[overlap]],
           ['Missed runs', missed === 'all' ? 'Submit all' : 'Submit the latest'],
-          ['Submitted', `${numberText(counts.submitted)}${times === undefined ? '' : ` of ${numberText(times)}`}`],
+          [
+            'Submitted',
+            `${numberText(counts.submitted)}${runsLeft === undefined ? '' : ` of ${numberText(counts.submitted + runsLeft)}`}`,
+          ],
           ['Skipped', numberText(counts.missed + counts.overlap + counts.tooLate + counts.paused)],
           ['From', from === undefined ? undefined : <Time key="" at={from} />],
           ['Until', until === undefined ? undefined : <Time key="" at={until} />],

@@ -59,6 +59,7 @@ const ticks = z.object({
   unfinished: z.array(taskId),
   recent: z.array(outcome),
   counts: z.object({ submitted: count, missed: count, overlap: count, tooLate: count, paused: count }),
+  earlierRuns: count.exactOptional(),
   pausedAt: z.number().exactOptional(),
   merged: count.exactOptional(),
   failures: count.exactOptional(),

@@ -1,4 +1,4 @@
-import { hash32 } from '@reeve/base';
+import { hash32, tryParseJson } from '@reeve/base';
 import { parseCron } from './cron-expression.ts';
 import { nextCronTick, toInstant } from './cron-tick.ts';
 import type { Schedule, ScheduleRule } from './schedule.ts';
@@ -28,6 +28,16 @@ export function compileRule(schedule: Schedule): NextTick {
 /** Serializes the rule. When this string changes, ticks are counted from the time of the change. */
 export function ruleText({ cron, everyMs, phaseMs, timeZone: zone, spreadMs, from, except }: ScheduleRule): string {
   return JSON.stringify([cron, everyMs, phaseMs, zone, spreadMs, from ?? 0, ...(except === undefined ? [] : [except])]);
+}
+
+/** Whether a result of `ruleText` has the same timing as a rule. A skipped day or another spread is no new timing. */
+export function hasSameTiming(text: string, rule: ScheduleRule): boolean {
+  const toTiming = (serialized: string) => {
+    const parts = tryParseJson(Buffer.from(serialized));
+    const [cron, everyMs, phaseMs, zone, _spreadMs, from] = Array.isArray(parts) ? parts : [];
+    return JSON.stringify([cron, everyMs, phaseMs, zone, from]);
+  };
+  return toTiming(text) === toTiming(ruleText(rule));
 }
 
 /** Lists the parts of cron expressions that are valid but probably unintended. */

@@ -90,6 +90,8 @@ export interface TickRecord {
   /** The latest outcomes, newest first. */
   readonly recent: readonly TickOutcome[];
   readonly counts: TickCounts;
+  /** How many of the submitted tasks belong to an earlier timing. They do not count towards `times`. */
+  readonly earlierRuns?: number;
   /** Ticks since this time fall into a pause. */
   readonly pausedAt?: number;
   /** Ticks that are merged into the next one, and are already counted. */

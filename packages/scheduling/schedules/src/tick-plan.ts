@@ -1,5 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import { type NextTick, ruleText, spreadDelay } from './rule.ts';
+import { hasSameTiming, type NextTick, ruleText, spreadDelay } from './rule.ts';
 import type { Schedule, TickCounts, TickOutcome, TickRecord } from './schedule.ts';
 
 /** Maximum number of tasks that catching up submits. Older ticks count as missed. */
@@ -51,9 +51,19 @@ export function initialProgress(
   { czxid, at, before }: { readonly czxid: number; readonly at: number; readonly before?: TickRecord | undefined },
 ): TickRecord {
   const counts = { submitted: 0, missed: 0, overlap: 0, tooLate: 0, paused: 0 };
-  const known = before?.czxid === czxid ? before : { unfinished: [], recent: [], counts, cursor: at };
+  const rule = ruleText(schedule);
+  if (before?.czxid !== czxid) return { unfinished: [], recent: [], counts, cursor: at, czxid, rule };
+  const earlier = hasSameTiming(before.rule, schedule) ? {} : { earlierRuns: before.counts.submitted };
   // The cursor never moves back, or ticks would be submitted twice.
-  return { ...known, czxid, rule: ruleText(schedule), cursor: Math.max(known.cursor, at) };
+  return { ...before, ...earlier, rule, cursor: Math.max(before.cursor, at) };
+}
+
+/** Returns how many more tasks `times` allows. */
+export function countRunsLeft(
+  { times = Number.POSITIVE_INFINITY }: Schedule,
+  { counts, earlierRuns = 0 }: TickRecord,
+): number {
+  return Math.max(0, times - (counts.submitted - earlierRuns));
 }
 
 /**
@@ -101,7 +111,7 @@ function decide({ schedule, record: found, now, tasksMax, taken }: TickPlanInput
   const inTime = schedule.lateMs === undefined ? ticks : ticks.filter((at) => now - at <= (schedule.lateMs as number));
   const late = ticks.slice(0, ticks.length - inTime.length);
   const current = late.length === 0 ? record : skip(record, late, { skipped: 'too_late' });
-  const room = (schedule.times ?? Number.POSITIVE_INFINITY) - record.counts.submitted;
+  const room = countRunsLeft(schedule, record);
   if (inTime.length === 0 || room <= 0) return { record: current, made: [] };
   const blocker = findBlocker(schedule, record, taken);
   if (blocker?.ticks === 'wait') return { record: current, made: [], waitsFor: blocker.taskId };
@@ -216,8 +226,7 @@ function withoutNext({ next: _, ...record }: TickRecord): TickRecord {
 }
 
 /** Stores the next tick, so that a new primary computes nothing for schedules that are not due. */
-export function withNext(record: TickRecord, { times }: Schedule, next: NextTick): TickRecord {
-  const isOver = times !== undefined && record.counts.submitted >= times;
-  const tick = isOver ? undefined : next(record.cursor);
+export function withNext(record: TickRecord, schedule: Schedule, next: NextTick): TickRecord {
+  const tick = countRunsLeft(schedule, record) === 0 ? undefined : next(record.cursor);
   return { ...withoutNext(record), ...(tick !== undefined && { next: tick }) };
 }

@@ -2,6 +2,9 @@ import { describe, expect, test } from '@jest/globals';
 import {
   afterFinishing,
   compileRule,
+  currentProgress,
+  decodeTicks,
+  encodeTicks,
   initialProgress,
   pauseAfter,
   planTicks,
@@ -125,6 +128,27 @@ test('a changed rule applies from the time of the change', () => {
   changed.record = initialProgress(changed.schedule, { czxid: 1, at: at('08:30'), before: tracked.record });
   expect(changed.plan(at('08:31'))).toEqual([]);
   expect(changed.record.next).toBe(Date.parse('2026-03-03T08:00Z'));
+});
+
+test.each<[Partial<Schedule>, number]>([
+  [{ cron: ['*/20 * * * *'] }, 2],
+  [{ cron: [], everyMs: 600_000 }, 2],
+  [{ from: at('02:00') }, 2],
+  [{ timeZone: 'Europe/Berlin' }, 2],
+  [{ times: 3 }, 1],
+  [{ except: ['2030-12-25'] }, 0],
+  [{ spreadMs: 1_000 }, 0],
+  [{}, 0],
+])('after a schedule has run its two times, the change %j gives it %d more runs', (change, runs) => {
+  const tracked = new TrackedSchedule({ times: 2, missed: 'all' }, at('00:00'));
+  expect(tracked.plan(at('01:00'))).toHaveLength(2);
+  const changed = new TrackedSchedule({ times: 2, missed: 'all', ...change }, 0);
+  const made = [at('05:00'), at('09:00')].flatMap((now) => {
+    const before = decodeTicks(encodeTicks(now === at('05:00') ? tracked.record : changed.record));
+    changed.record = currentProgress(changed.schedule, { czxid: 1, at: at('01:00'), before });
+    return changed.plan(now);
+  });
+  expect([made.length, changed.record.counts.submitted]).toEqual([runs, 2 + runs]);
 });
 
 test('a clock that was far ahead does not silence a schedule', () => {

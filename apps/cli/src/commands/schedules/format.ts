@@ -91,9 +91,9 @@ function formatMissed({ missed, lateMs }: ScheduleReport): string {
   return lateMs === undefined ? missed : `${missed}, at most ${formatExactDuration(lateMs)} late`;
 }
 
-function formatSkipped({ counts, times }: ScheduleReport): string {
+function formatSkipped({ counts, runsLeft }: ScheduleReport): string {
   const parts = [
-    times === undefined ? '' : ` of ${times}`,
+    runsLeft === undefined ? '' : ` of ${counts.submitted + runsLeft}`,
     counts.missed === 0 ? '' : `, ${counts.missed} missed`,
     counts.overlap === 0 ? '' : `, ${counts.overlap} skipped for overlap`,
     counts.tooLate === 0 ? '' : `, ${counts.tooLate} too late`,

@@ -13,6 +13,8 @@ export interface ScheduleReport extends Schedule {
   readonly counts: TickCounts;
   /** The state of its newest task, while that is retained. */
   readonly last?: TaskFate;
+  /** With `times`, the number of runs that are left. */
+  readonly runsLeft?: number;
   /** Parts of its cron expressions that are valid but probably unintended. */
   readonly warnings?: readonly string[];
   /** Why it submits nothing, or why its task does not start. */
@@ -42,7 +44,10 @@ export function buildReport(stored: StoredSchedule, { library, now, ticks, fates
   const { schedule } = stored;
   const record = stored.ticks?.record;
   const counts = record?.counts ?? { submitted: 0, missed: 0, overlap: 0, tooLate: 0, paused: 0 };
-  const left = schedule.times === undefined ? ticks : Math.min(ticks, schedule.times - counts.submitted);
+  // The primary may not have seen the latest change yet.
+  const progress = library.currentProgress(schedule, { czxid: stored.czxid, at: stored.mtime, before: record });
+  const runsLeft = library.countRunsLeft(schedule, progress);
+  const left = Math.min(ticks, runsLeft);
   const nextTick = library.compileRule(schedule);
   const next: number[] = [];
   for (let at = nextTick(now); at !== undefined && next.length < left && !schedule.paused; at = nextTick(at))
@@ -57,6 +62,7 @@ export function buildReport(stored: StoredSchedule, { library, now, ticks, fates
     unfinished: record?.unfinished ?? [],
     recent: record?.recent ?? [],
     counts,
+    ...(schedule.times !== undefined && { runsLeft }),
     ...(last && { last }),
     ...(warnings.length > 0 && { warnings }),
     ...(reason && { reason }),

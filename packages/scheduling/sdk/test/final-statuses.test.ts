@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { eventually, fourLetterWord } from '@reeve/testkit';
+import { getSession } from '../src/connection/session-access.ts';
 import { Stage } from './stage.ts';
 
 test('a client with many waits stops watching all statuses once most belong to other clients', async () => {
@@ -21,3 +22,26 @@ test('a client with many waits stops watching all statuses once most belong to o
   expect(await results).toEqual(own.map(() => 'done'));
   expect(await countWatches()).toBe(before);
 });
+
+test.each([1, 100])(
+  '%d waits on a lagging coordinator return the outcomes after the retries of another client',
+  async (length) => {
+    const stage = await Stage.open();
+    const other = await stage.reeve();
+    const tasks = await other.submitAll(Array.from({ length }, () => ({ handler: 'sync' })));
+    const taskIds = tasks.map(({ taskId }) => taskId);
+    await stage.finish(taskIds, { outcome: 'failed' });
+    const reeve = await stage.reeve();
+    const client = await getSession(reeve).connection.run(async (own) => own);
+    // The coordinator seems to learn of the retries only when it is asked to catch up.
+    let caughtUp: Promise<void> | undefined;
+    let syncs = 0;
+    client.sync = () => {
+      syncs += 1;
+      caughtUp ??= Promise.all(tasks.map((task) => task.retry())).then(() => stage.finish(taskIds, { result: 'done' }));
+      return caughtUp;
+    };
+    expect(await Promise.all(taskIds.map((taskId) => reeve.task(taskId).result()))).toEqual(taskIds.map(() => 'done'));
+    expect(syncs).toBeLessThan(10);
+  },
+);

@@ -16,6 +16,10 @@ const WATCHES_MAX = 10_000;
 /** Waits for the final statuses of tasks. A wait fails if its task is deleted and not archived, or if it is deadlocked. */
 export class FinalStatuses {
   readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+  /** The waits that begin once the coordinator has caught up. */
+  readonly #unsynced = new Set<Wait>();
+  #isSyncing = false;
   readonly #waits = new PendingWaits((taskId) => this.#follower.forget(taskId));
   readonly #watches: SingleWatches;
   readonly #follower: StatusFollower;
@@ -24,6 +28,7 @@ export class FinalStatuses {
 
   constructor(connection: ReconnectingClient, layout: Layout, history?: HistoryClient) {
     this.#connection = connection;
+    this.#layout = layout;
     this.#watches = new SingleWatches(connection, layout, this.#waits);
     this.#follower = new StatusFollower({
       connection,
@@ -36,6 +41,32 @@ export class FinalStatuses {
 
   /** Starts a wait. One of its callbacks is called once, unless the wait is removed first. */
   add(wait: Wait): void {
+    this.#unsynced.add(wait);
+    if (!this.#isSyncing) void this.#sync();
+  }
+
+  /**
+   * A coordinator that lags may still have the status from before another client's retry. Concurrent waits share a
+   * request. Never rejects: a failure is passed to the waits.
+   */
+  async #sync(): Promise<void> {
+    this.#isSyncing = true;
+    const call = this.#connection.call({});
+    try {
+      while (this.#unsynced.size > 0) {
+        const waits = [...this.#unsynced];
+        await this.#connection.repeat(call, (client) => client.sync(this.#layout.root, call.request));
+        for (const wait of waits) if (this.#unsynced.delete(wait)) this.#begin(wait);
+      }
+    } catch (error) {
+      for (const wait of this.#unsynced) if (this.#unsynced.delete(wait)) wait.reject(error);
+    } finally {
+      this.#isSyncing = false;
+      call.dispose();
+    }
+  }
+
+  #begin(wait: Wait): void {
     this.#waits.add(wait);
     this.#monitor.start();
     if (this.#watches.has(wait.taskId)) return;
@@ -54,7 +85,7 @@ export class FinalStatuses {
   }
 
   remove(wait: Wait): void {
-    this.#waits.remove(wait);
+    if (!this.#unsynced.delete(wait)) this.#waits.remove(wait);
   }
 
   /** Waits until the task has finished or `call` has ended. */

@@ -3,7 +3,7 @@ import type { TaskId, TaskStatus } from '@reeve/tasks';
 
 /** The `code` of a `ReeveError`. */
 export type ReeveErrorCode =
-  /** The task is invalid. Nothing was submitted. */
+  /** The task is invalid, and was not submitted. */
   | 'invalid_task'
   /** The schedule is invalid. Nothing was written. */
   | 'invalid_schedule'
@@ -75,6 +75,8 @@ export interface ReeveFacts {
   readonly taskId?: TaskId;
   /** The final status of the task, if relevant. */
   readonly status?: TaskStatus;
+  /** For `invalid_task` in a bulk submit, the position of the request, from 0. */
+  readonly index?: number;
   /** The connect string, for `unreachable`. */
   readonly connect?: string;
   /** The underlying error code, for `refused`; `retry_in_doubt` for a `task_unknown` whose retry may have run. */

@@ -33,7 +33,7 @@ import { Schedules } from './schedules/schedules.ts';
 import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
 import { checkedName } from './submit/handler-name.ts';
 import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
-import { resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
+import { checkTasks, resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
 import {
   type SubmitCommandOptions,
   type SubmitHandlerOptions,
@@ -205,8 +205,10 @@ export class Reeve {
       : submitManyThrough(this.#middleware, requests, { batchMax: resolveBatchMax(options), sendAll });
   }
 
-  /** Like `submitMany`, but resolves with all handles in order. */
+  /** Like `submitMany`, but resolves with all handles in order. If a request of an array is invalid, it submits none. */
   async submitAll(requests: Iterable<TaskRequest>, options: SubmitManyOptions = {}): Promise<readonly TaskHandle[]> {
+    // A middleware may yet complete a request.
+    if (Array.isArray(requests) && requests.length > 1 && this.#middleware.length === 0) await checkTasks(requests);
     const handles: TaskHandle[] = [];
     for await (const some of this.submitMany(requests, options)) handles.push(...some);
     return handles;

@@ -338,3 +338,23 @@ describe('connect()', () => {
     await expect(connect(options as never)).rejects.toMatchObject({ code: 'invalid_argument' });
   });
 });
+
+describe.each<[string, object]>([
+  ['an invalid option', { priority: 5_000 }],
+  ['a payload that is no JSON', { payload: 1n }],
+])('a bulk submit with %s', (_, wrong) => {
+  const build = (queue: string) =>
+    Array.from({ length: 9 }, (_, at) => ({ handler: 'mail', queue, ...(at === 7 && wrong) }));
+  const refusal = { code: 'invalid_task', facts: { index: 7 }, message: expect.stringContaining('index 7') };
+
+  test('submits nothing of an array', async () => {
+    await expect(reeve.submitAll(build('array'), { batchMax: 2 })).rejects.toMatchObject(refusal);
+    expect(await reeve.tasks.count({ queue: 'array' })).toBe(0);
+  });
+
+  test('names the position in a stream, and with middleware', async () => {
+    await expect(reeve.submitAll(build('stream').values(), { batchMax: 2 })).rejects.toMatchObject(refusal);
+    const wrapped = await stage.reeve({ middleware: [(_task, next) => next()] });
+    await expect(wrapped.submitAll(build('stream'), { batchMax: 2 })).rejects.toMatchObject(refusal);
+  });
+});

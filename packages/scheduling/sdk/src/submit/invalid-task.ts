@@ -5,6 +5,13 @@ export function invalid(message: string, advice?: string): ReeveError {
   return new ReeveError({ code: 'invalid_task', ...(advice === undefined ? {} : { advice }) }, message);
 }
 
+/** Adds the position of its request to an `invalid_task` error, unless that is the only request. */
+export function withRequestIndex(error: unknown, requests: unknown, index: number): unknown {
+  const isAlone = Array.isArray(requests) && requests.length === 1;
+  if (isAlone || !(error instanceof ReeveError) || error.code !== 'invalid_task') return error;
+  return new ReeveError({ ...error.facts, index }, `Request at index ${index}: ${error.message}`, { cause: error });
+}
+
 /** Returns `value` if it is an integer within the bounds. @throws ReeveError `invalid_task` */
 export function within(
   value: number,

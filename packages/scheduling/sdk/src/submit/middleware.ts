@@ -4,6 +4,7 @@ import { resolveOptions } from '../options/resolve-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import { quoteValue } from './argument-checks.ts';
+import { withRequestIndex } from './invalid-task.ts';
 import { checkTask } from './submitter.ts';
 import type { CommandRequest, HandlerRequest, TaskRequest } from './task-request.ts';
 
@@ -74,11 +75,17 @@ export async function* submitManyThrough(
 ): AsyncGenerator<readonly TaskHandle[]> {
   const batcher = new Batcher(sendAll);
   const results: Promise<TaskHandle>[] = [];
+  let count = 0;
   try {
     for await (const request of requests) {
       const queued = deferred<undefined>();
+      const index = count++;
       const result = submitThrough(middleware, request, (changed) => {
-        checkTask(changed);
+        try {
+          checkTask(changed);
+        } catch (error) {
+          throw withRequestIndex(error, requests, index);
+        }
         queued.resolve(undefined);
         return batcher.add(changed);
       });

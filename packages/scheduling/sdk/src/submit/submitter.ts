@@ -21,6 +21,7 @@ import { checkLargePayload, PayloadUploader, toHashedWork } from '../values/payl
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
+import { withRequestIndex } from './invalid-task.ts';
 import { type MarkedTask, needsRetryMarker, RetryMarkers } from './retry-markers.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
@@ -161,6 +162,7 @@ export class Submitter {
   ): AsyncGenerator<readonly Placed[]> {
     const { signal, timeoutMs, by } = options;
     const inFlight: Promise<readonly Placed[]>[] = [];
+    let count = 0;
     let lastSerial: Promise<unknown> = Promise.resolve();
     for await (const batch of toBatches(requests, resolveBatchMax(options))) {
       if ('failure' in batch) {
@@ -168,7 +170,13 @@ export class Submitter {
         throw batch.failure;
       }
       const tasks = by === undefined ? batch : batch.map((task) => ({ ...task, spec: { by, ...task.spec } }));
-      const send = () => this.#send(tasks, { signal, timeoutMs });
+      const first = count;
+      count += tasks.length;
+      const send = () =>
+        this.#send(tasks, { signal, timeoutMs }).catch((error: unknown) => {
+          const at = codeOf(error) === 'invalid_task' ? tasks.findIndex((task) => !isEncodable(task)) : -1;
+          throw at === -1 ? error : withRequestIndex(error, requests, first + at);
+        });
       // A batch that is sent again after a lost connection would fall behind the batches in flight.
       const isSerial = tasks.some(({ spec }) => hasSerialKey(spec));
       const sent = isSerial ? lastSerial.then(send) : send();
@@ -278,8 +286,32 @@ export class Submitter {
  * @throws ReeveError `invalid_task`
  */
 export function checkTask(request: TaskRequest): void {
-  const { taskId, spec } = newTask(request);
+  checkEncoding(newTask(request));
+}
+
+/** Validates all requests, and lets the event loop run in between. @throws ReeveError `invalid_task` */
+export async function checkTasks(requests: readonly TaskRequest[]): Promise<void> {
+  for (const [index, request] of requests.entries()) {
+    if (index > 0 && index % BATCH_MAX === 0) await new Promise(setImmediate);
+    try {
+      checkTask(request);
+    } catch (error) {
+      throw withRequestIndex(error, requests, index);
+    }
+  }
+}
+
+function checkEncoding({ taskId, spec }: NewTask): void {
   encodeTask({ taskId, spec: checkLargePayload(spec) });
+}
+
+function isEncodable(task: NewTask): boolean {
+  try {
+    checkEncoding(task);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** A task to submit. A `made` id is generated, so no other task can have it. */
@@ -374,11 +406,16 @@ async function* toBatches(
   batchMax: number,
 ): AsyncGenerator<readonly OwnTask[] | { readonly failure: unknown }> {
   let batch: OwnTask[] = [];
-  let bytes = 0;
+  let [bytes, index] = [0, 0];
   let failed: { readonly failure: unknown } | undefined;
   try {
     for await (const request of requests) {
-      batch.push(newTask(request));
+      try {
+        batch.push(newTask(request));
+      } catch (error) {
+        throw withRequestIndex(error, requests, index);
+      }
+      index += 1;
       if ('payload' in request) bytes += estimateJsonSize(request.payload, BATCH_BYTES_MAX);
       if (batch.length < batchMax && bytes < BATCH_BYTES_MAX) continue;
       yield batch;

@@ -85,16 +85,25 @@ export class Eraser {
     const { client, logger, write } = this.#context;
     const znode = await client.getData(path).catch(ignoreCodes('no_node'));
     if (znode === undefined) return 'done';
-    const erasure = this.#decode(znode.data);
-    if (erasure === undefined) {
+    const request = this.#decode(znode.data);
+    if (request === undefined)
       logger.warn({ event: 'history_erasure_invalid', path }, 'discarding an invalid erasure request');
-    } else {
+    const erasure = request && (await this.#applyCutOff(request));
+    if (erasure !== undefined) {
       if ((await this.#erase(erasure, this.#serial + 1)) === 'more') return 'more';
       await this.#addReceipt(erasure);
     }
     // A client may have added tasks to the request.
     const deleted = write({ op: 'delete', path, version: znode.stat.version });
     return (await deleted.then(() => 'done' as const, ignoreCodes('bad_version'))) ?? 'more';
+  }
+
+  /** Returns what is left to erase, if anything. The receipt has no cut-off, so that a repeat erases the same tasks. */
+  async #applyCutOff(request: HistoryErasure): Promise<HistoryErasure | undefined> {
+    if (!('taskIds' in request) || request.finishedUntil === undefined) return request;
+    const { writer, namespace } = this.#context;
+    const taskIds = await writer.dropFinishedAfter(namespace, request.taskIds, request.finishedUntil);
+    return taskIds.length === 0 ? undefined : { taskIds };
   }
 
   /** The operators of one namespace must not erase another. */

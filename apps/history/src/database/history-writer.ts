@@ -148,6 +148,14 @@ export class HistoryWriter {
     await this.#saveColumns(namespace, { last_erasure: serial });
   }
 
+  /** Returns those of the tasks that have no run which finished after `time`. */
+  async dropFinishedAfter(namespace: string, taskIds: readonly TaskId[], time: number): Promise<readonly TaskId[]> {
+    const text = `SELECT task_id FROM reeve_runs WHERE namespace = ? AND task_id IN ${toList(taskIds)} AND finished_at > ?`;
+    const rows = await this.#whileClaimed((sql) => sql.query<{ task_id: TaskId }>(text, [namespace, ...taskIds, time]));
+    const later = new Set(rows.map(({ task_id }) => task_id));
+    return taskIds.filter((taskId) => !later.has(taskId));
+  }
+
   /** Deletes all runs of the tasks. They stay counted in the aggregates. */
   async eraseTasks(namespace: string, taskIds: readonly TaskId[]): Promise<void> {
     await this.#write(async (sql) => {

@@ -8,7 +8,7 @@ import {
   type HistoryGap,
   HistoryLayout,
   type HistoryServerRecord,
-  type TaskId,
+  type TaskErasure,
 } from '@reeve/tasks';
 import { existAll, readAll } from './read-records.ts';
 
@@ -80,11 +80,13 @@ export class HistoryStore {
     const { erasures } = this.#layout;
     const stat = await this.#client.exists(erasures, options);
     if (stat === undefined) return { kind: 'no_history' };
-    const extended = stat.numChildren > 0 && 'taskIds' in erasure && (await this.#extendLast(erasure.taskIds, options));
+    const extended = stat.numChildren > 0 && 'taskIds' in erasure && (await this.#extendLast(erasure, options));
     if (extended) return { kind: 'requested', paths: [extended] };
     if (stat.numChildren >= ERASURES_MAX) return { kind: 'full' };
     const requests =
-      'taskIds' in erasure ? chunk(erasure.taskIds, ERASED_PER_REQUEST).map((taskIds) => ({ taskIds })) : [erasure];
+      'taskIds' in erasure
+        ? chunk(erasure.taskIds, ERASED_PER_REQUEST).map((taskIds) => ({ ...erasure, taskIds }))
+        : [erasure];
     const paths: string[] = [];
     for (const request of requests) {
       const data = encodeHistoryRecord(request);
@@ -125,7 +127,7 @@ export class HistoryStore {
   }
 
   /** Adds tasks to the last request while no history process runs, so that single deletions do not use up the limit. */
-  async #extendLast(added: readonly TaskId[], options?: RequestOptions): Promise<string | undefined> {
+  async #extendLast(added: TaskErasure, options?: RequestOptions): Promise<string | undefined> {
     const { erasures, servers } = this.#layout;
     if ((await this.#client.exists(servers, options))?.numChildren) return undefined;
     const last = (await this.#client.getChildren(erasures, options)).toSorted().at(-1);
@@ -134,10 +136,11 @@ export class HistoryStore {
     const znode = await this.#client.getData(path, options).catch(ignoreCodes('no_node'));
     const request = decodeHistoryRecord('erasure', znode?.data ?? null);
     if (znode === undefined || request === undefined || !('taskIds' in request)) return undefined;
-    const taskIds = [...new Set([...request.taskIds, ...added])];
+    if (request.finishedUntil !== added.finishedUntil) return undefined;
+    const taskIds = [...new Set([...request.taskIds, ...added.taskIds])];
     if (taskIds.length > ERASED_PER_REQUEST) return undefined;
     return this.#client
-      .setData(path, encodeHistoryRecord({ taskIds }), { ...options, version: znode.stat.version })
+      .setData(path, encodeHistoryRecord({ ...request, taskIds }), { ...options, version: znode.stat.version })
       .then(() => path, ignoreCodes('no_node', 'bad_version'));
   }
 }

@@ -159,10 +159,11 @@ async function moveAll({ session, taskIds, order, signal, counts }: Step): Promi
 /** Also erases the tasks from history, including those that exist only there. */
 async function deleteAll(step: Step): Promise<void> {
   const { session, deleter, taskIds, order, signal, counts } = step;
-  const removed = await deleter.delete(taskIds, { signal, finishedUntil: order.finishedUntil });
+  const options = { signal, finishedUntil: order.finishedUntil };
+  const removed = await deleter.delete(taskIds, options);
   const others = taskIds.filter((taskId) => !removed.includes(taskId));
   const gone = [...removed, ...(await findArchived({ ...step, taskIds: others }))];
-  const hasHistory = gone.length > 0 && (await session.history.erase(gone, { signal })) !== 'no_history';
+  const hasHistory = gone.length > 0 && (await session.history.erase(gone, options)) !== 'no_history';
   const done = hasHistory ? gone.length : removed.length;
   counts.done += done;
   counts.skipped += taskIds.length - done;

@@ -1,7 +1,7 @@
 import { chunk } from '@reeve/base';
 import type { ArchivedRun, HistoryCalls } from '@reeve/task-index';
 import { existAll, type HistoryState, HistoryStore } from '@reeve/task-store';
-import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskId } from '@reeve/tasks';
+import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskErasure, type TaskId } from '@reeve/tasks';
 import type { Call, CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -100,9 +100,13 @@ export class HistoryClient {
    * Erases tasks that were deleted from the tree. `pending`: history erases them as soon as it can.
    * @throws ReeveError `history_unavailable`
    */
-  async erase(taskIds: readonly TaskId[], options?: CallOptions): Promise<'erased' | 'pending' | 'no_history'> {
+  async erase(
+    taskIds: readonly TaskId[],
+    { finishedUntil, ...options }: CallOptions & Pick<TaskErasure, 'finishedUntil'> = {},
+  ): Promise<'erased' | 'pending' | 'no_history'> {
     const result = await this.#connection.run(
-      (client, request) => new HistoryStore(client, this.#layout.root).requestErasure({ taskIds }, request),
+      (client, request) =>
+        new HistoryStore(client, this.#layout.root).requestErasure({ taskIds, finishedUntil }, request),
       options,
     );
     if (result.kind === 'no_history') return 'no_history';

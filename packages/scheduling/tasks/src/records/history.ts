@@ -95,7 +95,13 @@ export interface HistoryGap {
 }
 
 /** A request to erase rows: all runs of some tasks, or a whole namespace. Only the cluster root accepts the latter. */
-export type HistoryErasure = { readonly taskIds: readonly TaskId[] } | { readonly namespace: string };
+export type HistoryErasure = TaskErasure | { readonly namespace: string };
+
+export interface TaskErasure {
+  readonly taskIds: readonly TaskId[];
+  /** Spares the tasks with a run that finished later. They are not the ones that a bulk deletion has selected. */
+  readonly finishedUntil?: number | undefined;
+}
 
 /** Maximum number of gaps per namespace. Older gaps are merged. */
 const GAPS_MAX = 20;
@@ -163,7 +169,10 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
     blobs: z.object({ tree: text.regex(/^[0-9a-f]{12}$/), guard: text.optional(), bytes: number }),
     restore: z.object({ zxid: number, at: number }),
     gaps: z.object({ gaps: z.array(gap) }),
-    erasure: z.union([z.object({ taskIds }), z.object({ namespace: text.refine(isNamespaceName) })]),
+    erasure: z.union([
+      z.object({ taskIds, finishedUntil: number.optional() }),
+      z.object({ namespace: text.refine(isNamespaceName) }),
+    ]),
   };
 }
 

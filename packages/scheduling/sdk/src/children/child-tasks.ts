@@ -226,10 +226,12 @@ export class ChildTasks {
       shard,
     };
     const placed = this.#submitter.submitChild(task, plan);
-    const toPlaced = ([placement]: readonly ChildPlacement[]) =>
-      placement?.how === 'joined'
+    const toPlaced = ([placement]: readonly ChildPlacement[]) => {
+      this.#sizes.noteProgress(signal);
+      return placement?.how === 'joined'
         ? this.#recordJoin(placement, parent, verb === 'submit_step' ? mark : undefined)
         : toDone(placement);
+    };
     return placed.then(toPlaced, mark === undefined ? toFailed : toFailedChild);
   }
 
@@ -257,6 +259,7 @@ export class ChildTasks {
         waiter: parent.taskId,
         resolve: (status) => {
           this.#sizes.add(signal, status.result);
+          this.#sizes.noteProgress(signal);
           if (status.resultBlob === undefined) settle(toDone(status));
           else void this.#loadResult(status, signal).then(toDone, toFailed).then(settle);
         },

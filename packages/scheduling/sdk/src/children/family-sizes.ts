@@ -7,16 +7,20 @@ import { ReeveError } from '../reeve-error.ts';
 export const TASK_OVERHEAD_BYTES = 500;
 /** Retained tasks take part of the capacity, so a family that is stuck may be smaller than the whole of it. */
 const CAPACITY_SHARE_MAX = 0.75;
+/** The unit of the time for which a smaller family waits. It is about the time that a refused submit takes. */
+const PATIENCE_MS = 30_000;
 const MEBIBYTE = 1024 * 1024;
 
 /**
  * Estimates how much memory the children of each attempt take in a coordinator. They are kept until their parent
- * finishes, so a parent whose own children fill the coordinator would wait for room for ever. An attempt is identified
- * by its abort signal.
+ * finishes, so parents whose children fill the coordinator would wait for room for ever. The larger a family is, the
+ * sooner its parent gives up, which makes room for the others. An attempt is identified by its abort signal.
  */
 export class FamilySizes {
   readonly #connection: ReconnectingClient;
   readonly #bytes = new WeakMap<AbortSignal, number>();
+  /** The attempts that have been refused since their last progress. `jitter` keeps equal ones from giving up together. */
+  readonly #stalls = new WeakMap<AbortSignal, { readonly since: number; readonly jitter: number }>();
 
   constructor(connection: ReconnectingClient) {
     this.#connection = connection;
@@ -28,11 +32,20 @@ export class FamilySizes {
     this.#bytes.set(attempt, (this.#bytes.get(attempt) ?? 0) + (bytes > RECORD_BYTES_MAX ? 0 : bytes) + overheadBytes);
   }
 
-  /** @throws ReeveError `coordinator_full`, without `retryAfterMs`, if the attempt's children are too large */
+  /** Call it when a child of the attempt was submitted or has finished. */
+  noteProgress(attempt: AbortSignal): void {
+    this.#stalls.delete(attempt);
+  }
+
+  /** @throws ReeveError `coordinator_full`, without `retryAfterMs`, if the attempt has waited long enough for its size */
   async requireFit(attempt: AbortSignal): Promise<void> {
     const capacityBytes = await this.#connection.run(readCapacityBytes, { signal: attempt });
     const bytes = this.#bytes.get(attempt) ?? 0;
-    if (capacityBytes === undefined || bytes < capacityBytes * CAPACITY_SHARE_MAX) return;
+    if (capacityBytes === undefined) return;
+    const stall = this.#stalls.get(attempt) ?? { since: performance.now(), jitter: 1 + Math.random() };
+    this.#stalls.set(attempt, stall);
+    const patienceMs = PATIENCE_MS * (((capacityBytes * CAPACITY_SHARE_MAX) / bytes) ** 2 - 1);
+    if (performance.now() - stall.since < patienceMs * stall.jitter) return;
     const advice = 'Pass references instead of large payloads and results, or give the coordinators more memory.';
     const message =
       `The coordinator is full, and the children of this task need about ${Math.round(bytes / MEBIBYTE)} MiB ` +

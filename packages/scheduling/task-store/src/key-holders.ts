@@ -1,9 +1,9 @@
-import { codeOf } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions } from '@reeve/client';
 import {
   decodeStatus,
   decodeUnique,
   type FoundKey,
+  isHolding,
   isUndone,
   type KeyHolder,
   type Layout,
@@ -12,13 +12,14 @@ import {
   toDeadlineTimes,
   type UniqueRecord,
 } from '@reeve/tasks';
+import { hasPassed } from './coordinator-time.ts';
 import type { MultiWrite } from './multi-write.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
 
 interface KeysToRead {
   readonly layout: Layout;
   readonly hashes: readonly string[];
-  /** The time on a submitter's clock. Only with it are holders checked for missed deadlines. */
+  /** The time on a submitter's clock. Only with it are deadlines and throttles checked on the coordinators' clock. */
   readonly now?: number;
 }
 
@@ -46,10 +47,11 @@ export async function readKeys(
   const states = await readStates(client, { layout, keys: found }, options);
   const keys = found.map((key, at) => ({ ...key, state: states[at] as HolderState }));
   const overdue = now === undefined ? undefined : await findOverdue(client, { layout, keys, now }, options);
+  const throttles = now === undefined ? undefined : await checkThrottles(client, { layout, keys }, options);
   return new Map(
     keys.map(({ hash, record, version, marks, state }) => [
       hash,
-      { version, marks, ...state, ...(overdue?.has(hash) && { isOverdue: true }), ...record },
+      { version, marks, ...state, ...(overdue?.has(hash) && { isOverdue: true }), ...throttles?.get(hash), ...record },
     ]),
   );
 }
@@ -85,26 +87,25 @@ async function findOverdue(
     const endsAt = state.task === 'waiting' ? Math.min(startBy, finishBy) : finishBy;
     return endsAt <= now ? [{ hash, endsAt }] : [];
   });
-  if (suspects[0] === undefined) return new Set();
-  const theirMs = await readCoordinatorTime(client, layout.unique(suspects[0].hash), options);
-  return new Set(suspects.filter(({ endsAt }) => endsAt <= theirMs).map(({ hash }) => hash));
+  const overdue = new Set<string>();
+  for (const { hash, endsAt } of suspects)
+    if (await hasPassed(client, { time: endsAt, parent: layout.unique(hash) }, options)) overdue.add(hash);
+  return overdue;
 }
 
-/** Creates and deletes a child of `parent` in one transaction. A container, because only that create returns its stat. */
-async function readCoordinatorTime(client: Coordination, parent: string, options?: RequestOptions): Promise<number> {
-  const path = `${parent}/clock`;
-  const parts = [
-    { op: 'create', path, mode: 'container' },
-    { op: 'delete', path },
-  ] as const;
-  try {
-    const [created] = await client.multi(parts, options);
-    return created?.stat?.ctime ?? 0;
-  } catch (error) {
-    // The key has been cleaned up since it was read.
-    if (codeOf(error) === 'no_node') return Number.POSITIVE_INFINITY;
-    throw error;
+/** Returns, by hash, whether each throttle that decides a submit is still running. */
+async function checkThrottles(
+  client: Coordination,
+  { layout, keys }: Omit<DeadlineCheck, 'now'>,
+  options?: RequestOptions,
+): Promise<ReadonlyMap<string, Pick<KeyHolder, 'isThrottled'>>> {
+  const throttles = new Map<string, Pick<KeyHolder, 'isThrottled'>>();
+  for (const { hash, record, state } of keys) {
+    if (record.storedUntil === undefined || isHolding({ ...record, ...state })) continue;
+    const isOver = await hasPassed(client, { time: record.storedUntil, parent: layout.unique(hash) }, options);
+    throttles.set(hash, { isThrottled: !isOver });
   }
+  return throttles;
 }
 
 type HolderState = Omit<KeyHolder, keyof UniqueRecord>;
@@ -206,7 +207,13 @@ function heldBy(hash: string, record: ReadResult | undefined, marks: ReadResult 
   const found = toRecordResult('unique', record, decodeUnique);
   if (found.kind === 'unreadable') throw found.error;
   if (found.kind === 'missing' || record === undefined || !('stat' in record)) return [];
-  const value = found.value.storedSince === 0 ? { ...found.value, storedSince: record.stat.mtime } : found.value;
+  const { mtime } = record.stat;
+  const { storedForMs, ...stored } = found.value;
+  const value = {
+    ...stored,
+    ...(stored.storedSince === 0 && { storedSince: mtime }),
+    ...(storedForMs !== undefined && { storedUntil: Math.max(stored.storedUntil ?? 0, mtime + storedForMs) }),
+  };
   const children = marks !== undefined && 'children' in marks ? marks.children : [];
   return [{ hash, record: value, version: found.version, marks: children as readonly TaskId[] }];
 }

@@ -108,7 +108,9 @@ async function checkReached({ state, caller, signal }: SubmitContext, request: T
   if (unique === undefined) return;
   const { connection, layout } = getSession(state.reeve);
   const findReached = async (client: Coordination, options: RequestOptions) => {
-    const holder = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
+    const holder = (await readKeys(client, { layout, hashes: [unique.hash], now: spec.submittedAt }, options)).get(
+      unique.hash,
+    );
     if (holder === undefined) return undefined;
     const held = findValue((await new TaskStore(client, layout).readSpecs([holder.taskId], options))[0]);
     return held && reachesHolder(spec, { holder, held }) ? held : undefined;

@@ -118,7 +118,11 @@ export class ScheduleStore {
   async #planFirst({ taskId, spec }: NewTask): Promise<readonly TransactionPart[] | { readonly takenBy: TaskId }> {
     const { unique, submittedAt } = spec;
     if (unique === undefined) return newTaskParts(this.#layout, { taskId, spec });
-    const keys = await readKeys(this.#client, { layout: this.#layout, hashes: [unique.hash] }, this.#request);
+    const keys = await readKeys(
+      this.#client,
+      { layout: this.#layout, hashes: [unique.hash], now: submittedAt },
+      this.#request,
+    );
     const found = keys.get(unique.hash);
     const isTaken = found !== undefined && decideClaim(unique, found, submittedAt) === 'taken';
     if (isTaken) return { takenBy: found.taskId };

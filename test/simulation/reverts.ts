@@ -225,6 +225,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'slow-primary',
     rules: ['cancel'],
   },
+  'order-not-kept': {
+    bug: 'a later task passes one with keepOrder during its backoff',
+    patches: [{ find: 'return keepOrder === true ? keys.filter(', replace: 'return false ? keys.filter(' }],
+    rules: ['keep-order'],
+    plan: 'keep-order.plan',
+  },
+  'once-of-handler': {
+    bug: 'a task that is submitted by name runs again after a crash, although its handler has the default once',
+    patches: [{ find: 'if (onceHandlers === undefined ||', replace: 'if (true ||' }],
+    rules: ['at-most-once'],
+    plan: 'once-of-handler.plan',
+  },
   'serial-order': {
     bug: 'tasks of a serial key start out of order',
     patches: [

@@ -1,6 +1,7 @@
 import { checkReferences } from './check-references.ts';
 import { checkUndoSteps } from './check-undo-steps.ts';
 import { isItemCondition } from './condition.ts';
+import { checkDeadSteps } from './dead-steps.ts';
 import { findCycle, findDependencies, listPaths, listStepPaths } from './dependencies.ts';
 import { findReferences, pathRoot } from './reference.ts';
 import { parseRun, parseWorkflow, quote, suggest } from './schema.ts';
@@ -35,9 +36,11 @@ export function checkRun(payload: unknown): WorkflowRun {
 export function checkWorkflow(value: unknown): Workflow {
   const parsed = parseWorkflow(value);
   checkDefinition(parsed);
+  // Not a rule for workers: stored runs and schedules may have such steps.
+  checkDeadSteps(parsed);
   const steps = Object.entries(parsed.steps).map(([name, step]) => [name, normalizeStep(name, step)] as const);
   const workflow = { ...parsed, steps: Object.fromEntries(steps) };
-  if (hasUndoSteps(workflow)) return { ...workflow, version: 3 };
+  if (needsVersion3(workflow)) return { ...workflow, version: 3 };
   return needsVersion2(workflow) ? { ...workflow, version: 2 } : workflow;
 }
 
@@ -55,7 +58,7 @@ function normalizeStep(name: StepName, step: AnyStep): AnyStep {
 }
 
 /** Takes a workflow whose nested workflows have their versions. An older worker must not start the outer one either. */
-function hasUndoSteps({ steps }: Workflow): boolean {
+function needsVersion3({ steps }: Workflow): boolean {
   return Object.values(steps).some(
     ({ undoes, task = {} }) =>
       undoes !== undefined || (splitPayload(task).nested as Workflow | undefined)?.version === 3,

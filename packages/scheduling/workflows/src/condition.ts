@@ -1,6 +1,7 @@
 import {
   hasValue,
   isBlockedPath,
+  isReference,
   mapReferences,
   referencesItem,
   resolve,
@@ -19,8 +20,17 @@ export function isConditionMet(condition: Condition, scope: Scope): boolean {
   const { equals, above, below, exists } = condition;
   const value = resolveOperand(condition, scope) ?? null;
   if (exists !== undefined && exists !== (value !== null)) return false;
-  if (equals !== undefined && !matches(value, resolve(equals, scope))) return false;
-  const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
+  if (equals !== undefined) {
+    const expected = resolve(equals, scope);
+    // A reference may read a command's output too. A string in the definition is meant as text.
+    if (
+      !matches(value, expected) &&
+      !isSameNumber(value, expected) &&
+      !(isReference(equals) && isSameNumber(expected, value))
+    )
+      return false;
+  }
+  const number = toNumber(value);
   if (above !== undefined && !(typeof number === 'number' && number > above)) return false;
   return below === undefined || (typeof number === 'number' && number < below);
 }
@@ -38,6 +48,16 @@ function resolveOperand({ value, exists }: Condition, scope: Scope): unknown {
 function matches(value: unknown, expected: unknown): boolean {
   if (typeof value !== 'string' || typeof expected === 'object') return isDeepEqual(value, expected);
   return trimFinalNewline(value) === trimFinalNewline(String(expected));
+}
+
+/** Commands print strings, so the output "0.00" counts as a number. */
+function toNumber(value: unknown): unknown {
+  return typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
+}
+
+/** Beyond the safe integers, different ids round to the same number. */
+function isSameNumber(value: unknown, expected: unknown): boolean {
+  return typeof expected === 'number' && Math.abs(expected) <= Number.MAX_SAFE_INTEGER && toNumber(value) === expected;
 }
 
 function isDeepEqual(a: unknown, b: unknown): boolean {

@@ -1,9 +1,11 @@
 export * from './check.ts';
 export * from './condition.ts';
+export { listStoppedSteps } from './dead-steps.ts';
 export * from './dependencies.ts';
 export * from './fan-out-run.ts';
 export * from './items.ts';
 export * from './outline.ts';
+export * from './passed-clean-ups.ts';
 export * from './reference.ts';
 export { buildRerunTest } from './reruns.ts';
 export { parseRun } from './schema.ts';

@@ -2,6 +2,7 @@ import { classifyWork, parseFanOutKind, workflowHandler } from '@reeve/tasks';
 import type { Step, Workflow } from '@reeve/workflows';
 import { resolveOptions, suggestOption, WORK_FIELDS } from '../options/resolve-options.ts';
 import { OPTION_NAMES } from '../options/task-options.ts';
+import { warnOnce } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { checkTask } from '../submit/submitter.ts';
@@ -32,7 +33,11 @@ export async function checkedWorkflow(name: string, workflow: unknown): Promise<
     throw invalid(`Invalid workflow name ${JSON.stringify(name.slice(0, 200))}.`, `Use ${library.NAME_RULE}.`);
   try {
     if (fanOut !== undefined) return resolveSteps(library.parseFanOutRun(fanOut, { workflow }).workflow, library);
-    return resolveSteps(library.checkWorkflow(await resolveStepHandlers(workflow, library)), library);
+    const checked = resolveSteps(library.checkWorkflow(await resolveStepHandlers(workflow, library)), library);
+    // Not an error, because such a workflow works until a step fails.
+    for (const problem of library.listStoppedSteps(checked))
+      warnOnce(`Workflow ${name}: ${problem}`, 'REEVE_STEP_NEVER_RUNS');
+    return checked;
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;
   }

@@ -127,6 +127,7 @@ const FEATURE_NAMES = {
   blobs: 'large payloads',
   durable: 'sleep or signal steps',
   shards: 'shards or broadcasts',
+  undo_steps: 'undo steps',
 } as const;
 
 function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {

@@ -91,6 +91,15 @@ export function hasOrderedSteps(task: HandlerCall): boolean {
     .some((step) => read(step, 'keepOrder') === true || hasOrderedSteps(step));
 }
 
+/** Whether this is a workflow with an undo step, at any depth. Workers of earlier releases reject those. */
+export function hasUndoSteps(task: HandlerCall): boolean {
+  if (!isWorkflow({ work: task })) return false;
+  const steps = read(read(task.payload, 'workflow'), 'steps');
+  return Object.values(typeof steps === 'object' ? { ...steps } : {}).some(
+    (step) => read(step, 'undoes') !== undefined || hasUndoSteps(read(step, 'task') ?? {}),
+  );
+}
+
 /** A payload may be any JSON. */
 function read(value: unknown, key: string): unknown {
   return typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;

@@ -1,4 +1,4 @@
-import { classifyWork, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
+import { classifyWork, hasUndoSteps, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
 import { findPayloadBlob } from '../records/blobs.ts';
 import { hasFeature } from '../records/features.ts';
 import { FALLBACK_HANDLER, RECORD_BYTES_MAX, type TaskSpec, type WorkerRecord } from '../records/task.ts';
@@ -21,8 +21,9 @@ export interface TaskRequirements extends WorkerDemands {
   /**
    * Set for work that workers of earlier releases cannot run. `shards`: a shard, or the workflow of shards or a broadcast.
    * `durable`: a workflow with sleep or signal steps. `blobs`: a payload in the blob store; it implies the other two.
+   * `undo_steps`: a workflow with undo steps; it implies all others.
    */
-  readonly feature?: 'blobs' | 'durable' | 'shards';
+  readonly feature?: 'blobs' | 'durable' | 'shards' | 'undo_steps';
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
@@ -37,7 +38,8 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
   const plain = { queue, handler, repeat, prefetch, ...(isWorkflow && { isWorkflow }) } as const;
   const isFanOut = spec.shard !== undefined || (isWorkflow && workClass.fanOut !== undefined);
   const ofWork = isFanOut ? 'shards' : work.kind === 'handler' && hasWaitSteps(work) ? 'durable' : undefined;
-  const feature = blob === undefined ? ofWork : 'blobs';
+  const ofValue = blob === undefined ? ofWork : 'blobs';
+  const feature = isWorkflow && work.kind === 'handler' && hasUndoSteps(work) ? 'undo_steps' : ofValue;
   if (on === undefined && memoryMb === undefined && needs === undefined && feature === undefined) return plain;
   const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
   return { ...plain, ...demands, ...(feature && { feature }) };

@@ -16,7 +16,8 @@ export type Feature =
   | 'rates'
   | 'resources'
   | 'shards'
-  | 'streams';
+  | 'streams'
+  | 'undo_steps';
 
 /** The features that a master of this release supports. */
 export const MASTER_FEATURES: readonly Feature[] = [
@@ -35,7 +36,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
 ];
 
 /** The features that a worker of this release supports. */
-export const WORKER_FEATURES: readonly Feature[] = ['blobs', 'durable', 'shards'];
+export const WORKER_FEATURES: readonly Feature[] = ['blobs', 'durable', 'shards', 'undo_steps'];
 
 /** Spec fields that a reader must not ignore. A spec that has one is version 2, which earlier releases skip. */
 const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = ['needs', 'shard'];

@@ -63,7 +63,7 @@ beforeAll(async () => {
         }
       },
     }),
-    trip: durableHandler({ run: async (_: unknown, { submit }) => (await submit('book', null)).result() }),
+    trip: durableHandler({ run: async (_: unknown, { submit }) => (await submit('book', null, {})).result() }),
   };
   const started = await startReeve({ handlers, onError: () => {} });
   atTestEnd(started.stop);
@@ -223,4 +223,40 @@ test('a bulk retry leaves out a workflow that would redo an at-most-once step', 
   await finish();
   expect(await reeve.tasks.retry({ handler: 'workflow:order', tags })).toMatchObject({ done: 0, leftOut: { once: 1 } });
   expect(await retry()).toContain('charge');
+});
+
+describe('the retry of a task whose hand-written clean-up has run', () => {
+  const steps = {
+    charge: { task: act('charge') },
+    ship: order.ship,
+    refund: { after: 'ship', run: 'failed', task: act('refund') },
+    unused: { after: 'charge', run: 'failed', task: act('unused') },
+  } as const;
+
+  test.each([
+    ['a workflow', { steps }, 'refund'],
+    ['a nested workflow', { steps: { inner: nest({ steps }) } }, 'refund'],
+  ])('names it, and is left out of a bulk retry: %s', async (_, workflow, step) => {
+    const { run, tags, finish } = await start(workflow, 'ship', 'pay');
+    await finish();
+    const skipped = await reeve.tasks.retry({ tags });
+    expect(skipped).toMatchObject({ tasks: 0, leftOut: { children: 0 } });
+    expect(skipped.leftOut.cleanedUp).toBeGreaterThan(1);
+    for (const options of [{ fresh: true }, { includeCleanedUp: true }])
+      expect(await reeve.tasks.retry({ tags }, { ...options, dryRun: true })).toMatchObject({ tasks: 1 });
+    expect(await run.retry()).toMatchObject({ cleanUps: [{ step }], warning: expect.stringContaining('--fresh') });
+    expect(await finish()).toEqual(['failed', expect.stringMatching(/ship|pay/), step]);
+  });
+
+  test('names none that a fresh retry has discarded, and no undo step', async () => {
+    const { run, retry, finish } = await start({ steps }, 'ship');
+    await finish();
+    expect(await retry({ fresh: true })).toEqual(['succeeded', 'charge', 'ship']);
+    expect(await run.retry()).toEqual({ taskId: run.taskId, cleanUps: [] });
+    await finish();
+    const undone = await start({ steps: order }, 'ship');
+    await undone.finish();
+    expect(await undone.run.retry()).toMatchObject({ cleanUps: [] });
+    await undone.finish();
+  });
 });

@@ -26,13 +26,18 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
 
 /** Summarizes the tasks that a bulk change would affect. */
 export function countsText(
-  { tasks, leftOut: { once, children, rerun }, by }: ChangeCounts,
+  { tasks, leftOut: { once, children, rerun, cleanedUp }, by }: ChangeCounts,
   { colors, width }: Output,
 ): string {
   const left = [
     ...(once === 0
       ? []
       : [`Skipped ${count(once, 'task')} that would repeat at-most-once work; pass --include-once to include them`]),
+    ...(cleanedUp === 0
+      ? []
+      : [
+          `Skipped ${count(cleanedUp, 'task')} whose clean-up has run; pass --fresh to start over, or --include-cleaned-up to resume`,
+        ]),
     ...(children === 0 ? [] : [`Skipped ${count(children, 'child task')} covered by the retry of a parent task`]),
     ...(rerun === 0 ? [] : [`Skipped ${count(rerun, 'task')} replaced by a rerun; pass an id to retry one anyway`]),
   ];

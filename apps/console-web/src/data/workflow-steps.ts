@@ -16,3 +16,9 @@ export function stepStatus(step: WorkflowStep): Status {
   const [only] = Object.keys(step.tasks) as (keyof WorkflowStep['tasks'])[];
   return step.state === 'failed' && countStepTasks(step) === 1 && only !== undefined ? only : step.state;
 }
+
+/** Says that a step undoes another, or has been undone. */
+export function describeUndo({ undoes, undone }: WorkflowStep): string | undefined {
+  if (undoes !== undefined) return `undoes ${undoes}`;
+  return undone ? 'undone' : undefined;
+}

@@ -5,8 +5,10 @@ import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { isWorkflow } from '../components/text/task-name.ts';
 import { navigate } from '../data/address.ts';
 import { post, type RequestError } from '../data/api.ts';
+import { type CleanUps, readCleanUps } from '../data/clean-ups.ts';
 import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
+import { CleanUpDialog } from './clean-up-dialog.tsx';
 import { RerunDialog } from './rerun-dialog.tsx';
 import { SignalDialog } from './signal-dialog.tsx';
 
@@ -26,7 +28,7 @@ interface Props {
 
 /** The actions that apply to a task in its current state. An action with options opens a dialog. */
 export function RunActions({ task, journal, hasChildren, onDone }: Props) {
-  const [dialog, setDialog] = useState<'cancel' | 'fresh' | 'signal' | 'rerun'>();
+  const [dialog, setDialog] = useState<'cancel' | 'fresh' | 'signal' | 'rerun' | CleanUps>();
   const { taskId, state, status, spec, retry } = task;
   const close = () => setDialog(undefined);
   const finish = (notice: string) => {
@@ -43,8 +45,12 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
     if (problem.code === 'task_not_resumable') setDialog('fresh');
     onDone(message);
   };
+  const changeOrAsk = async (what: keyof typeof CONFIRMATIONS) => {
+    const cleanUps = what === 'retry' ? await readCleanUps(taskId) : [];
+    return cleanUps.length > 0 ? setDialog(cleanUps) : change(what);
+  };
   const immediately = (what: keyof typeof CONFIRMATIONS) => ({
-    onClick: () => void change(what).catch(fail),
+    onClick: () => void changeOrAsk(what).catch(fail),
     'data-acts': 'immediately' as const,
   });
   const steps = userSteps(journal);
@@ -99,6 +105,9 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
       )}
       {dialog === 'fresh' && (
         <FreshDialog task={task} onSubmit={() => change('retry', { fresh: true })} onClose={close} />
+      )}
+      {typeof dialog === 'object' && (
+        <CleanUpDialog taskId={taskId} cleanUps={dialog} onSubmit={(body) => change('retry', body)} onClose={close} />
       )}
       {dialog === 'signal' && <SignalDialog taskId={taskId} awaited={awaited} onSent={finish} onClose={close} />}
       {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}

@@ -4,6 +4,7 @@ import { type PendingChange, pendingChange } from '../components/dialogs/change-
 import { countText } from '../components/text/format.ts';
 import type { Filter } from '../data/address.ts';
 import { post } from '../data/api.ts';
+import { readCleanUps } from '../data/clean-ups.ts';
 
 const FINISHED = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'];
 
@@ -27,7 +28,12 @@ interface Props {
 export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
   const [notice, setNotice] = useState('');
   const each = async (what: 'retry' | 'cancel') => {
-    const results = await Promise.allSettled([...selected].map((taskId) => post(`/tasks/${taskId}/${what}`)));
+    const change = async (taskId: string) => {
+      const [cleanUp] = what === 'retry' ? await readCleanUps(taskId) : [];
+      if (cleanUp === undefined) return post(`/tasks/${taskId}/${what}`);
+      return Promise.reject({ message: `The clean-up step "${cleanUp.step}" has run. Open the task to retry it.` });
+    };
+    const results = await Promise.allSettled([...selected].map(change));
     const skipped = results.filter(({ status }) => status === 'rejected').length;
     const done = results.length - skipped;
     const summary = `${what === 'retry' ? 'Retried' : 'Cancelled'} ${countText(done, 'task')}.`;

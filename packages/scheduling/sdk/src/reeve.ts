@@ -28,7 +28,7 @@ import type { ListOptions, TaskPage } from './query/task-list.ts';
 import { Rates } from './rates/rates.ts';
 import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
-import type { StreamingTaskHandle, TaskHandle } from './results/task-handle.ts';
+import type { RetryOptions, RetryPromise, StreamingTaskHandle, TaskHandle } from './results/task-handle.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
 import { checkedName } from './submit/handler-name.ts';
@@ -285,7 +285,15 @@ export class Reeve {
     if (handle instanceof SubmittedTask) return handle;
     // Middleware has returned a handle of its own.
     const task = new SubmittedTask(handle.taskId, this.#handles);
+    const { taskId, retry } = handle;
     const durable = {
+      // Its own method returns a result only if it delegates to a handle of Reeve.
+      retry: async (options?: RetryOptions) =>
+        ({
+          taskId,
+          cleanUps: [],
+          ...((await retry.call(handle, options)) as unknown as object),
+        }) as unknown as Awaited<RetryPromise>,
       sendSignal: task.sendSignal.bind(task),
       steps: task.steps.bind(task),
       rerun: task.rerun.bind(task),

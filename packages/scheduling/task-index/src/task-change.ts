@@ -28,6 +28,8 @@ export interface ChangeCounts {
     readonly children: number;
     /** Tasks that a rerun has replaced, and their descendants. */
     readonly rerun: number;
+    /** Tasks whose retry would pass a hand-written clean-up, and their descendants. They are retried only on request. */
+    readonly cleanedUp: number;
   };
   /** Grouped by handler or command, and queue. Largest first. */
   readonly by: readonly TaskGroup[];
@@ -78,7 +80,7 @@ export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
-  readonly #leftOut = { once: 0, children: 0, rerun: 0 };
+  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0 };
 
   constructor(choice: ChangeChoice) {
     this.#choice = choice;

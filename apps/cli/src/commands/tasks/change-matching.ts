@@ -30,6 +30,7 @@ export interface RawChange extends RawFilter {
   readonly yes?: true;
   readonly dryRun?: true;
   readonly includeOnce?: true;
+  readonly includeCleanedUp?: true;
   readonly perSecond?: number;
   readonly limit?: number;
   readonly upTo?: number;
@@ -41,7 +42,16 @@ export interface RawChange extends RawFilter {
 }
 
 /** Options that cannot be combined with task ids. */
-const BULK_OPTIONS = [...FILTER_OPTIONS, 'all', 'dryRun', 'includeOnce', 'perSecond', 'limit', 'upTo'] as const;
+const BULK_OPTIONS = [
+  ...FILTER_OPTIONS,
+  'all',
+  'dryRun',
+  'includeOnce',
+  'includeCleanedUp',
+  'perSecond',
+  'limit',
+  'upTo',
+] as const;
 
 /** Whether tasks are selected by filter rather than by id. @throws CliError `usage` for both or neither */
 export function isByFilter(ids: readonly string[], raw: RawChange): boolean {

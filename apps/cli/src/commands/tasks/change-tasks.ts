@@ -8,6 +8,7 @@ import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';
 import { localIdentity } from '../../input/local-identity.ts';
+import { warnOfCleanUps } from '../../output/clean-ups.ts';
 import { changeEach } from '../change-each.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
 import { explainEarlyExit } from './early-exit.ts';
@@ -52,8 +53,10 @@ export async function retryTasks(context: Context, ids: readonly string[], raw: 
   if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
   const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
-    const { taskId } = await task.rerun({ signal: context.signal, by, ...defined({ fresh: raw.fresh }) });
-    return taskId === task.taskId ? 'waiting again' : { done: `submitted again as ${taskId}`, newTaskId: taskId };
+    const result = await task.retry({ signal: context.signal, by, ...defined({ fresh: raw.fresh }) });
+    const { taskId } = result;
+    if (taskId !== task.taskId) return { done: `submitted again as ${taskId}`, newTaskId: taskId };
+    return { done: 'waiting again', ...warnOfCleanUps(context.output, result) };
   });
 }
 
@@ -115,7 +118,7 @@ async function wrongStateError(task: TaskHandle, rule: string): Promise<CliError
 async function changeTasks(
   context: Context,
   ids: readonly string[],
-  change: (task: DurableTaskHandle, reeve: Reeve) => Promise<string | { done: string; newTaskId: TaskId }>,
+  change: (task: DurableTaskHandle, reeve: Reeve) => Promise<string | { done: string; newTaskId?: TaskId }>,
 ): Promise<ExitCode> {
   const taskIds = ids.map(taskIdOf);
   return withReeve(context, (reeve) => {

@@ -207,7 +207,11 @@ function addRetry(tasks: Command, act: Act): void {
     )
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
     .option('--fresh', 'Run all steps of durable tasks and workflows again, and discard pending signals')
-    .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work');
+    .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work')
+    .option(
+      '--include-cleaned-up',
+      'Also resume tasks whose clean-up steps have run and may have reversed earlier steps',
+    );
   withSettings(withBulkOptions(command))
     .addHelpText(
       'after',

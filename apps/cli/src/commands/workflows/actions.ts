@@ -8,6 +8,7 @@ import { localIdentity } from '../../input/local-identity.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import type { Retain } from '../../input/retain.ts';
 import { readWorkflow } from '../../input/workflow-file.ts';
+import { warnOfCleanUps } from '../../output/clean-ups.ts';
 import { describeState, paintState, withThousands } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { describeWait } from '../../output/steps.ts';
@@ -35,6 +36,7 @@ export interface RawSubmitWorkflow {
 /** The parsed flags of `reeve workflows retry`. */
 export interface RawRetryWorkflow {
   readonly from?: string;
+  readonly fresh?: true;
 }
 
 export async function submitWorkflow(context: Context, file: string, raw: RawSubmitWorkflow): Promise<ExitCode> {
@@ -63,10 +65,15 @@ export async function getWorkflow(context: Context, id: string): Promise<ExitCod
   return EXIT_CODES.ok;
 }
 
-export async function retryWorkflow(context: Context, id: string, { from }: RawRetryWorkflow): Promise<ExitCode> {
+export async function retryWorkflow(
+  context: Context,
+  id: string,
+  { from, fresh }: RawRetryWorkflow,
+): Promise<ExitCode> {
   const { output, signal } = context;
-  await withReeve(context, (reeve) => reeve.workflows.retry(id, { signal, from, by: localIdentity() }));
-  await output.show({ taskId: id, done: 'waiting again' }, () => `Retrying ${id}`);
+  const options = { signal, from, by: localIdentity(), ...defined({ fresh }) };
+  const result = await withReeve(context, (reeve) => reeve.workflows.retry(id, options));
+  await output.show({ taskId: id, done: 'waiting again', ...warnOfCleanUps(output, result) }, () => `Retrying ${id}`);
   return EXIT_CODES.ok;
 }
 
@@ -84,8 +91,12 @@ function buildColumns({ colors }: Output): readonly Column<StepSummary>[] {
   };
   return [
     { head: 'STEP', text: ({ name }) => name },
-    { head: 'AFTER', text: ({ after }) => after.join(', ') || '-', widthMax: 30 },
-    { head: 'STATE', text: ({ state }) => state, paint },
+    {
+      head: 'AFTER',
+      text: ({ after, undoes }) => (undoes ? `undoes ${undoes}` : after.join(', ') || '-'),
+      widthMax: 30,
+    },
+    { head: 'STATE', text: ({ state, undone }) => (undone ? `${state}, undone` : state), paint },
     { head: 'TOOK', text: formatElapsed, align: 'right' },
     { head: 'TASKS', text: formatTasks },
     { head: 'NOTE', text: formatNote },

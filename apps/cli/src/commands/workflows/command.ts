@@ -75,10 +75,11 @@ function addRetry(workflows: Command, act: Act): void {
       .command('retry')
       .summary('Retry the unsuccessful steps of a workflow')
       .description(
-        'Retry a finished workflow. Reruns the steps that did not succeed, and the steps that depend on them.',
+        'Retry a finished workflow. Reruns the steps that did not succeed, the steps that depend on them, and the steps that were undone.',
       )
       .addArgument(nameArgument('task', '<id>'))
-      .option('--from <step>', 'Also rerun this step and its dependents, even if it succeeded'),
+      .option('--from <step>', 'Also rerun this step and its dependents, even if it succeeded')
+      .option('--fresh', 'Run all steps again, and discard pending signals'),
   )
     .addHelpText('after', examples('reeve workflows retry 01a1f9d8-ea13-7650-9fc1-40191144f53a --from resize'))
     .action((id: string, raw: RawRetryWorkflow, self: Command) =>

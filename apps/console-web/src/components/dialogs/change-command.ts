@@ -9,13 +9,15 @@ interface BulkChange {
   readonly filter: Filter;
   readonly to?: string;
   readonly once?: 'too';
+  readonly fresh?: true;
+  readonly includeCleanedUp?: true;
   readonly perSecond?: number;
 }
 
 const TAG = 'tag.';
 
 /** Builds the equivalent CLI command, which asks for confirmation when run. */
-export function changeCommand({ do: what, filter, to, once, perSecond }: BulkChange): string {
+export function changeCommand({ do: what, filter, to, once, fresh, includeCleanedUp, perSecond }: BulkChange): string {
   const conditions = Object.entries(filter).flatMap(([name, values]) =>
     [values].flat().map((value) => toFlag(name, value)),
   );
@@ -24,6 +26,8 @@ export function changeCommand({ do: what, filter, to, once, perSecond }: BulkCha
     ...(conditions.length === 0 ? ['--all'] : conditions),
     ...(to === undefined ? [] : [`--to ${shellWord(to)}`]),
     ...(once === undefined ? [] : ['--include-once']),
+    ...(fresh ? ['--fresh'] : []),
+    ...(includeCleanedUp ? ['--include-cleaned-up'] : []),
     ...(perSecond === undefined ? [] : [`--per-second ${perSecond}`]),
   ].join(' ');
 }

@@ -38,6 +38,14 @@ const RATES = [
   ['1', '1 per second'],
 ] as const;
 
+/** What a bulk retry does with the tasks whose clean-up has run. */
+const AFTER_CLEAN_UP = {
+  skip: { text: 'Leave them out', body: {} },
+  fresh: { text: 'Retry all matching tasks from start', body: { fresh: true } },
+  resume: { text: 'Resume them with the steps that succeeded', body: { includeCleanedUp: true } },
+} as const;
+type AfterCleanUp = keyof typeof AFTER_CLEAN_UP;
+
 /** Confirms a bulk change with a task count, and changes only the tasks that it counted. */
 export function ChangeDialog() {
   const asked = useStore(pendingChange);
@@ -49,6 +57,7 @@ function useBulkChange(asked: PendingChange) {
   const [step, setStep] = useState<Step>({ is: 'counting' });
   const [preview, setPreview] = useState<ChangePreview>();
   const [includeOnce, setIncludeOnce] = useState(false);
+  const [afterCleanUp, setAfterCleanUp] = useState<AfterCleanUp>('skip');
   const [rate, setRate] = useState('');
   const [to, setTo] = useState('');
   const [tried, setTried] = useState<{ readonly taskId: string }>();
@@ -57,6 +66,7 @@ function useBulkChange(asked: PendingChange) {
   const change = {
     ...asked,
     ...(includeOnce && { once: 'too' as const }),
+    ...AFTER_CLEAN_UP[afterCleanUp].body,
     ...(asked.do === 'move' && { to: to.trim() || 'default' }),
   };
   const showError = (error: unknown) => setStep({ is: 'failed', errorText: (error as Error).message });
@@ -73,7 +83,7 @@ function useBulkChange(asked: PendingChange) {
     return () => {
       isStale = true;
     };
-  }, [includeOnce, tried]);
+  }, [includeOnce, afterCleanUp, tried]);
   const run = async (limit?: number) => {
     setStep({ is: 'running' });
     const body = { ...change, upTo: preview?.upTo, ...(rate && { perSecond: Number(rate) }), ...(limit && { limit }) };
@@ -94,11 +104,19 @@ function useBulkChange(asked: PendingChange) {
     setStep({ is: 'counting' });
     setIncludeOnce(!includeOnce);
   };
-  return { change, step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run };
+  const cleanUps = {
+    value: afterCleanUp,
+    onChange: (value: AfterCleanUp) => {
+      setStep({ is: 'counting' });
+      setAfterCleanUp(value);
+    },
+  };
+  return { change, step, preview, tried, includeOnce, toggleOnce, cleanUps, rate, setRate, to, setTo, run };
 }
 
 function Change({ asked }: { readonly asked: PendingChange }) {
-  const { change, step, preview, tried, includeOnce, toggleOnce, rate, setRate, to, setTo, run } = useBulkChange(asked);
+  const { change, step, preview, tried, includeOnce, toggleOnce, cleanUps, rate, setRate, to, setTo, run } =
+    useBulkChange(asked);
   const verb = VERBS[asked.do];
   const tasks = preview?.tasks ?? 0;
   return (
@@ -117,6 +135,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
           be repeated.
         </label>
       )}
+      <CleanUpChoice {...cleanUps} skipped={preview?.leftOut.cleanedUp ?? 0} />
       {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (
         <label class="choice">
           Rate limit
@@ -181,10 +200,32 @@ function Change({ asked }: { readonly asked: PendingChange }) {
   );
 }
 
+interface CleanUpChoiceProps {
+  readonly value: AfterCleanUp;
+  readonly skipped: number;
+  readonly onChange: (value: AfterCleanUp) => void;
+}
+
+function CleanUpChoice({ value, skipped, onChange }: CleanUpChoiceProps) {
+  if (value === 'skip' && skipped === 0) return null;
+  return (
+    <label class="choice">
+      Tasks whose clean-up has run{skipped > 0 && ` (${skipped})`}
+      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as AfterCleanUp)}>
+        {Object.entries(AFTER_CLEAN_UP).map(([key, { text }]) => (
+          <option key={key} value={key}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
-  const { once, children, rerun } = preview.leftOut;
-  if (shown.length === 0 && (rerun > 0 || preview.archived !== undefined)) return null;
+  const { once, children, rerun, cleanedUp } = preview.leftOut;
+  if (shown.length === 0 && (rerun + cleanedUp > 0 || preview.archived !== undefined)) return null;
   if (shown.length === 0 && once > 0) return <p>All matching tasks would repeat at-most-once work.</p>;
   if (shown.length === 0)
     return <p>{children > 0 ? 'The retry of a parent task covers all matching tasks.' : 'No tasks match.'}</p>;

@@ -42,6 +42,7 @@ const order = z
       description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
     }),
     once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
+    includeCleanedUp: z.boolean().optional().describe('Also resume the tasks whose clean-up steps have run.'),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({
       description:
@@ -88,7 +89,12 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const session = getSession(state.reeve);
       const scope =
         body.do === 'retry'
-          ? new RetryScope(session, { chosen, includeOnce, fresh: body.fresh }).add(index)
+          ? new RetryScope(session, {
+              chosen,
+              includeOnce,
+              fresh: body.fresh,
+              includeCleanedUp: body.includeCleanedUp,
+            }).add(index)
           : undefined;
       // Only a retry and a deletion need the ids for a preview.
       const live = dryRun === true && (body.do === 'cancel' || body.do === 'move') ? [] : index.ids(chosen);
@@ -166,7 +172,7 @@ function withSelectedLatest(group: TaskGroup, { index, chosen, leftOut }: Select
 
 /** @throws ApiError `invalid_argument` for an option of another action */
 function checkOptions(body: z.infer<typeof order>): void {
-  const actions = { cascade: 'cancel', force: 'cancel', fresh: 'retry' } as const;
+  const actions = { cascade: 'cancel', force: 'cancel', fresh: 'retry', includeCleanedUp: 'retry' } as const;
   for (const [option, action] of Object.entries(actions)) {
     if (body[option as keyof typeof actions] !== true || body.do === action) continue;
     throw new ApiError({ code: 'invalid_argument', advice: 'Remove it.' }, `"${option}" requires "do": "${action}".`);

@@ -1,3 +1,4 @@
+import { CleanUpFinder, getSession } from '@reeve/sdk/changing';
 import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
@@ -6,8 +7,9 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
+import { taskCleanUps } from '../schemas/clean-ups.ts';
 import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
-import { openRequestedTask, readRequestedSteps } from '../tasks/requested-task.ts';
+import { openRequestedTask, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
 
 export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
   route({
@@ -22,6 +24,20 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     response: taskSteps,
     run: async (context) => {
       return redactSteps(context.caller, await readRequestedSteps(context));
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/tasks/{id}/clean-ups',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'listTaskCleanUps',
+    summary: 'List the clean-up steps that the retry of a finished task would pass',
+    response: taskCleanUps,
+    run: async (context) => {
+      const { state, signal } = context;
+      const { taskId } = await readRequestedTask(context);
+      return { cleanUps: [...(await new CleanUpFinder(getSession(state.reeve)).find(taskId, { signal }))] };
     },
   }),
   route({

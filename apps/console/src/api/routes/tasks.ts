@@ -278,8 +278,14 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
       return runOnce(context, async (newTaskId) => {
         const { by, fresh = false } = context.body;
         const options = { signal: context.signal, fresh, by: formatAuthor(context.caller, by) };
-        const { taskId } = await task.rerun({ ...options, ...(newTaskId && { newTaskId }) });
-        return { taskId: task.taskId, done: 'retried', ...(taskId !== task.taskId && { newTaskId: taskId }) };
+        const { taskId, cleanUps, warning } = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
+        const passed = warning !== undefined && { cleanUps: [...cleanUps], warning };
+        return {
+          taskId: task.taskId,
+          done: 'retried',
+          ...(taskId !== task.taskId && { newTaskId: taskId }),
+          ...passed,
+        };
       });
     },
   }),

@@ -13,6 +13,7 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
+import { retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskOptions } from '../schemas/task-request.ts';
 import { indexArchivedChildren } from '../tasks/archived-tasks.ts';
@@ -106,20 +107,27 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'retryWorkflow',
     summary: 'Retry a finished workflow',
-    description: 'Reruns the steps that did not succeed, the step in `from`, and all steps that depend on them.',
+    description:
+      'Reruns the steps that did not succeed, the step in `from`, all steps that depend on them, and the steps that were undone.',
     body: z.strictObject({
       from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),
+      ...retryFields,
       by: authorField,
     }),
     response: responses.changed,
     headers: KEY_HEADER,
-    about: ({ params, body: { from } }) => ({ ...params, ...(from !== undefined && { from }) }),
+    about: ({ params, body: { from, fresh } }) => ({
+      ...params,
+      ...(from !== undefined && { from }),
+      ...(fresh && { fresh }),
+    }),
     run: async (context) => {
       const { state, caller, body, signal } = context;
       const { taskId } = await openRequestedTask(context);
       return runOnce(context, async () => {
-        await state.reeve.workflows.retry(taskId, { from: body.from, signal, by: formatAuthor(caller, body.by) });
-        return { taskId, done: 'retried' };
+        const options = { from: body.from, fresh: body.fresh ?? false, signal, by: formatAuthor(caller, body.by) };
+        const { cleanUps, warning } = await state.reeve.workflows.retry(taskId, options);
+        return { taskId, done: 'retried', ...(warning !== undefined && { cleanUps: [...cleanUps], warning }) };
       });
     },
   }),

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { RIGHTS } from '../../auth/rights.ts';
 import { blobField } from './blob-field.ts';
+import { cleanUpFields, type taskCleanUps } from './clean-ups.ts';
 import { fleetFailing, fleetProgress } from './fleet-responses.ts';
 
 // Response schemas. A schema with an `id` becomes a named component of the OpenAPI document.
@@ -525,8 +526,10 @@ export const changed = z
     taskId,
     done: z.enum(['cancelled', 'retried', 'started']),
     newTaskId: taskId.optional().describe('The new task that retries an archived one.'),
+    ...cleanUpFields,
   })
   .meta({ id: 'ChangedTask' });
+export type TaskCleanUps = z.infer<typeof taskCleanUps>;
 
 const tasksByState = z.partialRecord(taskState, count);
 
@@ -544,6 +547,8 @@ const step = z
   .object({
     name: z.string(),
     after: z.array(z.string()).describe('The steps that this step depends on.'),
+    undoes: z.string().optional().describe('For an undo step, the step that it undoes.'),
+    undone: z.literal(true).optional().describe('Its undo step has succeeded, so a retry runs it again.'),
     state: z.enum(['open', 'waiting', 'running', 'succeeded', 'failed', 'skipped']),
     why: z
       .enum(['condition', 'not_needed', 'upstream_failed', 'stopped'])
@@ -574,6 +579,9 @@ export const changePreview = z
       ),
       children: count.describe('Tasks whose work is repeated by the retry of an ancestor.'),
       rerun: count.describe('Tasks that a rerun has replaced, and their descendants.'),
+      cleanedUp: count.describe(
+        'Tasks whose clean-up steps have run, and their descendants. They are retried only with "fresh" or "includeCleanedUp".',
+      ),
     }),
     archived: archivedCount.optional().describe('The archived matches, which a retry leaves out.'),
     by: z.array(group),

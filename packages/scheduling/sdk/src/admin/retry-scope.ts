@@ -1,19 +1,23 @@
-import { chunk } from '@reeve/base';
+import { chunk, eachLimited } from '@reeve/base';
 import type { Znode } from '@reeve/client';
 import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
-import { OnceStore, RerunStore, readAll } from '@reeve/task-store';
+import { existAll, OnceStore, RerunStore, readAll } from '@reeve/task-store';
 import {
   decodeRetried,
   decodeSpec,
   isWorkflow,
+  parseWorkflowName,
   RecordError,
   type Tags,
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { CleanUpFinder } from '../durable/clean-up-finder.ts';
+import { ignoreChanged } from '../durable/failed-children.ts';
 
 const READ_MAX = 1_000;
+const SEARCHES_IN_FLIGHT = 16;
 /** A rerun replaces its original, unless it was cancelled. */
 const REPLACING_OUTCOMES = ['succeeded', 'failed', 'lost', 'expired'] as const;
 
@@ -34,6 +38,7 @@ interface Selection {
   /** The tasks to retry. */
   readonly chosen: IndexFilter;
   readonly includeOnce: boolean;
+  readonly includeCleanedUp?: boolean | undefined;
   /** Whether workflows run their succeeded steps again. */
   readonly fresh?: boolean | undefined;
 }
@@ -41,7 +46,7 @@ interface Selection {
 /**
  * Finds the selected tasks that a bulk retry must leave out. A retried task submits or resumes its children, so its
  * descendants must not be retried as well, and it would start their at-most-once work again. A task that has been
- * rerun as a new task must not run again with its old payload.
+ * rerun as a new task must not run again with its old payload, and one whose clean-up has run must not resume unasked.
  */
 export class RetryScope {
   readonly #session: ReeveSession;
@@ -57,6 +62,8 @@ export class RetryScope {
   readonly #onceAncestors = new Set<TaskId>();
   /** Workflows with a succeeded step that was retried by its id. */
   readonly #reopened = new Set<TaskId>();
+  /** Selected tasks that have the handler name of a workflow. */
+  readonly #workflows = new Set<TaskId>();
 
   constructor(session: ReeveSession, selection: Selection) {
     this.#session = session;
@@ -67,6 +74,8 @@ export class RetryScope {
   add(index: TaskIndex): this {
     const { chosen, includeOnce } = this.#selection;
     for (const taskId of index.possibleChildren(chosen)) this.#children.set(taskId, index.get(taskId)?.finishedAt ?? 0);
+    for (const taskId of index.ids(chosen))
+      if (parseWorkflowName(index.get(taskId)?.kind?.handler ?? '') !== undefined) this.#workflows.add(taskId);
     const once = includeOnce ? [] : index.possibleChildren({ repeat: 'once', since: chosen.since });
     for (const taskId of once) this.#once.set(taskId, index.stateOf(taskId) === 'succeeded');
     for (const taskId of index.listOriginals({ state: ['waiting', 'running', ...REPLACING_OUTCOMES] }))
@@ -81,7 +90,8 @@ export class RetryScope {
     await this.#readReopened(signal);
     const replaced: TaskId[] = [];
     if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
-    await this.#readWithAncestors([...replaced, ...this.#onceAncestors], signal);
+    const cleanedUp = await this.#findCleanedUp(selected, signal);
+    await this.#readWithAncestors([...replaced, ...this.#onceAncestors, ...cleanedUp], signal);
     if (this.#members.size === 0) return leftOut;
     const retried = new Set<TaskId>();
     for (const taskId of selected) if (this.#members.has(taskId)) retried.add(taskId);
@@ -99,6 +109,13 @@ export class RetryScope {
     const onceWork = new Set([...onceAncestors].map((taskId) => this.#identifyWork(taskId)));
     if (onceWork.size > 0)
       for (const taskId of retried) if (onceWork.has(this.#identifyWork(taskId))) leaveOut(taskId, 'once');
+    // Retried on its own, the failed step of such a task would build on the reversed work too.
+    const followsCleanUp = (taskId: TaskId) => [...this.#ancestors(taskId)].some(([one]) => cleanedUp.has(one));
+    for (const taskId of cleanedUp.size > 0 ? retried : []) {
+      const finishedAt = this.#children.get(taskId) ?? 0;
+      if (!cleanedUp.has(taskId) && !followsCleanUp(taskId)) continue;
+      leaveOut(taskId, this.#isCovered(taskId, { finishedAt, retried: new Set() }) ? 'children' : 'cleanedUp');
+    }
     for (const [taskId, finishedAt] of this.#children) {
       const spec = this.#members.get(taskId)?.spec;
       if (spec === undefined || !retried.has(taskId)) continue;
@@ -111,6 +128,23 @@ export class RetryScope {
   async hasRerun(taskId: TaskId, signal: AbortSignal): Promise<boolean> {
     for (const some of this.#batchWithAncestors([taskId])) await this.#readReplaced(some, signal);
     return this.#isReplaced(taskId);
+  }
+
+  /** Returns the tasks whose retry would pass a hand-written clean-up, their own or a descendant's. */
+  async #findCleanedUp(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlySet<TaskId>> {
+    const { connection, layout } = this.#session;
+    const found = new Set<TaskId>();
+    if (this.#selection.fresh || this.#selection.includeCleanedUp) return found;
+    const finder = new CleanUpFinder(this.#session);
+    for (const taskIds of toBatches(selected)) {
+      const paths = taskIds.map((taskId) => layout.stepsOf(taskId));
+      const hasJournal = await connection.run((client, request) => existAll(client, paths, request), { signal });
+      const resumable = taskIds.filter((taskId, at) => hasJournal[at] || this.#workflows.has(taskId));
+      await eachLimited(resumable, SEARCHES_IN_FLIGHT, async (taskId) => {
+        if ((await finder.find(taskId, { signal }, 1).catch(ignoreChanged))?.length) found.add(taskId);
+      });
+    }
+    return found;
   }
 
   /** Returns one key for all the tasks that a step has had in the runs of its workflow. Their tags name the step. */
@@ -239,6 +273,13 @@ export class RetryScope {
   }
 }
 
+/** A selection may have millions of tasks, which are not copied at once. */
+function* toBatches(taskIds: Iterable<TaskId>): Iterable<readonly TaskId[]> {
+  const batch: TaskId[] = [];
+  for (const taskId of taskIds) if (batch.push(taskId) === READ_MAX) yield batch.splice(0);
+  if (batch.length > 0) yield batch;
+}
+
 async function toMember({ data, stat }: Znode): Promise<Member | undefined> {
   try {
     const spec = decodeSpec(data);
@@ -257,11 +298,7 @@ async function toMember({ data, stat }: Znode): Promise<Member | undefined> {
 }
 
 async function readRerunTest({ work }: TaskSpec): Promise<Member['mayRerun']> {
-  const { buildRerunTest, parseRun, WorkflowError } = await import('@reeve/workflows');
-  try {
-    return buildRerunTest(parseRun(work.kind === 'handler' ? work.payload : undefined).workflow);
-  } catch (error) {
-    if (error instanceof WorkflowError) return always;
-    throw error;
-  }
+  const { buildRerunTest, readStoredRun } = await import('@reeve/workflows');
+  const run = readStoredRun(work);
+  return run === undefined ? always : buildRerunTest(run.workflow);
 }

@@ -15,6 +15,8 @@ interface SelectOptions extends ChangeSettings {
   readonly signal: AbortSignal;
   /** Selects only this many tasks; see `takeLimited`. */
   readonly limit?: number | undefined;
+  /** For a retry; see `BulkRetryOptions`. */
+  readonly includeCleanedUp?: boolean | undefined;
   readonly onScanned?: (tasks: number) => void;
 }
 
@@ -24,13 +26,13 @@ export async function selectTasks(
   choice: ChangeChoice,
   { limit = Number.POSITIVE_INFINITY, onScanned, ...options }: SelectOptions,
 ): Promise<Selection> {
-  const { signal, fresh } = options;
+  const { signal, fresh, includeCleanedUp } = options;
   const chosen = chosenBy(choice);
   const counted = new ChangeCount(choice);
   let taskIds = new TaskIdList();
   const scope =
     choice.do === 'retry'
-      ? new RetryScope(session, { chosen, fresh, includeOnce: choice.once !== undefined })
+      ? new RetryScope(session, { chosen, fresh, includeCleanedUp, includeOnce: choice.once !== undefined })
       : undefined;
   // A retry also depends on descendants, whatever their state.
   const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release };

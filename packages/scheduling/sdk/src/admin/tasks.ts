@@ -53,6 +53,8 @@ export interface BulkRetryOptions extends BulkOptions {
   readonly fresh?: boolean | undefined;
   /** Also retries at-most-once tasks, which may already have done their work. */
   readonly includeOnce?: boolean | undefined;
+  /** Also resumes the tasks whose clean-up steps have run, although those may have reversed the steps that are kept. */
+  readonly includeCleanedUp?: boolean | undefined;
 }
 
 /** Options for `tasks.move()`. */
@@ -71,8 +73,13 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   readonly skipped: number;
   /** How many could not be retried, because their deduplication key is held or they cannot resume. */
   readonly failed: number;
-  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, and tasks with a rerun. */
-  readonly leftOut: { readonly once: number; readonly children: number; readonly rerun: number };
+  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, tasks with a rerun, and tasks whose clean-up has run. */
+  readonly leftOut: {
+    readonly once: number;
+    readonly children: number;
+    readonly rerun: number;
+    readonly cleanedUp: number;
+  };
   /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
   readonly archived?: { readonly tasks: number; readonly complete: boolean };
 }
@@ -81,7 +88,7 @@ type AnyOptions = BulkCancelOptions & BulkRetryOptions & Partial<BulkMoveOptions
 
 const OWN_OPTIONS: Readonly<Record<Change, readonly (keyof AnyOptions)[]>> = {
   cancel: ['by', 'reason', 'cascade', 'force'],
-  retry: ['by', 'fresh', 'includeOnce'],
+  retry: ['by', 'fresh', 'includeOnce', 'includeCleanedUp'],
   move: ['to'],
   delete: [],
 };
@@ -207,7 +214,7 @@ function parseChangeFilter(action: Change, given: TaskFilter, now: number): Inde
 
 function checkOptions(action: Change, options: AnyOptions): void {
   requireFields(options, 'option', [...OWN_OPTIONS[action], 'dryRun', 'limit', 'perSecond', 'upTo', 'signal']);
-  for (const name of ['dryRun', 'cascade', 'force', 'fresh', 'includeOnce'] as const)
+  for (const name of ['dryRun', 'cascade', 'force', 'fresh', 'includeOnce', 'includeCleanedUp'] as const)
     requireBoolean(options[name], name);
   for (const name of ['limit', 'perSecond'] as const) requireCount(options[name], name);
   for (const name of ['by', 'reason'] as const) {

@@ -14,6 +14,7 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { CleanUpFinder, describeCleanUps } from '../durable/clean-up-finder.ts';
 import { findSender, parseSignal, readSteps } from '../durable/signals.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
@@ -39,6 +40,8 @@ import type { Wait } from './pending-waits.ts';
 import type {
   CancelOptions,
   RetryOptions,
+  RetryPromise,
+  RetryResult,
   SignalOptions,
   SignalReceipt,
   StreamingTaskHandle,
@@ -157,8 +160,18 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     if (started.length === 0) throw unknownTaskError(this.taskId);
   }
 
-  async retry(options?: RetryOptions): Promise<void> {
-    await this.rerun(options);
+  retry(options?: RetryOptions): RetryPromise {
+    return this.#retry(options) as RetryPromise;
+  }
+
+  async #retry(options: RetryOptions = {}): Promise<RetryResult> {
+    const { by, fresh, newTaskId: _, ...call } = options;
+    requireBoolean(fresh, 'fresh');
+    shortText(by, 'by');
+    // The next run changes the records that show them.
+    const cleanUps = fresh ? [] : await new CleanUpFinder(this.#context).find(this.taskId, call);
+    const { taskId } = await this.rerun(options);
+    return { taskId, cleanUps, ...(cleanUps.length > 0 && { warning: describeCleanUps(taskId, cleanUps) }) };
   }
 
   async rerun({ by, newTaskId, ...options }: RetryOptions = {}): Promise<StreamingTaskHandle<Result>> {

@@ -36,6 +36,27 @@ export interface RetryOptions extends CallOptions {
   readonly newTaskId?: string;
 }
 
+/** A hand-written clean-up step that has run: one in a `catch` or `finally` block, or a workflow step with `run`. */
+export interface CleanUpStep {
+  /** The retried task, or a descendant that resumes with it. */
+  readonly taskId: TaskId;
+  readonly step: string;
+}
+
+/** The result of a manual retry. */
+export interface RetryResult {
+  /** The task that runs. For an archived task, that is a new one. */
+  readonly taskId: TaskId;
+  /** Up to 100 clean-up steps that ran before this retry, which keeps the steps that they may have reversed. */
+  readonly cleanUps: readonly CleanUpStep[];
+  /** Set with `cleanUps`. It names them, and says how to start over. */
+  readonly warning?: string;
+}
+
+/** Resolves to a `RetryResult`, and fits wherever a `Promise<void>` is expected. */
+// biome-ignore lint/suspicious/noConfusingVoidType: applications return the call from functions that are typed `Promise<void>`.
+export type RetryPromise = Promise<RetryResult & void>;
+
 /** A lightweight reference to a task. It caches nothing. */
 export interface TaskHandle<Result = unknown> {
   readonly taskId: TaskId;
@@ -114,6 +135,9 @@ export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> 
 
   /** Returns the recorded steps and the pending signals. Both are empty for a plain task. Rejects with `task_unknown`. */
   steps(options?: CallOptions): Promise<TaskSteps>;
+
+  /** Reruns a finished task, as `TaskHandle.retry` does. The result names the clean-up steps that the retry passes. */
+  retry(options?: RetryOptions): RetryPromise;
 
   /**
    * Like `retry`, but returns the handle of the task that runs. For an archived task that is a new task, with `retryOf`

@@ -9,7 +9,7 @@ import { FailedChildren } from '../durable/failed-children.ts';
 import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage, TaskSummary } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
-import type { DurableTaskHandle, RetryOptions, TaskReport, TaskSteps } from '../results/task-handle.ts';
+import type { DurableTaskHandle, RetryOptions, RetryPromise, TaskReport, TaskSteps } from '../results/task-handle.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import { forgetStep } from './forget-step.ts';
@@ -96,8 +96,11 @@ export class Workflows {
     });
   }
 
-  /** Retries a finished workflow under the same id. Succeeded steps keep their results, unless a dependency runs again. */
-  async retry(taskId: string, { from, ...options }: RetryWorkflowOptions = {}): Promise<void> {
+  /**
+   * Retries a finished workflow under the same id. Succeeded steps keep their results, unless they were undone or a
+   * dependency runs again. The result names the clean-up steps that the retry passes.
+   */
+  async retry(taskId: string, { from, ...options }: RetryWorkflowOptions = {}): RetryPromise {
     const { by: _, fresh: __, ...call } = options;
     const task = await this.#options.task(taskId).describe(call);
     const definition = await readDefinition(task);
@@ -114,7 +117,7 @@ export class Workflows {
         await this.#forgetStep(definition, from, call);
       }
     }
-    await this.#options.task(taskId).retry(options);
+    return this.#options.task(taskId).retry(options);
   }
 
   /** A retry that will be refused must not cost the workflow the results of a step. */

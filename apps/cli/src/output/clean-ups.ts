@@ -1,0 +1,11 @@
+import type { DurableTaskHandle } from '@reeve/sdk';
+import type { Output } from './output.ts';
+
+type RetryResult = Awaited<ReturnType<DurableTaskHandle['retry']>>;
+
+/** Warns of the clean-up steps that a retry has passed, and returns the fields that report them in JSON. */
+export function warnOfCleanUps(output: Output, { cleanUps, warning }: RetryResult): object {
+  if (warning === undefined) return {};
+  if (output.format === 'text') output.warn(warning);
+  return { cleanUps, warning };
+}

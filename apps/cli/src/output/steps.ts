@@ -1,4 +1,5 @@
-import type { JournalEntry, TaskSteps } from '@reeve/sdk';
+import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
+import { describeCauses } from '@reeve/tasks/task-error';
 import { formatDuration } from '../input/duration.ts';
 import { describeBlob, formatTime } from './format.ts';
 import type { Output } from './output.ts';
@@ -29,7 +30,7 @@ interface StepsView {
   readonly isFinished: boolean;
 }
 
-/** Renders the journal of a durable task as a table. */
+/** Renders the journal of a durable task as a table, followed by a table of its failed tries. */
 export function renderSteps(
   entries: readonly JournalEntry[],
   output: Pick<Output, 'colors' | 'width'>,
@@ -48,7 +49,36 @@ export function renderSteps(
     { head: 'TOOK', text: formatElapsed, align: 'right' },
     { head: 'DETAILS', text: (entry) => formatDetails(entry, view) },
   ];
-  return renderTable(columns, entries, output);
+  return [renderTable(columns, entries, output), ...renderFailedTries(entries, output, view)].join('\n\n');
+}
+
+function renderFailedTries(
+  entries: readonly JournalEntry[],
+  { colors }: Pick<Output, 'colors'>,
+  { now }: StepsView,
+): readonly string[] {
+  const rows = entries.flatMap(({ name, failedTries = [] }) => failedTries.map((tried) => ({ name, ...tried })));
+  const columns: readonly Column<(typeof rows)[number]>[] = [
+    { head: 'STEP', text: ({ name }) => name },
+    { head: 'TRY', text: ({ attempt }) => String(attempt), align: 'right' },
+    { head: 'FAILED', text: ({ finishedAt }) => formatTime(finishedAt, now) },
+    { head: 'TOOK', text: formatElapsed, align: 'right' },
+    { head: 'ERROR', text: describeFailedTry },
+  ];
+  // The end of a line often has the provider's explanation, so lines wrap instead of being cut.
+  return rows.length === 0 ? [] : [renderTable(columns, rows, { colors, width: undefined })];
+}
+
+function describeFailedTry({ error, fields }: FailedTry): string {
+  const causes = describeCauses(error).join(' ');
+  return [
+    error.message,
+    error.code && `(${error.code})`,
+    causes && `caused by ${causes}`,
+    fields && JSON.stringify(fields),
+  ]
+    .filter(Boolean)
+    .join(' ');
 }
 
 function toState({ kind, state, signal, error }: JournalEntry, { isFinished }: StepsView): string {
@@ -58,7 +88,7 @@ function toState({ kind, state, signal, error }: JournalEntry, { isFinished }: S
   return kind === 'step' ? 'retrying' : 'waiting';
 }
 
-function formatElapsed({ startedAt, finishedAt }: JournalEntry): string {
+function formatElapsed({ startedAt, finishedAt }: Pick<JournalEntry, 'startedAt' | 'finishedAt'>): string {
   return finishedAt === undefined ? '-' : formatDuration(Math.max(0, finishedAt - startedAt));
 }
 

@@ -42,6 +42,7 @@ export interface RunEvent extends Period {
   /** A step's result or a signal's payload. */
   readonly value?: unknown;
   readonly error?: JournalEntry['error'];
+  readonly failedTries?: JournalEntry['failedTries'];
 }
 
 /** Returns the earliest start of the next attempt. */
@@ -157,9 +158,9 @@ function listRetryWait(task: TaskReport, now: number): readonly RunEvent[] {
 
 /** @param taskFinishedAt when the task finished, which ends the waits that were still pending */
 export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefined): RunEvent {
-  const { name, kind, state, startedAt, finishedAt, error, signal, failures = 0 } = entry;
+  const { name, kind, state, startedAt, finishedAt, error, failedTries, signal, failures = 0 } = entry;
   const tries = failures === 0 ? undefined : `${failures} failed ${failures === 1 ? 'try' : 'tries'}`;
-  const event = { key: `step ${name}`, kind, name, from: startedAt, to: finishedAt ?? startedAt, error };
+  const event = { key: `step ${name}`, kind, name, from: startedAt, to: finishedAt ?? startedAt, error, failedTries };
   if (state === 'failed')
     return { ...event, status: error?.code === 'aborted' ? 'cancelled' : 'failed', note: error?.message };
   if (state === 'pending') return { ...event, ...describePending(entry, taskFinishedAt) };

@@ -3,6 +3,7 @@ import { JsonView } from '../components/text/json-view.tsx';
 import { iconOf, StatusBadge } from '../components/text/status.tsx';
 import { Time } from '../components/text/text.tsx';
 import type { RunEvent } from '../data/run-events.ts';
+import { FailedTryDetails } from './failed-try.tsx';
 import { ErrorDetails } from './task-error.tsx';
 import { TimelineRow, WideRow } from './timeline.tsx';
 
@@ -15,7 +16,7 @@ const ICONS: Readonly<Record<Exclude<RunEvent['kind'], 'wait'>, IconName>> = {
 
 /** A wait, attempt, step, sleep or signal. It expands to show a result, a payload or an error. */
 export function EventRow({ event, depth }: { readonly event: RunEvent; readonly depth: number }) {
-  const { kind, name, status, word, note, until, origin, value, error } = event;
+  const { kind, name, status, word, note, until, origin, value, error, failedTries } = event;
   const isEntry = kind !== 'wait' && kind !== 'attempt';
   const label = (
     <>
@@ -41,12 +42,15 @@ export function EventRow({ event, depth }: { readonly event: RunEvent; readonly 
       period={event}
       isWait={kind !== 'attempt' && kind !== 'step'}
     >
-      {(value !== undefined || error !== undefined) && (
+      {(value !== undefined || error !== undefined || failedTries !== undefined) && (
         <WideRow depth={depth + 1}>
           {error && <ErrorDetails error={error} />}
           {value !== undefined && (
             <JsonView name={`${kind === 'signal' ? 'payload' : 'result'} of ${name}`} value={value} />
           )}
+          {failedTries?.map((tried) => (
+            <FailedTryDetails key={tried.attempt} tried={tried} />
+          ))}
         </WideRow>
       )}
     </TimelineRow>

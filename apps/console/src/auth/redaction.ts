@@ -1,4 +1,4 @@
-import type { ScheduleReport, TaskChange, TaskReport, TaskSteps } from '@reeve/sdk';
+import type { FailedTry, ScheduleReport, TaskChange, TaskReport, TaskSteps } from '@reeve/sdk';
 import type { StoredFleet } from '@reeve/task-store/fleets';
 import { programName, type TaskSpec } from '@reeve/tasks';
 import type { Caller } from './caller.ts';
@@ -32,8 +32,9 @@ export function redactSteps({ may }: Caller, { entries, signals }: TaskSteps): o
     payloadBlob: __,
     ...rest
   }: Signal) => rest;
-  const steps = entries.map(({ value: _, valueBlob: __, error, signal, ...rest }) => ({
+  const steps = entries.map(({ value: _, valueBlob: __, error, failedTries, signal, ...rest }) => ({
     ...rest,
+    ...(failedTries && { failedTries: failedTries.map(redactFailedTry) }),
     ...(error && { error: redactError(error) }),
     ...(signal && { signal: withoutPayload(signal) }),
   }));
@@ -81,6 +82,10 @@ function withoutOutput<
     ...(error && { error: redactError(error) }),
     ...(lastError && { lastError: redactError(lastError) }),
   } as T;
+}
+
+function redactFailedTry({ attempt, startedAt, finishedAt, error: { message } }: FailedTry): FailedTry {
+  return { attempt, startedAt, finishedAt, error: { message } };
 }
 
 function redactError({ code, message }: TaskError): TaskError {

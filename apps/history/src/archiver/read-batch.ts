@@ -140,7 +140,16 @@ async function readSteps({ client, layout }: BatchSource, { taskId }: NewRun): P
   return journal?.entries.filter(isStepEntry).slice(-STEPS_MAX).map(toStep);
 }
 
-function toStep({ name, kind, state, startedAt, finishedAt, failures, error }: JournalEntry): ArchivedStep {
+function toStep({
+  name,
+  kind,
+  state,
+  startedAt,
+  finishedAt,
+  failures,
+  failedTries,
+  error,
+}: JournalEntry): ArchivedStep {
   return {
     name,
     kind,
@@ -148,6 +157,7 @@ function toStep({ name, kind, state, startedAt, finishedAt, failures, error }: J
     startedAt,
     ...(finishedAt !== undefined && { finishedAt }),
     ...(failures !== undefined && { failures }),
+    ...(failedTries && { failedTries }),
     ...(error && { message: error.message.slice(0, STEP_MESSAGE_MAX) }),
   };
 }

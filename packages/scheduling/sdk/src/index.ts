@@ -9,6 +9,7 @@ export type {
   DeviceIds,
   Devices,
   ErrorDetail,
+  FailedTry,
   JournalEntry,
   NamespaceBounds,
   Outcome,

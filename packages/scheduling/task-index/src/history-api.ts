@@ -3,7 +3,10 @@ import type { IndexFilter } from './index-filter.ts';
 import type { Aggregate } from './statistics/aggregate.ts';
 
 /** A step of an archived run, without its value. */
-export type ArchivedStep = Pick<JournalEntry, 'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures'> & {
+export type ArchivedStep = Pick<
+  JournalEntry,
+  'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures' | 'failedTries'
+> & {
   /** The start of its error message. */
   readonly message?: string;
 };

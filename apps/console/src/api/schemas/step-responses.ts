@@ -12,6 +12,18 @@ const signal = z.object({
   by: z.string().optional().describe('The sender.'),
 });
 
+const failedTry = z.object({
+  attempt: z.int().min(1),
+  startedAt: time,
+  finishedAt: time,
+  error: z.looseObject({ code: z.string().optional(), message: z.string() }),
+  stack: z.string().optional().describe('Requires the "payloads" right.'),
+  fields: z
+    .record(z.string(), z.unknown())
+    .optional()
+    .describe('The error\'s own properties, such as a response body. Requires the "payloads" right.'),
+});
+
 const step = z
   .object({
     name: z.string(),
@@ -27,6 +39,10 @@ const step = z
       .describe('The last error. The code "aborted" marks a step that a cancellation interrupted.'),
     wakeAt: time.optional().describe('When a sleep ends, a signal wait times out, or a step is retried.'),
     failures: z.int().min(0).optional().describe('Number of failed attempts of a step.'),
+    failedTries: z
+      .array(failedTry)
+      .optional()
+      .describe('The first and the latest failed tries of a step, oldest first.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
     signal: signal.optional().describe('The signal that ended a wait. A wait that succeeded without one timed out.'),
     startedAt: time,

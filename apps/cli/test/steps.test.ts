@@ -1,0 +1,14 @@
+import { expect, test } from '@jest/globals';
+import type { Colors } from '../src/output/colors.ts';
+import { renderSteps } from '../src/output/steps.ts';
+
+const colors = new Proxy({}, { get: () => String }) as Colors;
+
+test('renderSteps() lists the failed tries of a step that has succeeded, as plain text', () => {
+  const error = { message: 'over\u001b[2Jloaded', code: 'E529', cause: { message: 'queue full' } };
+  const failedTries = [{ attempt: 1, startedAt: 0, finishedAt: 5, error, fields: { responseBody: 'try later' } }];
+  const step = { name: 'model', kind: 'step', state: 'succeeded', startedAt: 0, failures: 1, failedTries } as const;
+  const text = renderSteps([step], { colors, width: 40 }, { now: 9, isFinished: true });
+  expect(text).toMatch(/^model +1 .*loaded \(E529\) caused by queue full \{"responseBody":"try later"\}$/m);
+  expect(text).not.toContain('\u001b');
+});

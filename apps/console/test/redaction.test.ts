@@ -1,0 +1,18 @@
+import { expect, test } from '@jest/globals';
+import type { Caller } from '../src/auth/caller.ts';
+import { redactSteps } from '../src/auth/redaction.ts';
+
+test('redactSteps() shows the details of a failed try only with the "payloads" right', () => {
+  const brief = { attempt: 1, startedAt: 1, finishedAt: 2, error: { message: 'refused' } };
+  const tried = {
+    ...brief,
+    error: { ...brief.error, cause: { message: 'inner' } },
+    stack: 'at',
+    fields: { body: 'x' },
+  };
+  const step = { name: 'model', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
+  const show = (may: Caller['may']) =>
+    redactSteps({ may } as Caller, { entries: [{ ...step, failedTries: [tried] }], signals: [] });
+  expect(show(['read'])).toHaveProperty('steps', [{ ...step, failedTries: [brief] }]);
+  expect(show(['read', 'payloads'])).toHaveProperty('steps', [{ ...step, failedTries: [tried] }]);
+});

@@ -139,6 +139,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   soft_quota_exceeded: RAISE_QUOTA,
   start_not_announced: CHECK_COORDINATOR,
   journal_unavailable: 'Check the connection to the coordinator. With roles, start a master of this release once.',
+  step_retrying: 'See `reason`. `reeve tasks get ID` lists the failed tries of each step.',
   state_not_saved: CHECK_COORDINATOR,
   streams_not_stored: CHECK_COORDINATOR,
   status_file_unwritten: "Check the disk and the directory's permissions. The agent treats the worker as not ready.",

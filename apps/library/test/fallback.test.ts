@@ -30,3 +30,28 @@ test('a plain fallback handler leaves a durable task that has begun to a durable
   await durable.drain();
   await fallback.drain();
 });
+
+test('a plain handler refuses a task that began with a durable one, until it is retried afresh', async () => {
+  const { reeve, connect, stop } = await startReeve();
+  atTestEnd(stop);
+  const begun = deferred<undefined>();
+  const order = durableHandler({
+    run: async (_, { step, waitForSignal }) => {
+      await step('reserve', () => begun.resolve(undefined));
+      await waitForSignal('pay');
+    },
+  });
+  const first = await runWorker({ connect, handlers: { order }, signals: [] });
+  const task = await reeve.submit('order');
+  await begun.promise;
+  await first.drain();
+  const plain = await runWorker({ connect, handlers: { order: () => 'plain' }, signals: [] });
+  await task.sendSignal('pay');
+  const refusal = { outcome: 'failed', error: { code: 'handler_not_durable' } };
+  expect(await task.finished()).toMatchObject(refusal);
+  await task.retry();
+  expect(await task.finished()).toMatchObject(refusal);
+  await task.retry({ fresh: true });
+  expect(await task.result()).toBe('plain');
+  await plain.drain();
+});

@@ -74,11 +74,49 @@ describe('runHandler()', () => {
   test.each([
     ['a b', 1],
     ['out', undefined],
-    ['out', Buffer.from('a')],
-    ['out', 'é'.repeat(40_000)],
+    ['out', Buffer.from([0xff])],
+    ['out', new Float32Array(1)],
+    ['out', { text: 'é'.repeat(40_000) }],
   ])('refuses invalid name or chunk %#', async (name, value) => {
     const { thrown } = await runHandler((_: unknown, { stream }: RunContext) => stream(name).write(value), null);
     expect(codeOf(thrown)).toBe('stream_invalid');
+  });
+
+  test('takes long texts, and bytes that split characters', async () => {
+    const text = `\ufeff${'a😀\n€'.repeat(30_000)}`;
+    const bytes = Buffer.from(text);
+    const forward = async (_: unknown, { stream }: RunContext) => {
+      await stream('text').write(text);
+      for (let at = 0; at < bytes.length; at += 65_537) await stream('bytes').write(bytes.subarray(at, at + 65_537));
+      await stream('cut').write(Buffer.from('a€').subarray(0, 2));
+    };
+    const { streams = {} } = await runHandler(forward, null);
+    expect([streams.text?.join(''), streams.bytes?.join(''), streams.cut]).toEqual([text, text, ['a', '\ufffd']]);
+    expect(streams.text?.filter((chunk) => /\p{Surrogate}/u.test(String(chunk)))).toEqual([]);
+  });
+
+  test.each([
+    ['catches', (write: Promise<void>) => write.catch(() => {}), undefined],
+    ['ignores', () => {}, 'stream_invalid'],
+  ])('a handler or step that %s the rejection of an invalid chunk', async (_, handle, code) => {
+    const plain = (_: unknown, { stream }: Pick<RunContext, 'stream'>) => handle(stream('out').write(undefined));
+    const durable = durableHandler({ run: (_: unknown, context) => context.step('a', () => plain(null, context)) });
+    const runs = [await runHandler(plain, null), await runHandler(durable, null)];
+    expect(runs.map(({ error }) => error?.code)).toEqual([code, code]);
+  });
+
+  test('the chunks of failed tries do not count towards the limit', async () => {
+    const report = durableHandler({
+      run: (_: unknown, context) => {
+        const write = async ({ attempt }: { attempt: number }) => {
+          await flood({ count: 50 }, context as never);
+          if (attempt < 3) throw new RangeError('again');
+        };
+        return context.step('write', write, { retries: 2 });
+      },
+    });
+    const { outcome, streams } = await runHandler(report, null);
+    expect([outcome, streams?.out?.length]).toEqual(['succeeded', 50]);
   });
 });
 
@@ -94,6 +132,27 @@ describe('on a cluster', () => {
     await stream('out').write('c');
     return 'done';
   };
+  const rewrite = durableHandler({
+    run: (_: unknown, context) => {
+      const write = async ({ attempt }: { attempt: number }) => {
+        await flood({ count: 35 }, context as never);
+        return attempt < 5 ? Promise.reject(new RangeError('again')) : attempt;
+      };
+      return context.step('write', write, { retries: 4, backoff: 1 });
+    },
+  });
+  const order = durableHandler({
+    async run(publishesFailure: boolean, { step, sleep, publish }) {
+      publish('started');
+      await sleep('pause', 1);
+      publish('paying');
+      await step('pay', () => publish('paid'));
+      await step('ship', () => gate.promise).catch((error: unknown) => {
+        if (publishesFailure) publish('failed');
+        throw error;
+      });
+    },
+  });
   const submitTalk = () => {
     gate = deferred();
     return reeve.submit('talk', null, { retries: 1, backoffMs: 1 });
@@ -103,7 +162,7 @@ describe('on a cluster', () => {
     [...(await response.text()).matchAll(/^data: (.*)$/gm)].map(([, json = '']) => JSON.parse(json));
 
   beforeAll(async () => {
-    const cluster = await startReeve({ handlers: { talk, flood }, onError: () => {} });
+    const cluster = await startReeve({ handlers: { talk, flood, rewrite, order }, onError: () => {} });
     atTestEnd(cluster.stop);
     ({ reeve } = cluster);
     client = await connect({ servers: cluster.connect });
@@ -162,6 +221,34 @@ describe('on a cluster', () => {
     await reeve.tasks.delete({ handler: 'talk' });
     await expect(collect(behind)).rejects.toMatchObject({ code: 'stream_expired' });
     expect(await client.getChildren(`/reeve/streams/${task.taskId.slice(-2)}`)).not.toContain(task.taskId);
+  });
+
+  test('a step that streams 10 MB in all succeeds, and readers get its last try', async () => {
+    const task = await reeve.submit('rewrite');
+    const readAll = async () => {
+      let chunks: string[] = [];
+      for await (const event of task.stream<string>('out'))
+        chunks = event.type === 'chunk' ? [...chunks, event.value] : [];
+      return chunks.map(Number);
+    };
+    const expected = [...Array(35).keys()];
+    expect([await readAll(), await task.result(), await readAll()]).toEqual([expected, 5, expected]);
+  });
+
+  test.each([
+    ['keeps the state of a recorded step', false, 'paid'],
+    ['replaces a state that followed the failure', true, 'paying'],
+  ])('a manual retry %s', async (_, publishesFailure, expected) => {
+    gate = deferred();
+    gate.reject(new RangeError('again'));
+    gate.promise.catch(() => {});
+    const task = await reeve.submit('order', publishesFailure);
+    await task.finished();
+    gate = deferred();
+    gate.resolve();
+    await task.retry();
+    await task.result();
+    expect((await task.describe()).published).toBe(expected);
   });
 
   test('a sharded task has no streams of its own', async () => {

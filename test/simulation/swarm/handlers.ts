@@ -21,6 +21,7 @@ export class GeneratedHandlers {
   readonly #code: UserCode;
   readonly #readers: StreamReaders;
   readonly #signals: SignalSender;
+  #stamps = 0;
 
   constructor(cluster: NodeFinder, recorder: Recorder) {
     this.#recorder = recorder;
@@ -32,9 +33,13 @@ export class GeneratedHandlers {
   /** The handlers to pass to the worker in `process`. */
   bind(process: SimProcess, { fallback }: Setup) {
     const run = (job: Job, context: object) => this.#run(process, job, context as Context);
-    const durable = durableHandler({ run });
+    const validate = (job: unknown) => ({ value: { ...(job as Job), stamp: ++this.#stamps } });
+    const durable = durableHandler({ run, payload: { '~standard': { version: 1, vendor: 'swarm', validate } } });
     const plainNames = { 'free-plain': run, 'metered-plain': run };
-    const durableNames = { 'free-durable': durable, 'metered-durable': durable };
+    const durableNames = {
+      'free-durable': process.name === 'w2' ? durable : durableHandler({ run }),
+      'metered-durable': durable,
+    };
     const variants = [
       { ...plainNames, ...durableNames },
       { ...plainNames, [FALLBACK_HANDLER]: durable },
@@ -57,6 +62,7 @@ export class GeneratedHandlers {
       ...{ taskId, fence, attempt, deferrals, process: process.name, start: recorder.now() },
       ...{ shard: context.shard?.index, gpus: context.devices?.gpu ?? [], restoredFence: context.saved },
       shardCount: context.shard?.count,
+      stamp: job.stamp,
       calls: [],
       executions: [],
     };

@@ -13,6 +13,8 @@ export interface Job {
   readonly lineage: Lineage;
   /** Whether it must be cancelled with its parent. */
   readonly isAttached?: boolean;
+  /** A default that the schema of a durable handler generates. */
+  readonly stamp?: number;
 }
 
 export interface Abort extends Moment {
@@ -67,6 +69,8 @@ export interface Pass {
   readonly gpus: readonly string[];
   /** The fence of the attempt whose checkpoint it received. */
   readonly restoredFence: unknown;
+  /** The generated default in its payload. */
+  readonly stamp?: number | undefined;
   readonly start: Moment;
   readonly calls: ContextCall[];
   readonly executions: Execution[];

@@ -80,7 +80,7 @@ export class RemoteWorker {
     const { workerId } = lease;
     this.#store = new RemoteWorkerStore(client, workerId, layout);
     this.#pool = new RemotePool({
-      taken: lease.tasks,
+      taken: lease.tasks.map((task) => ({ ...task, stoppedFor: findStop(lease, task.taskId) })),
       graceMs: GRACE_MS,
       onEnd: (spec, end) => this.#session.ended(spec, end),
       announceStart: (spec) => this.#session.announceStart(spec),
@@ -313,6 +313,10 @@ interface PendingPoll {
   readonly lease: Lease;
   readonly until: number;
   readonly isOpen: () => boolean;
+}
+
+function findStop({ stops }: Lease, taskId: string) {
+  return (['cancelled', 'timed_out'] as const).find((why) => stops.includes(`${taskId} ${why}`));
 }
 
 function toFences(tasks: readonly { readonly taskId: string; readonly fence: number }[]) {

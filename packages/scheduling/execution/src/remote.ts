@@ -2,4 +2,5 @@
 export * from './remote/remote-pool.ts';
 export * from './remote/remote-worker-store.ts';
 export { tryRecordStop } from './session/record-stop.ts';
-export { checkStreamName, encodeStreamValue, toStreamFailure } from './streams/attempt-streams.ts';
+export { checkStreamName, toStreamFailure } from './streams/attempt-streams.ts';
+export { encodeStreamValue } from './streams/chunk-encoder.ts';

@@ -1,7 +1,8 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
+import type { AttemptResult } from '../src/attempt/attempt-result.ts';
 import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
-import { RemotePool } from '../src/remote/remote-pool.ts';
+import { type DeliveredTask, RemotePool, type TakenTask } from '../src/remote/remote-pool.ts';
 
 const NOTHING: ReadonlyMap<string, number> = new Map();
 
@@ -34,3 +35,32 @@ test.each([
     expect((await Promise.all(turns)).map((tasks) => tasks.length)).toEqual([told, told]);
   },
 );
+
+describe('a console that takes over a worker', () => {
+  const report = { ...payment, repeat: 'repeatable', start: undefined, timeoutMs: 1_000 } as AttemptSpec;
+  const createPool = (taken: readonly TakenTask[]) => {
+    const ends: AttemptResult[] = [];
+    const onEnd = (_: AttemptSpec, end: AttemptResult) => void ends.push(end);
+    const announceStart = async () => 'announced' as const;
+    return { ends, pool: new RemotePool({ taken, graceMs: 1, onEnd, onChange: () => undefined, announceStart }) };
+  };
+
+  test.each([
+    ['timed_out', { error: { code: 'timed_out' } }],
+    ['cancelled', { error: { code: 'cancelled' } }],
+    [undefined, { result: 'text' }],
+  ] as const)('accepts a result only if the task was not stopped: %s', (stoppedFor, expected) => {
+    const { taskId, fence } = report;
+    const { pool, ends } = createPool([{ taskId, fence, at: 0, stoppedFor }]);
+    pool.add(report);
+    pool.end(pool.given(taskId, fence) as DeliveredTask, { kind: 'succeeded', result: 'text' });
+    expect(ends).toMatchObject([expected]);
+  });
+
+  test('does not deliver a task that began with a durable handler', async () => {
+    const { pool, ends } = createPool([]);
+    pool.add({ ...report, hasJournal: true });
+    expect(await pool.take({ running: NOTHING, taken: NOTHING, free: 1 })).toEqual([]);
+    expect(ends).toMatchObject([{ error: { code: 'handler_not_durable' } }]);
+  });
+});

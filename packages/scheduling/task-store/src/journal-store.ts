@@ -79,10 +79,10 @@ export class JournalStore {
   }
 
   /** Reads the journal, after creating it or preparing it for this run. @throws RecordError */
-  async open(): Promise<StoredJournal | Taken> {
+  async open(handler: Pick<JournalRecord, 'hasSchema'> = {}): Promise<StoredJournal | Taken> {
     const { taskId } = this.#owner;
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
-    const { journal, parts } = this.#planOpen(stored);
+    const { journal, parts } = this.#planOpen(stored, handler);
     let refusal = parts.length === 0 ? undefined : await this.#write(parts);
     if (refusal !== 'taken' && refusal?.code === 'no_node' && stored === undefined) {
       await addBucket(this.#client, this.#layout.steps, taskId);
@@ -95,11 +95,14 @@ export class JournalStore {
   }
 
   /** Clients of earlier releases retry and delete tasks without knowing of journals, so the worker reconciles them. */
-  #planOpen(stored: StoredJournal | undefined): { journal: StoredJournal; parts: readonly TransactionPart[] } {
+  #planOpen(
+    stored: StoredJournal | undefined,
+    handler: Pick<JournalRecord, 'hasSchema'>,
+  ): { journal: StoredJournal; parts: readonly TransactionPart[] } {
     const { taskId, submittedAt, run } = this.#owner;
     const isOwn = stored?.record.submittedAt === submittedAt;
     if (isOwn && stored.record.run === run) return { journal: stored, parts: [] };
-    const record = { submittedAt, firstRun: isOwn ? stored.record.firstRun : run, run };
+    const record = isOwn ? { ...stored.record, run } : { submittedAt, firstRun: run, run, ...handler };
     const isKept = ({ state }: JournalEntry) => isOwn && state !== 'failed';
     const entries = stored?.entries ?? [];
     const parts: TransactionPart[] = [

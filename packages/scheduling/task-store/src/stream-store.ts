@@ -43,7 +43,7 @@ export class StreamStore {
     }
   }
 
-  /** Reads the sealed pages from `fromPage` on. Returns undefined if they were dropped after the head was read. */
+  /** Reads the sealed pages from `fromPage` on. Returns undefined if they were dropped or erased after the head was read. */
   async readPages(
     client: Coordination,
     { head, stat }: HeadZnode,
@@ -54,7 +54,9 @@ export class StreamStore {
     if (paths.length === 0) return [];
     const znodes = (await readAll(client, [...paths, this.headPath], options)).map((result) => this.#toZnode(result));
     const now = znodes.pop();
-    if (now?.stat.czxid !== stat.czxid || this.#decode<StreamHead>(now).firstPage !== head.firstPage) return undefined;
+    if (now?.stat.czxid !== stat.czxid) return undefined;
+    const { firstPage, erasures } = this.#decode<StreamHead>(now);
+    if (firstPage !== head.firstPage || erasures !== head.erasures) return undefined;
     return znodes.map((znode) => this.#decode(znode));
   }
 
@@ -64,7 +66,7 @@ export class StreamStore {
    * @param version of the head, or undefined if there is none
    */
   planChange(change: StreamChange, version: number | undefined): readonly TransactionPart[] {
-    const { head, sealed, droppedPages, hadState, state } = change;
+    const { head, sealed, erased, droppedPages, hadState, state } = change;
     if (head === undefined) return [];
     const write = { path: this.headPath, data: encodeStreamPage(head) };
     const parts: TransactionPart[] = [
@@ -73,6 +75,8 @@ export class StreamStore {
     for (const page of droppedPages) parts.push({ op: 'delete', path: this.#pagePath(page) });
     for (const page of sealed)
       parts.push({ op: 'create', path: this.#pagePath(page.page), data: encodeStreamPage(page) });
+    for (const page of erased)
+      parts.push({ op: 'setData', path: this.#pagePath(page.page), data: encodeStreamPage(page) });
     const path = this.statePath;
     if (state !== undefined) parts.push({ op: hadState ? 'setData' : 'create', path, data: Buffer.from(state) });
     else if (hadState && head.stateBytes === undefined) parts.push({ op: 'delete', path });

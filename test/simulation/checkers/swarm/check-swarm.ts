@@ -7,13 +7,14 @@ import { checkOutcome } from './outcomes.ts';
 import { checkReplay } from './replay.ts';
 import { checkRetention } from './retention.ts';
 import { checkStarts } from './starts.ts';
-import { checkStepRecords } from './step-records.ts';
+import { checkPayload, checkStepRecords } from './step-records.ts';
 import { checkStreams } from './streams.ts';
 import type { Evidence } from './subject.ts';
 import { checkSuspensions } from './suspensions.ts';
 
 const CHECKS = [
   checkReplay,
+  checkPayload,
   checkStepRecords,
   checkContextCalls,
   checkCancellation,

@@ -1,5 +1,14 @@
-/* What the journal holds about the tries of a step: never the result of an interrupted one, and the error of each failed one. */
-import type { Finding, Subject } from './subject.ts';
+/* What a journal holds: the payload with which the task began, no result of an interrupted step, and each failed try. */
+import { type Evidence, type Finding, listPassesOfWork, type Subject } from './subject.ts';
+
+export function* checkPayload(subject: Subject, evidence: Evidence): Generator<Finding> {
+  if (subject.kind !== 'durable') return;
+  const passes = listPassesOfWork(subject, evidence).filter(({ taskId }) => taskId === subject.task.id);
+  const stamps = new Set(passes.map(({ stamp }) => stamp));
+  if (stamps.size > 1) yield ['payload-changed', `its passes saw the generated defaults ${[...stamps]}`];
+  if (subject.run.status?.error?.code === 'payload_invalid' && passes.length > 0)
+    yield ['payload-changed', 'its schema failed it after it had begun'];
+}
 
 export function* checkStepRecords({ journal, passes }: Subject): Generator<Finding> {
   const executions = passes.flatMap((pass) => pass.executions);

@@ -32,8 +32,7 @@ export function* checkStreams(subject: Subject, evidence: Evidence): Generator<F
       yield ['stream-lost', `only ${count} chunks of execution ${value} were read`];
   }
   const state = late.events.findLast((event) => event.type === 'published')?.value;
-  const isStale =
-    subject.kind === 'plain' ? state !== recorded.at(-1)?.value : task.runs.length === 1 && state === 'started';
+  const isStale = subject.kind === 'plain' ? state !== recorded.at(-1)?.value : state === 'started';
   if (recorded.length > 0 && (isStale || state === undefined)) yield ['state-stale', `the final state is ${state}`];
 }
 

@@ -81,6 +81,13 @@ export function unknownHandlerFailure(work: Work, known: readonly string[]): Fai
   return failed('handler_unknown', message, 'policy');
 }
 
+/** A plain handler would start from the top, and repeat the steps that the task has recorded. */
+export function notDurableFailure(): Failure {
+  const message =
+    'The task began with a durable handler, and this worker has a plain one. Deploy the durable handler and retry the task, or start again with "reeve tasks retry --fresh".';
+  return failed('handler_not_durable', message, 'policy');
+}
+
 export function failed(code: string, message: string, retry: RetryDecision): Failure {
   return { kind: 'failed', error: { code, message }, retry };
 }

@@ -2,7 +2,7 @@ import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WakeConditions } from '@reeve/tasks';
-import type { CleanUpStep, Journal, LoadedJournal } from '../durable/journal.ts';
+import type { CleanUpStep, Journal, JournalAuthor, LoadedJournal } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from './durable-messages.ts';
 
@@ -40,8 +40,8 @@ export class DurableClient implements Journal {
     this.#offsetMs = ((await this.#call({ do: 'now' })) as number) - performance.now();
   }
 
-  async load(): Promise<LoadedJournal> {
-    const { now, isCancelled, ...loaded } = (await this.#call({ do: 'load' })) as LoadAnswer;
+  async load(author?: JournalAuthor): Promise<LoadedJournal> {
+    const { now, isCancelled, ...loaded } = (await this.#call({ do: 'load', author })) as LoadAnswer;
     this.#offsetMs = now - performance.now();
     const cancel = () => this.#cancellation.abort(new DOMException('The task was cancelled', 'AbortError'));
     if (isCancelled) cancel();

@@ -1,9 +1,9 @@
 import type { JournalEntry, WakeConditions } from '@reeve/tasks';
-import type { CleanUpStep, LoadedJournal } from '../durable/journal.ts';
+import type { CleanUpStep, JournalAuthor, LoadedJournal } from '../durable/journal.ts';
 
 /** A durable attempt's request to its worker. Plain data, because it may cross a process boundary. */
 export type DurableRequest =
-  | { readonly do: 'load' }
+  | { readonly do: 'load'; readonly author?: JournalAuthor | undefined }
   /** Reads the coordinators' clock, and needs no journal. */
   | { readonly do: 'now' }
   | { readonly do: 'record' | 'receive'; readonly entry: JournalEntry }

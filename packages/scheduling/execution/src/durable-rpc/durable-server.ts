@@ -11,7 +11,7 @@ import {
   type WakeConditions,
 } from '@reeve/tasks';
 import { LazyAbort } from '../attempt/lazy-abort.ts';
-import type { CleanUpStep } from '../durable/journal.ts';
+import type { CleanUpStep, JournalAuthor } from '../durable/journal.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 import type { JournalValues } from '../values/journal-values.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
@@ -61,7 +61,7 @@ export class DurableServer {
     switch (request.do) {
       case 'load':
         // An attempt whose process has crashed starts again, and must see what that process has sent.
-        return Promise.all(this.#writes).then(() => this.#withRetries(() => this.#load()));
+        return Promise.all(this.#writes).then(() => this.#withRetries(() => this.#load(request.author)));
       case 'now':
         return Promise.resolve({ kind: 'done', value: clock.now() });
       case 'record':
@@ -103,6 +103,7 @@ export class DurableServer {
 
   #record(entry: JournalEntry): Promise<DurableAnswer> {
     const { store, values } = this.#options;
+    this.#logRetry(entry);
     let stored = this.#delayed === undefined && values.isInline(entry) ? entry : undefined;
     const write = async (): Promise<DurableAnswer> => {
       stored ??= await values.store(entry, this.#closed.signal);
@@ -133,25 +134,33 @@ export class DurableServer {
     else if (step !== undefined) this.#incompleteSteps.set(step.name, step);
   }
 
+  /** Only a failed try writes a step as pending with an error. */
+  #logRetry({ name: step, state, error, failures, wakeAt: retryAt }: JournalEntry): void {
+    if (state !== 'pending' || error === undefined) return;
+    const { taskId, logger } = this.#options;
+    const facts = { taskId, step, failures, code: error.cause?.code, reason: error.message, retryAt };
+    logger.warn({ event: 'step_retrying', ...facts }, 'a step failed and will be retried');
+  }
+
   /** Leaves out the payload, which may be confidential. */
   #logSignal(step: string, { name, by }: ReceivedSignal): void {
     const { taskId, logger } = this.#options;
     logger.info({ event: 'signal_received', taskId, step, signal: name, by }, 'a task received a signal');
   }
 
-  async #load(): Promise<DurableAnswer> {
+  async #load(author: JournalAuthor | undefined): Promise<DurableAnswer> {
     const { store, values, holdsSlot, clock, retry: policy, readCancellation } = this.#options;
-    const [journal, cancellation] = await Promise.all([store.open(), readCancellation()]);
+    const [journal, cancellation] = await Promise.all([store.open(author), readCancellation()]);
     if (journal === 'taken') return TAKEN;
     const loading = values.load(journal.entries, this.#closed.signal);
     const entries = await (holdsSlot ? loading.catch(ignoreCodes('blob_store_unavailable')) : loading);
     if (entries === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };
-    const run = journal.record.firstRun;
+    const { firstRun: run, hasSchema } = journal.record;
     const isCancelled = cancellation !== undefined;
     this.firstRun = run;
     this.isCleaningUp = isCancelled;
     this.#incompleteSteps.clear();
-    return { kind: 'done', value: { entries, run, retry: policy, now: clock.now(), isCancelled } };
+    return { kind: 'done', value: { entries, run, hasSchema, retry: policy, now: clock.now(), isCancelled } };
   }
 
   async #wait(id: number, conditions: WakeConditions): Promise<DurableAnswer> {

@@ -1,4 +1,4 @@
-import { type DurableHandlerContext, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
+import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
 import type { JournalEntry, WakeConditions } from '@reeve/tasks';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
@@ -12,6 +12,7 @@ import { ABORTED, type WaitRequest } from './durable-waits.ts';
 import type { Journal, LoadedJournal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
+import { resolvePayload } from './recorded-payload.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { StepExecution } from './step-execution.ts';
 
@@ -26,6 +27,11 @@ export interface ReplayHooks {
   readonly pace: Pace;
   /** Called with the name of each step, wait and child that the handler reaches. */
   readonly onCall: (name: string) => void;
+}
+
+interface DurableParts {
+  readonly payload?: Schema | undefined;
+  readonly replayHooks?: ReplayHooks | undefined;
 }
 
 interface OpenedJournal {
@@ -46,13 +52,14 @@ export class DurableAttempt {
   #replay: Replay | undefined;
 
   /** @throws AttemptError */
-  static async load(attempt: RunningAttempt, hooks: ReplayHooks | undefined): Promise<DurableAttempt> {
+  static async load(attempt: RunningAttempt, { payload, replayHooks: hooks }: DurableParts): Promise<DurableAttempt> {
     if (attempt.message.retriesLeft === undefined) {
       const message = 'A durable handler cannot run at most once. Remove "once", and submit that work as a child task.';
       throw new AttemptError(failed('spec_invalid', message, 'never'));
     }
     const journal = hooks?.openJournal(attempt) ?? attempt.journal;
-    const loaded = await withCallLimits(() => journal.load(), { signal: attempt.signal }).catch((error: unknown) => {
+    const load = () => journal.load({ hasSchema: payload !== undefined });
+    const loaded = await withCallLimits(load, { signal: attempt.signal }).catch((error: unknown) => {
       throw error instanceof MisuseError ? new AttemptError(failed(error.code, error.message, 'never')) : error;
     });
     return new DurableAttempt(attempt, { journal, loaded, hooks });
@@ -72,6 +79,8 @@ export class DurableAttempt {
       run: loaded.run,
       findStep: () => this.#replay && StepExecution.findCaller(this.#replay),
       findOutcome: () => (this.#replay?.over.aborted === false ? this.#replay.order.lastDelivered : undefined),
+      isBehind: () => this.#replay?.order.isRecordedAfter(this.#replay.order.lastDelivered) === true,
+      hasFailure: () => this.#entries.all.some(({ state }) => state === 'failed'),
       fail: (failure) => this.#replay?.fail(new AttemptError(failure)),
     };
     if (attempt.message.hasStreams === true) attempt.openStreams();
@@ -84,6 +93,17 @@ export class DurableAttempt {
   /** Ends the attempt if the handler was suspended. Call it after the middleware, which may have to release resources. */
   endIfSuspended(): void {
     if (this.#suspension !== undefined) this.#journal.suspend(this.#suspension);
+  }
+
+  /** Returns the payload with which the task began. Only the first attempt calls `parse`. @throws AttemptError */
+  resolvePayload(schema: Schema | undefined, parse: () => Promise<unknown>): Promise<unknown> {
+    const { payload: input, message } = this.#attempt;
+    const onRefused = () =>
+      this.#attempt.logger.warn(
+        'The schema refuses the payload of a task that has begun. The task continues with the recorded data.',
+      );
+    const [journal, loaded] = [this.#journal, this.#loaded];
+    return resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, onRefused });
   }
 
   /** Runs the handler from the top. Resolves to undefined if it was suspended. */

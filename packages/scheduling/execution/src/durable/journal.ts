@@ -7,6 +7,13 @@ export interface LoadedJournal {
   /** The run that began this journal. A manual retry keeps it, and a fresh one changes it. */
   readonly run: number;
   readonly retry: RetryPolicy;
+  /** Whether the handler that began the journal had a payload schema, if that is known. */
+  readonly hasSchema?: boolean | undefined;
+}
+
+/** What a new journal records about its handler. */
+export interface JournalAuthor {
+  readonly hasSchema: boolean;
 }
 
 export type CleanUpStep = Pick<JournalEntry, 'name' | 'state' | 'error'>;
@@ -17,7 +24,7 @@ export type CleanUpStep = Pick<JournalEntry, 'name' | 'state' | 'error'>;
  */
 export interface Journal {
   /** Call it first, and once. Rejects if the stored journal cannot be read. */
-  load(): Promise<LoadedJournal>;
+  load(author?: JournalAuthor): Promise<LoadedJournal>;
   /** The coordinators' clock. */
   now(): number;
   /**

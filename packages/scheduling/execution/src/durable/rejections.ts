@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers';
+import { claimRejections, isUnhandled } from '../attempt/unhandled-rejections.ts';
 
 /** A promise that knows whether anything has subscribed to it. `await` does so too, because this is a subclass. */
 export class WatchedPromise<T> extends Promise<T> {
@@ -26,12 +26,6 @@ export class WatchedPromise<T> extends Promise<T> {
   }
 }
 
-/** The errors that were delivered in this turn of the event loop, and the pass of each. */
-const delivered = new Map<unknown, Rejections>();
-/** The promises of handlers that Node.js has reported as unhandled. */
-const unhandled = new WeakSet<Promise<unknown>>();
-let isWatchingLateHandlers = false;
-
 /**
  * Finds the errors that a pass has delivered and its handler has not observed: on the promise of the call itself, or on
  * that of an `async` function that nothing awaits. The second kind would otherwise end the application's process.
@@ -52,26 +46,6 @@ export class Rejections {
   add(promise: WatchedPromise<unknown>, error: unknown): void {
     promise.silence();
     this.#suspects.push({ error, isUnobserved: () => !promise.isObserved });
-    if (delivered.size === 0) {
-      process.on('unhandledRejection', Rejections.#onUnhandled);
-      setImmediate(() => {
-        delivered.clear();
-        process.off('unhandledRejection', Rejections.#onUnhandled);
-      });
-    }
-    delivered.set(error, this);
-  }
-
-  static #onUnhandled(error: unknown, promise: Promise<unknown>): void {
-    const pass = delivered.get(error);
-    if (pass === undefined) {
-      // Without this listener, Node.js would have raised the application's own error.
-      if (process.listenerCount('unhandledRejection') === 1) throw error;
-      return;
-    }
-    unhandled.add(promise);
-    pass.#suspects.push({ error, isUnobserved: () => unhandled.has(promise) });
-    if (!isWatchingLateHandlers) process.on('rejectionHandled', (handled) => unhandled.delete(handled));
-    isWatchingLateHandlers = true;
+    claimRejections(error, (other) => this.#suspects.push({ error, isUnobserved: () => isUnhandled(other) }));
   }
 }

@@ -2,7 +2,13 @@ import { check, type FailedAttempt, type Handler, type Middleware } from '@reeve
 import { isDurable } from '@reeve/sdk/in-handler';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
 import { FALLBACK_HANDLER } from '@reeve/tasks/task';
-import { type AttemptResult, failed, toHandlerFailure, unknownHandlerFailure } from '../attempt/attempt-result.ts';
+import {
+  type AttemptResult,
+  failed,
+  notDurableFailure,
+  toHandlerFailure,
+  unknownHandlerFailure,
+} from '../attempt/attempt-result.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
 import { AttemptError } from './failed-attempt.ts';
 import { runMiddleware } from './middleware.ts';
@@ -27,8 +33,12 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
   if (handler === undefined || work.kind !== 'handler') {
     return attempt.end(unknownHandlerFailure(work, [...handlers.keys()]));
   }
-  // A plain fallback would end a half-finished durable task with a result of its own.
-  if (attempt.message.hasJournal === true && !handlers.has(work.handler) && !isDurable(handler)) {
+  if (attempt.message.hasJournal === true && !isDurable(handler)) {
+    if (handlers.has(work.handler)) {
+      attempt.onFailure = handler.onFailure;
+      return attempt.end(notDurableFailure());
+    }
+    // A plain fallback would end a half-finished durable task with a result of its own.
     return attempt.end(
       unknownHandlerFailure(
         work,
@@ -84,9 +94,9 @@ async function runValidated(handler: Handler, payload: unknown, attempt: Running
 
 async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Promise<unknown> {
   durableModule ??= await import('../durable/durable-attempt.ts');
-  const durable = await durableModule.DurableAttempt.load(attempt, handler.replayHooks);
+  const durable = await durableModule.DurableAttempt.load(attempt, handler);
   const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, attempt.context, async () => {
-    const payload = await parsePayload(handler, attempt.payload);
+    const payload = await durable.resolvePayload(handler.payload, () => parsePayload(handler, attempt.payload));
     const value = await durable.replay(() => handler.run(payload, attempt.context));
     return durable.isSuspended ? undefined : parseResult(handler, value);
   });

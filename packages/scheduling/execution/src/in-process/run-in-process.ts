@@ -1,8 +1,14 @@
 import { CodedError, type Logger, messageOf, silent } from '@reeve/base';
 import { ReeveError, resolveNamespace, resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
-import type { AttemptContext, Handler, HandlerFunction, WorkerDefinition } from '@reeve/sdk/handlers';
+import {
+  type AttemptContext,
+  type FailedAttempt,
+  type HandlerFunction,
+  StepFailedError,
+  type WorkerDefinition,
+} from '@reeve/sdk/handlers';
 import { abortError } from '../attempt/attempt-result.ts';
-import { isThenable } from '../handler/run-handler.ts';
+import { type HostedHandler, isThenable } from '../handler/run-handler.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
@@ -122,12 +128,24 @@ type Facts = Partial<Record<'event' | 'code' | 'reason', string>>;
 class WorkerProblem extends CodedError<{ readonly code: string }> {}
 
 /** Wraps handlers so that `onError` receives what they throw. */
-function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnError): ReadonlyMap<string, Handler> {
+function withErrorListener(
+  handlers: ReadonlyMap<string, HostedHandler>,
+  onError: OnError,
+): ReadonlyMap<string, HostedHandler> {
+  const reported = new WeakSet<object>();
   const wrapped = [...handlers].map(([name, one]) => {
     const report = (error: unknown, context: AttemptContext): never => {
       const { taskId, handler = name, attempt } = context;
       if (!isAbortedByShutdown(context)) onError(error, { event: 'handler_failed', taskId, handler, attempt });
+      if (error instanceof StepFailedError) reported.add(error);
       throw error;
+    };
+    // A step that nothing awaits fails its task although the handler has returned.
+    const onFailure = (error: unknown, failed: FailedAttempt) => {
+      const { taskId, handler, attempt, code } = failed;
+      if (code === 'step_failed' && !reported.has(error as object))
+        onError(error, { event: 'handler_failed', taskId, handler, attempt });
+      one.onFailure?.(error, failed);
     };
     // Not async, so that a synchronous handler still needs no promise.
     const run: HandlerFunction = (payload, context) => {
@@ -138,7 +156,7 @@ function withErrorListener(handlers: ReadonlyMap<string, Handler>, onError: OnEr
         return report(error, context);
       }
     };
-    return [name, { ...one, run }] as const;
+    return [name, { ...one, run, onFailure }] as const;
   });
   return new Map(wrapped);
 }
@@ -152,7 +170,8 @@ function loggerWithErrorListener(logger: Logger, onError: OnError): Logger {
   const forward = (level: 'warn' | 'error') => (facts: Facts, message: string) => {
     logger[level](facts, message);
     const { event = 'worker_problem', code, reason, ...rest } = facts;
-    if (event === 'task_log' || (event === 'task_failed' && code === 'handler_failed')) return;
+    if (event === 'task_log' || (event === 'task_failed' && (code === 'handler_failed' || code === 'step_failed')))
+      return;
     const text = reason === undefined ? message : `${message}: ${reason}`;
     onError(new WorkerProblem({ ...facts, code: event }, text), { ...rest, event });
   };

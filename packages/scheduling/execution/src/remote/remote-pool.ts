@@ -1,6 +1,6 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { TaskError } from '@reeve/tasks';
-import { type AttemptResult, abortError, timeoutError } from '../attempt/attempt-result.ts';
+import { type AttemptResult, abortError, notDurableFailure, timeoutError } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
@@ -13,6 +13,8 @@ export interface TakenTask {
   readonly batch?: string | undefined;
   /** When it was delivered, in epoch milliseconds. */
   readonly at: number;
+  /** Set if a console has asked the worker to stop it. */
+  readonly stoppedFor?: Exclude<StopReason, 'taken'> | undefined;
 }
 
 /** Why the worker must stop a task. `taken`: the task was reassigned. */
@@ -72,8 +74,9 @@ export class RemotePool implements WorkerPool {
 
   add(spec: AttemptSpec): void {
     const known = this.#findEarlierDelivery(spec);
-    if (known === undefined) this.#waiting.set(spec.taskId, spec);
-    else this.#deliver(spec, known);
+    if (known !== undefined) this.#deliver(spec, known);
+    else if (spec.hasJournal === true) this.#options.onEnd(spec, notDurableFailure());
+    else this.#waiting.set(spec.taskId, spec);
     this.#options.onChange();
   }
 
@@ -207,7 +210,10 @@ export class RemotePool implements WorkerPool {
     const given: Delivery = { ...task, batch: spec.batch, spec };
     this.#delivered.set(task.taskId, given);
     const { timeoutMs } = spec;
-    if (timeoutMs > 0) {
+    // The first poll after a failover may bring the partial result of a handler that the previous console has stopped.
+    if (task.stoppedFor !== undefined)
+      this.#requestStop(given, task.stoppedFor === 'timed_out' ? timeoutError(timeoutMs) : abortError('cancelled'));
+    else if (timeoutMs > 0) {
       const leftMs = Math.max(0, task.at + timeoutMs - Date.now());
       given.timer = setTimeout(() => this.#requestStop(given, timeoutError(timeoutMs)), leftMs);
     }

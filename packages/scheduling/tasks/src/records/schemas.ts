@@ -324,7 +324,12 @@ const unique = z.object({
 
 const checkpoint = z.object({ state: z.unknown(), stateBlob: blob, attempt: count });
 
-const journal = z.object({ submittedAt: z.number(), firstRun: z.int(), run: z.int() });
+const journal = z.object({
+  submittedAt: z.number(),
+  firstRun: z.int(),
+  run: z.int(),
+  hasSchema: z.boolean().exactOptional(),
+});
 
 const signal = z.object({
   name: z.string(),

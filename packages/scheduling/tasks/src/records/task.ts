@@ -553,6 +553,8 @@ export interface JournalRecord {
   readonly firstRun: number;
   /** The run that last loaded the journal. */
   readonly run: number;
+  /** Whether the handler that began it had a payload schema. Absent for a workflow, and before version 1.3. */
+  readonly hasSchema?: boolean;
 }
 
 /** A signal that has not been consumed, stored in the znode `signals/<bucket>/<taskId>/<name>~<hash of id>`. */

@@ -5,13 +5,32 @@ import {
   type StreamHead,
   type StreamPage,
   type StreamSegment,
+  toHeaderKey,
 } from './stream-records.ts';
 import { STREAM_BYTES_MAX, STREAM_LIMIT, type StreamFailure, type StreamWrite } from './stream-writes.ts';
+import { ValidChunks } from './valid-chunks.ts';
 
-/** Each change rewrites the head, so a head of this size is sealed first. It also bounds the number of pages. */
-const REWRITE_BYTES_MAX = 1024;
+/** Each change rewrites the head, so a head of this size is sealed first. A long log has larger pages, to have fewer. */
+const REWRITE_BYTES_MAX = { short: 1024, long: 8 * 1024 };
+const SHORT_LOG_PAGES = 2_048;
 /** A single change fills pages up to this size. */
 const PAGE_BYTES = 32 * 1024;
+/** Void chunks stay in a log up to this size, so that a reader within them needs only the reset of their step. */
+const COMPACT_FROM_BYTES = STREAM_BYTES_MAX;
+/** A smaller log stays readable for version 1.2. */
+const PACK_FROM_BYTES = 2 * STREAM_BYTES_MAX;
+/** What one change writes to erase void chunks. */
+const ERASURE_BYTES_MAX = 96 * 1024;
+/** The path and framing of one write. */
+const OPERATION_BYTES = 128;
+const STORED_BYTES_MAX = 24 * 1024 * 1024;
+/** One transaction has to delete all pages. */
+const PAGES_MAX = 5_120;
+
+const STORAGE_LIMIT: StreamFailure = {
+  code: 'stream_limit',
+  message: `The task's streams exceed ${STORED_BYTES_MAX} bytes or ${PAGES_MAX} pages of storage. Write larger chunks, or start again with "reeve tasks retry --fresh".`,
+};
 
 /** The attempt that writes a log. */
 export interface StreamAuthor {
@@ -32,6 +51,8 @@ export interface StreamChange {
   /** Undefined if nothing has changed. */
   head?: StreamHead;
   sealed: StreamPage[];
+  /** Earlier pages, without their void chunks. */
+  erased: StreamPage[];
   readonly droppedPages: number[];
   readonly hadState: boolean;
   /** The new published state as JSON. */
@@ -46,25 +67,31 @@ type Write<Kind> = Extract<StreamWrite, { kind: Kind }>;
 export class StreamLog {
   readonly #author: StreamAuthor;
   readonly #head: { -readonly [Field in keyof StreamHead]: StreamHead[Field] };
-  /** The position of the first valid chunk, by step and stream. */
-  readonly #firstChunks = new Map<string, Map<string, number>>();
-  #headBytes: number;
-  #headEntries: number;
+  #valid = new ValidChunks();
+  /** The index of each header in a packed head. */
+  readonly #headers = new Map<string, number>();
+  #headBytes = 0;
+  #headEntries = 0;
   #sealAtBytes = PAGE_BYTES;
 
   constructor(author: StreamAuthor, stored?: StoredStreams) {
     const { submittedAt, fence } = author;
     this.#author = author;
     this.#head = { submittedAt, firstPage: 0, page: 0, bytes: 0, segments: [], ...stored?.head, fence };
-    this.#headBytes = measureJson(this.#head.segments);
-    this.#headEntries = this.#head.segments.reduce((sum, { values }) => sum + values.length, 0);
+    for (const segment of this.#head.segments) {
+      this.#headBytes += this.#addHeader(segment) + measureValues(segment) + segment.values.length;
+      this.#headEntries += segment.values.length;
+    }
     for (const { segment, start } of locateSegments([...(stored?.pages ?? []), this.#head]))
-      this.#index(segment, start);
+      this.#valid.add(segment, start, measureValues(segment));
+    for (const page of stored?.pages ?? []) this.#valid.seal(page);
   }
 
   apply(writes: readonly StreamWrite[]): StreamChange {
-    const change: StreamChange = { sealed: [], droppedPages: [], hadState: this.#head.stateBytes !== undefined };
-    this.#sealAtBytes = REWRITE_BYTES_MAX;
+    const { stateBytes, page, firstPage, bytes } = this.#head;
+    const change: StreamChange = { sealed: [], erased: [], droppedPages: [], hadState: stateBytes !== undefined };
+    this.#sealAtBytes = REWRITE_BYTES_MAX[page - firstPage < SHORT_LOG_PAGES ? 'short' : 'long'];
+    if (bytes > COMPACT_FROM_BYTES) this.#eraseVoidChunks(change);
     for (const write of writes) {
       if (this.#takeSerial(write, change)) this.#applyOne(write, change);
       if (change.failure !== undefined) break;
@@ -89,14 +116,12 @@ export class StreamLog {
       case 'begin':
         return this.#begin(write, change);
       case 'step':
-        for (const [stream, voids] of this.#firstChunks.get(write.step) ?? []) {
+        for (const [stream, voids] of this.#valid.listStreams(write.step)) {
           this.#append({ stream, step: write.step, voids }, 'null', change);
         }
         return;
       case 'chunk':
-        if (this.#head.bytes + Buffer.byteLength(write.json) > STREAM_BYTES_MAX) change.failure = STREAM_LIMIT;
-        else this.#append({ stream: write.stream, step: write.step }, write.json, change);
-        return;
+        return this.#appendChunk(write, change);
       case 'publish':
         return this.#publish(write, change);
       default:
@@ -118,16 +143,20 @@ export class StreamLog {
     head.firstPage = head.page;
     head.follows = undefined;
     head.bytes = 0;
-    this.#firstChunks.clear();
+    head.isPacked = undefined;
+    this.#valid = new ValidChunks();
     change.sealed = [];
+    change.erased = [];
     change.head = head;
   }
 
-  #publish({ json, replay }: Write<'publish'>, change: StreamChange): void {
+  #publish({ json, replay, isKept = false, isNew = false }: Write<'publish'>, change: StreamChange): void {
     const head = this.#head;
     if (replay !== undefined) {
-      const [last, next] = [head.replay, { ...replay, run: this.#author.run, hash: hash32(json, 0) }];
-      const lead = last?.run === next.run ? next.outcome - last.outcome || next.write - last.write : 1;
+      const [last, next] = [head.replay, { ...replay, run: this.#author.run, hash: hash32(json, 0), isKept }];
+      // A manual retry repeats the earlier run up to its first failure. What that run published later is obsolete.
+      const isOnSamePath = last !== undefined && (last.run === next.run || (last.isKept === true && !isNew));
+      const lead = isOnSamePath ? next.outcome - last.outcome || next.write - last.write : 1;
       // Another value at the same position means that a retry has taken another branch.
       if (lead < 0 || (lead === 0 && next.hash === last?.hash)) return;
       head.replay = next;
@@ -137,23 +166,33 @@ export class StreamLog {
     change.head = head;
   }
 
+  #appendChunk({ stream, step, json }: Write<'chunk'>, change: StreamChange): void {
+    const { bytes, page, firstPage } = this.#head;
+    if (this.#valid.bytes + Buffer.byteLength(json) > STREAM_BYTES_MAX) change.failure = STREAM_LIMIT;
+    else if (bytes >= STORED_BYTES_MAX || page - firstPage >= PAGES_MAX) change.failure = STORAGE_LIMIT;
+    else this.#append({ stream, step }, json, change);
+  }
+
   #append(source: Pick<StreamSegment, 'stream' | 'step' | 'voids'>, json: string, change: StreamChange): void {
     const head = this.#head;
     const { fence } = head;
     if (this.#headBytes >= this.#sealAtBytes) {
-      change.sealed.push({ page: head.page, segments: head.segments });
+      const sealed = { page: head.page, segments: head.segments, isPacked: head.isPacked };
+      change.sealed.push(sealed);
+      this.#valid.seal(sealed);
       this.#turnPage();
     }
     this.#sealAtBytes = PAGE_BYTES;
-    let bytes = Buffer.byteLength(json) + 1;
+    const jsonBytes = Buffer.byteLength(json);
+    let bytes = jsonBytes + 1;
     let segment = head.segments.at(-1);
     const isReset = (source.voids ?? segment?.voids) !== undefined;
     if (isReset || segment?.fence !== fence || segment.stream !== source.stream || segment.step !== source.step) {
       segment = { fence, ...source, values: [] };
-      bytes += measureJson(segment);
+      bytes += this.#addHeader(segment);
       head.segments.push(segment);
-      this.#index(segment, head.page * POSITIONS_PER_PAGE + this.#headEntries);
     }
+    this.#valid.add(source, head.page * POSITIONS_PER_PAGE + this.#headEntries, jsonBytes);
     segment.values.push(JSON.parse(json));
     this.#headEntries += 1;
     this.#headBytes += bytes;
@@ -161,21 +200,46 @@ export class StreamLog {
     change.head = head;
   }
 
-  #turnPage(): void {
-    const last = this.#head.segments.at(-1);
-    const position = this.#head.page * POSITIONS_PER_PAGE + this.#headEntries - 1;
-    this.#head.follows = last && { fence: last.fence, position };
-    this.#head.page += 1;
-    this.#head.segments = [];
-    this.#headBytes = 0;
-    this.#headEntries = 0;
+  /** Returns the bytes that a segment adds to the head, apart from its values. */
+  #addHeader({ values: _, ...header }: StreamSegment): number {
+    if (!this.#head.isPacked) return measureJson({ ...header, values: [] });
+    const key = toHeaderKey(header);
+    const known = this.#headers.get(key);
+    const index = known ?? this.#headers.size;
+    this.#headers.set(key, index);
+    return `[${index}],`.length + (known === undefined ? measureJson(header) + 1 : 0);
   }
 
-  #index({ stream, step, voids }: StreamSegment, start: number): void {
-    if (step === undefined) return;
-    const byStream = this.#firstChunks.get(step) ?? new Map<string, number>();
-    this.#firstChunks.set(step, byStream);
-    if (voids !== undefined) byStream.delete(stream);
-    else if (!byStream.has(stream)) byStream.set(stream, start);
+  #eraseVoidChunks(change: StreamChange): void {
+    const head = this.#head;
+    let writtenBytes = 0;
+    for (const { page, bytes, freedBytes } of this.#valid.erase()) {
+      change.erased.push(page);
+      head.bytes -= freedBytes;
+      writtenBytes += bytes + OPERATION_BYTES;
+      if (head.bytes <= COMPACT_FROM_BYTES || writtenBytes >= ERASURE_BYTES_MAX) break;
+    }
+    if (change.erased.length === 0) return;
+    head.erasures = (head.erasures ?? 0) + 1;
+    change.head = head;
   }
+
+  #turnPage(): void {
+    const head = this.#head;
+    const last = head.segments.at(-1);
+    const position = head.page * POSITIONS_PER_PAGE + this.#headEntries - 1;
+    head.follows = last && { fence: last.fence, position };
+    head.page += 1;
+    head.segments = [];
+    // Only headers take a log this far, because void chunks are erased.
+    if (head.bytes > PACK_FROM_BYTES) head.isPacked = true;
+    this.#headBytes = 0;
+    this.#headEntries = 0;
+    this.#headers.clear();
+  }
+}
+
+/** The size of the values as JSON, without separators. */
+function measureValues({ values }: StreamSegment): number {
+  return measureJson(values) - values.length - 1;
 }

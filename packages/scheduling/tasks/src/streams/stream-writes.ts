@@ -3,7 +3,7 @@ import type { ReplayPosition } from '../records/task.ts';
 /** Maximum size of a chunk or a published state as JSON. */
 export const STREAM_VALUE_BYTES_MAX = 64 * 1024;
 
-/** Maximum size of all streams of a task as stored. */
+/** Maximum size of the valid chunks of a task as JSON. */
 export const STREAM_BYTES_MAX = 4 * 1024 * 1024;
 
 export { isSignalName as isStreamName, SIGNAL_NAME_RULE as STREAM_NAME_RULE } from '../durable/journal.ts';
@@ -25,6 +25,10 @@ export type StreamWrite =
       readonly kind: 'publish';
       readonly json: string;
       readonly replay?: ReplayPosition | undefined;
+      /** With `replay`: whether no call had failed yet, so that a manual retry passes this position again. */
+      readonly isKept?: boolean | undefined;
+      /** With `replay`: whether the attempt has executed a step, and so has left the recorded path. */
+      readonly isNew?: boolean | undefined;
       readonly serial?: number;
     };
 
@@ -36,7 +40,7 @@ export interface StreamFailure {
 
 export const STREAM_LIMIT: StreamFailure = {
   code: 'stream_limit',
-  message: `The task's streams exceed the limit of ${STREAM_BYTES_MAX} bytes, which includes the chunks of failed tries of steps. Write less, or continue in another task.`,
+  message: `The task's streams exceed the limit of ${STREAM_BYTES_MAX} bytes. Write less, or continue in another task.`,
 };
 
 export const STREAM_TAKEN: StreamFailure = {

@@ -1,0 +1,85 @@
+/* Gives a durable handler the payload with which its task began, whatever its schema would make of it today. */
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { check, type Schema } from '@reeve/sdk/handlers';
+import type { JournalEntry } from '@reeve/tasks';
+import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
+import type { Journal, LoadedJournal } from './journal.ts';
+import { MisuseError } from './misuse-error.ts';
+import { build, needsSchema, type Recipe, toRecipe } from './payload-recipe.ts';
+
+/** The recipe of a long list repeats itself, and would otherwise need the blob store where the payload does not. */
+const COMPRESS_FROM_LENGTH = 2_048;
+const FROM_SCHEMA: Recipe = ['opaque'];
+
+export interface PayloadRequest {
+  /** The payload as it was submitted. */
+  readonly input: unknown;
+  readonly schema: Schema | undefined;
+  /** Applies the schema to `input`. @throws AttemptError `payload_invalid` */
+  readonly parse: () => Promise<unknown>;
+  readonly journal: Pick<Journal, 'record' | 'now'>;
+  readonly loaded: LoadedJournal;
+  /** The number of the attempt, which counts resumptions. */
+  readonly attempt: number;
+  /** Called if the payload needs its schema, and the schema refuses it by now. */
+  readonly onRefused: () => void;
+}
+
+/** Validates the payload of a task that has not begun, and records the result. @throws AttemptError */
+export async function resolvePayload(request: PayloadRequest): Promise<unknown> {
+  const { input, schema, loaded, attempt } = request;
+  const recorded = loaded.entries.find(({ name }) => name === PAYLOAD_ENTRY);
+  if (recorded !== undefined) return restore(decode(recorded), request);
+  // A task that began without a schema needs no entry, which saves a write.
+  if (!(loaded.hasSchema ?? schema !== undefined)) return input;
+  // Version 1.2 recorded no payload, and a task that has only waited for its children has no entry either.
+  const hasBegun = loaded.entries.length > 0 || (loaded.hasSchema === undefined && attempt > 1);
+  // A schema may change its input in place.
+  const original = copy(input);
+  const payload = await (hasBegun ? restore(FROM_SCHEMA, request) : request.parse());
+  await record(describe(payload, original), request).catch((error: unknown) => {
+    // Without a blob store, a very large record does not fit.
+    if (error instanceof MisuseError) return record(FROM_SCHEMA, request);
+    throw error;
+  });
+  return payload;
+}
+
+async function restore(recipe: Recipe, { input, schema, onRefused }: PayloadRequest): Promise<unknown> {
+  if (!needsSchema(recipe)) return build(recipe, { input, output: undefined });
+  const checked = schema && (await check(schema, copy(input)).catch(() => undefined));
+  if (schema !== undefined && checked?.ok !== true) onRefused();
+  return build(recipe, { input, output: checked?.ok === true ? checked.value : undefined });
+}
+
+function describe(payload: unknown, input: unknown): Recipe {
+  try {
+    return toRecipe(payload, input);
+  } catch {
+    // A getter has thrown.
+    return FROM_SCHEMA;
+  }
+}
+
+function record(recipe: Recipe, { journal }: PayloadRequest): Promise<void> {
+  const json = JSON.stringify(recipe);
+  const value = json.length < COMPRESS_FROM_LENGTH ? { json } : { deflated: deflateRawSync(json).toString('base64') };
+  const now = journal.now();
+  return journal.record({
+    name: PAYLOAD_ENTRY,
+    kind: 'step',
+    state: 'succeeded',
+    value,
+    startedAt: now,
+    finishedAt: now,
+  });
+}
+
+function decode({ value }: JournalEntry): Recipe {
+  const { json, deflated = '' } = value as { readonly json?: string; readonly deflated?: string };
+  return JSON.parse(json ?? inflateRawSync(Buffer.from(deflated, 'base64')).toString()) as Recipe;
+}
+
+function copy(input: unknown): unknown {
+  return input === undefined ? undefined : JSON.parse(JSON.stringify(input));
+}

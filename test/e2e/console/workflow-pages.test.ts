@@ -25,6 +25,7 @@ const workflow = {
     index: { task: { handler: 'index' }, after: 'shrink' },
     tell: { task: { handler: 'tell' }, after: 'index' },
     tidy: { task: { handler: 'tell' }, after: 'index', run: 'finished' },
+    unlist: { task: { handler: 'tell' }, undoes: 'list' },
   },
 };
 
@@ -61,6 +62,17 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await page.context().close();
   });
 
+  test('a bulk retry asks what to do with a workflow whose clean-up has run', async () => {
+    const page = await open('/tasks?state=failed');
+    await page.getByRole('button', { name: 'Retry all…' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('Retry 0 tasks?').waitFor();
+    await dialog.getByLabel('Tasks whose clean-up has run (2)').selectOption('resume');
+    await dialog.getByText('Retry 1 task?').waitFor();
+    await dialog.getByText('--include-cleaned-up').waitFor();
+    await page.context().close();
+  });
+
   test('find, inspect and retry a failed workflow by keyboard alone', async () => {
     const page = await open('/');
     const { keyboard } = page;
@@ -77,11 +89,18 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await row('shrink').getByText('3 tasks').waitFor();
     const node = (name: string) => page.locator('.graph .node').filter({ has: page.getByText(name, { exact: true }) });
     await node('tell').getByText('skipped').waitFor();
-    await expectCount(page.locator('.graph .edge'), 4);
+    await expectCount(page.locator('.graph .edge'), 5);
+    await node('list').getByText('undone').waitFor();
+    await row('unlist').getByText('undoes list').waitFor();
     isBroken = false;
     await press('r');
     await expectValue(page, 'document.activeElement?.textContent', 'Retry');
     await press('Enter');
+    const question = page.getByRole('dialog', { name: 'Retry after a clean-up?' });
+    await question.getByText('tidy', { exact: true }).waitFor();
+    await question.getByText(`reeve tasks retry ${taskId} --fresh`).waitFor();
+    await question.getByRole('radio', { name: /^Resume/ }).press('Space');
+    await question.getByRole('button', { name: 'Resume' }).press('Enter');
     await page.locator('.page-header').getByText('succeeded').waitFor();
     await node('tell').getByText('succeeded').waitFor();
     await row('tell').getByText('succeeded', { exact: true }).waitFor();
@@ -91,6 +110,7 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await press('r');
     const dialog = page.getByRole('dialog', { name: 'Retry from step tell?' });
     await dialog.getByText(`reeve workflows retry ${taskId} --from tell`).waitFor();
+    await dialog.getByText('tidy', { exact: true }).waitFor();
     await dialog.getByRole('button', { name: 'Retry' }).press('Enter');
     await dialog.waitFor({ state: 'detached' });
     await row('index').getByText('in an earlier run').waitFor();

@@ -105,6 +105,11 @@ test('a repeated id compares large payloads, and what cannot be stored is refuse
   await reeve.submit('echo', LARGE, { id });
   await reeve.submit('echo', LARGE, { id });
   await expect(reeve.submit('echo', `${LARGE}!`, { id })).rejects.toMatchObject({ code: 'task_exists' });
+  const { taskId } = await reeve.submit('echo', { text: LARGE, n: 1 });
+  await reeve.submit('echo', { n: 1, text: LARGE }, { id: taskId });
+  await expect(reeve.submit('echo', { n: 2, text: LARGE }, { id: taskId })).rejects.toMatchObject({
+    code: 'task_exists',
+  });
   await expect(reeve.submit('echo', 'x'.repeat(VALUE_BYTES_MAX))).rejects.toMatchObject({ code: 'invalid_task' });
   await expect(
     reeve.schedules.put('a', { cron: '@daily', task: { handler: 'echo', payload: LARGE.repeat(4) } }),

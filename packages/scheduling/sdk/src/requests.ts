@@ -3,6 +3,7 @@
 export { resolveOptions } from './options/resolve-options.ts';
 export { warnOnce } from './options/warnings.ts';
 export { checkSchedules } from './schedules/schedule-apply.ts';
-export { checkTask, isSame } from './submit/submitter.ts';
+export { checkTask, isSameTask } from './submit/submitter.ts';
 export { buildSpec, taskIdOf } from './submit/task-request.ts';
+export { LargeValues } from './values/large-values.ts';
 export { checkedWorkflow, listStepRequests, type StepRequest } from './workflows/workflow-request.ts';

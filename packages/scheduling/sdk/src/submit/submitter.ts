@@ -12,12 +12,14 @@ import {
   type TaskSpec,
   type TraceContext,
   tagsWithin,
+  withInput,
 } from '@reeve/tasks';
 import { type InheritedOptions, ParentOptions } from '../children/parent-options.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { checkLargePayload, PayloadUploader, toHashedWork } from '../values/payload-uploader.ts';
+import { LargeValues } from '../values/large-values.ts';
+import { checkLargePayload, isSameLargeInput, PayloadUploader, toHashedWork } from '../values/payload-uploader.ts';
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
@@ -268,11 +270,12 @@ export class Submitter {
       (client, request) => new TaskStore(client, this.#layout).readSpecs(taskIds, request),
       options,
     );
+    const values = LargeValues.of({ connection: this.#connection, layout: this.#layout });
     const found = new Set<TaskId>();
     for (const [at, { taskId, spec }] of tasks.entries()) {
       const known = specs[at];
       if (known?.kind !== 'found') continue;
-      if (!isSame(known.value, spec)) throw idTakenError(taskId);
+      if (!(await isSameTask([known.value, spec], values, options))) throw idTakenError(taskId);
       // A task written by an earlier try of this call has the same submit time.
       if (existing.get(taskId) === 'first try' || known.value.submittedAt !== spec.submittedAt) found.add(taskId);
     }
@@ -435,6 +438,17 @@ export function resolveBatchMax(options: SubmitManyOptions): number {
   if (Number.isInteger(batchMax) && batchMax >= 1 && batchMax <= BATCH_MAX) return batchMax;
   const message = `\`batchMax\` must be an integer between 1 and ${BATCH_MAX}; got ${quoteValue(batchMax)}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
+}
+
+/** Like `isSame`, and also accepts a large payload whose keys are in another order. That takes a download. */
+export async function isSameTask(
+  [a, b]: readonly [TaskSpec, TaskSpec],
+  values: LargeValues,
+  options: CallOptions,
+): Promise<boolean> {
+  if (isSame(a, b)) return true;
+  const toBare = (spec: TaskSpec) => ({ ...spec, work: withInput(spec.work, null) });
+  return isSame(toBare(a), toBare(b)) && isSameLargeInput([a.work, b.work], values, options);
 }
 
 /**

@@ -1,4 +1,5 @@
-import { deferred, eachLimited, messageOf } from '@reeve/base';
+import { isDeepStrictEqual } from 'node:util';
+import { deferred, eachLimited, measureJson, messageOf } from '@reeve/base';
 import { encodeBlob, hashBlob, TaskStore } from '@reeve/task-store';
 import {
   estimateJsonSize,
@@ -16,6 +17,7 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { toStoredForm } from '../submit/handler-name.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { encodeTask } from '../submit/task-writer.ts';
 import { LargeValues } from './large-values.ts';
@@ -121,6 +123,23 @@ export function checkLargePayload(spec: TaskSpec): TaskSpec {
     throw invalid(messageOf(error));
   }
   return { ...spec, work: withInput(spec.work, null) };
+}
+
+/** Whether one of the payloads is in a blob, and both have the same value. */
+export async function isSameLargeInput(
+  works: readonly [Work, Work],
+  values: LargeValues,
+  options: CallOptions,
+): Promise<boolean> {
+  if (!works.some(findPayloadBlob)) return false;
+  const [aBytes, bBytes] = works.map((work) => findPayloadBlob(work)?.bytes ?? measureJson(readInput(work)));
+  if (aBytes !== bBytes) return false;
+  const load = (work: Work) => {
+    const blob = findPayloadBlob(work);
+    return blob === undefined ? toStoredForm(readInput(work)) : values.load(blob, options);
+  };
+  const [a, b] = await Promise.all(works.map(load));
+  return isDeepStrictEqual(a, b);
 }
 
 /** Replaces the payload with its hash, which is the same whether it is inline or in a blob. */

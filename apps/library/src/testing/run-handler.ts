@@ -7,6 +7,7 @@ import {
   type HandlerFunction,
   type HandlerParts,
   isWorkerDefinition,
+  type OmittedPayload,
   ReeveError,
   type RunContext,
   type WorkerDefinition,
@@ -55,18 +56,26 @@ export async function runHandler<Payload, Result>(
   payload: Payload,
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;
+export async function runHandler<Input, Payload, Result>(
+  handler: DurableHandler<Input, Payload, Result>,
+  ...payload: OmittedPayload<Input>
+): Promise<DurableRun<Result>>;
+export async function runHandler<Input, Payload, Result>(
+  handler: Handler<Input, Payload, Result>,
+  ...payload: OmittedPayload<Input>
+): Promise<HandlerRun<Result>>;
 export async function runHandler(
   handler: Subject,
-  payload: unknown,
+  payload?: unknown,
   options: RunHandlerOptions | RunDurableOptions = {},
 ): Promise<HandlerRun | DurableRun> {
-  // Rejects a payload that could not be submitted.
-  checkTask({ handler: UNNAMED, payload });
   const { worker } = options;
   if (worker !== undefined && !isWorkerDefinition(worker)) {
     throw new ReeveError({ code: 'invalid_argument' }, 'The option worker must be the result of defineWorker().');
   }
   const own = defineWorker({ handlers: toHandlers(handler, worker?.handlers ?? {}), middleware: options.middleware });
+  // Rejects a payload that could not be submitted.
+  checkTask({ handler: Object.keys(own.handlers)[0] ?? UNNAMED, payload });
   const middleware = [...(worker?.middleware ?? []), ...(own.middleware ?? [])];
   const definition = { ...own, middleware, onError: worker?.onError };
   if (Object.values(own.handlers).some(isDurable)) return runDurable(definition, payload, options);

@@ -7,6 +7,7 @@ export type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildReque
 export { waitForTask } from './handlers/current-task.ts';
 export { isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
+export { checkStored } from './handlers/stored-value.ts';
 export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
 export { warnOnce, warnUnknownOptions } from './options/warnings.ts';
 export { ReeveError, type ReeveFacts } from './reeve-error.ts';
@@ -16,3 +17,4 @@ export { quoteValue, requireMilliseconds, requireSignal, requireText } from './s
 export { checkedName } from './submit/handler-name.ts';
 export { invalid } from './submit/invalid-task.ts';
 export { toTimestamp } from './submit/timestamp.ts';
+export { describeEmptied, warnIfEmptied } from './values/emptied-values.ts';

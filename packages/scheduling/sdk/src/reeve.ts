@@ -12,7 +12,7 @@ import { resolveNamespace, resolveTarget } from './connection/connection-target.
 import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession, type ReeveSession } from './connection/session-access.ts';
 import { currentTask } from './handlers/current-task.ts';
-import type { NamedHandler } from './handlers/handler.ts';
+import type { NamedHandler, OmittedPayload } from './handlers/handler.ts';
 import { HistoryClient } from './history/history-client.ts';
 import { listLive, listWithArchived } from './history/list-archived.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
@@ -168,6 +168,10 @@ export class Reeve {
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options?: SubmitArgument,
+  ): Promise<StreamingTaskHandle<Result>>;
+  submit<Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    ...payload: OmittedPayload<Input>
   ): Promise<StreamingTaskHandle<Result>>;
   submit(handler: string, payload?: unknown, options?: SubmitArgument): Promise<StreamingTaskHandle>;
   async submit(

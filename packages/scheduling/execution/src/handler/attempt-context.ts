@@ -9,6 +9,7 @@ interface ContextSource extends Pick<RunContext, 'handler' | 'logger' | 'save' |
   readonly payload: unknown;
   readonly children: { readonly submit: SubmitChild };
   openStreams(): AttemptStreams;
+  warnIfEmptied(value: unknown, what: 'state'): void;
 }
 
 /**
@@ -45,7 +46,10 @@ export class AttemptContext implements MiddlewareContext, RunContext {
   readonly progress: RunContext['progress'] = (fraction, note) => this.#attempt.progress(fraction, note);
   readonly log: RunContext['log'] = (...values) => this.#attempt.log(...values);
   readonly stream: RunContext['stream'] = (name) => this.#attempt.openStreams().open(name);
-  readonly publish: RunContext['publish'] = (state) => this.#attempt.openStreams().publish(state);
+  readonly publish: RunContext['publish'] = (state) => {
+    this.#attempt.warnIfEmptied(state, 'state');
+    this.#attempt.openStreams().publish(state);
+  };
   readonly submit = ((...args: Parameters<SubmitChild>) => this.#attempt.children.submit(...args)) as SubmitChild;
   readonly #attempt: ContextSource;
 

@@ -11,6 +11,7 @@ import {
   ReeveError,
   type SubmitChild,
   type TaskHandle,
+  warnIfEmptied,
 } from '@reeve/sdk/in-handler';
 import { submitTraced, tracing } from '@reeve/sdk/tracing';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
@@ -72,6 +73,7 @@ export class ChildSubmitter implements ChildCalls {
     // Numbered before the first await, so that children are numbered in call order.
     const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
     const send = (name: string, merged: object) => {
+      warnIfEmptied(payload, { what: 'payload', of: 'handler', name });
       const copied = Object.keys(merged).length === 0 ? {} : (copyAsJson(stringifyNonFinite(merged)) as object);
       const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
       return this.#sendSubmit({ do: 'submit', task, mark, attached }, signal);

@@ -1,7 +1,7 @@
 import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
-import { quoteValue, warnOnce } from '@reeve/sdk/in-handler';
+import { quoteValue, warnIfEmptied, warnOnce } from '@reeve/sdk/in-handler';
 import type { ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
@@ -140,6 +140,7 @@ export class RunningAttempt {
   }
 
   save(state: unknown): Promise<void> {
+    this.warnIfEmptied(state, 'state');
     return this.#stateSaver.save(state);
   }
 
@@ -153,6 +154,12 @@ export class RunningAttempt {
       );
     });
     this.#progress.report(fraction, note);
+  }
+
+  /** The log of this attempt gets the warning too, because a process warning is easy to miss in a worker. */
+  warnIfEmptied(value: unknown, what: 'result' | 'state'): void {
+    const warning = warnIfEmptied(value, { what, of: 'handler', name: this.handler });
+    if (warning !== undefined) this.log(`Warning: ${warning}`);
   }
 
   log(...values: readonly unknown[]): void {
@@ -249,6 +256,7 @@ export class RunningAttempt {
 
   /** Ends the attempt with the handler's own result, once its streams are stored. */
   complete(result: AttemptResult): void {
+    if (result.kind === 'succeeded') this.warnIfEmptied(result.result, 'result');
     if (this.streams === undefined || this.ended) return this.end(result);
     this.#continuation = undefined;
     this.streams.close();

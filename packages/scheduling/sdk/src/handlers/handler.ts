@@ -47,6 +47,9 @@ export interface ChildOptions extends SubmitHandlerOptions {
   readonly childKey?: string;
 }
 
+/** The arguments after a handler: none if its payload is optional. */
+export type OmittedPayload<Input> = undefined extends Input ? [] : null extends Input ? [] : [payload: Input];
+
 /** Submits a child task by handler reference or name, like `reeve.submit`. */
 export interface SubmitChild {
   <Input, Payload, Result>(
@@ -63,6 +66,10 @@ export interface SubmitChild {
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options?: ChildOptions,
+  ): Promise<TaskHandle<Result>>;
+  <Input, Payload, Result>(
+    handler: NamedHandler<Input, Payload, Result>,
+    ...payload: OmittedPayload<Input>
   ): Promise<TaskHandle<Result>>;
   (handler: string, payload?: unknown, options?: ChildOptions): Promise<TaskHandle>;
 }

@@ -1,6 +1,7 @@
 import { DURATION_MS_MAX } from '@reeve/base';
 import {
   FAIRNESS_KEY_RULE,
+  findFanOutKind,
   isFairnessKey,
   isLabel,
   isLimitKey,
@@ -35,6 +36,7 @@ import { parseNeeds } from '../options/needs.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { parseRetain } from '../options/retain.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
+import { warnIfEmptied } from '../values/emptied-values.ts';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 import { parseNotify } from './notify-url.ts';
@@ -78,6 +80,9 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
     throw invalid(`Invalid task ${quoteValue(request)}.`, 'Pass an object with "handler" or "argv".');
   const task = resolveOptions(request) as TaskRequest;
   const work = parseWork(task);
+  // The payload of a sharded task is checked once, under its handler's own name.
+  if (work.kind === 'handler' && typeof work.handler === 'string' && findFanOutKind(work) === undefined)
+    warnIfEmptied(work.payload, { what: 'payload', of: 'handler', name: work.handler });
   const plain: TaskSpec = {
     work,
     queue: parseQueue(task.queue ?? SPEC_DEFAULTS.queue),

@@ -74,6 +74,11 @@ export class Client implements Coordination {
     return this.#session.id;
   }
 
+  /** The highest zxid that a server has reported. Every later read shows at least the writes up to it. */
+  get lastZxid(): number {
+    return this.#session.lastZxid;
+  }
+
   /** The session id and password. They stay the same across reconnects. */
   get sessionKey(): SessionKey {
     return this.#session.key;

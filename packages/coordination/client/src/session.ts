@@ -128,6 +128,10 @@ export class Session implements ConnectionHandler {
     return { id: this.#id, password: this.#password.toString('hex') };
   }
 
+  get lastZxid(): number {
+    return this.#lastZxid;
+  }
+
   get timeoutMs(): number {
     return this.#timeoutMs;
   }

@@ -77,13 +77,17 @@ class Pass {
   }
 
   async #rewrite(path: string, known: SeenZnode): Promise<void> {
-    const { source, target, scope } = this.#context;
+    const { source, target, scope, format } = this.#context;
     const record = await readZnode(source, path);
-    if (record === undefined) return;
+    // The next pass finds it deleted or created again.
+    if (record?.stat.czxid !== known.czxid) {
+      this.changed += 1;
+      return;
+    }
     const { mzxid, aversion } = record.stat;
     const missing = () => this.#copier.forget(path);
     if (mzxid !== known.mzxid && !scope.isServerManaged(path)) {
-      await target.setData(path, record.data, missing);
+      await target.setData(path, format.toCopy(path, record), missing);
       this.changed += 1;
     }
     if (aversion !== known.aversion) {
@@ -91,6 +95,7 @@ class Pass {
       this.changed += 1;
     }
     known.mzxid = mzxid;
+    known.version = record.stat.version;
     known.dataLength = record.stat.dataLength;
     known.aversion = aversion;
   }

@@ -1,5 +1,6 @@
 import type { Coordination } from '@reeve/client';
-import { type Fingerprint, fingerprint } from './fingerprint.ts';
+import { type Fingerprint, fingerprintRecord } from './fingerprint.ts';
+import type { RecordFormat } from './record-format.ts';
 import { Scope, type ScopeOptions } from './scope.ts';
 import { isEphemeral, nextSequenceNumber, type Side, walk } from './side.ts';
 
@@ -19,6 +20,7 @@ export interface Comparison {
 export interface CompareOptions extends ScopeOptions {
   readonly source: Coordination;
   readonly target: Coordination;
+  readonly format: RecordFormat;
 }
 
 interface Compared extends Fingerprint {
@@ -28,8 +30,8 @@ interface Compared extends Fingerprint {
 /** Compares the trees of two servers, ignoring ephemeral znodes. @throws MigrationError or ClientError */
 export async function compareTrees(options: CompareOptions): Promise<Comparison> {
   const scope = new Scope(options);
-  const target = await readTree({ name: 'target', tree: options.target }, scope);
-  const source = await readTree({ name: 'source', tree: options.source }, scope);
+  const target = await readTree({ name: 'target', tree: options.target }, scope, options.format);
+  const source = await readTree({ name: 'source', tree: options.source }, scope, options.format);
   const differences: Difference[] = [];
   for (const [path, compared] of source) {
     for (const kind of findDifferences(compared, target.get(path))) differences.push({ path, kind });
@@ -39,12 +41,12 @@ export async function compareTrees(options: CompareOptions): Promise<Comparison>
   return { znodes: source.size, differences };
 }
 
-async function readTree(side: Side, scope: Scope): Promise<Map<string, Compared>> {
+async function readTree(side: Side, scope: Scope, format: RecordFormat): Promise<Map<string, Compared>> {
   const znodes = new Map<string, Compared>();
   await walk(side, scope.roots, scope, async (record) => {
     const { path, stat } = record;
     if (isEphemeral(stat)) return 'skip';
-    const print = fingerprint(record);
+    const print = fingerprintRecord(record, format);
     // Each server maintains its own quota usage.
     const data = scope.isServerManaged(path) ? '' : print.data;
     const creates = scope.isQuota(path) ? 0 : nextSequenceNumber(stat);

@@ -6,6 +6,7 @@ export interface SeenZnode {
   readonly kind: 'copied' | 'ephemeral';
   readonly czxid: number;
   mzxid: number;
+  version: number;
   aversion: number;
   dataLength: number;
   /** -1 forces the children to be listed again. */
@@ -14,7 +15,7 @@ export interface SeenZnode {
   creates: number;
 }
 
-/** The source znodes that were copied or skipped as ephemeral. Parents come before their children. */
+/** The source znodes that were copied or skipped as ephemeral. */
 export class CopiedZnodes {
   readonly #known = new Map<string, SeenZnode>();
 
@@ -31,9 +32,10 @@ export class CopiedZnodes {
   }
 
   add(path: string, stat: Stat): void {
-    const { czxid, mzxid, aversion, dataLength, pzxid } = stat;
+    const { czxid, mzxid, version, aversion, dataLength, pzxid } = stat;
     const kind = isEphemeral(stat) ? 'ephemeral' : 'copied';
-    this.#known.set(path, { kind, czxid, mzxid, aversion, dataLength, pzxid, creates: nextSequenceNumber(stat) });
+    const creates = nextSequenceNumber(stat);
+    this.#known.set(path, { kind, czxid, mzxid, version, aversion, dataLength, pzxid, creates });
   }
 
   remove(path: string): void {

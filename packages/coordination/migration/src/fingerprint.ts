@@ -1,11 +1,16 @@
 import { createHash } from 'node:crypto';
 import type { Acl } from '@reeve/client';
+import type { RecordFormat } from './record-format.ts';
 import type { ZnodeRecord } from './side.ts';
 
 /** Digests of a znode's data and ACL, for comparison. */
 export interface Fingerprint {
   readonly data: string;
   readonly acl: string;
+}
+
+export function fingerprintRecord({ path, data, acl }: ZnodeRecord, format: RecordFormat): Fingerprint {
+  return fingerprint({ data: format.toComparable(path, data), acl });
 }
 
 export function fingerprint({ data, acl }: Pick<ZnodeRecord, 'data' | 'acl'>): Fingerprint {

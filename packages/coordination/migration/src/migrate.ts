@@ -1,19 +1,22 @@
 import type { ZnodeOrigins } from '@reeve/archive';
-import type { Coordination } from '@reeve/client';
+import type { Client, Coordination } from '@reeve/client';
 import { childPath, parentPath } from '@reeve/wire';
 import { catchUp } from './catch-up.ts';
 import { CopiedZnodes, depth } from './copied-znodes.ts';
 import { Copier, type CopyContext } from './copier.ts';
 import { advanceCounters, type CounterGap } from './counters.ts';
-import { type Fingerprint, fingerprint } from './fingerprint.ts';
+import { type Fingerprint, fingerprintRecord } from './fingerprint.ts';
 import { MigrationError } from './migration-error.ts';
+import type { RecordFormat } from './record-format.ts';
 import { Scope, type ScopeOptions } from './scope.ts';
 import { isEphemeral, readZnode, walk } from './side.ts';
 import { DryRunTarget, LiveTarget, type Target, type WriteCounts } from './target.ts';
+import { advanceVersions } from './versions.ts';
 
 export interface MigrateOptions extends ScopeOptions {
-  readonly source: Coordination;
+  readonly source: Coordination & Pick<Client, 'lastZxid'>;
   readonly target: Coordination;
+  readonly format: RecordFormat;
   /** `rehearse` is a dry run. */
   readonly mode: 'copy' | 'rehearse';
   /** What to do if the target is not empty. */
@@ -45,7 +48,8 @@ export interface MigrationReport extends Readonly<WriteCounts> {
 }
 
 /**
- * Copies a znode tree between ZooKeeper-protocol servers, including data, ACLs and sequence counters. Containers and
+ * Copies a znode tree between ZooKeeper-protocol servers, including data, ACLs, sequence counters and the
+ * order of creation. Containers and
  * TTLs are preserved if the source's files are available. It repeats until a pass finds no changes. After a failure,
  * the copied znodes remain, and the migration can be resumed with `make_equal`.
  *
@@ -69,7 +73,8 @@ async function copyTree(options: MigrateOptions): Promise<MigrationReport> {
   await requireRoots(options);
   const existingZnodes = await readExisting(options, scope);
   const source = { name: 'source', tree: options.source } as const;
-  const context: CopyContext = { ...options, source, target, scope, copied, existingZnodes };
+  const readSourceZxid = () => options.source.sync('/').then(() => options.source.lastZxid);
+  const context: CopyContext = { ...options, source, target, scope, copied, existingZnodes, readSourceZxid };
   const copier = new Copier(context);
   await copyAncestors(context, options);
   await firstPass(context, copier);
@@ -85,7 +90,10 @@ async function requireRoots({ source, target, path }: MigrateOptions): Promise<v
 }
 
 /** Reads the target's existing znodes. Only the roots may exist, unless `existing` is `make_equal`. */
-async function readExisting({ target, existing }: MigrateOptions, scope: Scope): Promise<Map<string, Fingerprint>> {
+async function readExisting(
+  { target, existing, format }: MigrateOptions,
+  scope: Scope,
+): Promise<Map<string, Fingerprint>> {
   const existingZnodes = new Map<string, Fingerprint>();
   await walk({ name: 'target', tree: target }, scope.roots, scope, async (record) => {
     const { path, stat } = record;
@@ -93,7 +101,7 @@ async function readExisting({ target, existing }: MigrateOptions, scope: Scope):
     if (!isRoot && existing === 'refuse') {
       throw new MigrationError({ code: 'target_not_empty', path: parentPath(path), found: path });
     }
-    if (!isEphemeral(stat)) existingZnodes.set(path, fingerprint(record));
+    if (!isEphemeral(stat)) existingZnodes.set(path, fingerprintRecord(record, format));
     return 'descend';
   });
   return existingZnodes;
@@ -117,7 +125,10 @@ async function firstPass(context: CopyContext, copier: Copier): Promise<void> {
   const extra = [...context.existingZnodes.keys()].filter(
     (path) => !copier.isDeferred(path) && isDeletable(path, context),
   );
-  for (const path of extra.sort((a, b) => depth(b) - depth(a))) await context.target.delete(path);
+  for (const path of extra.sort((a, b) => depth(b) - depth(a))) {
+    await context.target.delete(path);
+    context.existingZnodes.delete(path);
+  }
   await copier.end();
 }
 
@@ -134,6 +145,7 @@ async function untilEqual(options: MigrateOptions, context: CopyContext, copier:
   }
   const { copied, target, scope } = context;
   const side = { name: 'target', tree: options.target } as const;
+  await advanceVersions(context, side);
   const counterGaps = await advanceCounters({ copied, scope, target, side, pairsMax: options.counterPairsMax });
   return { passes, outcome, counterGaps };
 }

@@ -31,10 +31,38 @@ export interface Side {
  *
  * @throws MigrationError `unreadable` or `acl_masked`
  */
-export async function walk(side: Side, roots: readonly string[], scope: Scope, visit: Visit): Promise<void> {
-  const pool = new Pool<string>(READS_MAX, async (path) => {
+export function walk(side: Side, roots: readonly string[], scope: Scope, visit: Visit): Promise<void> {
+  return walkPaths(side, { roots, scope }, async (path) => {
     const record = await readZnode(side, path);
-    if (record === undefined || (await visit(record)) === 'skip' || record.stat.numChildren === 0) return;
+    return record !== undefined && (await visit(record)) === 'descend' && record.stat.numChildren > 0;
+  });
+}
+
+/** Like `walk`, without reading the data. */
+export function walkStats(
+  side: Side,
+  subtrees: Subtrees,
+  visit: (path: string, stat: Stat) => 'descend' | 'skip',
+): Promise<void> {
+  return walkPaths(side, subtrees, async (path) => {
+    const stat = await unlessGone(side.tree.exists(path), { side, path });
+    return stat !== undefined && visit(path, stat) === 'descend' && stat.numChildren > 0;
+  });
+}
+
+interface Subtrees {
+  readonly roots: readonly string[];
+  readonly scope: Scope;
+}
+
+/** @param visit resolves to whether the znode has children to visit */
+async function walkPaths(
+  side: Side,
+  { roots, scope }: Subtrees,
+  visit: (path: string) => Promise<boolean>,
+): Promise<void> {
+  const pool = new Pool<string>(READS_MAX, async (path) => {
+    if (!(await visit(path))) return;
     for (const name of await listChildren(side, path)) {
       const child = childPath(path, name);
       if (scope.includes(child)) pool.add(child);

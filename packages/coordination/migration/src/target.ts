@@ -4,12 +4,13 @@ import type { Acl, Coordination, CreateMode, TransactionPart } from '@reeve/clie
 import { MigrationError } from './migration-error.ts';
 import type { ZnodeRecord } from './side.ts';
 
-/** Limits on the operations and bytes per transaction, and on the requests in flight. */
-const BATCH_PARTS_MAX = 100;
-const BATCH_BYTES_MAX = 256 * 1024;
-const REQUESTS_MAX = 32;
-/** Larger znodes are created outside a multi, whose overhead could push them over the request size limit. */
-const BATCHED_DATA_BYTES_MAX = 64 * 1024;
+/** The limit of a transaction, below that of a request. The data of its znodes may have grown since their creation. */
+const BATCH_BYTES_MAX = 900 * 1024;
+/** An estimate of the bytes of an operation or an ACL entry, besides its strings and data. */
+const OVERHEAD_BYTES = 32;
+/** Limits on the requests in flight. */
+const REQUESTS_MAX = 256;
+const REQUEST_BYTES_MAX = 8 * 1024 * 1024;
 /** The temporary child that advances a sequence counter. */
 const COUNTER_CHILD = 'reeve-migration';
 const PAIRS_PER_BATCH = 500;
@@ -20,6 +21,12 @@ export interface WriteCounts {
   aclSet: number;
   deleted: number;
   counterPairs: number;
+}
+
+interface Write {
+  readonly op: string;
+  readonly path: string;
+  readonly bytes?: number;
 }
 
 /** Receives the writes of a migration. A dry run only counts them. */
@@ -36,50 +43,56 @@ export interface Target {
   settled(): Promise<void>;
 }
 
-/** Writes to a server in order, with batching and pipelining. */
+/** Writes to a server in order, with pipelining. Znodes share a transaction if and only if they did at the source. */
 export class LiveTarget implements Target {
   readonly counts: WriteCounts = { created: 0, dataSet: 0, aclSet: 0, deleted: 0, counterPairs: 0 };
   readonly #client: Coordination;
   readonly #running = new Set<Promise<void>>();
+  #runningBytes = 0;
   #batch: TransactionPart[] = [];
   #batchBytes = 0;
+  #batchZxid: number | undefined;
   #failure: MigrationError | undefined;
 
   constructor(client: Coordination) {
     this.#client = client;
   }
 
-  async create({ path, data, acl }: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void> {
-    const bytes = data?.length ?? 0;
+  async create({ path, data, acl, stat }: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void> {
+    const aclBytes = acl.reduce((sum, { id }) => sum + Buffer.byteLength(id.id) + OVERHEAD_BYTES, 0);
+    const bytes = (data?.length ?? 0) + Buffer.byteLength(path) + aclBytes + OVERHEAD_BYTES;
     const options = { acl, ...toCreateMode(origin) };
-    if (bytes > BATCHED_DATA_BYTES_MAX) {
-      this.#flush();
-      await this.#send('create', path, () => this.#client.create(path, data, options));
-    } else {
+    if (stat.czxid !== this.#batchZxid || this.#batchBytes + bytes > BATCH_BYTES_MAX) this.#flush();
+    // The overhead of a multi could push a large znode over the request size limit.
+    if (bytes > BATCH_BYTES_MAX)
+      this.#start({ op: 'create', path, bytes }, () => this.#client.create(path, data, options));
+    else {
       this.#batch.push({ op: 'create', path, data, ...options });
-      this.#batchBytes += bytes + path.length;
-      if (this.#batch.length >= BATCH_PARTS_MAX || this.#batchBytes >= BATCH_BYTES_MAX) this.#flush();
-      await this.#awaitCapacity();
+      this.#batchBytes += bytes;
+      this.#batchZxid = stat.czxid;
     }
+    await this.#awaitCapacity();
     this.counts.created += 1;
   }
 
   async setData(path: string, data: Buffer | null, missing: () => void): Promise<void> {
     this.#flush();
-    await this.#send('setData', path, () => orMissing(this.#client.setData(path, data), missing));
+    await this.#send({ op: 'setData', path, bytes: data?.length ?? 0 }, () =>
+      orMissing(this.#client.setData(path, data), missing),
+    );
     this.counts.dataSet += 1;
   }
 
   async setAcl(path: string, acl: readonly Acl[], missing: () => void): Promise<void> {
     this.#flush();
-    await this.#send('setACL', path, () => orMissing(this.#client.setAcl(path, acl), missing));
+    await this.#send({ op: 'setACL', path }, () => orMissing(this.#client.setAcl(path, acl), missing));
     this.counts.aclSet += 1;
   }
 
   async delete(path: string): Promise<void> {
     this.#flush();
     // A container or TTL znode may already have expired at the target too.
-    await this.#send('delete', path, () => orMissing(this.#client.delete(path), () => undefined));
+    await this.#send({ op: 'delete', path }, () => orMissing(this.#client.delete(path), () => undefined));
     this.counts.deleted += 1;
   }
 
@@ -88,7 +101,9 @@ export class LiveTarget implements Target {
     const child = path === '/' ? `/${COUNTER_CHILD}` : `${path}/${COUNTER_CHILD}`;
     for (let left = pairs; left > 0; left -= PAIRS_PER_BATCH) {
       const parts = createDeletePairs(child, Math.min(left, PAIRS_PER_BATCH));
-      await this.#send('sequence counter', path, () => this.#client.multi(parts));
+      await this.#send({ op: 'sequence counter', path, bytes: parts.length * (child.length + OVERHEAD_BYTES) }, () =>
+        this.#client.multi(parts),
+      );
     }
     this.counts.counterPairs += pairs;
   }
@@ -102,21 +117,27 @@ export class LiveTarget implements Target {
   #flush(): void {
     const parts = this.#batch;
     if (parts.length === 0) return;
+    this.#start({ op: 'create', path: parts[0]?.path ?? '/', bytes: this.#batchBytes }, () =>
+      this.#client.multi(parts),
+    );
     this.#batch = [];
     this.#batchBytes = 0;
-    this.#start('create', parts[0]?.path ?? '/', () => this.#client.multi(parts));
   }
 
-  async #send(op: string, path: string, write: () => Promise<unknown>): Promise<void> {
-    this.#start(op, path, write);
+  async #send(about: Write, write: () => Promise<unknown>): Promise<void> {
+    this.#start(about, write);
     await this.#awaitCapacity();
   }
 
   /** The server processes a session's requests in order, so writes can be pipelined. */
-  #start(op: string, path: string, write: () => Promise<unknown>): void {
+  #start({ op, path, bytes = 0 }: Write, write: () => Promise<unknown>): void {
     if (this.#failure !== undefined) return;
-    const running = this.#perform(op, path, write).finally(() => this.#running.delete(running));
+    const running = this.#perform(op, path, write).finally(() => {
+      this.#running.delete(running);
+      this.#runningBytes -= bytes;
+    });
     this.#running.add(running);
+    this.#runningBytes += bytes;
   }
 
   async #perform(op: string, path: string, write: () => Promise<unknown>): Promise<void> {
@@ -128,7 +149,9 @@ export class LiveTarget implements Target {
   }
 
   async #awaitCapacity(): Promise<void> {
-    while (this.#running.size >= REQUESTS_MAX) await Promise.race(this.#running);
+    // Replies come in order, so the oldest request is the next to finish.
+    while (this.#running.size >= REQUESTS_MAX || this.#runningBytes >= REQUEST_BYTES_MAX)
+      await this.#running.values().next().value;
     if (this.#failure !== undefined) throw this.#failure;
   }
 }

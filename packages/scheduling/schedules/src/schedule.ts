@@ -75,6 +75,9 @@ export interface TickOutcome {
   readonly missed: number;
 }
 
+/** Stands for the definition in a progress record that a migration has copied, because the definition has a new czxid. */
+export const COPIED_CZXID = -1;
+
 /** The progress of a schedule (znode `ticks/<bucket>/<name>`). The primary updates it with each tick. */
 export interface TickRecord {
   /** Identifies the definition, so that a schedule that is deleted and recreated starts over. */

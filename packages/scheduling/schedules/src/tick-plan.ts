@@ -1,6 +1,6 @@
 import type { TaskId } from '@reeve/tasks';
 import { hasSameTiming, type NextTick, ruleText, spreadDelay } from './rule.ts';
-import type { Schedule, TickCounts, TickOutcome, TickRecord } from './schedule.ts';
+import { COPIED_CZXID, type Schedule, type TickCounts, type TickOutcome, type TickRecord } from './schedule.ts';
 
 /** Maximum number of tasks that catching up submits. Older ticks count as missed. */
 const CATCH_UP_MAX = 1_000;
@@ -73,10 +73,17 @@ export function currentProgress(
   schedule: Schedule,
   definition: { readonly czxid: number; readonly at: number; readonly before?: TickRecord | undefined },
 ): TickRecord {
-  const { czxid, before } = definition;
+  const { czxid, at } = definition;
+  const before = findOwnProgress(definition.before, czxid);
   const isOver = before?.next === undefined && before?.pausedAt === undefined;
-  const isCurrent = before?.czxid === czxid && before.rule === ruleText(schedule) && !isOver;
-  return isCurrent ? before : initialProgress(schedule, definition);
+  const isCurrent = before?.rule === ruleText(schedule) && !isOver;
+  return isCurrent ? before : initialProgress(schedule, { czxid, at, before });
+}
+
+/** Returns the record, unless it is that of an earlier schedule with the same name. */
+export function findOwnProgress(record: TickRecord | undefined, czxid: number): TickRecord | undefined {
+  if (record?.czxid === COPIED_CZXID) return { ...record, czxid };
+  return record?.czxid === czxid ? record : undefined;
 }
 
 /**

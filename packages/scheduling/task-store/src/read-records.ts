@@ -18,6 +18,7 @@ import {
   type RecordResult,
   type TaskSpec,
 } from '@reeve/tasks';
+import { readOriginalTimes } from './original-times.ts';
 
 /** The number of znodes per request whose results have at most a few hundred bytes. */
 export const SMALL_READS_PER_REQUEST = 500;
@@ -88,10 +89,14 @@ const TRANSIT_MS_MAX = 100;
  * writes the znode, and so restarts them. The write of `handlerOnce` does not.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
-  const found = correctClockSkew(toRecordResult('spec', result, decodeSpec));
-  if (found.kind !== 'found' || !hasDeadline(found.value) || result === undefined || !('data' in result)) return found;
+  const stored = toRecordResult('spec', result, decodeSpec);
+  if (stored.kind !== 'found' || result === undefined || !('data' in result)) return stored;
+  if (stored.value.notBefore === 0 && !hasDeadline(stored.value)) return stored;
+  const times = readOriginalTimes(result);
+  const found = correctClockSkew(times.ctime === stored.ctime ? stored : { ...stored, ctime: times.ctime });
+  if (found.kind !== 'found' || !hasDeadline(found.value)) return found;
   const { handlerOnce } = found.value;
-  const mtime = handlerOnce?.version === found.version ? handlerOnce.previousWriteAt : result.stat.mtime;
+  const mtime = handlerOnce?.version === found.version ? handlerOnce.previousWriteAt : times.mtime;
   return found.value.notBefore > mtime ? found : { ...found, value: { ...found.value, notBefore: mtime }, isDue: true };
 }
 

@@ -12,6 +12,7 @@ import {
   decodeTicks,
   encodeTicks,
   type FoundSchedule,
+  findOwnProgress,
   type Pause,
   pauseAfter,
   planTicks,
@@ -331,7 +332,7 @@ function isSame(record: TickRecord, before: TickRecord | undefined): boolean {
 /** Counts a schedule's tick results between two of its records. */
 function countTicks(record: TickRecord, before: TickRecord | undefined): readonly PrimaryCount[] {
   // A recreated schedule counts from 0.
-  const known = before?.czxid === record.czxid ? before.counts : undefined;
+  const known = findOwnProgress(before, record.czxid)?.counts;
   return (Object.keys(RESULT_BY_FIELD) as (keyof TickCounts)[]).flatMap((field) => {
     const count = record.counts[field] - (known?.[field] ?? 0);
     return count > 0 ? [{ kind: 'ticks' as const, result: RESULT_BY_FIELD[field], count }] : [];

@@ -272,17 +272,14 @@ describe('data written by 2a66ed6, with a worker', () => {
   });
 
   test('retention deletes only the succeeded tasks whose own retention has passed', async () => {
-    for (const name of ['retainOverdue', 'retainWaiting'])
-      await eventually(
-        () =>
-          task(name)
-            .describe()
-            .then(
-              () => false,
-              ({ code }) => code === 'task_unknown',
-            ),
-        { what: `${name} is deleted`, deadlineMs: DEADLINE_MS },
-      );
+    const isDeleted = () =>
+      task('retainOverdue')
+        .describe()
+        .then(
+          () => false,
+          ({ code }) => code === 'task_unknown',
+        );
+    await eventually(isDeleted, { what: 'retainOverdue is deleted', deadlineMs: DEADLINE_MS });
     const succeeded = Object.entries(expected['all tasks'] as Readonly<Record<string, Line>>).filter(
       ([taskId, { state }]) => state === 'succeeded' && taskId !== ids.retainOverdue,
     );

@@ -1,5 +1,5 @@
 import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
-import { decodeUnique, type FoundKey, type Layout, type TaskId } from '@reeve/tasks';
+import { decodeUnique, type FoundKey, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
 import { readKeys } from './key-holders.ts';
 import type { PrimaryStore } from './primary-store.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
@@ -29,16 +29,20 @@ export async function sweepKeys(search: KeySearch, options?: RequestOptions): Pr
   if (suspects.length === 0) return hashes.length;
   const found = [...(await readKeys(client, { layout, hashes: suspects }, options))];
   const unheld = found.filter(([, { task, takenUntil = 0 }]) => task === 'gone' && takenUntil <= now);
-  // The next holder learns from the key that a cancelled predecessor may still be cleaning up.
-  const predecessors = unheld.flatMap(([, { follows }]) => follows ?? []);
+  // The next holder learns from the key that a cancelled predecessor may still be cleaning up, or that an older payload waits.
+  const predecessors = unheld.flatMap(([, key]) => listPredecessors(key));
   const paths = predecessors.map((taskId) => layout.task(taskId));
   const exists = await existAll(client, paths, options);
   const remaining = new Set(predecessors.filter((_, at) => exists[at]));
-  const stale = unheld.filter(([, { follows }]) => follows === undefined || !remaining.has(follows));
+  const stale = unheld.filter(([, key]) => !listPredecessors(key).some((taskId) => remaining.has(taskId)));
   const toParts = ([hash, { marks, version }]: readonly [string, FoundKey]) => [
     ...marks.map((taskId) => ({ op: 'delete' as const, path: layout.unstarted(hash, taskId) })),
     { op: 'delete' as const, path: layout.unique(hash), version },
   ];
   await store.write({ items: stale, toParts }, options);
   return hashes.length;
+}
+
+function listPredecessors({ follows, after }: FoundKey): readonly TaskId[] {
+  return [follows ?? '', after ?? ''].filter(isTaskId);
 }

@@ -181,7 +181,7 @@ export async function reclaimParts(
   const { unique } = spec;
   if (unique === undefined) return [];
   const found = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
-  if (found === undefined) return buildClaimParts(layout, { taskId, spec, found });
+  if (found === undefined) return buildClaimParts(layout, { taskId, spec, found, isRerun: true });
   // A manual retry ignores the key's minimum hold time, and replaces no task.
   if (isHolding(found) && found.taskId === taskId) throw new TaskStoreError({ code: 'task_not_finished', taskId });
   if (isHolding(found)) throw new TaskStoreError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
@@ -192,7 +192,7 @@ export async function reclaimParts(
     if (exists && !isFinished) throw new TaskStoreError({ code: 'key_taken', taskId: follows, key: unique.key });
   }
   const { follows: _, ...holder } = found;
-  return buildClaimParts(layout, { taskId, spec, found: holder });
+  return buildClaimParts(layout, { taskId, spec, found: holder, isRerun: true });
 }
 
 function keyHash({ spec }: UniqueTask): string {

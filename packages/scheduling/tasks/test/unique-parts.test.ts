@@ -71,3 +71,31 @@ describe('deduplicated tasks', () => {
     ]);
   });
 });
+
+describe('the predecessor of a debounced task', () => {
+  const [holder, earlier] = [idOf(2), idOf(1)];
+  const unique = { ...key, while: 'waiting', ifTaken: 'replace', debounceMs: 1, after: idOf(9) } as const;
+  const spec = specOf({ unique });
+  const held = { taskId: holder, while: 'waiting', version: 1, marks: [] } as const;
+  const findRecorded = (found: FoundKey | undefined, rerun: { isRerun?: true } = {}) => {
+    const [write] = buildClaimParts(layout, { taskId: idOf(3), spec, found, ...rerun });
+    return decodeUnique(write !== undefined && 'data' in write ? (write.data ?? null) : null).after;
+  };
+
+  test.each<[string, FoundKey | undefined, string]>([
+    ['none for a new key', undefined, 'none'],
+    ['a holder that has started', { ...held, task: 'started', after: earlier }, holder],
+    ['none after a holder that has run', { ...held, task: 'finished', after: earlier }, 'none'],
+    ['that of a replaced holder', { ...held, task: 'waiting', marks: [holder], after: earlier }, earlier],
+    ['that of a holder that ended unstarted', { ...held, task: 'finished', marks: [holder], after: earlier }, earlier],
+    ['unknown after a holder of an earlier release', { ...held, task: 'finished' }, 'unknown'],
+    ['known again once the next holder has started', { ...held, task: 'started', after: 'unknown' }, holder],
+  ])('is %s', (_, found, after) => {
+    expect(findRecorded(found)).toBe(after);
+    expect(buildClaimedSpec({ spec, found }).unique?.after ?? 'unknown').toBe(after);
+  });
+
+  test('is not recorded by a manual retry, which may pass a newer task', () => {
+    expect(findRecorded({ ...held, task: 'started', after: 'none' }, { isRerun: true })).toBeUndefined();
+  });
+});

@@ -4,6 +4,7 @@ import { hasDeadline } from '../lifecycle/deadlines.ts';
 import { encodeCancellation, encodeStatus, encodeUnique } from '../records/codec.ts';
 import type { Layout } from '../records/layout.ts';
 import type { TaskId, TaskSpec, TaskStatus } from '../records/task.ts';
+import { isDebounced } from './debounce.ts';
 import { decideClaim, isAbandoned, isHolding, type KeyHolder, type UniqueRecord } from './unique-key.ts';
 
 /** A key as it was read, with the version that a takeover must expect. */
@@ -21,6 +22,8 @@ export interface Claim {
   readonly found: FoundKey | undefined;
   /** `primary`: the submitter may not write a status, so it asks the primary to cancel the replaced task. */
   readonly ends?: 'primary' | undefined;
+  /** Set for a manual retry, whose spec is not written again. */
+  readonly isRerun?: boolean;
 }
 
 /**
@@ -28,11 +31,12 @@ export interface Claim {
  * is rejected if the key changed since it was read, as when a finished holder is retried, or if a waiting holder was
  * assigned.
  */
-export function buildClaimParts(layout: Layout, { taskId, spec, found, ends }: Claim): readonly TransactionPart[] {
+export function buildClaimParts(layout: Layout, claim: Claim): readonly TransactionPart[] {
+  const { taskId, spec, found, ends } = claim;
   const { unique } = spec;
   invariant(unique !== undefined, 'only a task with a unique key claims one');
   const path = layout.unique(unique.hash);
-  const data = encodeUnique(buildRecord({ taskId, spec, found }));
+  const data = encodeUnique(buildRecord(claim));
   const mark = { op: 'create', path: layout.unstarted(unique.hash, taskId), data: null } as const;
   if (found === undefined) return [{ op: 'create', path, data }, mark];
   return [
@@ -61,7 +65,8 @@ export function isReplacing({ spec: { unique, submittedAt }, found }: Pick<Claim
  * Returns the spec to store. A replacing task keeps the place of the first task that it replaced, and its delay is
  * capped, so that debouncing cannot postpone it forever.
  */
-export function buildClaimedSpec({ spec, found }: Pick<Claim, 'spec' | 'found'>): TaskSpec {
+export function buildClaimedSpec({ spec: given, found }: Pick<Claim, 'spec' | 'found'>): TaskSpec {
+  const spec = withAfter(given, found);
   const { unique } = spec;
   if (unique === undefined || found === undefined) return spec;
   const follows = findPredecessor(found);
@@ -80,6 +85,20 @@ export function buildClaimedSpec({ spec, found }: Pick<Claim, 'spec' | 'found'>)
   return { ...claimed, notBefore, unique: { ...replacing, due } };
 }
 
+function withAfter(spec: TaskSpec, found: FoundKey | undefined): TaskSpec {
+  if (!isDebounced(spec)) return spec;
+  const { after: _, ...unique } = spec.unique;
+  const after = findAfter(found);
+  return { ...spec, unique: after === 'unknown' ? unique : { ...unique, after } };
+}
+
+function findAfter(found: FoundKey | undefined): NonNullable<UniqueRecord['after']> {
+  if (found === undefined) return 'none';
+  if (found.after === undefined) return 'unknown';
+  if (found.marks.includes(found.taskId)) return found.after;
+  return found.task === 'started' ? found.taskId : 'none';
+}
+
 /** Returns the earlier task of a key that may still run, although it was cancelled. */
 function findPredecessor(found: FoundKey): TaskId | undefined {
   if (found.while === 'waiting') return undefined;
@@ -88,7 +107,7 @@ function findPredecessor(found: FoundKey): TaskId | undefined {
   return isHolding(found) && isEnding ? found.taskId : undefined;
 }
 
-function buildRecord({ taskId, spec, found }: Claim): UniqueRecord {
+function buildRecord({ taskId, spec, found, isRerun }: Claim): UniqueRecord {
   const { unique, submittedAt } = spec;
   const isReplacement = isReplacing({ spec, found });
   const isInherited = found !== undefined && (isReplacement || !isAbandoned(found));
@@ -103,6 +122,7 @@ function buildRecord({ taskId, spec, found }: Claim): UniqueRecord {
     ...(takenUntil === 0 ? {} : { takenUntil }),
     ...(unique?.ifTaken === undefined ? {} : { since, ...(storedSince !== undefined && { storedSince }) }),
     ...(follows === undefined || follows === taskId ? {} : { follows }),
+    ...(isDebounced(spec) && isRerun !== true && { after: findAfter(found) }),
     ...(hasDeadline(spec) && { hasDeadline: true }),
   };
 }

@@ -1,7 +1,13 @@
-import { type Clock, chunk, codeOf, type Logger } from '@reeve/base';
+import { type Clock, codeOf, type Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { CensusRound, SchedulerState, UncountedTask } from '@reeve/scheduler';
-import { type PrimaryStore, readChangeZxid, STATE_FOLDERS } from '@reeve/task-store';
+import {
+  countTasksPerRead,
+  estimateTaskBytes,
+  type PrimaryStore,
+  readChangeZxid,
+  STATE_FOLDERS,
+} from '@reeve/task-store';
 import { encodeCounts, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
 import { type Controller, type EventType, isTaskState } from './controller.ts';
 
@@ -11,8 +17,9 @@ const DELAY_MS = 200;
 const BYTES_PER_MS = 250;
 /** A round visits every queue, even if they are too many for the record. */
 const QUEUES_PER_MS = 5;
-/** While the scheduler has more unread tasks, a round would only repeat its reads. */
+/** While the scheduler has more unread tasks or bytes, a round would only repeat its reads. */
 const UNREAD_MAX = 2_000;
+const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 const TASKS_PER_READ = 240;
 /** A round of several reads waits this much longer, because the scheduler is usually about to read the same records. */
 const BURST_DELAY_MS = 800;
@@ -58,13 +65,14 @@ export class CountsController implements Controller {
 
   work(): (() => Promise<void>) | undefined {
     if (this.#isBusy) return undefined;
-    const { state, clock } = this.#options;
+    const { client, layout, state, clock } = this.#options;
     const now = clock.now();
     if (this.#lastChanged !== undefined || (state.census.outdatedAt ?? Infinity) <= now)
       this.#beginAt ??= now + this.#delayMs;
     if (this.#beginAt === undefined || now < this.#beginAt) return undefined;
     const isBurst = state.census.uncounted > TASKS_PER_READ && this.#postponedMs < BURST_DELAY_MS;
-    this.#isBusy = !isBurst && state.counts.unread <= UNREAD_MAX;
+    const unreadMax = Math.min(UNREAD_MAX, UNREAD_BYTES_MAX / estimateTaskBytes(client, layout.tasks));
+    this.#isBusy = !isBurst && state.counts.unread <= unreadMax;
     this.#postponedMs = this.#isBusy ? 0 : this.#postponedMs + this.#delayMs;
     this.#beginAt = this.#isBusy ? undefined : now + this.#delayMs;
     return this.#isBusy ? () => this.#runRound() : undefined;
@@ -77,11 +85,14 @@ export class CountsController implements Controller {
   }
 
   async #runRound(): Promise<void> {
-    const { state, store, clock } = this.#options;
+    const { client, layout, state, store, clock } = this.#options;
     this.#zxid = await this.#readZxid();
     if (this.#isStopped) return;
     const round = state.census.beginRound(clock.now());
-    for (const tasks of chunk(round.uncounted, TASKS_PER_READ)) {
+    for (let at = 0; at < round.uncounted.length; ) {
+      const count = Math.min(TASKS_PER_READ, countTasksPerRead(client, layout.tasks, layout.statuses));
+      const tasks = round.uncounted.slice(at, at + count);
+      at += count;
       await this.#count(round, tasks);
       if (this.#isStopped) return;
     }

@@ -17,7 +17,6 @@ import {
   PrimaryStore,
   readBatches,
   SpecCache,
-  TaskStore,
 } from '@reeve/task-store';
 import { FleetStore, readDrainedHosts } from '@reeve/task-store/fleets';
 import {
@@ -53,6 +52,7 @@ import { Preloader } from '../scheduling/preloader.ts';
 import { chooseRetentionLimits } from '../scheduling/retention-limits.ts';
 import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
 import { checkCapacity } from '../scheduling/server-capacity.ts';
+import { SpecReader } from '../scheduling/spec-reader.ts';
 import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
 import { MastersFollower } from './masters-follower.ts';
@@ -110,6 +110,7 @@ export class MasterSession {
   readonly #cluster: ClusterState;
   readonly #watcher: ClusterWatcher;
   readonly #specs: SpecCache;
+  readonly #reader: SpecReader;
   readonly #limits: LimitsFollower;
   readonly #rebalancer: LeaderRebalancer;
   readonly #onRole: (role: MasterRole) => void;
@@ -148,9 +149,11 @@ export class MasterSession {
     const onEvent = (path: string, type: EventType, kind?: PathKind['kind']) => {
       if (path === this.#layout.root) onRootChanged?.();
       if (kind === undefined && path.startsWith(masters)) this.#rebalancer.check();
+      if (kind === 'status' || (kind === 'task' && type === 'deleted')) this.#reader.forget(path);
       this.#term?.changed(path, type, kind);
     };
     this.#specs = new SpecCache(this.#layout);
+    this.#reader = new SpecReader(client, this.#layout);
     this.#watcher = new ClusterWatcher({
       client,
       layout: this.#layout,
@@ -276,8 +279,8 @@ export class MasterSession {
     this.#become('backup');
     if (this.#isStopped || this.#term !== undefined || !this.#watcher.isSynced) return;
     const { clock, logger } = this.#settings;
-    const store = new TaskStore(this.#client, this.#layout);
-    this.#preloader ??= new Preloader({ cluster: this.#cluster, store, limitsFollower: this.#limits, clock, logger });
+    const reader = this.#reader;
+    this.#preloader ??= new Preloader({ cluster: this.#cluster, reader, limitsFollower: this.#limits, clock, logger });
   }
 
   #stopPreloading(): PreloadedSpecs | undefined {
@@ -372,6 +375,7 @@ export class MasterSession {
       store,
       assigner,
       specs: this.#specs,
+      reader: this.#reader,
       limitsFollower: this.#limits,
       controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, audit, ...accounting],
       keys,

@@ -12,6 +12,8 @@ const FOLDERS_PER_READ = 4;
 /** Folder stats read per request. */
 const STATS_PER_READ = 256;
 const READS_IN_FLIGHT = 8;
+/** About 1 MiB of task ids. The other namespaces of the session wait behind the listings in flight. */
+const NAMES_IN_FLIGHT = 26_000;
 
 export interface ClusterWatcherOptions {
   readonly client: Coordination;
@@ -124,19 +126,21 @@ export class ClusterWatcher {
   /** Most buckets are empty, and one request can check the stats of many. */
   async #listBuckets(listings: readonly Listing[]): Promise<void> {
     const full: Listing[] = [];
+    let namesMax = 1;
     await eachLimited(chunk(listings, STATS_PER_READ), READS_IN_FLIGHT, async (some) => {
       const results = await this.#options.client.multiRead(some.map(({ path }): ReadPart => ({ op: 'getData', path })));
       for (const [i, result] of results.entries()) {
         const listing = some[i] as Listing;
+        if ('stat' in result) namesMax = Math.max(namesMax, result.stat.numChildren);
         if ('stat' in result && result.stat.numChildren === 0) this.#options.cluster.list(listing.folder, []);
         else full.push(listing);
       }
     });
-    await this.#listAll(full);
+    await this.#listAll(full, Math.min(READS_IN_FLIGHT, Math.ceil(NAMES_IN_FLIGHT / FOLDERS_PER_READ / namesMax)));
   }
 
-  async #listAll(listings: readonly Listing[]): Promise<void> {
-    await eachLimited(chunk(listings, FOLDERS_PER_READ), READS_IN_FLIGHT, (some) => this.#listSome(some));
+  async #listAll(listings: readonly Listing[], readsInFlight = READS_IN_FLIGHT): Promise<void> {
+    await eachLimited(chunk(listings, FOLDERS_PER_READ), readsInFlight, (some) => this.#listSome(some));
   }
 
   async #listSome(listings: readonly Listing[]): Promise<void> {

@@ -1,12 +1,11 @@
 import { type Clock, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { type ClusterState, type PreloadedSpecs, StandbyState } from '@reeve/scheduler';
-import type { TaskStore } from '@reeve/task-store';
 import type { RecordResult, TaskSpec } from '@reeve/tasks';
 import type { LimitsFollower } from './limits-follower.ts';
+import type { SpecReader } from './spec-reader.ts';
 
 const TICK_MS = 1_000;
-const TASKS_PER_READ = 500;
 /** With more task changes per tick, reading competes with the cluster's work. */
 const BUSY_CHANGES_MIN = 1_000;
 /** The pause after a read in a busy cluster, as a multiple of the read's duration. */
@@ -14,7 +13,7 @@ const BUSY_PAUSE_FACTOR = 19;
 
 export interface PreloaderOptions {
   readonly cluster: ClusterState;
-  readonly store: Pick<TaskStore, 'readSpecs'>;
+  readonly reader: SpecReader;
   readonly limitsFollower: LimitsFollower;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -56,14 +55,14 @@ export class Preloader {
 
   /** Never rejects. The next tick repeats a read that failed. */
   async #read(state: StandbyState): Promise<void> {
-    const { store, limitsFollower, clock, logger } = this.#options;
-    const views = state.takeUnread(TASKS_PER_READ);
+    const { reader, limitsFollower, clock, logger } = this.#options;
+    const views = state.takeUnread(reader.batchSize);
     this.#isReading = views.length > 0;
     if (!this.#isReading) return;
     const startedAt = clock.now();
     try {
       await limitsFollower.catchUp();
-      const specs = await store.readSpecs(views.map(({ taskId }) => taskId));
+      const specs = await reader.readSpecs(views.map(({ taskId }) => taskId));
       if (state !== this.#state) return;
       for (const [at, view] of views.entries()) state.learn(view, specs[at] as RecordResult<TaskSpec>);
       const pauseMs = this.#isClusterBusy ? (clock.now() - startedAt) * BUSY_PAUSE_FACTOR : 0;

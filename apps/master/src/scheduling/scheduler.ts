@@ -22,6 +22,7 @@ import type { MasterSettings } from '../master-options.ts';
 import type { Assigner } from './assigner.ts';
 import type { Limits, LimitsFollower } from './limits-follower.ts';
 import { RepairRunner, type UnreadableTask } from './repair-runner.ts';
+import type { SpecReader } from './spec-reader.ts';
 
 /** Assignment writes in flight, so that workers read one while the next is written. */
 const ASSIGNS_IN_FLIGHT = 4;
@@ -61,6 +62,7 @@ export interface SchedulerOptions {
   readonly store: PrimaryStore;
   readonly assigner: Assigner;
   readonly specs: SpecCache;
+  readonly reader: SpecReader;
   readonly limitsFollower: LimitsFollower;
   readonly controllers: readonly Controller[];
   readonly keys: KeySweeper;
@@ -80,6 +82,7 @@ export class Scheduler {
   readonly #store: PrimaryStore;
   readonly #assigner: Assigner;
   readonly #specs: SpecCache;
+  readonly #reader: SpecReader;
   readonly #limitsFollower: LimitsFollower;
   readonly #controllers: readonly Controller[];
   readonly #taskFollowers: readonly Controller[];
@@ -93,6 +96,7 @@ export class Scheduler {
   readonly #sweeping: NodeJS.Timeout;
   #assigns = 0;
   #reads = 0;
+  #uncountedReads = 0;
   #isLoadingWorkers = false;
   #nextPass: NodeJS.Immediate | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -108,6 +112,7 @@ export class Scheduler {
     this.#store = store;
     this.#assigner = assigner;
     this.#specs = specs;
+    this.#reader = options.reader;
     this.#limitsFollower = options.limitsFollower;
     this.#controllers = controllers;
     this.#taskFollowers = controllers.filter(({ followsTasks }) => followsTasks);
@@ -189,11 +194,12 @@ export class Scheduler {
     const lingersUntil = this.#linger.findEnd(this.#clock.now());
     if (lingersUntil !== undefined) return this.#wakeAt(lingersUntil);
     if (this.#state.adoptPreloaded()) this.wake();
+    // Before the tasks, whose payloads can take long to arrive.
+    this.#loadWorkers();
     this.#loadUncounted();
     this.#assign();
     // Specs found in the cache can be assigned immediately.
     if (this.#read()) this.#assign();
-    this.#loadWorkers();
     this.#runRepairs();
     this.#runControllers();
     let dueAt = this.#state.dueAt ?? NEVER;
@@ -203,11 +209,18 @@ export class Scheduler {
 
   /** Reads the specs of tasks assigned in an earlier term, to count them towards concurrency limits. */
   #loadUncounted(): void {
+    if (this.#uncountedReads === READS_IN_FLIGHT) return;
     const tasks = this.#state.takeUncounted(TASKS_PER_READ);
     if (tasks.length === 0) return;
+    this.#uncountedReads += 1;
     this.#run(async () => {
-      const found = await this.#store.readTasks(tasks);
-      for (const [i, task] of tasks.entries()) this.#state.learnQueue(task, found[i] as TaskRecords);
+      for (let at = 0; at < tasks.length && !this.#isStopped; ) {
+        const some = tasks.slice(at, at + this.#reader.batchSize);
+        at += some.length;
+        const found = await this.#store.readTasks(some);
+        for (const [i, task] of some.entries()) this.#state.learnQueue(task, found[i] as TaskRecords);
+      }
+      this.#uncountedReads -= 1;
     });
   }
 
@@ -228,10 +241,12 @@ export class Scheduler {
   /** Reads the specs of waiting tasks. Returns whether any came from the cache. */
   #read(): boolean {
     let hasCacheHits = false;
+    const { batchSize, taskBytes } = this.#reader;
+    this.#state.expectTaskBytes(taskBytes);
     while (this.#reads < READS_IN_FLIGHT) {
       // One read always proceeds, so that the whole backlog is read eventually.
       const lookahead = this.#reads === 0 ? Number.POSITIVE_INFINITY : this.#lookahead;
-      const tasks = this.#state.takeUnread(TASKS_PER_READ, lookahead);
+      const tasks = this.#state.takeUnread(Math.min(TASKS_PER_READ, batchSize), lookahead);
       if (tasks.length === 0) break;
       const catchingUp = this.#limitsFollower.catchUp();
       const known = catchingUp === undefined ? this.#specs.getRecords(tasks) : undefined;
@@ -248,7 +263,7 @@ export class Scheduler {
     this.#reads += 1;
     this.#run(async () => {
       if (after !== undefined) await after;
-      this.#learn(tasks, await this.#store.readTasks(tasks));
+      this.#learn(tasks, await this.#reader.readTasks(this.#store, tasks));
       this.#reads -= 1;
     });
   }

@@ -18,6 +18,7 @@ export type { Repair } from './repair.ts';
 export type { FinishedParent, FinishedTasks, Retention } from './retention/finished-tasks.ts';
 export * from './scheduler-state.ts';
 export type { PreloadedSpecs } from './standby/preloaded-specs.ts';
+export { SpecTrimmer } from './standby/spec-trimmer.ts';
 export { StandbyState } from './standby/standby-state.ts';
 export type { QueueBacklog } from './statistics/queue-backlog.ts';
 export type { QueueSurvey } from './statistics/queue-survey.ts';

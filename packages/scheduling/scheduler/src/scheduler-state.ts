@@ -90,6 +90,8 @@ export class SchedulerState implements ClusterStateListener {
   readonly #repairs: PendingRepairs;
   /** Live workers whose record must be read. */
   readonly #newcomers = new Set<WorkerView>();
+  /** Those that were taken for reading, until the next call of `takeNewcomers`. */
+  #loading: readonly WorkerView[] = NONE;
   readonly #assignedTwice: TaskId[] = [];
   /** Tasks assigned by an earlier primary, whose queues are unread. */
   #inherited: PendingTask[] = [];
@@ -158,6 +160,9 @@ export class SchedulerState implements ClusterStateListener {
       loads: [...this.#workerLoads.all()],
       pendingOf: (taskId) => this.#cluster.task(taskId)?.pending,
       gates: this.#gates,
+      hasUnreadWorkers: [...this.#newcomers, ...this.#loading].some(
+        ({ workerId, alive }) => alive && this.#workerLoads.get(workerId) === undefined,
+      ),
       lacksResources: (readyQueue) => this.resources.isBlocked(readyQueue),
     });
   }
@@ -302,7 +307,12 @@ export class SchedulerState implements ClusterStateListener {
     return this.#backlog.takeUnread(countMax, isUrgent ? 'full' : 'background');
   }
 
-  /** Applies the records read for a task. An unreadable task is set aside. */
+  /** Sets the expected size of a task's records, which decides whether reading lags. */
+  expectTaskBytes(bytes: number): void {
+    this.#backlog.expectTaskBytes(bytes);
+  }
+
+  /** Applies the records read for a task. One without any is read later, and an unreadable one is set aside. */
   learnTask(task: PendingTask, found: TaskRecords): 'learned' | 'set aside' {
     // Any change to the task meanwhile has ended its `reading` stage.
     if (task.stage !== 'reading') return 'learned';
@@ -359,6 +369,9 @@ export class SchedulerState implements ClusterStateListener {
     this.#deadlines.learn(task, spec.value);
     this.#backlog.learnSpec(task, spec);
     this.#preloaded.request(task.keys);
+    const earlier =
+      task.after === undefined || task.after === 'none' ? undefined : this.#cluster.task(task.after)?.pending;
+    if (earlier !== undefined) this.#backlog.expedite(earlier);
     this.cancellations.learnSpec(task.taskId, spec.value);
     const view = this.#cluster.task(task.taskId);
     if (view !== undefined) this.expiringTasks.learnSpec(view, spec.value);
@@ -367,12 +380,11 @@ export class SchedulerState implements ClusterStateListener {
     if (parent !== undefined) this.shares.markParent(this.#cluster.task(parent)?.pending);
   }
 
-  /** Takes the live workers whose record must be read. */
+  /** Takes the live workers whose record must be read. Call it again once they have been read. */
   takeNewcomers(): readonly WorkerView[] {
-    if (this.#newcomers.size === 0) return NONE;
-    const taken = [...this.#newcomers];
-    this.#newcomers.clear();
-    return taken;
+    this.#loading = this.#newcomers.size === 0 ? NONE : [...this.#newcomers];
+    if (this.#loading.length > 0) this.#newcomers.clear();
+    return this.#loading;
   }
 
   /** Applies a worker's record. Returns whether the worker is new in this term. */

@@ -53,6 +53,13 @@ interface AssignOptions extends RequestOptions {
   readonly extraParts?: ((decision: Decision) => readonly TransactionPart[]) | undefined;
 }
 
+interface ReadTasksOptions extends RequestOptions {
+  /** Stops after about this many bytes. The remaining tasks get no records. */
+  readonly bytesMax?: number;
+  /** Whether the caller already has a task's spec. */
+  readonly hasSpec?: (taskId: TaskId) => boolean;
+}
+
 export interface AssignmentKey {
   readonly taskId: TaskId;
   readonly workerId: string;
@@ -309,17 +316,23 @@ export class PrimaryStore {
   }
 
   /** Reads the unread records of waiting tasks in bulk. */
-  async readTasks(tasks: readonly PendingTask[], options?: RequestOptions): Promise<readonly TaskRecords[]> {
+  async readTasks(
+    tasks: readonly PendingTask[],
+    { hasSpec, bytesMax = Number.POSITIVE_INFINITY, ...options }: ReadTasksOptions = {},
+  ): Promise<readonly TaskRecords[]> {
     // Capture what is unread now, because the tasks may change before the replies arrive.
     const paths: string[] = [];
     const unread = tasks.map(({ taskId, requirements, retryUnread }) => {
-      if (requirements === undefined) paths.push(this.#layout.task(taskId));
+      const spec = requirements === undefined && hasSpec?.(taskId) !== true;
+      if (spec) paths.push(this.#layout.task(taskId));
       if (retryUnread) paths.push(this.#layout.retry(taskId));
-      return { spec: requirements === undefined, retry: retryUnread };
+      return { spec, retry: retryUnread };
     });
-    const results = await readAll(this.#client, paths, options);
+    const results = await readAll(this.#client, paths, { ...options, bytesMax });
     let at = 0;
     const records = unread.map(({ spec, retry }): TaskRecords => {
+      // A task's spec and retry record are read together or not at all.
+      if (at === results.length) return {};
       const found = spec ? { spec: toSpecResult(results[at++]) } : {};
       return retry ? { retry: toRecordResult('retry', results[at++], decodeRetry), ...found } : found;
     });

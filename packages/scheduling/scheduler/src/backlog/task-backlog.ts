@@ -69,6 +69,16 @@ export class TaskBacklog {
     this.#gates.serial.remove(task);
   }
 
+  /** Sets the expected size of a task's records. */
+  expectTaskBytes(bytes: number): void {
+    this.#unread.taskBytes = bytes;
+  }
+
+  /** Has a task read next, if it is unread. */
+  expedite(task: PendingTask): void {
+    this.#unread.expedite(task);
+  }
+
   /** Takes the next tasks to read. They stay in the `reading` stage until `enter` or `leave`. */
   takeUnread(countMax: number, pace: ReadPace): readonly PendingTask[] {
     return this.#unread.take(countMax, pace);

@@ -5,12 +5,14 @@ import { isOlder, type PendingTask } from './pending-task.ts';
 /** `background` reads inherited tasks only in alternation with new ones. */
 export type ReadPace = 'full' | 'background';
 
-/** From this many unread new tasks on, reading lags behind submissions. */
+/** From this many unread new tasks or bytes on, reading lags behind submissions. */
 const LAG_MIN = 10_000;
+const LAG_BYTES_MIN = 32 * 1024 * 1024;
 /** The number of latest arrivals that may be read out of order while reading lags. */
 const LATEST_MAX = 500;
-/** The number of inherited tasks that are read out of order, if there are at least `LAG_MIN`. */
+/** The number and size of the inherited tasks that are read out of order while reading lags. */
 const NEWEST_MAX = 4_000;
+const NEWEST_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
  * The waiting tasks whose spec or retry record must be read. New submissions and retries do not queue behind the tasks
@@ -20,6 +22,8 @@ const NEWEST_MAX = 4_000;
  * failover, alternate with the oldest.
  */
 export class UnreadTasks {
+  /** The expected size of a task's records. */
+  taskBytes = 0;
   readonly #fresh = new NearlySortedQueue<PendingTask>(isOlder);
   readonly #inherited = new NearlySortedQueue<PendingTask>(isOlder);
   /** Entries of `#inherited`. */
@@ -29,6 +33,8 @@ export class UnreadTasks {
   /** Entries of `#fresh`, in order of arrival. */
   #latest: PendingTask[] = [];
   #end: 'oldest' | 'latest' = 'oldest';
+  /** Entries of either kind that a task is waiting for. */
+  readonly #urgent: PendingTask[] = [];
   #count = 0;
 
   get count(): number {
@@ -40,7 +46,7 @@ export class UnreadTasks {
     this.#count += 1;
     if (task.isInherited) return this.#addInherited(task);
     this.#fresh.push(task);
-    if (this.#fresh.size < LAG_MIN) return;
+    if (!this.#lags(this.#fresh)) return;
     if (this.#latest.length === 2 * LATEST_MAX) this.#latest = this.#latest.slice(LATEST_MAX);
     this.#latest.push(task);
   }
@@ -54,6 +60,11 @@ export class UnreadTasks {
     this.#newest.push(task);
   }
 
+  /** Has an unread task read next. */
+  expedite(task: PendingTask): void {
+    if (task.stage === 'unread') this.#urgent.push(task);
+  }
+
   /** Marks a task as no longer unread. Its entry is removed lazily. */
   drop(task: PendingTask): void {
     task.stage = 'away';
@@ -62,6 +73,8 @@ export class UnreadTasks {
 
   /** Takes the next batch and puts its tasks in the `reading` stage. */
   take(countMax: number, pace: ReadPace): readonly PendingTask[] {
+    const urgent = this.#urgent.length === 0 ? undefined : this.#takeFrom(this.#urgent, countMax);
+    if (urgent !== undefined && urgent.length > 0) return urgent;
     if (this.#turn === 'inherited' && this.#fresh.size > 0) {
       const inherited = this.#takeInherited(countMax);
       if (inherited.length > 0) return inherited;
@@ -82,10 +95,16 @@ export class UnreadTasks {
 
   #takeInherited(countMax: number): readonly PendingTask[] {
     this.#turn = 'fresh';
-    if (this.#inherited.size < LAG_MIN && this.#newest.size > 0) this.#newest = new Heap(isOlder);
+    const lags = this.#lags(this.#inherited);
+    if (this.#inherited.size === 0 && this.#newest.size > 0) this.#newest = new Heap(isOlder);
+    while (lags && this.#newest.size * this.taskBytes > NEWEST_BYTES_MAX) this.#newest.pop();
     this.#inheritedEnd = this.#inheritedEnd === 'oldest' ? 'newest' : 'oldest';
-    const newest = this.#inheritedEnd === 'newest' ? this.#takeFrom(this.#newest, countMax) : [];
+    const newest = lags && this.#inheritedEnd === 'newest' ? this.#takeFrom(this.#newest, countMax) : [];
     return newest.length > 0 ? newest : this.#takeFrom(this.#inherited, countMax);
+  }
+
+  #lags({ size }: { readonly size: number }): boolean {
+    return size >= LAG_MIN || size * this.taskBytes >= LAG_BYTES_MIN;
   }
 
   #takeFrom(tasks: { pop(): PendingTask | undefined }, countMax: number): readonly PendingTask[] {

@@ -47,7 +47,7 @@ export class Gates {
     });
     this.reservations = reservations;
     this.concurrency = new ConcurrencyGate({ blocked, reservations, findView });
-    this.serial = new SerialGate(blocked, this.concurrency);
+    this.serial = new SerialGate(blocked, this.concurrency, (taskId) => findView(taskId)?.pending);
     this.rates = new RateGate({ blocked, reservations, now });
     this.#all = [this.pauses, this.serial, this.concurrency, this.rates];
   }

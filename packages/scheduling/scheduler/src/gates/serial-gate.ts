@@ -1,5 +1,6 @@
 import { Heap } from '@reeve/base';
-import { isSerialKey } from '@reeve/tasks';
+import { isSerialKey, type TaskId } from '@reeve/tasks';
+import { isDebounceLimitKey } from '@reeve/tasks/debounce';
 import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';
@@ -21,10 +22,12 @@ export class SerialGate implements Gate {
   readonly #awaitingReads = new Map<string, number>();
   readonly #blocked: BlockedTasks;
   readonly #holders: ConcurrencyGate;
+  readonly #findTask: (taskId: TaskId) => PendingTask | undefined;
   /** The arrival number of the first unread task, as of the last plan. */
   #readUpTo = 0;
 
-  constructor(blocked: BlockedTasks, holders: ConcurrencyGate) {
+  constructor(blocked: BlockedTasks, holders: ConcurrencyGate, findTask: (taskId: TaskId) => PendingTask | undefined) {
+    this.#findTask = findTask;
     this.#blocked = blocked;
     this.#holders = holders;
   }
@@ -72,9 +75,16 @@ export class SerialGate implements Gate {
 
   #isNext(task: PendingTask, key: string): boolean {
     if (this.findNext(key) !== task) return false;
-    if (task.arrivedAs < this.#firstUnread()) return true;
+    if (task.arrivedAs < this.#firstUnread() || this.#knowsDebouncedPredecessors(task, key)) return true;
     this.#awaitingReads.set(key, task.arrivedAs);
     return false;
+  }
+
+  /** Only the task that a debounced task names can be ahead of it unseen. `ConcurrencyGate` waits for those with a retry record. */
+  #knowsDebouncedPredecessors({ after }: PendingTask, key: string): boolean {
+    if (after === undefined || !isDebounceLimitKey(key)) return false;
+    const earlier = after === 'none' ? undefined : this.#findTask(after);
+    return earlier === undefined || earlier.requirements !== undefined;
   }
 
   #firstUnread(): number {

@@ -8,11 +8,15 @@ const ANY_COMMAND: Work = { kind: 'command', argv: [] };
 export class SpecTrimmer {
   readonly #shared = new Map<string, object>();
 
-  trim({ value: spec, czxid, isDue }: StoredSpec): StoredSpec {
+  trim({ value: spec, czxid, isDue, requirements: known }: StoredSpec): StoredSpec {
     const { tags: _tags, trace: _trace, notify: _notify, schedule: _schedule, by: _by, ...kept } = spec;
     const work: Work =
       spec.work.kind === 'handler' ? { kind: 'handler', handler: spec.work.handler, payload: null } : ANY_COMMAND;
-    const { requirements, ...common } = this.#share({ requirements: toRequirements(spec), work, retry: spec.retry });
+    const { requirements, ...common } = this.#share({
+      requirements: known ?? toRequirements(spec),
+      work,
+      retry: spec.retry,
+    });
     if (needsOwnSpec(spec)) return { value: { ...kept, ...common }, czxid, requirements, ...(isDue && { isDue }) };
     return this.#share({ value: { ...kept, ...common, submittedAt: 0, position: 0 }, czxid: 0, requirements });
   }

@@ -26,6 +26,8 @@ export interface SurveySources {
   readonly loads: readonly WorkerLoad[];
   readonly pendingOf: (taskId: TaskId) => PendingTask | undefined;
   readonly gates: Gates;
+  /** Whether a live worker is missing from `loads`, because its record has not been read yet. */
+  readonly hasUnreadWorkers: boolean;
   readonly lacksResources: (readyQueue: ReadyQueue) => boolean;
 }
 
@@ -35,6 +37,7 @@ export function surveyQueues({
   loads,
   pendingOf,
   gates,
+  hasUnreadWorkers,
   lacksResources,
 }: SurveySources): readonly QueueSurvey[] {
   const found = new Map<string, QueueSurvey>();
@@ -73,7 +76,8 @@ export function surveyQueues({
     }
     const { readySince } = readyQueue;
     survey.readySince = Math.min(survey.readySince ?? readySince, readySince);
-    const reason = findWorkerReason(readyQueue, workers) ?? gates.findQueueBlock(head)?.code ?? 'next_in_line';
+    const workerReason = hasUnreadWorkers && !readyQueue.isServed ? undefined : findWorkerReason(readyQueue, workers);
+    const reason = workerReason ?? gates.findQueueBlock(head)?.code ?? 'next_in_line';
     if (reason !== 'next_in_line') block(survey, reason, ready);
     else if (lacksResources(readyQueue)) block(survey, 'resources_busy', ready);
   }

@@ -49,11 +49,14 @@ const SLOW_TAKEOVER: readonly Patch[] = [
       async #readLate(kind, tasks) {
         const delayMs = this.epoch > 1 && kind === this.#slowKind ? this.#slowUntil - performance.now() : 0;
         if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
-        return this.#store.readTasks(tasks);
+        return kind === 'waiting' ? this.#reader.readTasks(this.#store, tasks) : this.#store.readTasks(tasks);
       }`,
   },
-  { find: 'found = await this.#store.readTasks(tasks);', replace: "found = await this.#readLate('running', tasks);" },
-  { find: '(tasks, await this.#store.readTasks(tasks))', replace: "(tasks, await this.#readLate('waiting', tasks))" },
+  { find: 'found = await this.#store.readTasks(some);', replace: "found = await this.#readLate('running', some);" },
+  {
+    find: '(tasks, await this.#reader.readTasks(this.#store, tasks))',
+    replace: "(tasks, await this.#readLate('waiting', tasks))",
+  },
 ];
 
 /** Spreads tasks over 4 buckets instead of 256, with pages to match. A short run otherwise spends much of its time on empty folders. */

@@ -13,6 +13,7 @@ import { SimulatedStore } from './blobs/simulated-store.ts';
 import { SHARED } from './checkers/fairness.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
+import { linkFaults } from './runtime/socket.ts';
 import { GRACE_MS, LIMITS, OFFER, OWN_LIMIT, RATE_SETTINGS, RATES, RETAIN_GRACE_MS, TUNED } from './settings.ts';
 import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
@@ -173,7 +174,9 @@ export class Cluster {
     const { seed, clockSkewMs: skewMax } = this.#setup;
     const clockSkewMs = new SeededRandom(seed, `clock ${name}`).integer(-skewMax, skewMax);
     this.#nextPlace += 1;
-    return new SimProcess({ world: this.world, name, place: this.#nextPlace, clockSkewMs });
+    const process = new SimProcess({ world: this.world, name, place: this.#nextPlace, clockSkewMs });
+    linkFaults(process).bytesPerMs = this.#setup.linkKBps;
+    return process;
   }
 
   #boot(node: Node): void {

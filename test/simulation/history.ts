@@ -99,6 +99,10 @@ export interface Payload {
   readonly failingRuns?: number;
   /** The fence of the attempt that submitted this child. */
   readonly parentFence?: number;
+  /** The task must start this soon after its submit. */
+  readonly startsWithinMs?: number;
+  /** Makes the payload large. */
+  readonly padding?: string;
   /** How many tasks the schedule of this task must submit in total. */
   readonly ticks?: number;
 }

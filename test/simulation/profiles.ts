@@ -30,6 +30,8 @@ const ALL_STORIES = {
   burst: 0.2,
   'unique-burst': 0,
   starvation: 0,
+  'large-backlog': 0,
+  probe: 0,
   graph: 0,
   'workflow-waits': 0,
   tenants: 0.1,

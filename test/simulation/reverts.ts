@@ -28,8 +28,36 @@ const READ_WHILE_COMPLETING: Patch = {
   replace: "if (phase !== 'open') continue;",
 };
 
+/** Sends 60 records per request and nine requests per read, whatever their size. */
+const READS_BY_COUNT: readonly Patch[] = [
+  { find: 'const REPLY_BYTES = 128 * 1024;', replace: 'const REPLY_BYTES = 1e12;' },
+  { find: 'const REPLY_BYTES_MAX = 256 * 1024;', replace: 'const REPLY_BYTES_MAX = 1e9;' },
+  { find: 'return this.#bytes < WINDOW_BYTES && this.#requests < REQUESTS_MAX;', replace: 'return true;' },
+];
+
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'reads-bounded-by-count': {
+    bug: 'a new task waits behind the payloads that a new primary has requested',
+    patches: READS_BY_COUNT,
+    rules: ['held-up'],
+    plan: 'large-backlog-on-slow-links.plan',
+  },
+  'heartbeat-behind-replies': {
+    bug: 'a client drops a connection that delivers data, because its ping is answered only after that data',
+    patches: [
+      ...READS_BY_COUNT,
+      { find: 'Math.max(deadline, receivedAt + timeoutMs * OVERDUE_SHARE)', replace: 'deadline' },
+    ],
+    rules: ['link-starved'],
+    plan: 'large-backlog-on-slow-links.plan',
+  },
+  'debounce-waits-for-backlog': {
+    bug: 'a debounced task waits until a new primary has read the tasks of all queues',
+    patches: [remove('|| this.#knowsDebouncedPredecessors(task, key)')],
+    rules: ['held-up'],
+    plan: 'large-backlog-on-slow-links.plan',
+  },
   'step-without-reset': {
     bug: 'the chunks of a failed try of a step stay valid',
     patches: [remove('attempt.streams?.beginStep(name);')],

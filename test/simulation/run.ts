@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import { World } from '@reeve/simulator';
 import { COLLECTION_MS, type SimulatedStore, STORE_FAULTS } from './blobs/simulated-store.ts';
+import { checkConnections, checkProbes } from './checkers/bandwidth.ts';
 import { checkHistory } from './checkers/check-history.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
@@ -13,7 +14,7 @@ import { checkSwarm } from './checkers/swarm/check-swarm.ts';
 import { listPairs } from './checkers/swarm/coverage.ts';
 import { type Evidence, listSubjects } from './checkers/swarm/subject.ts';
 import { Calm } from './checkers/swarm/timing.ts';
-import { Cluster } from './cluster.ts';
+import { Cluster, type Node } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, FAULTS, LINK_FAULTS } from './faults.ts';
 import { isHanging, type Violation } from './history.ts';
 import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts';
@@ -74,6 +75,10 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
   for (const violation of checkNotices(history.commits)) recorder.report(violation);
   for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
+  for (const violation of checkProbes(ledger.tasks, history)) recorder.report(violation);
+  if (plan.setup.linkKBps > 0 && faults.every(({ action }) => isKeyOf(EXIT_FAULTS, action))) {
+    for (const violation of checkConnections(run.nodes)) recorder.report(violation);
+  }
   const evidence = run.collectEvidence(plan.steps);
   for (const violation of checkSwarm(evidence)) recorder.report(violation);
   if (plan.setup.blobs === 1) {
@@ -110,6 +115,10 @@ class Run {
     );
     this.#cluster = new Cluster(this.world, setup, this.recorder);
     this.#operator = new Operator(this.#cluster, this.recorder);
+  }
+
+  get nodes(): Iterable<Node> {
+    return this.#cluster.nodes.values();
   }
 
   /** Starts the coordinators, the masters, and then the workers and clients. Returns whether all of them came up. */

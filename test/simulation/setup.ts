@@ -16,6 +16,8 @@ export const DEFAULT_SETUP = {
   fallback: 0,
   /** 1: every value goes through a blob store. */
   blobs: 0,
+  /** The bandwidth of each connection of a master, worker or client, in kilobytes per second and direction. 0: unlimited. */
+  linkKBps: 0,
   /** How many identities have a role. Each adds an entry to the ACL of every znode, and so to the size of transactions. */
   viewers: 0,
 };

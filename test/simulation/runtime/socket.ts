@@ -8,11 +8,17 @@ const OPCODE_OFFSET = 8;
 const LENGTH_BYTES = 4;
 const XID_OFFSET = 4;
 const WATCH_EVENT_XID = -1;
+/** On a link of limited bandwidth, replies arrive in pieces of this size. */
+const SEGMENT_BYTES = 16 * 1024;
 
 /** The faults that are armed on the connections of one process. */
 export interface LinkFaults {
   /** Extra latency in each direction. */
   latencyMs: number;
+  /** The bandwidth in each direction; unlimited if 0 or absent. Data waits in socket buffers of unlimited size. */
+  bytesPerMs?: number;
+  /** How many connections the process has opened. */
+  connections?: number;
   /** Drops all replies from the next transaction on, and closes the connection `closeAfterMs` later. */
   lostReply?: { readonly closeAfterMs: number } | undefined;
   /** Closes the connection after `replies` more replies; repeats for `connections` connections. */
@@ -48,6 +54,8 @@ export class SimSocket extends EventEmitter {
   readonly #faults: LinkFaults;
   /** When the last delayed delivery is due in each direction; later ones must not overtake it. */
   readonly #dueMs = { in: -1, out: -1 };
+  /** When the link will have transmitted all data so far, in each direction. */
+  readonly #freeMs = { in: 0, out: 0 };
   #stream: Stream | undefined;
   #isDestroyed = false;
   #dropsReplies = false;
@@ -58,6 +66,7 @@ export class SimSocket extends EventEmitter {
     this.#process = process;
     this.#faults = linkFaults(process);
     this.#faults.socket = this;
+    this.#faults.connections = (this.#faults.connections ?? 0) + 1;
     if (process.name !== 'admin') listConnectTimes(process.world).push(process.world.timeline.nowMs);
     process.after(process.world.network.delayMs(), () => this.#connect(port));
   }
@@ -65,7 +74,9 @@ export class SimSocket extends EventEmitter {
   write(bytes: Uint8Array): boolean {
     const frames = Buffer.from(bytes);
     const stream = this.#stream;
-    this.#delay('out', () => stream?.send(frames));
+    // The simulated coordinators take only whole frames.
+    for (const piece of this.#faults.bytesPerMs ? splitAt(frames, frameOffsets(frames)) : [frames])
+      this.#delay('out', () => stream?.send(piece), piece.length);
     const { lostReply } = this.#faults;
     if (
       lostReply !== undefined &&
@@ -123,12 +134,15 @@ export class SimSocket extends EventEmitter {
   }
 
   #receive(event: 'data' | 'close', bytes?: Buffer): void {
-    this.#delay('in', () => this.#process.enter(() => this.#isDestroyed || this.emit(event, bytes)));
+    for (const piece of bytes !== undefined && this.#faults.bytesPerMs ? toSegments(bytes) : [bytes])
+      this.#delay('in', () => this.#process.enter(() => this.#isDestroyed || this.emit(event, piece)), piece?.length);
   }
 
-  #delay(direction: 'in' | 'out', deliver: () => void): void {
+  #delay(direction: 'in' | 'out', deliver: () => void, bytes = 0): void {
     const { timeline } = this.#process.world;
-    const { latencyMs } = this.#faults;
+    const { bytesPerMs } = this.#faults;
+    this.#freeMs[direction] = Math.max(this.#freeMs[direction], timeline.nowMs) + (bytesPerMs ? bytes / bytesPerMs : 0);
+    const latencyMs = this.#faults.latencyMs + (this.#freeMs[direction] - timeline.nowMs);
     if (latencyMs === 0 && this.#dueMs[direction] < timeline.nowMs) return deliver();
     // The small step keeps the order where floating-point sums would tie or swap.
     this.#dueMs[direction] = Math.max(this.#dueMs[direction] + 0.001, timeline.nowMs + latencyMs);
@@ -141,4 +155,13 @@ function frameOffsets(bytes: Buffer): number[] {
   const offsets: number[] = [];
   for (let at = 0; at < bytes.length; at += LENGTH_BYTES + bytes.readInt32BE(at)) offsets.push(at);
   return offsets;
+}
+
+function toSegments(bytes: Buffer): Buffer[] {
+  const offsets = Array.from({ length: Math.ceil(bytes.length / SEGMENT_BYTES) }, (_, at) => at * SEGMENT_BYTES);
+  return splitAt(bytes, offsets);
+}
+
+function splitAt(bytes: Buffer, offsets: readonly number[]): Buffer[] {
+  return offsets.map((offset, at) => bytes.subarray(offset, offsets[at + 1]));
 }

@@ -59,6 +59,20 @@ export const STORIES = {
 
   'unique-burst': uniqueBurstStory,
 
+  /** Tasks with large inline payloads, which wait in another queue for `delayMs`. */
+  'large-backlog': story(
+    { count: [100], kilobytes: [200], delayMs: [20_000] },
+    (client, { count, kilobytes, delayMs }) =>
+      client.submitAll(
+        times(count, () => ({ payload: { padding: 'x'.repeat(kilobytes * 1_000) }, queue: 'other', delayMs })),
+      ),
+  ),
+
+  /** A small task that nothing may hold up. */
+  probe: story({ withinMs: [2_000], debounced: FLAG }, (client, { withinMs, debounced }) =>
+    client.submit({ startsWithinMs: withinMs }, debounced === 1 ? { debounce: { key: 'probe', wait: 1 } } : {}),
+  ),
+
   /** A task that hangs until its timeout, twice. */
   timeout: story({ timeoutMs: [50, 400] }, async (client, { timeoutMs }) =>
     client.finished(await client.submit({ hangs: true }, { timeoutMs, retries: 1, backoffMs: 1 })),

@@ -1,6 +1,6 @@
 import type { SessionId } from '@reeve/wire';
 import type { AccessList } from './access-list.ts';
-import { LIFETIMES, ROOT, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';
+import { ROOT, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';
 import { Znode } from './znode.ts';
 
 /*
@@ -11,6 +11,7 @@ import { Znode } from './znode.ts';
 /** Hashing the fields of one znode takes about as long as hashing this much data. */
 const ZNODE_COST_BYTES = 256;
 const SUM_MODULUS = 2 ** 48;
+const PARENTS_MAX = 16_384;
 const SUM_DIGITS = 12;
 const TWO_32 = 2 ** 32;
 const { imul, floor } = Math;
@@ -30,6 +31,8 @@ export class TreeDigest {
   /** Indexed by id. Later ids belong to znodes that were created after `zxid`. */
   readonly #isHashed: Uint8Array;
   readonly #listHashes = new Map<AccessList, number>();
+  /** The parent of a znode that is as old as the digest is that old too, so a cached id is never another znode's. */
+  readonly #parentHashes = new Map<ZnodeId, number>();
   #next: ZnodeId = ROOT;
   #sum = 0;
 
@@ -56,26 +59,34 @@ export class TreeDigest {
     this.#isHashed[id] = 1;
     const znode = new Znode(this.#store, id);
     if (znode.czxid > this.zxid) return 1;
-    this.#add(this.#mixBlock(this.#hashPlace(znode.parentId, this.#hashFields(znode)), id, znode.dataLength));
-    return ZNODE_COST_BYTES + znode.dataLength;
+    const { dataLength } = znode;
+    this.#add(this.#mixBlock(mix(this.#hashFields(znode), this.#hashParent(znode.parentId)), id, dataLength));
+    return ZNODE_COST_BYTES + dataLength;
   }
 
   #add(hash: number): void {
-    this.#sum = (this.#sum + (mix(hash, 0) >>> 0)) % SUM_MODULUS;
+    this.#sum += mix(hash, 0) >>> 0;
+    if (this.#sum >= SUM_MODULUS) this.#sum -= SUM_MODULUS;
   }
 
   #hashFields(znode: Znode): number {
-    let hash = mix(this.#hashList(znode.acl), LIFETIMES.indexOf(znode.lifetime));
+    const { lifetime } = znode;
+    let hash = this.#hashList(znode.acl);
     hash = mixLong(mixLong(mixLong(hash, znode.czxid), znode.mzxid), znode.pzxid);
     hash = mixLong(mixLong(hash, znode.ctimeMs), znode.mtimeMs);
     hash = mix(mix(mix(mix(hash, znode.version), znode.aversion), znode.creates), znode.childCount);
-    if (znode.lifetime !== 'persistent') hash = mixText(mixLong(hash, znode.ttlMs), znode.owner);
+    if (lifetime !== 'persistent') hash = mixText(mixLong(hash, znode.ttlMs), lifetime + znode.owner);
     return mix(hash, this.#store.dataLength(znode.id));
   }
 
   /** Ids differ between members, so a parent is identified by its name and the zxid of its creation. */
-  #hashPlace(parent: ZnodeId, hash: number): number {
-    return parent === 0 ? hash : this.#mixBlock(mixLong(hash, new Znode(this.#store, parent).czxid), parent, 0);
+  #hashParent(id: ZnodeId): number {
+    const known = id === 0 ? 0 : this.#parentHashes.get(id);
+    if (known !== undefined) return known;
+    if (this.#parentHashes.size >= PARENTS_MAX) this.#parentHashes.clear();
+    const hash = this.#mixBlock(mixLong(3, new Znode(this.#store, id).czxid), id, 0);
+    this.#parentHashes.set(id, hash);
+    return hash;
   }
 
   /** Adds the name of a znode, and the first `dataBytes` of its data. */
@@ -109,10 +120,20 @@ function mixText(hash: number, text: string): number {
   return mixed;
 }
 
+/** Hashes four words at a time, because the processor can overlap independent multiplications. */
 function mixBytes(hash: number, view: DataView, start: number, end: number): number {
-  let mixed = hash;
-  let at = start;
-  for (; at + 4 <= end; at += 4) mixed = mix(mixed, view.getInt32(at, true));
+  let first = hash | 0;
+  let second = 1;
+  let third = 2;
+  let fourth = 3;
+  let at = start | 0;
+  for (; at + 16 <= end; at += 16) {
+    first = mix(first, view.getInt32(at, true));
+    second = mix(second, view.getInt32(at + 4, true));
+    third = mix(third, view.getInt32(at + 8, true));
+    fourth = mix(fourth, view.getInt32(at + 12, true));
+  }
+  let mixed = mix(mix(mix(mix(0, first), second), third), fourth);
   for (; at < end; at += 1) mixed = mix(mixed, view.getUint8(at));
   return mixed;
 }

@@ -7,7 +7,10 @@ const FIX_CONFIG = 'Fix the config key that `reason` names with `reeve config se
 const FIX_RECORD =
   "For `record_newer`, upgrade the masters. For `record_refused`, fix the ACL or the master's `--auth`.";
 const NO_ACTION = 'Nothing. No acknowledged write is lost.';
-const ONLY_MEMBERS = "Check that only members can reach the port, and compare the members' versions.";
+const ONLY_MEMBERS =
+  "The input was discarded. Check the sender's version, network and memory, and that only members can reach the port.";
+const REPAIR_MEMBER =
+  'See [Repair a member whose data differs](../operations/runbook.md#repair-a-member-whose-data-differs).';
 const RAISE_FILE_LIMIT = 'If `reason` is EMFILE, raise the open file limit (`ulimit -n`).';
 const RAISE_QUOTA = 'Delete znodes under `root`, or raise its quota.';
 const REPORT_BUG = 'Report it as a bug, with the log line.';
@@ -86,6 +89,9 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   log_close_failed: 'The next start repairs the log. If it repeats, check the disk.',
   log_end_removed: NO_ACTION,
   master_session_failed: CHECK_COORDINATOR,
+  divergence_unwritten: 'Stop this member, and replace its data before you start it again.',
+  replica_diverged: REPAIR_MEMBER,
+  replicas_disagree: REPAIR_MEMBER,
   member_address_invalid: 'Fix the address with `reconfig`.',
   member_connection_refused: 'If the peer is a member, see `reason`. Otherwise, firewall the port.',
   member_credentials_unusable: FIX_CERTIFICATES,

@@ -82,6 +82,24 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['state-stale'],
     plan: 'streams.plan',
   },
+  'replayed-state-after-retry': {
+    bug: 'the replay of a manual retry publishes an old state',
+    patches: [{ find: 'last.isKept === true && !isNew', replace: 'false' }],
+    rules: ['state-stale'],
+    plan: 'step-records.plan',
+  },
+  'interrupted-step-recorded': {
+    bug: 'a drain records the partial result of a step',
+    patches: [{ find: "stopError !== undefined || end.kind === 'abandoned'", replace: "end.kind === 'abandoned'" }],
+    rules: ['interrupted-step-recorded'],
+    plan: 'step-records.plan',
+  },
+  'payload-parsed-again': {
+    bug: 'each replay gets another generated default in its payload',
+    patches: [remove('if (recorded !== undefined) return restore(decode(recorded), request);')],
+    rules: ['payload-changed'],
+    plan: 'step-records.plan',
+  },
   'journal-not-loaded': {
     bug: 'a resumed handler runs its recorded steps again',
     // Waits stay recorded, or no task with a long one would ever finish.

@@ -1,7 +1,5 @@
-import type { DurableTaskHandle } from '@reeve/sdk';
+import type { RetryResult } from '@reeve/sdk';
 import type { Output } from './output.ts';
-
-type RetryResult = Awaited<ReturnType<DurableTaskHandle['retry']>>;
 
 /** Warns of the clean-up steps that a retry has passed, and returns the fields that report them in JSON. */
 export function warnOfCleanUps(output: Output, { cleanUps, warning }: RetryResult): object {

@@ -74,9 +74,12 @@ export * from './reeve-error.ts';
 export type { TaskFate } from './results/task-fates.ts';
 export type {
   CancelOptions,
+  CleanUpStep,
   DurableTaskHandle,
   PendingSignal,
   RetryOptions,
+  RetryPromise,
+  RetryResult,
   SignalOptions,
   SignalReceipt,
   StreamingTaskHandle,

@@ -70,6 +70,20 @@ test('each namespace is archived, queried with its own token, and erased only by
   await images.holds(0);
 });
 
+test('an erasure that has waited for history spares a task that finished after its cut-off', async () => {
+  const { history, database, root, layout, store, holds } = await start();
+  const runs = [makeRun(1), makeRun(2), makeRun(3)];
+  await finish(client, layout, runs);
+  await holds(3);
+  await history.stop();
+  const finishedUntil = runs[0]?.status.finishedAt;
+  await store.requestErasure({ taskIds: [idOf(1), idOf(2)], finishedUntil });
+  await store.requestErasure({ taskIds: [idOf(3)] });
+  const restarted = await start({ root, database });
+  await restarted.erase({ taskIds: [idOf(2)], finishedUntil });
+  expect(await restarted.call('list', { limit: 5 })).toMatchObject({ runs: [{ taskId: idOf(2) }] });
+});
+
 test('a query during start-up fails as unavailable, not as unauthorized', async () => {
   const [proxy, queryPort] = [await startFaultProxy(port), await freePort()];
   proxy.stall();

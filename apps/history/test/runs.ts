@@ -1,8 +1,8 @@
 import { newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import type { NewRun } from '../src/database/rows.ts';
 
-/** The start of an hour. */
-export const START = Date.UTC(2030, 0, 1);
+/** The start of an hour. It is years ahead, so that no retention has passed the runs. */
+export const START = Date.UTC(new Date().getUTCFullYear() + 4, 0, 1);
 
 /** Ids sort by `n`. */
 export function idOf(n: number): TaskId {

@@ -23,7 +23,7 @@ export async function runDurable(
   const retry = { attemptsMax: (options.retries ?? defaults.retries ?? 0) + 1, backoffMs, backoffMaxMs };
   // All runs of a crash test are the same task, with the same idempotency keys and child ids.
   const taskId = options.context?.taskId ?? (newTaskId() as TaskId);
-  const steps = options.steps && withOrderEntries(options.steps);
+  const steps = options.steps && listAllEntries(options.steps);
   const recorded = (options.steps ?? []).map(({ startedAt, finishedAt = startedAt }) => finishedAt);
   const startedAt = recorded.length === 0 ? Date.now() : Math.max(...recorded);
   const context = { submittedAt: options.steps?.[0]?.startedAt ?? startedAt, ...options.context };
@@ -75,6 +75,7 @@ function toVisibleSteps(entries: readonly JournalEntry[]): readonly JournalEntry
   return visible;
 }
 
-function withOrderEntries(steps: readonly JournalEntry[]): readonly JournalEntry[] {
+/** Adds the hidden entries to the `steps` of a run. */
+export function listAllEntries(steps: readonly JournalEntry[]): readonly JournalEntry[] {
   return [...steps, ...(orderEntries.get(steps) ?? [])];
 }

@@ -90,9 +90,11 @@ export class TestRun {
   async run(payload: unknown): Promise<HandlerRun> {
     for (let attempts = 1; ; attempts += 1) {
       const spec = this.#buildSpec(payload, attempts - 1);
-      const end = await this.#attempt(spec);
+      const ended = await this.#attempt(spec);
       await this.#hooks.settled();
       if (this.#task !== undefined && (await this.#task.resume())) continue;
+      const end = this.#task === undefined ? ended : this.#task.undoFirst(ended, { isFinal: isFinal(ended, spec) });
+      if (end === undefined) continue;
       if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#summary(attempts) };
       const {
         error,
@@ -129,7 +131,7 @@ export class TestRun {
 
   async #attempt(spec: AttemptSpec): Promise<AttemptResult> {
     const { signal } = this.#options;
-    this.#thrown = undefined;
+    if (this.#task?.isUndoing !== true) this.#thrown = undefined;
     const cancel = () => (this.#task === undefined ? this.#executor.abort(spec, 'cancelled') : this.#task.cancel());
     if (signal?.aborted) {
       // A durable handler runs once more, to clean up.
@@ -207,8 +209,14 @@ export class TestRun {
     try {
       return await next();
     } catch (thrown) {
-      this.#thrown = { thrown };
+      if (this.#task?.isUndoing !== true) this.#thrown = { thrown };
       throw thrown;
     }
   };
+}
+
+function isFinal(result: AttemptResult, { repeat, deferrals = 0, retriesLeft }: AttemptSpec): boolean {
+  if (result.kind === 'succeeded') return true;
+  const { error, retry } = limitDeferral(result, { repeat, deferrals });
+  return retry !== 'later' && (error.code === 'cancelled' || retry === 'never' || !retriesLeft);
 }

@@ -1,3 +1,4 @@
+import { type AttemptResult, UndoTracker } from '@reeve/execution/pool';
 import type { Journal, LoadedJournal, Pace, ReplayHooks, RunningAttempt } from '@reeve/execution/runtime';
 import type { JournalEntry, TaskId, WakeConditions } from '@reeve/sdk';
 import type { ChildAnswers } from './child-answers.ts';
@@ -111,6 +112,29 @@ export class VirtualTask implements ReplayHooks {
       wait: (conditions, signal) => whileOwned(() => this.#time.wait(conditions, signal)).then(() => {}),
       suspend: (conditions) => this.#interrupt(attempt, conditions),
     };
+  }
+
+  /** Whether the task has ended, and only undoes its steps. */
+  get isUndoing(): boolean {
+    return this.#trackUndo().finalFailure !== undefined;
+  }
+
+  /** Returns the result that a worker would record for an attempt, or undefined if the task first undoes its steps. */
+  undoFirst(ended: AttemptResult, { isFinal }: { readonly isFinal: boolean }): AttemptResult | undefined {
+    const { result, entry } = this.#trackUndo().decide(ended, {
+      isFinal,
+      isCancelled: this.isCancelled,
+      now: this.now,
+    });
+    if (entry === undefined) return result;
+    this.#entries.set(entry.name, copy(entry));
+    return undefined;
+  }
+
+  #trackUndo(): UndoTracker {
+    const tracker = new UndoTracker();
+    for (const entry of this.#entries.values()) tracker.observe(entry);
+    return tracker;
   }
 
   /** Call it after each attempt. If it crashed or was suspended, advances to the next attempt and returns true. */

@@ -1,6 +1,7 @@
 /** The attempt pool and its in-process executor, without a worker session. */
 
 export { limitDeferral } from '@reeve/tasks/retry';
+export { UndoTracker } from './durable/undo-tracker.ts';
 export * from './in-process/in-process-executor.ts';
 export * from './pool/attempt-pool.ts';
 export * from './pool/executor.ts';

@@ -11,6 +11,7 @@ import {
   type Layout,
   type Refusal,
   type TaskId,
+  toResumedJournal,
 } from '@reeve/tasks';
 import { addBucket, toChildren } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
@@ -103,19 +104,27 @@ export class JournalStore {
     const isOwn = stored?.record.submittedAt === submittedAt;
     if (isOwn && stored.record.run === run) return { journal: stored, parts: [] };
     const record = isOwn ? { ...stored.record, run } : { submittedAt, firstRun: run, run, ...handler };
-    const isKept = ({ state }: JournalEntry) => isOwn && state !== 'failed';
-    const entries = stored?.entries ?? [];
+    const before = new Map(stored?.entries.map((entry) => [entry.name, entry]));
+    const entries = isOwn ? toResumedJournal(stored.entries) : [];
+    const kept = new Set(entries.map(({ name }) => name));
     const parts: TransactionPart[] = [
       {
         op: stored === undefined ? 'create' : 'setData',
         path: this.#layout.stepsOf(taskId),
         data: encodeJournal(record),
       },
+      ...[...before.keys()]
+        .filter((name) => !kept.has(name))
+        .map((name) => ({ op: 'delete' as const, path: this.#path(name) })),
       ...entries
-        .filter((entry) => !isKept(entry))
-        .map(({ name }) => ({ op: 'delete' as const, path: this.#path(name) })),
+        .filter((entry) => entry !== before.get(entry.name))
+        .map((entry) => ({
+          op: before.has(entry.name) ? ('setData' as const) : ('create' as const),
+          path: this.#path(entry.name),
+          data: encodeStep(entry),
+        })),
     ];
-    return { journal: { record, entries: entries.filter(isKept) }, parts };
+    return { journal: { record, entries }, parts };
   }
 
   /** Creates or replaces an entry. */

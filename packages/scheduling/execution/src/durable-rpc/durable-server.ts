@@ -12,6 +12,7 @@ import {
 } from '@reeve/tasks';
 import { LazyAbort } from '../attempt/lazy-abort.ts';
 import type { CleanUpStep, JournalAuthor } from '../durable/journal.ts';
+import { UndoTracker } from '../durable/undo-tracker.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 import type { JournalValues } from '../values/journal-values.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
@@ -42,6 +43,7 @@ export class DurableServer {
   firstRun: number | undefined;
   /** Whether the handler has received its cancellation, or has been replayed with it. */
   isCleaningUp = false;
+  readonly undo = new UndoTracker();
   readonly #options: DurableServerOptions;
   readonly #closed = new LazyAbort();
   readonly #cancelled = deferred<DurableAnswer>();
@@ -107,7 +109,9 @@ export class DurableServer {
     let stored = this.#delayed === undefined && values.isInline(entry) ? entry : undefined;
     const write = async (): Promise<DurableAnswer> => {
       stored ??= await values.store(entry, this.#closed.signal);
-      return (await store.record(values.admit(stored))) === 'taken' ? TAKEN : DONE;
+      if ((await store.record(values.admit(stored))) === 'taken') return TAKEN;
+      this.undo.observe(stored);
+      return DONE;
     };
     return this.#write(write, { mayUpload: stored === undefined });
   }
@@ -152,6 +156,7 @@ export class DurableServer {
     const { store, values, holdsSlot, clock, retry: policy, readCancellation } = this.#options;
     const [journal, cancellation] = await Promise.all([store.open(author), readCancellation()]);
     if (journal === 'taken') return TAKEN;
+    for (const entry of journal.entries) this.undo.observe(entry);
     const loading = values.load(journal.entries, this.#closed.signal);
     const entries = await (holdsSlot ? loading.catch(ignoreCodes('blob_store_unavailable')) : loading);
     if (entries === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };

@@ -31,13 +31,15 @@ export function checkName(name: unknown, example: string): void {
 }
 
 export function toStepPolicy(name: string, options: StepOptions, task: RetryPolicy): StepPolicy {
-  checkOptions(name, options, ['retries', 'backoff', 'backoffMax', 'timeout', 'cancellable']);
+  checkOptions(name, options, ['retries', 'backoff', 'backoffMax', 'timeout', 'cancellable', 'undo']);
   const { retries = task.attemptsMax - 1, backoff, backoffMax, timeout = 0, cancellable = true } = options;
   if (!Number.isInteger(retries) || retries < 0 || retries > RETRIES_MAX) {
     throw invalid(name, `retries ${describe(retries)}`, `Use a whole number from 0 to ${RETRIES_MAX}.`);
   }
   if (typeof cancellable !== 'boolean')
     throw invalid(name, `cancellable ${describe(cancellable)}`, 'Use true or false.');
+  if (options.undo !== undefined && typeof options.undo !== 'function')
+    throw invalid(name, `undo ${describe(options.undo)}`, 'Pass a function, as in { undo: (seat) => release(seat) }.');
   const backoffMs = backoff === undefined ? task.backoffMs : toMs(name, 'backoff', backoff);
   const backoffMaxMs =
     backoffMax === undefined ? Math.max(task.backoffMaxMs, backoffMs) : toMs(name, 'backoffMax', backoffMax);

@@ -1,5 +1,6 @@
 import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
-import type { JournalEntry, WakeConditions } from '@reeve/tasks';
+import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
+import { type FinalFailure, findFinalFailure } from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
@@ -14,7 +15,10 @@ import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
 import { resolvePayload } from './recorded-payload.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
+import { RetryGuard } from './retry-guard.ts';
+import { findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.ts';
 import { StepExecution } from './step-execution.ts';
+import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
 
 const RESOLVED = Promise.resolve();
 
@@ -50,6 +54,9 @@ export class DurableAttempt {
   readonly #hooks: ReplayHooks | undefined;
   #suspension: WakeConditions | undefined;
   #replay: Replay | undefined;
+  #children: DurableChildren | undefined;
+  /** The end of a task that is interrupted or undone, which no middleware can turn into a success. */
+  #verdict: AttemptError | undefined;
 
   /** @throws AttemptError */
   static async load(attempt: RunningAttempt, { payload, replayHooks: hooks }: DurableParts): Promise<DurableAttempt> {
@@ -81,7 +88,10 @@ export class DurableAttempt {
       findOutcome: () => (this.#replay?.over.aborted === false ? this.#replay.order.lastDelivered : undefined),
       isBehind: () => this.#replay?.order.isRecordedAfter(this.#replay.order.lastDelivered) === true,
       hasFailure: () => this.#entries.all.some(({ state }) => state === 'failed'),
-      fail: (failure) => this.#replay?.fail(new AttemptError(failure)),
+      fail: (failure) =>
+        failure.error.code === 'stream_limit'
+          ? this.#replay?.reachLimit(failure.error)
+          : this.#replay?.fail(new AttemptError(failure)),
     };
     if (attempt.message.hasStreams === true) attempt.openStreams();
   }
@@ -93,6 +103,7 @@ export class DurableAttempt {
   /** Ends the attempt if the handler was suspended. Call it after the middleware, which may have to release resources. */
   endIfSuspended(): void {
     if (this.#suspension !== undefined) this.#journal.suspend(this.#suspension);
+    else if (this.#verdict !== undefined) throw this.#verdict;
   }
 
   /** Returns the payload with which the task began. Only the first attempt calls `parse`. @throws AttemptError */
@@ -108,43 +119,85 @@ export class DurableAttempt {
 
   /** Runs the handler from the top. Resolves to undefined if it was suspended. */
   async replay(handler: () => unknown): Promise<unknown> {
-    const attempt = this.#attempt;
     const journal = this.#journal;
+    const finalFailure = findFinalFailure(this.#loaded.entries);
+    if (finalFailure !== undefined) return this.#undo(handler, finalFailure);
+    const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate: RetryGuard.create });
+    const end = await this.#recordEnd(replay, await run(handler));
+    this.#suspension = end.kind === 'suspended' ? end.conditions : undefined;
+    if (end.kind === 'suspended') return undefined;
+    if (end.kind === 'failed' && !(end.error instanceof MisuseError)) throw end.error;
+    const { limit, isNoticeable } = replay.interruption;
+    if (end.kind === 'returned' && limit === undefined && !isNoticeable) return end.value;
+    if (journal.cancellation.aborted) this.#verdict = toCancelledError(end, replay);
+    else if (limit !== undefined) this.#verdict = toLimitError(end, limit);
+    if (this.#verdict !== undefined) throw this.#verdict;
+    if (end.kind === 'returned') return end.value;
+    if (end.kind === 'threw') throw end.error;
+    const { errorCode: _, ...error } = toTaskError(end.error);
+    throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
+  }
+
+  /** Records what a retry has to know. Returns a suspension instead of `end` if another pass can get further. */
+  async #recordEnd(replay: Replay, end: ReplayEnd): Promise<ReplayEnd> {
+    const { isAborted, signal } = this.#attempt;
+    if (isAborted || end.kind === 'suspended' || (end.kind === 'failed' && !(end.error instanceof MisuseError)))
+      return end;
+    const roles = findStepRoles(replay, end);
+    const mayBeRetried = end.kind === 'threw' && !replay.isCancelled && !this.#journal.cancellation.aborted;
+    const record = async (): Promise<ReplayEnd> => {
+      if (mayBeRetried && roles.isCauseUnknown && (await reopenDoubtfulFailures(replay)))
+        return { kind: 'suspended', conditions: { until: this.#journal.now() } };
+      if (mayBeRetried) await this.#children?.outcomes.forgetFinalFailure();
+      await recordRunEnd(replay, { roles, mayBeRetried: mayBeRetried && !(end.error instanceof StepFailedError) });
+      return end;
+    };
+    // The writes of an attempt that has lost its task never finish.
+    return withCallLimits(record, { signal });
+  }
+
+  /** The worker decides from the journal whether the task is done, whatever this attempt ends with. */
+  async #undo(handler: () => unknown, { error }: FinalFailure): Promise<undefined> {
+    // The attempt that failed has called `onError`.
+    this.#attempt.onFailure = undefined;
+    const openPass = (options: PassOptions) => this.#openPass(options);
+    const end = await runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
+    if (end.kind === 'suspended') {
+      this.#suspension = end.conditions;
+      return undefined;
+    }
+    this.#verdict = new AttemptError(toFailure(error, 'never'));
+    throw end.kind === 'returned' ? this.#verdict : end.error;
+  }
+
+  #openPass(options: PassOptions): OpenedPass {
+    const attempt = this.#attempt;
     const { taskId, host } = attempt;
     const replay = new Replay({
-      journal,
-      entries: this.#entries,
+      ...options,
       host,
-      pace: this.#hooks?.pace ?? createPace(journal),
+      pace: this.#hooks?.pace ?? createPace(this.#journal),
       attemptSignal: attempt.signal,
       timeoutAt: this.#timeoutAt,
       onCall: this.#hooks?.onCall,
       onIdle: host.isIsolated ? undefined : () => attempt.beginWait(),
     });
-    let children: DurableChildren | undefined;
-    const { run, retry } = this.#loaded;
-    const members = createMembers(replay, {
-      steps: new DurableSteps(replay, { taskId, run, retry, attempt }),
-      openChildren: () => {
-        children ??= new DurableChildren({ replay, submitter: attempt.children, taskId, run });
-        return children;
-      },
-    });
-    Object.assign(attempt.context, members);
-    this.#replay = replay;
-    attempt.setPass(replay);
-    const end = await replay.run(handler);
-    attempt.setPass(undefined);
-    this.#suspension = end.kind === 'suspended' ? end.conditions : undefined;
-    if (end.kind === 'suspended') return undefined;
-    if (end.kind === 'failed' && !(end.error instanceof MisuseError)) throw end.error;
-    const mayBeRetried = end.kind === 'threw' && !attempt.isAborted && !journal.cancellation.aborted;
-    if (mayBeRetried) await children?.outcomes.forgetFinalFailure();
-    if (journal.cancellation.aborted) throw toCancelledError(end, replay);
-    if (end.kind === 'returned') return end.value;
-    if (end.kind === 'threw') throw end.error;
-    const { errorCode: _, ...error } = toTaskError(end.error);
-    throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
+    const { run: firstRun, retry } = this.#loaded;
+    const steps = new DurableSteps(replay, { taskId, run: firstRun, retry, attempt });
+    this.#children = undefined;
+    const openChildren = () => {
+      this.#children ??= new DurableChildren({ replay, submitter: attempt.children, taskId, run: firstRun });
+      return this.#children;
+    };
+    const run = async (handler: () => unknown) => {
+      Object.assign(attempt.context, createMembers(replay, { steps, openChildren }));
+      this.#replay = replay;
+      attempt.setPass(replay);
+      const end = await replay.run(handler);
+      attempt.setPass(undefined);
+      return end;
+    };
+    return { replay, steps, run };
   }
 }
 
@@ -155,12 +208,16 @@ interface Services {
 }
 
 function createMembers(replay: Replay, { steps, openChildren }: Services): DurableMembers {
+  const { history } = replay;
   /** A recorded wait keeps its end, so `toRequest` does not validate what a replay passes for it. */
   const wait = (name: string, example: string, toRequest: (recorded: JournalEntry | undefined) => WaitRequest) =>
     replay.track('wait', async (call) => {
       checkName(name, example);
-      const request = toRequest(replay.entries.find(name));
+      const recorded = replay.entries.find(name);
+      const request = toRequest(recorded);
       replay.claim(name);
+      const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
+      if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter();
       const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
       return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
     });
@@ -177,10 +234,19 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
   };
   const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
     step: (name, run, options) =>
-      replay.expose(replay.track('work', (call) => steps.run(call, { name, run, options }))),
+      replay.expose(
+        replay.track('work', (call) => steps.run(call, { name, run, options })),
+        history.begin({ step: name }),
+      ),
     submit: (handler, payload, options) =>
-      replay.expose(replay.track('work', (call) => openChildren().submit(call, { handler, payload, options }))),
-    all: (items) => replay.expose(openChildren().all(items)),
+      replay.expose(
+        replay.track('work', (call) => openChildren().submit(call, { handler, payload, options })),
+        history.begin({ isSubmit: true }),
+      ),
+    all: (items) => {
+      const past = history.begin();
+      return replay.expose(openChildren().all(items, past), past);
+    },
     sleep: (name, duration) =>
       replay.expose(sleep(name, "sleep('trial', '14d')", () => toSleepRequest(name, duration))),
     sleepUntil: (name, time) => {
@@ -215,6 +281,13 @@ function toCancelledError(end: ReplayEnd, { interruption }: Replay): AttemptErro
   return new AttemptError(
     toFailure({ code, message: `${message}, and its clean-up did not complete. ${toTaskError(error).message}`, cause }),
   );
+}
+
+function toLimitError(end: ReplayEnd, limit: TaskError): AttemptError {
+  const error = 'error' in end ? end.error : undefined;
+  const isIncomplete = error instanceof StepFailedError || error instanceof MisuseError;
+  const note = isIncomplete ? ` The task's clean-up did not complete. ${toTaskError(error).message}` : '';
+  return new AttemptError(toFailure({ ...limit, message: limit.message + note }, 'never'));
 }
 
 /** Whether the handler has only passed on its cancellation, or was abandoned because of it. */

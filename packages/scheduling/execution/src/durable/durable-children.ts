@@ -19,6 +19,7 @@ import { ChildTask } from '../handler/child-task.ts';
 import { RESERVED_PREFIX } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
+import type { PastCall } from './call-history.ts';
 import { ChildOutcomes, type Fetched } from './child-outcomes.ts';
 import { CANCELLATION_NOTICE_MS } from './durable-waits.ts';
 import { misuse } from './misuse-error.ts';
@@ -96,7 +97,9 @@ export class DurableChildren {
     }
     if (replay.over.aborted) return replay.interruption.hold(call);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
-    const fetch = () => request(replay, () => this.#place(key, submission));
+    const place = () => request(replay, () => this.#place(key, submission));
+    const fetch = ({ isRecorded }: Pick<StatusRequest, 'isRecorded'>) =>
+      isRecorded || replay.gate?.isOpen !== false ? place() : admitSubmit(replay).then(place);
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch })
       .then((placement) => new DurableChild(this.#parent, key, placement));
@@ -116,7 +119,8 @@ export class DurableChildren {
     return { value };
   }
 
-  async all(items: readonly unknown[]): Promise<unknown[]> {
+  /** @param past receives the failures of the items, of which the handler gets only the first */
+  async all(items: readonly unknown[], past: PastCall): Promise<unknown[]> {
     const { replay } = this.#parent;
     replay.refuseInsideStep('all()');
     if (!Array.isArray(items)) {
@@ -124,6 +128,7 @@ export class DurableChildren {
     }
     const isCancellable = !replay.interruption.delivered.aborted;
     const settled = await replay.expose(settleItems(items, checkItem));
+    past.errors = settled.flatMap((item) => (item.status === 'rejected' ? [item.reason] : []));
     const children = settled.flatMap((item) =>
       item.status === 'fulfilled' && item.value instanceof DurableChild ? [item.value] : [],
     );
@@ -284,8 +289,10 @@ class DurableChild extends ChildTask<unknown> {
   #change(verb: string, change: () => Promise<void>): Promise<void> {
     const { replay, outcomes } = this.#parent;
     if (StepExecution.findCaller(replay) !== undefined) return change();
-    const fetch = async () =>
-      replay.over.aborted ? undefined : request(replay, async () => ({ value: await change() }));
+    const fetch = async () => {
+      if (replay.gate?.isOpen === false) await replay.gate.enter();
+      return replay.over.aborted ? undefined : request(replay, async () => ({ value: await change() }));
+    };
     const subject = `${verb} ${this.key}`;
     return replay.expose(replay.track('work', (call) => outcomes.settle(call, { subject, kind: 'change', fetch })));
   }
@@ -303,6 +310,13 @@ function readStatuses(
   // The owner of a joined task may retry or delete it, so its status is recorded as soon as it exists.
   if (children.some(({ joined }) => joined)) return Promise.all(children.map(read));
   return mapFromBothEnds(children, AWAITED_TASKS_MAX, read);
+}
+
+/** A submit that was the only open call has left no record, except for a gap in the numbers of the outcomes. */
+async function admitSubmit(replay: Replay): Promise<void> {
+  const { order, gate } = replay;
+  await order.until(() => order.isCaughtUp);
+  if (replay.openCalls > 1 || !order.isNextFree) await gate?.enter();
 }
 
 /** Runs a short request to the worker, during which the task is not suspended. */

@@ -4,9 +4,10 @@ import { onAbort } from '@reeve/base/signals';
 import { type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RetryPolicy, TaskError, TaskId } from '@reeve/tasks';
-import { WAIT_MS_MAX } from '@reeve/tasks/journal';
-import { toBackoff } from '@reeve/tasks/retry';
+import { toReopened, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
+import { limitDeferral, toBackoff } from '@reeve/tasks/retry';
 import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
+import type { RunMessage } from '../attempt/messages.ts';
 import { readErrorProperties } from '../attempt/task-error.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
@@ -17,6 +18,7 @@ import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import type { Turn } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
+import { isSpentCleanUp, pickUndoable } from './run-end.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 
 export interface DurableStepsOptions {
@@ -25,7 +27,7 @@ export interface DurableStepsOptions {
   readonly run: number;
   /** The task's retry policy, which is the default of each step. */
   readonly retry: RetryPolicy;
-  readonly attempt: { readonly streams: AttemptStreams | undefined };
+  readonly attempt: { readonly streams: AttemptStreams | undefined; readonly message: Pick<RunMessage, 'deferrals'> };
 }
 
 /** The arguments of `context.step()`. */
@@ -40,6 +42,14 @@ interface Step {
   readonly policy: StepPolicy;
   /** Whether a cancellation interrupts it. */
   readonly isCancellable: boolean;
+  /** Whether it has an `undo`. */
+  readonly isUndoable: boolean;
+}
+
+/** The `undo` option of a step, and the policy that it shares with that step. */
+export interface Undo {
+  readonly run: NonNullable<StepOptions['undo']>;
+  readonly policy: StepPolicy;
 }
 
 /** The entry of a step after a try. It has a turn if it is final. */
@@ -50,13 +60,15 @@ interface Tried {
 
 interface Thrown {
   readonly thrown: unknown;
-  readonly policy: RetryPolicy;
+  readonly step: Step;
   /** When the try began. */
   readonly triedAt: number;
 }
 
 /** Implements `context.step()`. */
 export class DurableSteps {
+  /** The requests of the steps with an `undo` that the handler has reached, by name. */
+  readonly #undoable = new Map<string, StepOptions>();
   readonly #replay: Replay;
   readonly #options: DurableStepsOptions;
 
@@ -70,17 +82,52 @@ export class DurableSteps {
     const { name } = request;
     checkName(name, "step('charge', () => charge(order))");
     replay.claim(name);
-    const recorded = replay.entries.open(name, 'step');
-    const first = recorded ?? { name, kind: 'step', state: 'pending', startedAt: replay.journal.now() };
+    const first = this.#open(call, request);
+    if (typeof request.options?.undo === 'function') this.#undoable.set(name, request.options);
     const step = first.state === 'pending' ? this.#toStep(call, request) : undefined;
     // The worker has to know the step before it runs, because it may crash the process.
     if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
+    if (step !== undefined && !(step.isCancellable && replay.isCancelled) && replay.gate?.isOpen === false)
+      await replay.gate.enter();
     const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
     if (!call.isCancellable) void this.#reportCleanUp(entry);
     if (entry.state === 'pending' || isInterrupted(entry)) return replay.interruption.hold(call, entry);
     await (turn?.wait() ?? replay.order.replay(entry));
     if (entry.state === 'succeeded') return entry.value;
     throw toStepFailedError(entry);
+  }
+
+  hasUndo(name: string): boolean {
+    return this.#undoable.has(name);
+  }
+
+  /** @throws MisuseError */
+  findUndo(name: string): Undo | undefined {
+    const options = this.#undoable.get(name);
+    return options?.undo && { run: options.undo, policy: toStepPolicy(name, options, this.#options.retry) };
+  }
+
+  /** Runs the undo of a step until it has succeeded or used up its retries. Its result is not stored. */
+  async undo({ name: undoes, state, value, generation }: JournalEntry, { run, policy }: Undo): Promise<void> {
+    const { entries, journal, suspender } = this.#replay;
+    const name = toUndoName(undoes);
+    const begun = { ...toReopened({ name, kind: 'step', state, startedAt: journal.now() }, generation), undoes };
+    // If the task is ended by force, the entry shows that this undo may have had its effect.
+    const first = entries.find(name) ?? (await suspender.work(() => entries.record(begun)));
+    const call = async (step: StepContext) => void (await run(state === 'succeeded' ? value : undefined, step));
+    const { turn } = await this.#complete({ run: call, policy, isCancellable: false, isUndoable: false }, first);
+    await (turn?.wait() ?? new Promise(() => {}));
+  }
+
+  /** Returns the entry that the step begins with. @throws MisuseError */
+  #open(call: Call, { name, options }: StepRequest): JournalEntry {
+    const replay = this.#replay;
+    const purpose = !call.isCancellable ? 'clean-up' : options?.cancellable === false ? 'protected' : 'work';
+    const recorded = replay.entries.open(name, 'step', purpose);
+    const fresh = { name, kind: 'step', state: 'pending', startedAt: replay.journal.now() } as const;
+    if (recorded === undefined) return fresh;
+    if (isSpentCleanUp(replay, recorded)) return toReopened(fresh, (recorded.generation ?? 0) + 1);
+    return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
   }
 
   async #reportCleanUp({ name, state, error }: JournalEntry): Promise<void> {
@@ -94,7 +141,12 @@ export class DurableSteps {
       throw misuse('step_invalid', `Step ${quoteValue(name)} requires a function. ${advice}`);
     }
     const policy = toStepPolicy(name, options, this.#options.retry);
-    return { run, policy, isCancellable: policy.cancellable && call.isCancellable };
+    return {
+      run,
+      policy,
+      isCancellable: policy.cancellable && call.isCancellable,
+      isUndoable: options.undo !== undefined,
+    };
   }
 
   /** Tries the step until it is final. Its entry is still `pending` if a cancellation or the end of the pass came first. */
@@ -109,7 +161,7 @@ export class DurableSteps {
     while (tried.entry.state === 'pending' && !stop.aborted) {
       const { entry } = tried;
       if ((entry.wakeAt ?? 0) > journal.now()) await replay.waits.idle({ until: entry.wakeAt }, stop.signal);
-      else if (!replay.isHandingOver) tried = await suspender.work(() => this.#try(step, entry));
+      else if (!replay.isHandingOver) tried = await suspender.work(() => this.#advance(step, entry));
       else
         await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop.signal, resolve)));
     }
@@ -117,14 +169,21 @@ export class DurableSteps {
     return tried;
   }
 
+  /** A step with an `undo` is recorded before its first try, so that it is undone even if its worker dies. */
+  async #advance(step: Step, entry: JournalEntry): Promise<Tried> {
+    if (!step.isUndoable || entry.undoable === true) return this.#try(step, entry);
+    return { entry: await this.#replay.entries.record({ ...entry, undoable: true }) };
+  }
+
   /** Executes the step once, and records the outcome. Returns `entry` itself if the execution was interrupted. */
   async #try(step: Step, entry: JournalEntry): Promise<Tried> {
-    const { journal, host } = this.#replay;
-    const { name, kind, startedAt, failures, failedTries } = entry;
+    const replay = this.#replay;
+    const { journal, host } = replay;
+    const { name, failures, failedTries } = entry;
     const { policy } = step;
     const triedAt = journal.now();
     const execution = new StepExecution({
-      owner: this.#replay,
+      owners: [replay, replay.undoesFor],
       name,
       isCancellable: step.isCancellable,
       timeoutMs: policy.timeoutMs,
@@ -135,35 +194,46 @@ export class DurableSteps {
     const end = await this.#execute(execution, { step, entry });
     // A recorded step never runs again, so its chunks are stored first.
     const failure = attempt.streams && (await attempt.streams.flush());
-    if (failure !== undefined) {
-      this.#replay.fail(new AttemptError(failure));
+    if (failure !== undefined && failure.error.code !== 'stream_limit') {
+      replay.fail(new AttemptError(failure));
       return { entry };
     }
-    if (end.kind === 'threw' && end.error instanceof MisuseError) throw end.error;
+    // The clean-up after that limit goes on without its chunks.
+    if (failure !== undefined && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, failure.error);
+    if (end.kind === 'threw' && end.error instanceof MisuseError && entry.undoes === undefined) throw end.error;
     // This step takes the cancellation. Otherwise the next one would, and that may be the clean-up in a `finally` block.
-    if (step.isCancellable && journal.cancellation.aborted) return { entry };
+    if (step.isCancellable && replay.isCancelled) return { entry };
     const { stopError } = execution;
     if (stopError?.code === 'timed_out')
-      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), policy, triedAt });
+      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, triedAt });
     // A streaming client returns its partial output when its signal fires, which looks like a complete result.
     if (stopError !== undefined || end.kind === 'abandoned') return { entry };
-    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, policy, triedAt });
+    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, triedAt });
     const value = toStoredResult(name, end.value);
     const optional = {
       ...(value !== undefined && { value }),
       ...(failures !== undefined && { failures }),
       ...(failedTries && { failedTries }),
     };
-    return this.#recordFinal({ name, kind, state: 'succeeded', ...optional, startedAt, finishedAt: journal.now() });
+    const succeeded = { ...toIdentity(entry), ...pickUndoable(entry), state: 'succeeded' } as const;
+    return this.#recordFinal({ ...succeeded, ...optional, finishedAt: journal.now() });
+  }
+
+  /** Interrupts the step, even if a cancellation would not. @throws MisuseError */
+  #stopAtLimit(step: Step, entry: JournalEntry, limit: TaskError): Tried {
+    this.#replay.reachLimit(limit);
+    if (step.isCancellable) return { entry };
+    throw misuse('step_limit', limit.message);
   }
 
   #execute(execution: StepExecution, { step, entry }: { step: Step; entry: JournalEntry }): Promise<StepEnd> {
     const { taskId, run: firstRun } = this.#options;
     const { run } = step;
-    const { name, failures = 0 } = entry;
+    const { name, failures = 0, generation } = entry;
+    const subject = generation === undefined ? 'step' : `step.${generation}`;
     const context: StepContext = {
       get idempotencyKey() {
-        return createHash('sha256').update(`${taskId} ${firstRun} step ${name}`).digest('hex').slice(0, 32);
+        return createHash('sha256').update(`${taskId} ${firstRun} ${subject} ${name}`).digest('hex').slice(0, 32);
       },
       attempt: failures + 1,
       get signal() {
@@ -175,14 +245,25 @@ export class DurableSteps {
 
   #recordFinal(final: JournalEntry): Promise<Tried> {
     const turn = this.#replay.order.reserve();
-    return this.#replay.entries.record({ order: turn.order, ...final }).then((entry) => ({ entry, turn }));
+    return this.#replay.entries.record({ order: turn.order, ...final }).then(
+      (entry) => ({ entry, turn }),
+      (error: unknown) => {
+        turn.drop();
+        throw error;
+      },
+    );
   }
 
-  async #recordFailure(entry: JournalEntry, { thrown, policy, triedAt }: Thrown): Promise<Tried> {
+  async #recordFailure(entry: JournalEntry, { thrown, step, triedAt }: Thrown): Promise<Tried> {
     const replay = this.#replay;
-    const { name, kind, startedAt } = entry;
+    const { policy } = step;
     const failure = toHandlerFailure(thrown);
     if (failure.retry === 'later') {
+      const limited = limitDeferral(failure, {
+        repeat: 'repeatable',
+        deferrals: this.#options.attempt.message.deferrals ?? 0,
+      });
+      if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
       replay.fail(thrown);
       return { entry };
@@ -194,11 +275,13 @@ export class DurableSteps {
     const latest = toFailedTry(thrown, { attempt: failures, startedAt: triedAt, finishedAt: now, ...trace });
     const error = { code: 'step_failed', message, ...trace, cause: latest.error };
     const failedTries = addFailedTry(entry, latest, replay.entries.all);
-    const tried = { name, kind, error, failures, failedTries, startedAt };
+    const tried = { ...toIdentity(entry), error, failures, failedTries };
     if (failure.retry === 'never' || failures >= policy.attemptsMax) {
       const errorProperties = readErrorProperties(thrown);
       return this.#recordFinal({
         ...tried,
+        // A step that threw has had no effect. One that was cut off may have.
+        ...(failedTries.some((one) => one.error.code === 'timed_out') && pickUndoable(entry)),
         state: 'failed',
         ...(errorProperties && { errorProperties }),
         finishedAt: now,
@@ -207,8 +290,19 @@ export class DurableSteps {
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
     if (failure.holdKey !== undefined) replay.fail(new AttemptError(toDeferral(failure)));
-    return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
+    return { entry: await replay.entries.record({ ...tried, ...pickUndoable(entry), state: 'pending', wakeAt }) };
   }
+}
+
+/** The fields that every record of a step has in common. */
+function toIdentity({ name, kind, generation, undoes, startedAt }: JournalEntry): Omit<JournalEntry, 'state'> {
+  return {
+    name,
+    kind,
+    ...(generation !== undefined && { generation }),
+    ...(undoes !== undefined && { undoes }),
+    startedAt,
+  };
 }
 
 /** It has no stack, which would show only the timer. */

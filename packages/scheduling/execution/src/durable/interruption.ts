@@ -2,7 +2,7 @@ import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { ReeveError } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskError } from '@reeve/tasks';
-import { ORDER_PREFIX } from '@reeve/tasks/journal';
+import { INTERRUPTION_ENTRY as INTERRUPTION, ORDER_PREFIX } from '@reeve/tasks/journal';
 import { abortError } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
@@ -26,6 +26,7 @@ export interface InterruptedPass {
   readonly handlerSignal: LazySignal;
   readonly calls: number;
   readonly openCalls: number;
+  readonly isComplete: boolean;
   readonly betweenCallsSince: number | undefined;
   readonly pace: { pause(ms: number, signal: AbortSignal): Promise<void> };
   pause(signal: AbortSignal, minMs: number): Promise<void>;
@@ -37,12 +38,13 @@ export interface InterruptedPass {
 
 /** The entry that places the abort of `context.signal`, if that preceded the interruption. */
 const ABORT = `${ORDER_PREFIX}of the abort`;
-/** The entry that places the interruption. Its value is the number of calls that the handler had made. */
-const INTERRUPTION = `${ORDER_PREFIX}of the interruption`;
+/** The entry that holds the error of a limit, if that and not a cancellation is what interrupts the handler. */
+const LIMIT = `${ORDER_PREFIX}of the limit`;
 
 /**
  * Delivers a cancellation to a handler, once, and at the same point of every replay. Each branch first runs up to its first
- * unfinished call and is held there. Then all of these calls reject, and every later step is a clean-up step.
+ * unfinished call and is held there. Then all of these calls reject, and every later step is a clean-up step. A task
+ * that reaches a limit is interrupted in the same way.
  */
 export class Interruption {
   readonly #replay: InterruptedPass;
@@ -65,13 +67,30 @@ export class Interruption {
     return this.#replay.entries.find(INTERRUPTION) !== undefined;
   }
 
+  /** Whether the handler has noticed it, or is about to. Until then, the task can still succeed. */
+  get isNoticeable(): boolean {
+    return this.isRecorded || this.#replay.entries.find(ABORT) !== undefined;
+  }
+
+  /** The error with which the task fails after its clean-up, because it has reached a limit. */
+  get limit(): TaskError | undefined {
+    return this.#replay.entries.find(LIMIT)?.error;
+  }
+
+  /** The entry is `failed`, so that a manual retry deletes it. */
+  async recordLimit(error: TaskError): Promise<void> {
+    const { entries, journal } = this.#replay;
+    const entry = { name: LIMIT, kind: 'step', state: 'failed', error, startedAt: journal.now() } as const;
+    if (this.limit === undefined) await entries.record(entry);
+  }
+
   /** Call it when the task is cancelled. */
   begin(): void {
     if (this.#isBegun) return;
     this.#isBegun = true;
     const replay = this.#replay;
     const running = [...replay.runningSteps].filter(({ isCancellable }) => isCancellable);
-    for (const step of running) step.stop(abortError('cancelled'), replay.host.graceMs);
+    for (const step of running) step.stop(this.#reason, replay.host.graceMs);
     // A step may use `context.signal` instead of its own, and the interruption waits for that step.
     const abortsEarly = running.length > 0 || replay.entries.find(ABORT) !== undefined;
     const jobs = [abortsEarly && this.#abortSignal(), this.#interrupt(), this.#endWhenStuck()];
@@ -89,7 +108,11 @@ export class Interruption {
       order.notify();
     }
     await order.claim(call.isCancellable ? await this.#order.promise : UNNUMBERED, call.index).wait();
-    throw new ReeveError({ code: ABORTED.code }, ABORTED.message);
+    throw new ReeveError({ code: ABORTED.code }, this.limit?.message ?? ABORTED.message);
+  }
+
+  get #reason(): TaskError {
+    return this.limit ?? abortError('cancelled');
   }
 
   /** Whether the handler has open calls, and none of them can end before the cancellation is delivered. */
@@ -103,21 +126,22 @@ export class Interruption {
     const recorded = entries.find(ABORT)?.order;
     if (recorded !== undefined) await order.until(() => order.lastDelivered >= recorded - 1 || this.#isBlocked);
     await this.#takeTurn(ABORT);
-    this.#replay.abortHandler(abortError('cancelled'));
+    this.#replay.abortHandler(this.#reason);
   }
 
   async #interrupt(): Promise<void> {
     const { order } = this.#replay;
     const { isRecorded } = this;
     // A child that has finished since the recorded interruption has arrived, and is interrupted all the same.
-    const isHeld = () => this.#isBlocked && this.#held + (isRecorded ? order.arrived : 0) > 0;
+    const isNeeded = () => this.isNoticeable || !this.#replay.isComplete;
+    const isHeld = () => isNeeded() && this.#isBlocked && this.#held + (isRecorded ? order.arrived : 0) > 0;
     await order.until(isHeld);
     while (this.#mayCallAgain && (await this.#awaitProgress())) await order.until(isHeld);
     const number = await this.#takeTurn(INTERRUPTION);
     void this.#replay.journal.reportCleanUp?.();
     this.#delivered.abort();
     this.#replay.reportLimits();
-    this.#replay.abortHandler(abortError('cancelled'));
+    this.#replay.abortHandler(this.#reason);
     this.#order.resolve(number);
   }
 

@@ -1,12 +1,28 @@
 import { measureJson } from '@reeve/base';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
-import { isStepEntry, JOURNAL_ENTRIES_MAX, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import {
+  CLEAN_UP_ENTRIES_MAX,
+  INTERRUPTION_ENTRY,
+  isStepEntry,
+  JOURNAL_ENTRIES_MAX,
+  REPLAY_BYTES_MAX,
+} from '@reeve/tasks/journal';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import type { Journal } from './journal.ts';
 import { misuse } from './misuse-error.ts';
 
 const SIZE_ADVICE = 'Store large data elsewhere, and return a reference to it.';
+
+/** The room beyond `REPLAY_BYTES_MAX` for the results of a clean-up. */
+const CLEAN_UP_BYTES_MAX = 16 * 1024 * 1024;
+
+/** A step with `cancellable: false` may be a clean-up too, but must leave room for the one that a limit begins. */
+const ENTRIES_MAX = {
+  work: JOURNAL_ENTRIES_MAX,
+  protected: JOURNAL_ENTRIES_MAX + CLEAN_UP_ENTRIES_MAX / 10,
+  'clean-up': JOURNAL_ENTRIES_MAX + CLEAN_UP_ENTRIES_MAX,
+} as const;
 
 /** The entries of a task's journal by name. It enforces the limits that do not depend on where values are stored. */
 export class JournalEntries {
@@ -33,7 +49,7 @@ export class JournalEntries {
   }
 
   /** Returns the entry with this name, or reserves room for it. @throws MisuseError */
-  open(name: string, kind: JournalEntry['kind']): JournalEntry | undefined {
+  open(name: string, kind: JournalEntry['kind'], purpose: keyof typeof ENTRIES_MAX = 'work'): JournalEntry | undefined {
     const entry = this.#entries.get(name);
     if (entry !== undefined && entry.kind !== kind) {
       throw misuse(
@@ -42,7 +58,7 @@ export class JournalEntries {
       );
     }
     if (this.#sizes.has(name)) return entry;
-    if (this.#steps >= JOURNAL_ENTRIES_MAX) {
+    if (this.#steps >= ENTRIES_MAX[purpose]) {
       throw misuse(
         'step_limit',
         `Step ${quoteValue(name)} exceeds the limit of ${JOURNAL_ENTRIES_MAX} steps and waits per task. Move work into child tasks, or continue in a detached child.`,
@@ -63,9 +79,17 @@ export class JournalEntries {
       );
     }
     this.#checkTotal(entry.name, bytes);
+    const previous = this.#entries.get(entry.name);
     this.#keep(entry, bytes);
     this.hasChanged = true;
-    await this.#journal.record(entry);
+    try {
+      await this.#journal.record(entry);
+    } catch (error) {
+      // The worker has refused it, and the handler goes on to clean up.
+      this.#keep(previous ?? entry, previous === undefined ? 0 : measureJson(previous));
+      if (previous === undefined) this.#entries.delete(entry.name);
+      throw error;
+    }
     return entry;
   }
 
@@ -80,7 +104,8 @@ export class JournalEntries {
 
   #checkTotal(name: string, bytes: number): void {
     const total = this.#bytes - (this.#sizes.get(name) ?? 0) + bytes;
-    if (total <= REPLAY_BYTES_MAX) return;
+    const isCleanUp = !isStepEntry({ name }) || this.#entries.has(INTERRUPTION_ENTRY);
+    if (total <= REPLAY_BYTES_MAX + (isCleanUp ? CLEAN_UP_BYTES_MAX : 0)) return;
     throw misuse(
       'step_limit',
       `With step ${quoteValue(name)}, the task's steps take ${total} bytes as JSON; the limit is ${REPLAY_BYTES_MAX}. ${SIZE_ADVICE}`,

@@ -2,6 +2,7 @@ import { CodedError } from '@reeve/base';
 
 export type MisuseCode =
   | 'blob_missing'
+  | 'clean_up_skipped'
   | 'step_invalid'
   | 'step_duplicate'
   | 'step_nested'

@@ -30,6 +30,10 @@ export interface Admission {
 
 export interface OutcomeOrderOptions {
   readonly recorded: Iterable<number>;
+  /** Numbers that are used up, and that no pass waits for. */
+  readonly skipped?: Iterable<number>;
+  /** Called with the recorded numbers that the pass has stopped waiting for. */
+  readonly onSkip?: (numbers: readonly number[]) => void;
   /** Calls back when the handler has reacted to everything so far. */
   readonly afterMicrotasks: (callback: () => void) => void;
   /** Gives the handler time to reach a recorded call. Resolves early if `signal` is aborted. */
@@ -51,8 +55,8 @@ export const UNNUMBERED = 0;
  * Delivers outcomes to a handler one at a time, in the order of their numbers. The handler reacts to each before it gets
  * the next, so its path depends on that order alone, and not on the length of its promise chains.
  *
- * Changed code may never reach a recorded outcome. The pass waits for such an outcome once, and from then on orders only
- * those that the handler has reached.
+ * Changed code may never reach a recorded outcome. The pass waits for such an outcome once. From then on, it and all later
+ * passes order only those that the handler has reached.
  */
 export class OutcomeOrder {
   readonly #options: OutcomeOrderOptions;
@@ -75,9 +79,10 @@ export class OutcomeOrder {
 
   constructor(options: OutcomeOrderOptions) {
     this.#options = options;
-    const recorded = [...options.recorded].sort((a, b) => a - b);
+    const skipped = new Set(options.skipped);
+    const recorded = [...options.recorded, ...skipped].sort((a, b) => a - b);
     this.#taken = new Set(recorded);
-    this.#unreached = new Set(recorded);
+    this.#unreached = new Set(recorded.filter((order) => !skipped.has(order)));
     this.#lastRecorded = recorded.at(-1) ?? 0;
     this.#lastTaken = this.#lastRecorded;
   }
@@ -94,6 +99,16 @@ export class OutcomeOrder {
   /** The number of outcomes that wait for a place. */
   get arrived(): number {
     return this.#arrivals.size;
+  }
+
+  /** Whether the handler has received every recorded outcome that it has reached, and no request may reveal another. */
+  get isCaughtUp(): boolean {
+    return this.#requests === 0 && (this.#places.peek()?.order ?? Number.POSITIVE_INFINITY) > this.#lastRecorded;
+  }
+
+  /** Whether the next number is unused, so that it may belong to an inferred place. */
+  get isNextFree(): boolean {
+    return !this.#taken.has(this.#lastDelivered + 1);
   }
 
   /** Whether an outcome with a higher number is recorded, or about to be. */
@@ -257,6 +272,7 @@ export class OutcomeOrder {
     void this.#options.pause(pause.signal).then(() => {
       if (this.#pause !== pause) return;
       this.#pause = undefined;
+      this.#options.onSkip?.([...this.#unreached]);
       this.#unreached.clear();
       this.notify();
     });

@@ -3,13 +3,15 @@ import { onAbort } from '@reeve/base/signals';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
-import { toNextPosition } from '@reeve/tasks/journal';
+import { type EarlierRuns, findEarlierRuns, toNextPosition } from '@reeve/tasks/journal';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
+import { CallHistory, type PastCall } from './call-history.ts';
 import { ABORTED, DurableWaits } from './durable-waits.ts';
+import type { Gate } from './gate.ts';
 import { Interruption } from './interruption.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
@@ -18,6 +20,7 @@ import { OrderLog } from './order-log.ts';
 import { OutcomeOrder } from './outcome-order.ts';
 import { Rejections, WatchedPromise } from './rejections.ts';
 import { runThen } from './run-then.ts';
+import { listSkipped, recordSkipped } from './skipped-outcomes.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
 
@@ -49,6 +52,9 @@ export interface ReplayOptions {
   readonly onCall: ((name: string) => void) | undefined;
   /** Frees the attempt's slot until the returned function is called. */
   readonly onIdle: (() => () => void) | undefined;
+  readonly createGate?: ((replay: Replay) => Gate | undefined) | undefined;
+  /** Set if this pass runs the `undo` functions that the other one has collected. */
+  readonly undoesFor?: Replay | undefined;
 }
 
 /** The share of the grace period for a step that the task's timeout cuts off. The rest is for recording its failure. */
@@ -70,6 +76,11 @@ export class Replay {
   readonly orderLog: OrderLog;
   readonly order: OutcomeOrder;
   readonly waits: DurableWaits;
+  readonly gate: Gate | undefined;
+  readonly undoesFor: Replay | undefined;
+  /** Present after a manual retry that has inherited a clean-up or a caught failure. */
+  readonly earlierRuns: EarlierRuns | undefined;
+  readonly history = new CallHistory();
   readonly interruption: Interruption = new Interruption(this);
   readonly runningSteps = new Set<StepExecution>();
   /** The names of the steps that a cancellation does not interrupt, while they run or wait for a retry. */
@@ -94,6 +105,7 @@ export class Replay {
   #betweenCallsSince: number | undefined;
   #requiresWaits = false;
   #isHandingOver = false;
+  #isCancelled = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
   constructor(options: ReplayOptions) {
@@ -107,12 +119,17 @@ export class Replay {
     const onSuspend = (conditions: WakeConditions) => this.#finish({ kind: 'suspended', conditions });
     this.suspender = new Suspender({ journal, timeoutAt, onSuspend, runsUserCode: true, onIdle });
     this.orderLog = new OrderLog(entries, journal);
+    this.undoesFor = options.undoesFor;
+    this.earlierRuns = findEarlierRuns(entries.all);
     this.order = new OutcomeOrder({
       recorded: [...entries.all.flatMap(({ order }) => order ?? []), ...this.orderLog.numbers],
+      skipped: [...listSkipped(entries), ...(this.earlierRuns?.discarded ?? [])],
+      onSkip: (numbers) => this.#inBackground(() => recordSkipped(entries, { numbers, now: journal.now() })),
       afterMicrotasks: pace.afterMicrotasks,
       pause: (signal) => this.suspender.work(() => this.pause(signal)),
     });
     this.waits = new DurableWaits(this);
+    this.gate = options.createGate?.(this);
   }
 
   /** Aborted when the pass has ended. */
@@ -147,19 +164,33 @@ export class Replay {
     return this.#isHandingOver;
   }
 
+  /** Whether the task is cancelled or has reached a limit. */
+  get isCancelled(): boolean {
+    return this.#isCancelled;
+  }
+
+  /** Whether the handler has returned, and has no open call that the task has to finish. */
+  get isComplete(): boolean {
+    return this.#handlerEnd?.kind === 'returned' && this.#requiredCalls === 0;
+  }
+
+  get isCleaningUp(): boolean {
+    return this.interruption.delivered.aborted || this.undoesFor !== undefined;
+  }
+
+  hasClaimed(name: string): boolean {
+    return this.#names.has(name);
+  }
+
   /** Resolves when the pass has ended and the steps in flight are recorded. */
   async run(handler: () => unknown): Promise<ReplayEnd> {
     const { attemptSignal } = this.#options;
     const { cancellation } = this.journal;
     if (attemptSignal.aborted) return { kind: 'suspended', conditions: {} };
-    const onCancel = () => {
-      this.#overOrCancelled.abort();
-      this.interruption.begin();
-    };
-    if (cancellation.aborted || this.interruption.isRecorded) onCancel();
+    if (cancellation.aborted || this.interruption.isRecorded || this.interruption.limit !== undefined) this.#cancel();
     const aborted = deferred<void>();
     const subscriptions = [
-      onAbort(cancellation, onCancel),
+      onAbort(cancellation, () => this.#cancel()),
       onAbort(attemptSignal, () => {
         // The handler is abandoned, because its `catch` blocks would mistake a deployment for a failure.
         this.#finish({ kind: 'suspended', conditions: {} });
@@ -176,7 +207,7 @@ export class Replay {
       (error: unknown) => this.#onHandlerEnd({ kind: 'threw', error }),
     );
     const end = await this.#end.promise;
-    const leavesProtectedStep = end.kind === 'threw' && !cancellation.aborted && this.protectedSteps.size > 0;
+    const leavesProtectedStep = end.kind === 'threw' && !this.#isCancelled && this.protectedSteps.size > 0;
     // The writes of an attempt that has lost its task never finish, so an aborted one waits only for its steps.
     await Promise.race([this.suspender.close(), aborted.promise]);
     for (const unsubscribe of subscriptions) unsubscribe();
@@ -185,6 +216,23 @@ export class Replay {
     if (leavesProtectedStep && cancellation.aborted)
       return { kind: 'suspended', conditions: { until: this.journal.now() } };
     return end;
+  }
+
+  #cancel(): void {
+    this.#isCancelled = true;
+    this.#overOrCancelled.abort();
+    this.interruption.begin();
+  }
+
+  /** Interrupts the handler as a cancellation does, so that it cleans up. The task then fails with `error`. */
+  reachLimit(error: TaskError): void {
+    if (this.isCleaningUp || this.over.aborted) return;
+    this.#inBackground(() => this.interruption.recordLimit(error));
+    this.#cancel();
+  }
+
+  #inBackground(write: () => Promise<void>): void {
+    this.suspender.work(write).catch((error: unknown) => this.fail(error));
   }
 
   /**
@@ -197,8 +245,15 @@ export class Replay {
     this.#openCalls += 1;
     this.#requiredCalls += required;
     this.#betweenCallsSince = undefined;
-    const opened = { index: this.#calls, isCancellable: !this.interruption.delivered.aborted };
-    return runThen(() => run(opened), required === 1 ? this.#closeRequiredCall : this.#closeCall);
+    const opened = { index: this.#calls, isCancellable: !this.isCleaningUp };
+    const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
+    return runThen(runWithinLimits, required === 1 ? this.#closeRequiredCall : this.#closeCall);
+  }
+
+  #holdAtLimit(call: Call, error: unknown): Promise<never> {
+    if (!(error instanceof MisuseError && error.code === 'step_limit' && call.isCancellable)) throw error;
+    this.reachLimit({ code: error.code, message: error.message });
+    return this.interruption.hold(call);
   }
 
   readonly #closeCall = (): void => {
@@ -214,7 +269,7 @@ export class Replay {
   };
 
   /** The promise that the handler gets for an outcome. Misuse ends the pass, and the promise never settles. */
-  expose<T>(outcome: Promise<T>): Promise<T> {
+  expose<T>(outcome: Promise<T>, past: PastCall = this.history.begin()): Promise<T> {
     let isAwaitedByStep = false;
     let withheld: (() => void) | undefined;
     // After the end of the pass, outcomes are out of order. A step in flight may still need one, and the pass waits for it.
@@ -225,11 +280,16 @@ export class Replay {
     };
     const promise: WatchedPromise<T> = new WatchedPromise((resolve, reject) => {
       const fail = (error: unknown) => {
+        this.history.end(past, { error });
         this.#rejections.add(promise, error);
         reject(error);
       };
+      const succeed = (value: T) => {
+        this.history.end(past);
+        resolve(value);
+      };
       outcome.then(
-        (value) => deliver(() => resolve(value)),
+        (value) => deliver(() => succeed(value)),
         (error: unknown) => {
           if (error instanceof MisuseError) this.fail(error);
           if (!this.over.aborted || error instanceof StepFailedError) deliver(() => fail(error));
@@ -266,7 +326,7 @@ export class Replay {
     if (this.host.onStepLimits === undefined) return;
     const steps = [...this.runningSteps];
     const dueMs = Math.min(...steps.map((step) => step.dueMs));
-    const isExempt = this.interruption.delivered.aborted || steps.some(({ isCancellable }) => !isCancellable);
+    const isExempt = this.isCleaningUp || steps.some(({ isCancellable }) => !isCancellable);
     if (dueMs === this.#limits.dueMs && isExempt === this.#limits.isExempt) return;
     this.#limits = { dueMs, isExempt };
     this.host.onStepLimits({ timeoutInMs: Number.isFinite(dueMs) ? dueMs - performance.now() : undefined, isExempt });
@@ -313,6 +373,11 @@ export class Replay {
     this.#finish({ kind: 'failed', error });
   }
 
+  /** Ends the pass, and leaves the handler where it is. */
+  stop(): void {
+    this.#finish({ kind: 'suspended', conditions: {} });
+  }
+
   abortHandler(error: TaskError): void {
     this.#handlerAbort.abort(toAbortReason(error));
   }
@@ -347,9 +412,13 @@ export class Replay {
   async #onHandlerEnd(end: ReplayEnd): Promise<void> {
     const { journal, order } = this;
     this.#handlerEnd = end;
-    if (end.kind === 'threw' && !journal.cancellation.aborted) return this.#finish(end);
+    this.history.endHandler();
+    if (end.kind === 'threw' && !this.#isCancelled) return this.#finish(end);
     this.#requiresWaits = !this.#hasRaced;
-    const isDone = () => (journal.cancellation.aborted ? this.#openCalls : this.#requiredCalls) === 0;
+    if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
+    // A cancellation that finds only dropped waits has nothing to interrupt.
+    const isInterrupted = () => end.kind === 'threw' || this.interruption.isNoticeable;
+    const isDone = () => (isInterrupted() ? this.#openCalls : this.#requiredCalls) === 0;
     do {
       await order.until(isDone);
       if (this.#rejections.hasAny) await this.suspender.work(() => journal.wait({ until: journal.now() }));
@@ -365,6 +434,8 @@ export class Replay {
     this.order.close();
   }
 }
+
+function ignore(): void {}
 
 function call(run: () => unknown): unknown {
   return run();

@@ -12,8 +12,8 @@ export type StepEnd =
   | { readonly kind: 'abandoned' };
 
 export interface StepExecutionOptions {
-  /** The pass that runs the step. */
-  readonly owner: object;
+  /** The pass that runs the step, and for an undo also the pass whose context the function has. */
+  readonly owners: readonly (object | undefined)[];
   readonly name: string;
   /** Whether a cancellation interrupts it. */
   readonly isCancellable: boolean;
@@ -41,7 +41,8 @@ export class StepExecution {
   /** The step of this pass whose function is calling. */
   static findCaller(owner: object): StepExecution | undefined {
     const execution = current.getStore();
-    return execution !== undefined && execution.#options.owner === owner ? execution : undefined;
+    if (execution === undefined) return undefined;
+    return execution.#options.owners.includes(owner) ? execution : undefined;
   }
 
   constructor(options: StepExecutionOptions) {

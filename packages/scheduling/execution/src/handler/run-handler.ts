@@ -101,7 +101,9 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
     return durable.isSuspended ? undefined : parseResult(handler, value);
   });
   const failure = attempt.streams && (await attempt.streams.flush());
-  if (failure !== undefined) throw new AttemptError(failure);
+  // A task that has reached the limit of its streams may be suspended during its clean-up.
+  if (failure !== undefined && !(durable.isSuspended && failure.error.code === 'stream_limit'))
+    throw new AttemptError(failure);
   durable.endIfSuspended();
   return result;
 }

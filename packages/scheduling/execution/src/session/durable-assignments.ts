@@ -5,6 +5,7 @@ import {
   type Attempt,
   type AttemptResult,
   type Cancellation,
+  completeAttempt,
   type DurableKind,
   findKeepableKeys,
   type Layout,
@@ -43,7 +44,7 @@ interface DurableTask {
   cancellation: Cancellation | undefined;
   /** Whether the attempt knew of the cancellation from its start. */
   beganCancelled: boolean;
-  /** Present once the attempt has ended, while its suspension is checked. Aborting it resumes the task. */
+  /** Present once the attempt has ended, while its suspension is checked or its undo recorded. Aborting it resumes the task. */
   suspending: AbortController | undefined;
 }
 
@@ -111,11 +112,49 @@ export class DurableAssignments {
   ended(active: ActiveAssignment, result: AttemptResult): AttemptResult | undefined {
     const task = this.#tasks.get(active);
     if (task === undefined) return result;
-    task.server?.close();
+    // The journal of a task with steps to undo stays open for one more write.
+    if (task.server?.undo.isEmpty === true) task.server.close();
+    // A handler returns only if the cancellation has interrupted nothing. A workflow that returns has run all its steps.
+    const isDone = result.kind === 'succeeded' && !isWorkflow(active);
+    const isForced = task.cancellation?.force === true && !isDone;
+    const end = isForced
+      ? withStart(toFailure(abortError('cancelled')), result)
+      : this.#undoFirst(active, task, result);
+    return end && this.#checkSuspension(active, task, end);
+  }
+
+  /** Resumes a task that would end with steps to undo. Returns undefined if `finish` will be called later. */
+  #undoFirst(active: ActiveAssignment, task: DurableTask, ended: AttemptResult): AttemptResult | undefined {
+    const { server, cancellation } = task;
+    const isAborted = ended.kind === 'failed' && ['worker_lost', 'worker_stopped'].includes(ended.error.code);
+    if (server === undefined || server.undo.isEmpty || isAborted) return ended;
+    const now = this.#options.clock.now();
+    const isFinal = this.#isFinal(active, ended, now);
+    const { result, entry } = server.undo.decide(ended, { isFinal, isCancelled: cancellation !== undefined, now });
+    if (entry === undefined) return result;
+    const suspending = new AbortController();
+    task.suspending = suspending;
+    void server.answer({ do: 'record', entry }).then(({ kind }) => {
+      if (!task.isReleased && kind !== 'taken') this.#options.finish(active, kind === 'done' ? result : ended);
+    });
+    return undefined;
+  }
+
+  #isFinal(active: ActiveAssignment, result: AttemptResult, now: number): boolean {
+    const { taskId, assignment, attemptSpec, retry: policy } = active;
+    const { workerId } = this.#options;
+    const attempt = {
+      taskId,
+      workerId,
+      assignment,
+      deferrals: attemptSpec?.deferrals,
+      ...this.describe(active, result),
+    };
+    return completeAttempt(attempt, result, { now, policy, random: Math.random }).kind === 'final';
+  }
+
+  #checkSuspension(active: ActiveAssignment, task: DurableTask, result: AttemptResult): AttemptResult | undefined {
     const { cancellation } = task;
-    // A handler that returns has nothing left to clean up. A workflow that returns has run all its steps.
-    const isOver = cancellation !== undefined && result.kind === 'succeeded' && !isWorkflow(active);
-    if (isOver || cancellation?.force === true) return withStart(toFailure(abortError('cancelled')), result);
     if (result.kind === 'succeeded' || result.wake === undefined) return result;
     const suspension = this.#toSuspension(active, task, result.wake);
     if (this.#gate.isOpen(suspension)) return result;
@@ -124,7 +163,9 @@ export class DurableAssignments {
     // The attempt may have chosen its conditions before it knew of the cancellation.
     if (this.#isDraining || (cancellation !== undefined && !suspension.isCleaningUp)) suspending.abort();
     void this.#gate.check(suspension, suspending.signal).then((verdict) => {
-      if (!task.isReleased) this.#options.finish(active, applyVerdict(result, verdict, this.#options.clock.now()));
+      const decided = applyVerdict(result, verdict, this.#options.clock.now());
+      const end = task.isReleased ? undefined : this.#undoFirst(active, task, decided);
+      if (end !== undefined) this.#options.finish(active, end);
     });
     return undefined;
   }
@@ -139,7 +180,9 @@ export class DurableAssignments {
     const { cancellation, server } = task;
     // A record that claims keys which no master enforces would let an older debounced payload run after a newer one.
     const keepsKeys = this.#gate.masters.had('kept_keys') || (result.kind === 'failed' && result.wake !== undefined);
-    const mustCleanUp = cancellation !== undefined && cancellation.force !== true && !isWorkflow(active);
+    const hasFailedFirst = server?.undo.finalFailure?.isCancelled === false;
+    const mustCleanUp =
+      cancellation !== undefined && cancellation.force !== true && !isWorkflow(active) && !hasFailedFirst;
     return {
       durable: keepsKeys ? toKind(active) : undefined,
       isCleaningUp: isCleaningUp(task),

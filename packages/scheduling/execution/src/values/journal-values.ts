@@ -1,7 +1,13 @@
 import { eachLimited, measureJson } from '@reeve/base';
 import { type BlobClient, BlobError } from '@reeve/task-store';
 import { findEntryBlob, INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
-import { isStepEntry, JOURNAL_BYTES_MAX, JOURNAL_ENTRY_BYTES_MAX, PAYLOAD_ENTRY } from '@reeve/tasks/journal';
+import {
+  INTERRUPTION_ENTRY,
+  isStepEntry,
+  JOURNAL_BYTES_MAX,
+  JOURNAL_ENTRY_BYTES_MAX,
+  PAYLOAD_ENTRY,
+} from '@reeve/tasks/journal';
 
 const DOWNLOADS_IN_FLIGHT = 8;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
@@ -11,6 +17,8 @@ const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 function measureEntry(entry: JournalEntry): number {
   return measureJson(entry.failedTries === undefined ? entry : { ...entry, failedTries: undefined });
 }
+/** A task whose journal is full still has this much room to clean up and to undo its steps. */
+const CLEAN_UP_BYTES_MAX = JOURNAL_BYTES_MAX / 2;
 
 /** Keeps one journal within its size in the coordinators, by moving step results to the blob store. */
 export class JournalValues {
@@ -66,7 +74,8 @@ export class JournalValues {
   admit(entry: JournalEntry): JournalEntry {
     const bytes = measureEntry(entry);
     const total = this.#bytes - (this.#sizes.get(entry.name) ?? 0) + bytes;
-    if (bytes > JOURNAL_ENTRY_BYTES_MAX || total > STORED_BYTES_MAX) {
+    const isCleanUp = !isStepEntry(entry) || entry.undoes !== undefined || this.#sizes.has(INTERRUPTION_ENTRY);
+    if (bytes > JOURNAL_ENTRY_BYTES_MAX || total > STORED_BYTES_MAX + (isCleanUp ? CLEAN_UP_BYTES_MAX : 0)) {
       const message = `Its record has ${bytes} inline bytes, and those of the task ${total}; the limits are ${JOURNAL_ENTRY_BYTES_MAX} and ${STORED_BYTES_MAX}. Move work into child tasks.`;
       throw new BlobError({ code: 'value_refused' }, message);
     }

@@ -10,7 +10,7 @@ import {
   type TaskId,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
-import { isStepEntry } from '@reeve/tasks/journal';
+import { findCleanUpEntries, isStepEntry } from '@reeve/tasks/journal';
 import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
 import { unknownTaskError } from '../results/task-result.ts';
 import { invalidArgument, quoteValue, requireText } from '../submit/argument-checks.ts';
@@ -81,7 +81,12 @@ export async function readSteps(
     return [{ ...signal, sentAt }];
   });
   const stored = journal?.record.submittedAt === submittedAt ? journal.entries : [];
+  const cleanUp = new Set(findCleanUpEntries(stored).map(({ name }) => name));
   // Only a replay needs the order of outcomes and the typed properties of errors.
-  const entries = stored.filter(isStepEntry).map(({ order: _, errorProperties: __, ...entry }) => entry);
+  const entries = stored
+    .filter(isStepEntry)
+    .map(({ order: _, errorProperties: __, ...entry }) =>
+      cleanUp.has(entry.name) ? { ...entry, cleanUp: true as const } : entry,
+    );
   return { entries, signals };
 }

@@ -7,7 +7,8 @@ import type { ChildOptions, HandlerContext, NamedHandler, StreamContext } from '
 export interface StepContext {
   /**
    * The same for every execution of this step, and different for every other step and task. A crash can repeat a step
-   * whose result was not recorded yet, so pass this key to the service that the step calls.
+   * whose result was not recorded yet, so pass this key to the service that the step calls. A step that was undone, or that
+   * cleaned up after an earlier run, gets a new key when a manual retry runs it again.
    */
   readonly idempotencyKey: string;
   /** The attempt number of this step, starting at 1. */
@@ -17,7 +18,7 @@ export interface StepContext {
 }
 
 /** Options of `context.step()`. */
-export interface StepOptions {
+export interface StepOptions<Result = unknown> {
   /** The number of retries after a failure, up to 1000. Default: the task's. */
   readonly retries?: number | undefined;
   /** The delay before the first retry; it doubles with each retry. Default: the task's. */
@@ -28,6 +29,14 @@ export interface StepOptions {
   readonly timeout?: Duration | undefined;
   /** With `false`, a cancellation neither aborts nor skips this step, and takes effect after it. Default: true. */
   readonly cancellable?: boolean | undefined;
+  /**
+   * Reverses the step's effect when the task fails for good or is cancelled. Steps are undone in reverse order, each with its
+   * own retries and timeout. `result` is `undefined` if the step was interrupted, so that its effect is uncertain.
+   *
+   * @example
+   * const seat = await step('reserve', () => reserve(id), { undo: (seat) => release(seat) });
+   */
+  readonly undo?: ((result: Result | undefined, step: StepContext) => unknown) | undefined;
 }
 
 /** Options of `context.waitForSignal()`. */
@@ -107,7 +116,7 @@ export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | '
   readonly step: <Result>(
     name: string,
     run: (step: StepContext) => Result,
-    options?: StepOptions,
+    options?: StepOptions<AsJson<Awaited<NoInfer<Result>>>>,
   ) => Promise<AsJson<Awaited<Result>>>;
   /** Waits for a duration of up to one year, without occupying a worker: `await sleep('trial', '14d')`. */
   readonly sleep: (name: string, duration: Duration) => Promise<void>;

@@ -3,9 +3,14 @@ import type { ReplayPosition } from '../records/task.ts';
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
 export * from './clean-up.ts';
 export * from './entry-names.ts';
+export * from './resumed-journal.ts';
+export * from './undo.ts';
 
 /** Maximum number of entries in a task's journal. */
 export const JOURNAL_ENTRIES_MAX = 1_000;
+
+/** The room beyond `JOURNAL_ENTRIES_MAX` for the steps of a clean-up. */
+export const CLEAN_UP_ENTRIES_MAX = 1_000;
 
 /** Maximum size of one stored journal entry as JSON. */
 export const JOURNAL_ENTRY_BYTES_MAX = 256 * 1024;

@@ -503,7 +503,7 @@ export interface JournalEntry {
   readonly kind: 'step' | 'sleep' | 'signal';
   /**
    * `pending`: a wait that is not decided, or a step that waits for its next try. A sleep needs no second write, so it
-   * may stay `pending` after `wakeAt`. An entry in another state never changes, but a manual retry deletes `failed` ones.
+   * may stay `pending` after `wakeAt`. An entry in another state never changes, except in a manual retry.
    */
   readonly state: 'pending' | 'succeeded' | 'failed';
   /** The result of a step. */
@@ -525,6 +525,14 @@ export interface JournalEntry {
   readonly failures?: number;
   /** The failed tries of a step, oldest first. Of many or large ones, those in the middle are shortened or left out. */
   readonly failedTries?: readonly FailedTry[];
+  /** Marks a step that has an `undo`, and has had or may have had its effect. */
+  readonly undoable?: true;
+  /** The step that this one undoes. */
+  readonly undoes?: string;
+  /** Marks a step of a `catch` or `finally` block, or an undo that has not succeeded. Set by `steps()`, and not stored. */
+  readonly cleanUp?: true;
+  /** How often a manual retry has given the step a new idempotency key. */
+  readonly generation?: number;
   /** The signal names that a wait accepts. */
   readonly signals?: readonly string[];
   /** The signal that decided a wait. A wait that has succeeded without one has timed out. */

@@ -1,0 +1,466 @@
+import { describe, expect, jest, test } from '@jest/globals';
+import { type DurableHandlerContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk';
+import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
+import { listAllEntries } from '../src/testing/run-durable.ts';
+import { VirtualTime } from '../src/testing/virtual-time.ts';
+import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+
+type Flow = (context: DurableHandlerContext) => Promise<unknown>;
+
+const TASK_ID = '0190a1b2-c3d4-7e5f-8a6b-7c8d9e0f1a2b';
+
+function run(flow: Flow, options?: RunDurableOptions): Promise<DurableRun> {
+  const context = { taskId: TASK_ID } as NonNullable<RunDurableOptions['context']>;
+  const handler = durableHandler({ run: (_: null, given) => flow(given) });
+  return runHandler(handler, null, { graceMs: 10, context, ...options });
+}
+
+/** Continues the task as a manual retry does. */
+function retry(flow: Flow, { steps }: DurableRun, options?: RunDurableOptions): Promise<DurableRun> {
+  return run(flow, { ...options, steps: toResumedJournal(listAllEntries(steps)) });
+}
+
+const cleanUpOf = ({ steps }: DurableRun) => findCleanUpSteps(listAllEntries(steps));
+const hang = ({ signal }: Pick<StepContext, 'signal'>) =>
+  new Promise<never>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+
+/** An outside service. `act(name)` is a step function that fails while `down` lists its name. */
+function createService(...down: string[]) {
+  const service = {
+    down,
+    effects: [] as string[],
+    keys: [] as string[],
+    act:
+      (name: string) =>
+      ({ idempotencyKey }: StepContext) => {
+        if (service.down.includes(name)) throw new Error(`${name} is down`);
+        service.effects.push(name);
+        service.keys.push(idempotencyKey);
+        return `${name} ${service.effects.length}`;
+      },
+    undo: (name: string) => ({
+      undo: (result: string | undefined, step: StepContext) => service.act(`${name}(${result})`)(step),
+    }),
+    take: () => service.effects.splice(0),
+  };
+  return service;
+}
+
+type Service = ReturnType<typeof createService>;
+
+const book =
+  ({ act, undo }: Service): Flow =>
+  async ({ step }) => {
+    await step('reserve', act('reserve'), undo('release'));
+    await step('notify', act('notify'));
+    await step('charge', act('charge'), undo('refund'));
+    await step('ship', act('ship'), undo('recall'));
+  };
+
+const BOOKED = ['reserve', 'notify', 'charge'];
+const UNDONE = ['refund(charge 3)', 'release(reserve 1)'];
+
+describe('the undo of a step', () => {
+  test('runs in reverse order with the result, except for the step that failed', async () => {
+    const service = createService('ship');
+    const ended = await run(book(service));
+    expect(service.effects).toEqual([...BOOKED, ...UNDONE]);
+    expect(ended).toMatchObject({ outcome: 'failed', error: { code: 'step_failed' }, thrown: { step: 'ship' } });
+    expect(ended.steps.flatMap(({ undoes }) => undoes ?? [])).toEqual(['charge', 'reserve']);
+    expect(cleanUpOf(ended)).toEqual([]);
+  });
+
+  test('does not run when the task succeeds, or before its last retry', async () => {
+    const service = createService();
+    let failures = 2;
+    const flow: Flow = async (context) => {
+      await book(service)(context);
+      failures -= 1;
+      if (failures >= 0) throw new Error('flaky');
+    };
+    expect((await run(flow, { retries: 2 })).outcome).toBe('succeeded');
+    expect(service.effects).toEqual([...BOOKED, 'ship']);
+  });
+
+  test.each<[string, (context: DurableHandlerContext) => Promise<unknown>, RunDurableOptions, string]>([
+    ['an error outside steps', () => Promise.reject(new Error('no')), { retries: 1 }, 'handler_failed'],
+    ['a timeout outside steps', ({ signal }) => hang({ signal }), { timeoutMs: 100 }, 'timed_out'],
+    ['misuse', ({ step }) => step('reserve', () => 1), {}, 'step_duplicate'],
+    ['a result that is not JSON', async () => 1n, {}, 'result_invalid'],
+    ['a cancellation', ({ sleep }) => sleep('wait', '1d'), { cancelAfter: '1h' }, 'cancelled'],
+    ['a limit', ({ sleep }) => sleep('wait', '800d'), {}, 'step_limit'],
+  ])('runs once after %s', async (_, end, options, code) => {
+    const { act, undo, effects } = createService();
+    const ended = await run(async (context) => {
+      await context.step('reserve', act('reserve'), undo('release'));
+      return end(context);
+    }, options);
+    expect([ended.error?.code, ...effects]).toEqual([code, 'reserve', 'release(reserve 1)']);
+  });
+
+  test.each<[string, { timeout?: number }, RunDurableOptions]>([
+    ['was cancelled', {}, { cancelAfter: 10 }],
+    ['timed out', { timeout: 10 }, {}],
+  ])('gets undefined, and runs first, if the step %s', async (_, limit, options) => {
+    const { act, undo, effects } = createService();
+    await run(async ({ step }) => {
+      await step('reserve', act('reserve'), undo('release'));
+      await step<Promise<string>>('charge', hang, { ...limit, ...undo('refund') });
+    }, options);
+    expect(effects).toEqual(['reserve', 'refund(undefined)', 'release(reserve 1)']);
+  });
+
+  test('does not run for a step that a cancellation has kept from starting', async () => {
+    const service = createService();
+    await run(book(service), { signal: AbortSignal.abort() });
+    expect(service.effects).toEqual([]);
+  });
+
+  test('covers a parallel step that finishes after the handler has thrown', async () => {
+    const { act, undo, effects } = createService('flight');
+    const slow = (step: StepContext) => new Promise(setImmediate).then(() => act('hotel')(step));
+    await run(({ step }) => Promise.all([step('hotel', slow, undo('leave')), step('flight', act('flight'))]));
+    expect(effects).toEqual(['hotel', 'leave(hotel 1)']);
+  });
+
+  test('can use the variables of the handler, and return anything', async () => {
+    const released: string[] = [];
+    const ended = await run(async ({ step }) => {
+      const seat: string = await step('reserve', () => '12A', { undo: () => new Set([released.push(seat)]) });
+      throw new Error('no');
+    });
+    expect([released, ended.error?.message]).toEqual([['12A'], 'no']);
+  });
+
+  test('starts nothing new if the replay does not throw again', async () => {
+    const { act, undo, effects } = createService();
+    let isBroken = true;
+    const ended = await run(async ({ step, submit }) => {
+      await step('reserve', act('reserve'), undo('release'));
+      isBroken = !isBroken;
+      if (!isBroken) throw new Error('once');
+      await Promise.all([step('charge', act('charge')), submit('mail', null, { childKey: 'mail' })]);
+    });
+    expect([ended.outcome, ended.children, effects]).toEqual(['failed', [], ['reserve', 'release(reserve 1)']]);
+  });
+
+  test("has the step's retries, with one idempotency key, across suspensions and deferrals", async () => {
+    const tries: [number, string][] = [];
+    const undo = (_: unknown, { attempt, idempotencyKey }: StepContext) => {
+      if (tries.push([attempt, idempotencyKey]) === 1) throw new RetryAfter('1s');
+      if (attempt < 3) throw new Error('busy');
+    };
+    const ended = await run(async ({ step }) => {
+      await step('reserve', () => 1, { undo, retries: 2, backoff: '1h' });
+      throw new Error('no');
+    });
+    expect(tries.map(([attempt]) => attempt)).toEqual([1, 1, 2, 3]);
+    expect(new Set(tries.map(([, key]) => key)).size).toBe(1);
+    expect(ended.error?.message).toBe('no');
+  });
+
+  test('that fails is named, lets the others run, and leaves its step in place', async () => {
+    const service = createService('ship', 'refund(charge 3)');
+    const ended = await run(book(service));
+    expect(service.take()).toEqual([...BOOKED, 'release(reserve 1)']);
+    expect(ended.error?.message).toMatch(/ship is down; the undo of step "charge" did not complete: refund/);
+    expect(cleanUpOf(ended)).toEqual(['undo charge']);
+    service.down = [];
+    await retry(book(service), ended);
+    expect(service.effects).toEqual(['reserve', 'ship']);
+  });
+
+  test('that a replay cannot reach is named, and the others still run', async () => {
+    const { act, undo, effects } = createService();
+    let passes = 0;
+    const ended = await run(async ({ step }) => {
+      passes += 1;
+      await step('reserve', act('reserve'), undo('release'));
+      if (passes === 1) await step('charge', act('charge'), undo('refund'));
+      throw new Error('no');
+    });
+    expect(effects).toEqual(['reserve', 'charge', 'release(reserve 1)']);
+    expect(ended.error?.message).toMatch(/^no; the undo of step "charge" did not complete: a replay/);
+  });
+
+  test('cannot contain a step', async () => {
+    const ended = await run(async ({ step }) => {
+      await step('reserve', () => 1, { undo: () => step('release', () => 1) });
+      throw new Error('no');
+    });
+    expect(ended.error?.message).toMatch(/did not complete: Step "release" is called inside step/);
+  });
+
+  test('must be a function', async () => {
+    const ended = await run(({ step }) => step('reserve', () => 1, { undo: Promise.resolve() as never }));
+    expect(ended.error).toMatchObject({ code: 'step_invalid', message: expect.stringContaining('undo') });
+  });
+
+  test('makes each retry run the undone steps again with new keys, and no other', async () => {
+    const service = createService('ship');
+    const second = await retry(book(service), await run(book(service)));
+    expect(service.take().slice(5)).toEqual(['reserve', 'charge', 'refund(charge 7)', 'release(reserve 6)']);
+    service.down = [];
+    expect((await retry(book(service), second)).outcome).toBe('succeeded');
+    expect(service.effects).toEqual(['reserve', 'charge', 'ship']);
+    expect(new Set(service.keys).size).toBe(service.keys.length);
+  });
+
+  test('survives a crash at every write', async () => {
+    let service = createService('ship');
+    const setup = () => {
+      service = createService('ship');
+    };
+    const verify = () => {
+      const once = service.effects.filter((_, at) => service.keys.indexOf(service.keys[at] as string) === at);
+      expect(once.map((effect) => effect.replace(/\(.*/, ''))).toEqual([...BOOKED, 'refund', 'release']);
+    };
+    const ended = await run((context) => book(service)(context), { crashTest: { setup, verify } });
+    expect(ended.crashes).toBe(22);
+  });
+});
+
+describe('a hand-written clean-up', () => {
+  const guarded = ({ act }: Service, { check = () => {}, wrap = (error: unknown) => error } = {}): Flow =>
+    async function booking({ step, sleep }) {
+      try {
+        await step('reserve', act('reserve'));
+        check();
+        await step('charge', act('charge'));
+        await sleep('wait', '1d');
+      } catch (error) {
+        await step('release', act('release'));
+        throw wrap(error);
+      }
+    };
+  const failOnce = () => {
+    let calls = 0;
+    return () => {
+      calls += 1;
+      if (calls === 1) throw new Error('once');
+    };
+  };
+
+  test('fails an automatic retry that would go on without it', async () => {
+    const service = createService();
+    const flow = guarded(service, { check: failOnce() });
+    const ended = await run(flow, { retries: 3 });
+    expect(ended).toMatchObject({ attempts: 2, error: { code: 'clean_up_skipped' } });
+    expect([service.take(), cleanUpOf(ended)]).toEqual([['reserve', 'release'], ['release']]);
+    await retry(flow, ended, { cancelAfter: '1h' });
+    expect(service.effects).toEqual(['charge', 'release']);
+  });
+
+  test.each<[string, Flow]>([
+    ['return', async () => 'booked'],
+    ['wait', ({ waitForSignal }) => waitForSignal('paid')],
+    ['submit a child', ({ submit }) => submit('charge', null, { childKey: 'charge' })],
+  ])('fails an automatic retry that would %s without it', async (_, next) => {
+    const check = failOnce();
+    const flow: Flow = async (context) => {
+      try {
+        await context.step('reserve', () => 1);
+        check();
+        return await next(context);
+      } catch (error) {
+        await context.step('release', () => 1);
+        throw error;
+      }
+    };
+    expect(await run(flow, { retries: 1 })).toMatchObject({ error: { code: 'clean_up_skipped' }, children: [] });
+  });
+
+  test('does not keep code from changing once an automatic retry has got past the error', async () => {
+    const check = failOnce();
+    const flow =
+      (names: string[]): Flow =>
+      async ({ step, waitForSignal }) => {
+        for (const name of names) await step(name, () => 1);
+        check();
+        await waitForSignal('go');
+        return step('last', () => 'done');
+      };
+    const { steps } = await run(flow(['a', 'b']), { retries: 1 });
+    expect((await run(flow(['a']), { steps, signals: [{ name: 'go' }] })).result).toBe('done');
+  });
+
+  test('is named after an error outside steps', async () => {
+    expect(cleanUpOf(await run(guarded(createService(), { check: failOnce() })))).toEqual(['release']);
+  });
+
+  test.each<[string, (error: unknown) => unknown]>([
+    ['rethrown', (error) => error],
+    ['the cause of another', (cause) => new Error('booking failed', { cause })],
+    ['replaced by another', () => new Error('booking failed')],
+  ])('is named, and runs again with a new key in each run that needs it, if the error is %s', async (_, wrap) => {
+    const service = createService('reserve');
+    const flow = guarded(service, { wrap });
+    const first = await run(flow);
+    service.down = ['charge'];
+    const second = await retry(flow, first);
+    service.down = [];
+    const third = await retry(flow, second, { cancelAfter: '1h' });
+    expect(service.effects).toEqual(['release', 'reserve', 'release', 'charge', 'release']);
+    expect(new Set(service.keys).size).toBe(5);
+    expect([first, second, third].map(cleanUpOf)).toEqual([['release'], ['release'], ['release']]);
+  });
+
+  test('in a finally block runs again when the retry succeeds', async () => {
+    const service = createService('lock');
+    const flow: Flow = ({ step }) =>
+      step('lock', service.act('lock')).finally(() => step('unlock', service.act('unlock')));
+    const first = await run(flow);
+    service.down = [];
+    await retry(flow, first);
+    expect(service.effects).toEqual(['unlock', 'lock', 'unlock']);
+  });
+
+  test.each<[string, (context: DurableHandlerContext, branches: Promise<unknown>[]) => Promise<unknown>]>([
+    ['context.all()', ({ all }, branches) => all(branches)],
+    [
+      'Promise.allSettled()',
+      async (_, branches) => {
+        for (const one of await Promise.allSettled(branches)) if (one.status === 'rejected') throw one.reason;
+      },
+    ],
+  ])('does not include a parallel branch of %s', async (_, join) => {
+    const service = createService('a');
+    const flow: Flow = async (context) => {
+      const act = (name: string) => context.step(name, service.act(name));
+      try {
+        await join(context, [act('a'), act('b1').then(() => act('b2'))]);
+      } finally {
+        await act('stop');
+      }
+    };
+    const first = await run(flow);
+    service.down = [];
+    await retry(flow, first);
+    expect(service.effects).toEqual(['b1', 'b2', 'stop', 'a', 'stop']);
+  });
+
+  test.each(['1', '2'])('does not include the rest of a loop that collects the error of item %s', async (item) => {
+    const service = createService(`send ${item}`);
+    const flow: Flow = async ({ step }) => {
+      const errors: unknown[] = [];
+      for (const name of ['1', '2', '3']) {
+        try {
+          await step(`send ${name}`, service.act(`send ${name}`));
+          await step(`log ${name}`, service.act(`log ${name}`));
+        } catch (error) {
+          errors.push(error);
+        }
+      }
+      if (errors.length > 0) throw new AggregateError(errors);
+    };
+    const first = await run(flow);
+    service.take();
+    service.down = [];
+    expect([cleanUpOf(first), (await retry(flow, first)).outcome]).toEqual([[], 'succeeded']);
+    expect(service.effects).toEqual([`send ${item}`, `log ${item}`]);
+  });
+});
+
+describe('a manual retry', () => {
+  test.each<[string, (service: Service, context: DurableHandlerContext) => unknown]>([
+    ['a step', ({ act }, { step }) => step('ship', act('ship'))],
+    ['other code', ({ act }) => act('ship')({} as StepContext)],
+  ])('keeps the branch of a caught failure if %s failed later', async (_, ship) => {
+    const service = createService('card', 'ship');
+    const flow: Flow = async (context) => {
+      await context.step('card', service.act('card')).catch(() => context.step('invoice', service.act('invoice')));
+      await ship(service, context);
+    };
+    const first = await run(flow);
+    service.down = [];
+    expect((await retry(flow, first)).outcome).toBe('succeeded');
+    expect(service.effects).toEqual(['invoice', 'ship']);
+  });
+
+  test('runs every failed step of context.all() again', async () => {
+    const service = createService('a2', 'b');
+    const flow: Flow = ({ all, step }) => {
+      const act = (name: string) => step(name, service.act(name));
+      return all([
+        act('a0')
+          .then(() => act('a1'))
+          .then(() => act('a2')),
+        act('b'),
+      ]);
+    };
+    const first = await run(flow);
+    service.down = [];
+    expect((await retry(flow, first)).outcome).toBe('succeeded');
+  });
+});
+
+describe('a task that reaches a limit', () => {
+  test.each<[string, Flow, string]>([
+    [
+      'steps',
+      ({ step }) => Promise.all(Array.from({ length: 1_100 }, (_, at) => step(`tool ${at}`, () => at))),
+      'step_limit',
+    ],
+    ['a wait', ({ sleep }) => sleep('wait', '800d'), 'step_limit'],
+    [
+      'a stream',
+      ({ step, stream }) =>
+        step('talk', async () => {
+          for (;;) await stream('text').write('x'.repeat(50_000));
+        }),
+      'stream_limit',
+    ],
+  ])('of %s runs its clean-up, across a suspension, and fails whatever it returns', async (_, work, code) => {
+    const { act, undo, effects } = createService();
+    const stop = (step: StepContext) => (step.attempt === 1 ? Promise.reject(new Error('busy')) : act('stop')(step));
+    const ended = await run(async (context) => {
+      await context.step('start', act('start'), undo('destroy'));
+      await work(context).catch(() => context.step('stop', stop, { retries: 1, backoff: '1h' }));
+    });
+    expect([ended.outcome, ended.error?.code, effects]).toEqual([
+      'failed',
+      code,
+      ['start', 'stop', 'destroy(start 1)'],
+    ]);
+  });
+});
+
+describe('a cancellation', () => {
+  test.each<[string, Flow]>([
+    ['', async () => {}],
+    [' beside a wait that has lost a race', ({ step, sleep }) => Promise.race([step('a', () => 1), sleep('b', '1d')])],
+  ])('that interrupts nothing%s lets the task succeed', async (_, begin) => {
+    const cancellation = new AbortController();
+    const flow: Flow = async (context) => {
+      await begin(context);
+      await context.step('pay', () => cancellation.abort(), { cancellable: false, undo: () => expect(1).toBe(0) });
+      return 'paid';
+    };
+    expect(await run(flow, { signal: cancellation.signal })).toMatchObject({ outcome: 'succeeded', result: 'paid' });
+  });
+
+  test('that follows the timeout of a running step is taken by that step, not by its clean-up', async () => {
+    const { act, effects } = createService();
+    const cancellation = new AbortController();
+    const work = (step: StepContext) => hang(step).finally(() => cancellation.abort());
+    const flow: Flow = ({ step }) => step('work', work, { timeout: 10 }).finally(() => step('release', act('release')));
+    expect([(await run(flow, { signal: cancellation.signal })).outcome, effects]).toEqual(['cancelled', ['release']]);
+  });
+});
+
+test.each([
+  ['removed', ['a', 'c']],
+  ['added', ['a', 'new', 'b', 'c']],
+])('a step that is %s delays one replay, and no later one', async (_, names) => {
+  const flow =
+    (steps: string[], naps: number): Flow =>
+    async ({ step, sleep }) => {
+      for (const name of steps) await step(name, () => 1);
+      for (let nap = 0; nap < naps; nap += 1) await sleep(`nap ${nap}`, '1h');
+    };
+  const { steps } = await run(flow(['a', 'b', 'c'], 0));
+  const pause = jest.spyOn(VirtualTime.prototype, 'pause');
+  expect((await run(flow(names, 3), { steps })).attempts).toBe(4);
+  expect(pause).toHaveBeenCalledTimes(1);
+  pause.mockRestore();
+});

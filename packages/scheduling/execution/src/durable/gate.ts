@@ -1,0 +1,39 @@
+import { onAbort } from '@reeve/base/signals';
+import type { LazySignal } from '../attempt/lazy-abort.ts';
+import type { OutcomeOrder } from './outcome-order.ts';
+import type { Suspender } from './suspender.ts';
+
+/** Holds back what a pass does beyond its journal: a step that has to run, an open wait, or a new child. */
+export interface Gate {
+  readonly isOpen: boolean;
+  /** Resolves when the call may go on. Never settles if the pass ends instead. */
+  enter(): Promise<void>;
+}
+
+/** The members of `Replay` that a gate uses. */
+export interface GatedPass {
+  readonly order: OutcomeOrder;
+  readonly suspender: Suspender;
+  readonly over: LazySignal;
+  readonly calls: number;
+  pause(signal: AbortSignal): Promise<void>;
+}
+
+/**
+ * Resolves when the handler has received the recorded outcomes that it has reached, and either `isComplete` holds or no
+ * branch has made another call for a while.
+ */
+export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean): Promise<void> {
+  const { order, suspender, over } = pass;
+  for (let calls = -1; ; ) {
+    await order.until(() => order.isCaughtUp);
+    if (isComplete() || pass.calls === calls) return;
+    calls = pass.calls;
+    const pause = new AbortController();
+    const unsubscribe = onAbort(over.signal, () => pause.abort());
+    void order.until(() => pause.signal.aborted || pass.calls > calls).then(() => pause.abort());
+    await suspender.work(() => pass.pause(pause.signal));
+    unsubscribe();
+    pause.abort();
+  }
+}

@@ -1,0 +1,60 @@
+import { quoteValue } from '@reeve/sdk/in-handler';
+import { findRunEnd, isHandlerStep, type RunEnd } from '@reeve/tasks/journal';
+import { awaitReplayed, type Gate } from './gate.ts';
+import { misuse } from './misuse-error.ts';
+import type { Replay } from './replay.ts';
+import { EMPTY_RUN_END, writeRunEnd } from './run-end.ts';
+
+const NAMES_MAX = 5;
+
+/**
+ * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
+ * has thrown must reach all the steps of the failed attempt before it does anything new.
+ */
+export class RetryGuard implements Gate {
+  isOpen = false;
+  readonly #replay: Replay;
+  readonly #end: RunEnd;
+  #checked: Promise<void> | undefined;
+
+  /** Returns undefined unless the handler threw in an earlier attempt. */
+  static create(replay: Replay): RetryGuard | undefined {
+    const end = findRunEnd(replay.entries.all);
+    return end?.guardsRetry === true ? new RetryGuard(replay, end) : undefined;
+  }
+
+  private constructor(replay: Replay, end: RunEnd) {
+    this.#replay = replay;
+    this.#end = end;
+  }
+
+  enter(): Promise<void> {
+    this.#checked ??= this.#check();
+    return this.#checked;
+  }
+
+  async #check(): Promise<void> {
+    const replay = this.#replay;
+    const orders = new Set<number | undefined>(this.#end.reached);
+    const steps = replay.entries.all.filter((entry) => isHandlerStep(entry) && orders.has(entry.order));
+    await awaitReplayed(replay, () => steps.every(({ name }) => replay.hasClaimed(name)));
+    const leftBehind = steps.filter(({ name }) => !replay.hasClaimed(name));
+    if (leftBehind.length === 0) {
+      // Later replays may run changed code, which is free to leave steps out.
+      await replay.suspender.work(() => writeRunEnd(replay, EMPTY_RUN_END));
+      this.isOpen = true;
+      return;
+    }
+    const known = new Set(this.#end.cleanUp);
+    const suspected = leftBehind.flatMap(({ order = 0 }) => (known.has(order) ? [] : order));
+    await replay.suspender.work(() => writeRunEnd(replay, { ...this.#end, suspected }));
+    replay.fail(misuse('clean_up_skipped', describe(leftBehind.map(({ name }) => name))));
+    return new Promise(() => {});
+  }
+}
+
+function describe(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
+  const steps = `${names.length === 1 ? 'step' : 'steps'} ${names.slice(0, NAMES_MAX).map(quoteValue).join(', ')}${more}`;
+  return `The retry no longer reaches the ${steps}, which ran before the handler threw, probably in a catch or finally block. Continuing could build on work that was undone. Retry the task with --fresh, or without it to continue anyway. Declare compensation with the "undo" option of a step.`;
+}

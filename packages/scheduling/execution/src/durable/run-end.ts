@@ -1,0 +1,91 @@
+/** Records what a manual retry has to know about the end of a run, and applies that in the next run. */
+import { isDeepStrictEqual } from 'node:util';
+import type { JournalEntry } from '@reeve/tasks';
+import {
+  findRunEnd,
+  INTERRUPTION_ENTRY,
+  isHandlerStep,
+  RUN_END_ENTRY,
+  type RunEnd,
+  toReopened,
+} from '@reeve/tasks/journal';
+import type { StepRoles } from './call-history.ts';
+import type { Replay, ReplayEnd } from './replay.ts';
+
+export const EMPTY_RUN_END: RunEnd = {
+  cleanUp: [],
+  suspected: [],
+  reached: [],
+  caught: [],
+  isCauseUnknown: false,
+  guardsRetry: false,
+};
+
+export function findStepRoles(replay: Replay, end: ReplayEnd): StepRoles {
+  const { entries, history } = replay;
+  const interruptedAt = entries.find(INTERRUPTION_ENTRY)?.order;
+  const isSuccess = end.kind === 'returned' && interruptedAt === undefined;
+  const hasEffect = (name: string) => {
+    const { state, undoable = false, order = 0 } = entries.find(name) ?? {};
+    return state === 'succeeded' && (isSuccess || !undoable) && order < (interruptedAt ?? Number.POSITIVE_INFINITY);
+  };
+  const roles = history.findRoles({ thrown: end.kind === 'threw' ? end : undefined, hasEffect });
+  return interruptedAt === undefined ? roles : { ...roles, suspected: [], isCauseUnknown: false };
+}
+
+/** Writes nothing if a retry needs to know nothing. */
+export async function recordRunEnd(
+  replay: Replay,
+  { roles, mayBeRetried }: { readonly roles: StepRoles; readonly mayBeRetried: boolean },
+): Promise<void> {
+  const { entries, history, earlierRuns } = replay;
+  const toOrders = (names: readonly string[]) => names.flatMap((name) => entries.find(name)?.order ?? []);
+  const previous = findRunEnd(entries.all) ?? EMPTY_RUN_END;
+  const reached = new Set(toOrders(history.steps));
+  // This attempt may have ended sooner than the one before.
+  const merge = (kind: 'cleanUp' | 'suspected' | 'caught') => [
+    ...previous[kind].filter((order) => !reached.has(order)),
+    ...toOrders(roles[kind]),
+  ];
+  const lists = { cleanUp: merge('cleanUp'), suspected: merge('suspected'), caught: merge('caught') };
+  const allReached = [...new Set([...previous.reached, ...reached])];
+  const guardsRetry = (mayBeRetried || previous.guardsRetry) && allReached.length > 0;
+  const isNeeded = guardsRetry || earlierRuns !== undefined || Object.values(lists).some(({ length }) => length > 0);
+  const end = { ...lists, reached: allReached, isCauseUnknown: roles.isCauseUnknown, guardsRetry };
+  if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
+}
+
+/** The entry is `failed`, so that a manual retry deletes it. */
+export async function writeRunEnd({ entries, journal }: Replay, value: RunEnd): Promise<void> {
+  await entries.record({ name: RUN_END_ENTRY, kind: 'step', state: 'failed', value, startedAt: journal.now() });
+}
+
+/**
+ * Call it when the handler has thrown an error of its own. If a manual retry has got no further than the last run, a caught
+ * failure must be the cause. Reopens those steps, and returns whether there were any.
+ */
+export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay): Promise<boolean> {
+  if (earlierRuns === undefined) return false;
+  const steps = entries.all.filter(isHandlerStep);
+  if (steps.some(({ order = 0 }) => order > earlierRuns.lastOrder)) return false;
+  const doubtful = steps.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order));
+  await Promise.all(
+    doubtful.map((entry) => entries.record({ ...toReopened(entry, entry.generation), ...pickUndoable(entry) })),
+  );
+  return doubtful.length > 0;
+}
+
+/**
+ * Whether a step cleaned up after an earlier run, and has to do so again. A replay reaches any other step before it gets a
+ * later outcome, such as a step of a parallel branch that merely ran at the same time.
+ */
+export function isSpentCleanUp({ earlierRuns, order, history, interruption }: Replay, entry: JournalEntry): boolean {
+  if (earlierRuns === undefined || entry.order === undefined || order.lastDelivered < entry.order) return false;
+  if (earlierRuns.cleanUp.includes(entry.order)) return true;
+  if (!earlierRuns.suspected.includes(entry.order)) return false;
+  return interruption.delivered.aborted || history.failedSteps.some((name) => !earlierRuns.failed.includes(name));
+}
+
+export function pickUndoable({ undoable }: JournalEntry): Pick<JournalEntry, 'undoable'> {
+  return undoable === true ? { undoable } : {};
+}

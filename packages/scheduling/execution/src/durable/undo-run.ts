@@ -1,0 +1,106 @@
+/**
+ * An attempt that undoes the steps of a task. Its first pass replays the handler without effects, only to get the `undo`
+ * functions. Its second pass runs each of them as a step.
+ */
+import { messageOf } from '@reeve/base';
+import type { JournalEntry } from '@reeve/tasks';
+import { isLastUndoAttempt, listStepsToUndo, parseUndoName } from '@reeve/tasks/journal';
+import { failed } from '../attempt/attempt-result.ts';
+import { AttemptError } from '../handler/failed-attempt.ts';
+import type { DurableSteps } from './durable-steps.ts';
+import { awaitReplayed, type Gate } from './gate.ts';
+import type { Journal } from './journal.ts';
+import { JournalEntries } from './journal-entries.ts';
+import type { Replay, ReplayEnd, ReplayOptions } from './replay.ts';
+
+/** A pass that has not begun. */
+export interface OpenedPass {
+  readonly replay: Replay;
+  readonly steps: DurableSteps;
+  run(handler: () => unknown): Promise<ReplayEnd>;
+}
+
+export type PassOptions = Pick<ReplayOptions, 'journal' | 'entries' | 'createGate' | 'undoesFor'>;
+
+interface UndoRunOptions {
+  readonly journal: Journal;
+  readonly entries: readonly JournalEntry[];
+  readonly handler: () => unknown;
+  readonly openPass: (options: PassOptions) => OpenedPass;
+}
+
+/** Ends as `returned` once every step has had its undo, whether or not that succeeded. */
+export async function runUndos({ journal, entries, handler, openPass }: UndoRunOptions): Promise<ReplayEnd> {
+  const isUndo = ({ name }: JournalEntry) => parseUndoName(name) !== undefined;
+  const targets = listStepsToUndo(entries);
+  const readOnly = toUncancelled(journal, { record: async () => {}, receive: async () => undefined });
+  const isComplete = () => targets.every(({ name }) => first.steps.hasUndo(name));
+  const first: OpenedPass = openPass({
+    journal: readOnly,
+    entries: new JournalEntries(
+      readOnly,
+      entries.filter((entry) => !isUndo(entry)),
+    ),
+    createGate: (replay) => new ClosedGate(replay, isComplete),
+  });
+  const replayed = await first.run(handler);
+  if (first.replay.isHandingOver) return { kind: 'suspended', conditions: { until: journal.now() } };
+  const missing = targets.findIndex(({ name }) => !first.steps.hasUndo(name));
+  // The order matters more than promptness, as long as another attempt may reach the missing step.
+  const due = missing === -1 || isLastUndoAttempt(entries) ? targets : targets.slice(0, missing);
+  const second = openPass({
+    journal: toUncancelled(journal, {}),
+    entries: new JournalEntries(
+      journal,
+      entries.filter(isUndo).map(({ order: _, ...entry }) => entry),
+    ),
+    undoesFor: first.replay,
+  });
+  const end = await second.run(async () => {
+    for (const entry of due) {
+      const undo = first.steps.findUndo(entry.name);
+      if (undo !== undefined)
+        await second.replay.expose(second.replay.track('work', () => second.steps.undo(entry, undo)));
+    }
+  });
+  return end.kind === 'returned' && missing !== -1 ? { kind: 'failed', error: toUnreachedError(replayed) } : end;
+}
+
+/** Lets nothing new happen, and ends the pass when the replay has got as far as it can. */
+class ClosedGate implements Gate {
+  readonly isOpen = false;
+  readonly #replay: Replay;
+  readonly #isComplete: () => boolean;
+  #isEntered = false;
+
+  constructor(replay: Replay, isComplete: () => boolean) {
+    this.#replay = replay;
+    this.#isComplete = isComplete;
+    // An `undo` function may use a variable that is assigned from a recorded result, so those are delivered first.
+    void replay.order.until(() => replay.order.isCaughtUp && isComplete()).then(() => replay.stop());
+  }
+
+  enter(): Promise<void> {
+    if (!this.#isEntered) void awaitReplayed(this.#replay, this.#isComplete).then(() => this.#replay.stop());
+    this.#isEntered = true;
+    this.#replay.order.notify();
+    return new Promise(() => {});
+  }
+}
+
+/** A cancellation neither interrupts an undo, nor the replay of a handler that did not receive it. */
+function toUncancelled(journal: Journal, overrides: Partial<Journal>): Journal {
+  const members: Partial<Journal> = { cancellation: new AbortController().signal, ...overrides };
+  return new Proxy(journal, {
+    get: (target, key: keyof Journal) => {
+      const member = members[key] ?? target[key];
+      return typeof member === 'function' ? member.bind(target) : member;
+    },
+  });
+}
+
+function toUnreachedError(replayed: ReplayEnd): AttemptError {
+  const reason = 'error' in replayed ? `, and ended with: ${messageOf(replayed.error)}` : '';
+  const message = `a replay of the handler did not reach that step with its "undo" option${reason}`;
+  return new AttemptError(failed('step_changed', message, 'policy'));
+}

@@ -1,0 +1,70 @@
+import type { JournalEntry } from '@reeve/tasks';
+import {
+  beginUndo,
+  concernsUndo,
+  continueUndo,
+  type FinalFailure,
+  findFinalFailure,
+  isStepEntry,
+} from '@reeve/tasks/journal';
+import { type AttemptResult, toFailure, toSuspension } from '../attempt/attempt-result.ts';
+
+interface AttemptEnd {
+  /** Whether the result would end the task, by its retry policy. */
+  readonly isFinal: boolean;
+  readonly isCancelled: boolean;
+  readonly now: number;
+}
+
+/** The result to write for an attempt, once `entry` is recorded. */
+export interface TrackedResult {
+  readonly result: AttemptResult;
+  readonly entry?: JournalEntry;
+}
+
+/**
+ * Watches a journal from outside the handler's process, and keeps its task from finishing while steps are left to undo. That
+ * covers the failures that the handler does not live to see, such as a timeout or a crash.
+ */
+export class UndoTracker {
+  readonly #entries = new Map<string, JournalEntry>();
+
+  /** Present once the task has begun to undo its steps. */
+  get finalFailure(): FinalFailure | undefined {
+    return findFinalFailure([...this.#entries.values()]);
+  }
+
+  get isEmpty(): boolean {
+    return this.#entries.size === 0;
+  }
+
+  /** Call it for each entry that is loaded or written. */
+  observe(entry: JournalEntry): void {
+    if (!concernsUndo(entry)) return void this.#entries.delete(entry.name);
+    const { value: _, ...withoutResult } = entry;
+    this.#entries.set(entry.name, isStepEntry(entry) ? withoutResult : entry);
+  }
+
+  decide(result: AttemptResult, { isFinal, isCancelled, now }: AttemptEnd): TrackedResult {
+    const entries = [...this.#entries.values()];
+    const failure = result.kind === 'failed' ? result : undefined;
+    const isUndoing = this.finalFailure !== undefined;
+    if (isUndoing ? !isFinal && failure?.retry !== 'policy' : !isFinal) return { result };
+    const decision = isUndoing
+      ? continueUndo(entries, { error: failure?.error, now })
+      : failure && beginUndo(entries, { failure: { ...pickFailure(failure), isCancelled }, now });
+    if (decision === undefined) return { result };
+    const started = result.startedAt !== undefined && { startedAt: result.startedAt };
+    if (decision.kind === 'resume')
+      return { result: { ...toSuspension({ until: decision.until }), ...started }, entry: decision.entry };
+    return { result: { ...toFailure(decision.failure.error, 'never'), ...pickFailure(decision.failure), ...started } };
+  }
+}
+
+function pickFailure({
+  error,
+  tryAfterMs,
+  holdKey,
+}: Omit<FinalFailure, 'isCancelled'>): Omit<FinalFailure, 'isCancelled'> {
+  return { error, tryAfterMs, holdKey };
+}

@@ -1,0 +1,86 @@
+/** Decides when a durable task undoes its steps, and when it is done with that. */
+import type { JournalEntry, TaskError } from '../records/task.ts';
+import { parseUndoName, toUndoName, UNDOING_ENTRY } from './entry-names.ts';
+
+/** An attempt to undo that ends early, for example by a crash, is repeated this many times. */
+const UNDO_RETRIES = 3;
+const UNDO_BACKOFF_MS = 1_000;
+const MESSAGE_CHARACTERS_MAX = 500;
+
+/** The failure or cancellation that ends a task once its steps are undone. */
+export interface FinalFailure {
+  readonly error: TaskError;
+  readonly tryAfterMs?: number | undefined;
+  readonly holdKey?: string | undefined;
+  /** Whether the task was cancelled by then. A later cancellation does not change its outcome. */
+  readonly isCancelled: boolean;
+}
+
+/** `resume`: record `entry`, and run the task again at `until`. */
+export type UndoDecision =
+  | { readonly kind: 'resume'; readonly entry: JournalEntry; readonly until: number }
+  | { readonly kind: 'finish'; readonly failure: FinalFailure };
+
+/** Whether the functions of this file need the entry. They need the value of `UNDOING_ENTRY` only. */
+export function concernsUndo({ name, undoable }: JournalEntry): boolean {
+  return undoable === true || name === UNDOING_ENTRY || parseUndoName(name) !== undefined;
+}
+
+/** Returns how the task will end, if it is undoing its steps. */
+export function findFinalFailure(entries: readonly JournalEntry[]): FinalFailure | undefined {
+  return findUndoing(entries)?.value as FinalFailure | undefined;
+}
+
+export function isLastUndoAttempt(entries: readonly JournalEntry[]): boolean {
+  return (findUndoing(entries)?.failures ?? 0) >= UNDO_RETRIES;
+}
+
+function findUndoing(entries: readonly JournalEntry[]): JournalEntry | undefined {
+  return entries.find(({ name }) => name === UNDOING_ENTRY);
+}
+
+/** The steps whose undo has not ended, in the order in which to undo them: the interrupted ones, and then the latest. */
+export function listStepsToUndo(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+  const ended = new Set(entries.filter(({ state }) => state !== 'pending').map(({ name }) => name));
+  const toPlace = ({ order = Number.MAX_SAFE_INTEGER }: JournalEntry) => order;
+  return entries
+    .filter(({ name, undoable }) => undoable === true && !ended.has(toUndoName(name)))
+    .sort((a, b) => toPlace(a) - toPlace(b) || a.startedAt - b.startedAt)
+    .reverse();
+}
+
+/** Call it when an attempt has ended its task with `failure`. Returns undefined if there is nothing to undo. */
+export function beginUndo(
+  entries: readonly JournalEntry[],
+  { failure, now }: { readonly failure: FinalFailure; readonly now: number },
+): UndoDecision | undefined {
+  if (listStepsToUndo(entries).length === 0) return undefined;
+  // It is `failed`, so that a manual retry deletes it.
+  const entry = { name: UNDOING_ENTRY, kind: 'step', state: 'failed', value: failure, startedAt: now } as const;
+  return { kind: 'resume', entry, until: 0 };
+}
+
+/** Call it when an attempt to undo has ended, with `error` unless it was done. */
+export function continueUndo(
+  entries: readonly JournalEntry[],
+  { error, now }: { readonly error: TaskError | undefined; readonly now: number },
+): UndoDecision {
+  const undoing = findUndoing(entries) as JournalEntry;
+  const { failures = 0 } = undoing;
+  const left = listStepsToUndo(entries);
+  if (left.length > 0 && !isLastUndoAttempt(entries)) {
+    const entry = { ...undoing, failures: failures + 1 };
+    return { kind: 'resume', entry, until: Math.ceil(now + UNDO_BACKOFF_MS * 2 ** failures) };
+  }
+  const failed = entries.flatMap(({ name, state, error: reason }) => {
+    const step = parseUndoName(name);
+    return step !== undefined && state === 'failed' ? [{ step, reason }] : [];
+  });
+  const [first, ...others] = [...failed, ...left.map(({ name }) => ({ step: name, reason: error }))];
+  const failure = undoing.value as FinalFailure;
+  if (first === undefined) return { kind: 'finish', failure };
+  const more = others.length === 0 ? '' : ` (and of ${others.length} more)`;
+  const reason = first.reason === undefined ? '' : `: ${first.reason.message.slice(0, MESSAGE_CHARACTERS_MAX)}`;
+  const message = `${failure.error.message}; the undo of step ${JSON.stringify(first.step)}${more} did not complete${reason}`;
+  return { kind: 'finish', failure: { ...failure, error: { ...failure.error, message } } };
+}

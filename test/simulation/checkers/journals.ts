@@ -45,7 +45,7 @@ export class Journals {
       const entry = data as JournalEntry | undefined;
       if (entry?.state !== undefined) this.#writes.set(taskId, [...this.listWrites(taskId), { entry, commit }]);
       if (op === 'delete') this.#znodes.delete(path);
-      else if (earlier === undefined || earlier.name.startsWith('reeve:'))
+      else if (earlier === undefined || earlier.name.startsWith('reeve:') || isRenewed(earlier, entry))
         this.#znodes.set(path, entry?.state === 'succeeded' ? entry : undefined);
       else if (toValue(earlier) !== toValue(entry))
         yield { rule: 'entry-changed', taskId, message: `"${earlier.name}" got another result` };
@@ -58,6 +58,11 @@ export class Journals {
         yield { rule: 'leftover', message: `${path} was not deleted` };
     }
   }
+}
+
+/** A manual retry runs an undone step or a clean-up again. The checkers of generated tasks decide whether it may. */
+function isRenewed({ generation = 0 }: JournalEntry, entry: JournalEntry | undefined): boolean {
+  return (entry?.generation ?? 0) > generation;
 }
 
 function toValue(entry: JournalEntry | undefined): string {

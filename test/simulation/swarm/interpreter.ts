@@ -2,11 +2,12 @@ import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { AttemptContext, TaskHandle } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
+import { toUndoName } from '@reeve/tasks/journal';
 import type { Recorder } from '../recorder.ts';
 import { EPOCH_MS } from '../runtime/process.ts';
-import type { ContextCall, Job, Pass } from './observations.ts';
+import type { ContextCall, Job, Pass, SeenError } from './observations.ts';
 import { buildOptions, dropConflicts, toHandlerName } from './options.ts';
-import type { Instruction, Program } from './program.ts';
+import { type Instruction, type Program, UNDOS } from './program.ts';
 import { SIGNAL_NAMES, type SignalSender, toSignalName } from './signal-sender.ts';
 import { recordSubmission } from './submissions.ts';
 import { toSeenError, type UserCode } from './user-code.ts';
@@ -26,6 +27,7 @@ interface Place {
   readonly name: string;
   readonly instruction: Instruction;
   readonly isForked: boolean;
+  readonly handles?: SeenError | undefined;
 }
 
 const THINK_MS = 5;
@@ -84,17 +86,24 @@ export class Interpreter {
       case 'try':
         return this.#runInOrder(inner.slice(0, 1)).catch(async (error: unknown) => {
           this.#decide(place, toSeenError(error));
-          await this.#runInOrder(inner.slice(1));
+          await this.#handle(error, inner.slice(1));
           if (place.instruction.args.rethrows) throw error;
         });
       case 'finally':
-        return this.#runInOrder(inner.slice(0, 1)).finally(() => this.#runInOrder(inner.slice(1)));
+        return this.#runInOrder(inner.slice(0, 1)).then(
+          () => this.#runInOrder(inner.slice(1)),
+          (error: unknown) => this.#handle(error, inner.slice(1)).then(() => Promise.reject(error)),
+        );
       case 'fork':
         for (const branch of inner) this.#run({ ...branch, isForked: true }).catch(() => {});
         return undefined;
       default:
         return unreachable(op);
     }
+  }
+
+  #handle(error: unknown, places: readonly Place[]): Promise<void> {
+    return this.#runInOrder(places.map((place) => ({ ...place, handles: toSeenError(error) })));
   }
 
   async #work({ name, instruction }: Place): Promise<void> {
@@ -109,13 +118,19 @@ export class Interpreter {
   #step(place: Place): Promise<unknown> {
     const { code, context, pass } = this.#options;
     const { name, instruction } = place;
-    const { attempts, stepBackoffMs, stepBackoffMaxMs, stepTimeoutMs, shielded } = instruction.args;
+    const { attempts, stepBackoffMs, stepBackoffMaxMs, stepTimeoutMs, shielded, undo } = instruction.args;
+    const runUndo = (value: unknown, step: StepContext) =>
+      code.execute({
+        ...{ pass, context, step, signal: step.signal, name: toUndoName(name), undoes: { step: name, value } },
+        instruction: { ...instruction, args: UNDOS[undo ?? 0] ?? {} },
+      });
     const options = {
       ...(attempts && { retries: attempts - 1 }),
       ...(stepBackoffMs && { backoff: stepBackoffMs }),
       ...(stepBackoffMaxMs && { backoffMax: stepBackoffMaxMs }),
       ...(stepTimeoutMs && { timeout: stepTimeoutMs }),
       ...(shielded && { cancellable: false }),
+      ...(undo && { undo: runUndo }),
     };
     const run = (step: StepContext) => code.execute({ pass, context, name, instruction, signal: step.signal, step });
     return this.#call({ kind: 'step', ...place }, () => {
@@ -208,7 +223,7 @@ export class Interpreter {
   }
 
   async #call(
-    request: Pick<ContextCall, 'kind' | 'name' | 'instruction' | 'isForked' | 'taskIds'>,
+    request: Pick<ContextCall, 'kind' | 'name' | 'instruction' | 'isForked' | 'handles' | 'taskIds'>,
     perform: () => Promise<unknown>,
   ): Promise<unknown> {
     const { pass, recorder } = this.#options;
@@ -248,9 +263,9 @@ export function toSignalTimeoutMs({ args }: Instruction): number | undefined {
   return args.waitMs ?? (args.unsent ? 300 : undefined);
 }
 
-function toPlaces(program: Program, parent: Pick<Place, 'name' | 'isForked'>): Place[] {
+function toPlaces(program: Program, parent: Omit<Place, 'instruction'>): Place[] {
   const prefix = parent.name === '' ? '' : `${parent.name}.`;
-  return program.map((instruction, i) => ({ name: `${prefix}${i}`, instruction, isForked: parent.isForked }));
+  return program.map((instruction, i) => ({ ...parent, name: `${prefix}${i}`, instruction }));
 }
 
 function listEarlySignals(places: readonly Place[]): Place[] {

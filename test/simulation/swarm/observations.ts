@@ -29,6 +29,8 @@ export interface Execution {
   readonly value: number;
   readonly start: Moment;
   readonly step?: { readonly idempotencyKey: string; readonly attempt: number };
+  /** Present in an undo, with the result that it received. */
+  readonly undoes?: { readonly step: string; readonly value: unknown } | undefined;
   abort?: Abort;
   end?: Moment;
   outcome?: 'succeeded' | 'failed' | 'deferred' | 'aborted';
@@ -42,6 +44,8 @@ export interface ContextCall {
   readonly start: Moment;
   /** Whether the handler had seen its cancellation. */
   readonly isCleanUp: boolean;
+  /** The error that its `catch` or `finally` block is handling. */
+  readonly handles?: SeenError | undefined;
   /** Whether no code awaits the call. */
   readonly isForked: boolean;
   /** The tasks that it waits for. */

@@ -166,6 +166,37 @@ const CANCELLATIONS: readonly Pattern[] = [
   },
 ];
 
+const UNDOABLE = '(step undo={1|1|2|3|4|5} {|attempts=2 stepBackoffMs={10|5000}})';
+
+const COMPENSATIONS: readonly Pattern[] = [
+  {
+    plan: `0 submit durable=1 {|retries=1} ${UNDOABLE} (step) ${UNDOABLE} {(step undo=1 failures={1|2} attempts=1)|(work failures=2)|(step undo=1 hangs=1 stepTimeoutMs=200 attempts=1)}
+      50 retry-task fresh={0|0|0|1} cancelMs={0|0|1|200}
+      60 retry-task
+      {|{30|400|1200} ${WORKER_EXIT}}`,
+  },
+  {
+    plan: `0 submit durable=1 (step undo={1|2}) (all (step undo=1 ms={20|900} {|deaf=1}) (seq ${UNDOABLE} {(sleep ms=4000)|(child (work ms=900))})) (step undo=1)
+      {10|400|2500} cancel-task force={0|0|0|1}
+      2600 retry-task cancelMs={0|0|200}
+      0 submit durable=1 deadlineMs=1500 (step undo=2) (step undo=2) {(sleep ms=4000)|(step ms=900 failures=1)}`,
+  },
+  {
+    plan: `0 submit durable=1 (try rethrows=1 (seq (step failures={0|1}) (step failures={0|1|2}) (sleep ms=4000)) (step) (step))
+      50 retry-task cancelMs={0|0|2600}
+      60 retry-task
+      0 submit durable=1 (try (step failures=1) (step)) (finally (step failures=1) (step))
+      50 retry-task`,
+  },
+  {
+    plan: `0 submit durable=1 retries={1|2} backoffMs=100 ({try rethrows=1|finally} (seq (step {|undo=1}) (work failures={1|2}) {(step)|(child)|(sleep ms=20)}) (step))`,
+  },
+  {
+    plan: `0 submit durable=1 {(step)|(race (step) (sleep ms=4000))} (step ms=900 shielded=1 {|undo=1})
+      400 cancel-task`,
+  },
+];
+
 const DEADLINES: readonly Pattern[] = [
   {
     plan: `0 submit deadlineMs=1500 {|delayMs=900} retries=3 (work {hangs=1|failures=4|defers=2 deferMs=1200|ms=1100})
@@ -408,6 +439,7 @@ export const PATTERNS = [
   WAITS,
   CHILDREN,
   CANCELLATIONS,
+  COMPENSATIONS,
   DEADLINES,
   DEDUPLICATION,
   LIMITS,

@@ -28,6 +28,15 @@ const BEHAVIOUR = {
   chunks: [1, 5, 9],
 } as const;
 
+/** What the undo of a step does, by the value of its argument `undo`. */
+export const UNDOS: Readonly<Record<number, Args<keyof typeof BEHAVIOUR>>> = {
+  1: { ms: 20 },
+  2: { ms: 900 },
+  3: { failures: 1 },
+  4: { defers: 1, deferMs: 700 },
+  5: { failures: 9, permanent: 1 },
+};
+
 /** The instructions, and the values that a seed draws their arguments from. An absent argument is 0. Only patterns set those without values. */
 export const INSTRUCTIONS = {
   /** Code outside steps. With `backsOff`, it defers without naming a delay. */
@@ -40,6 +49,7 @@ export const INSTRUCTIONS = {
     stepBackoffMaxMs: [],
     stepTimeoutMs: [200],
     shielded: [1],
+    undo: [1, 1, 1, 2, 3, 4, 5],
   },
   /** `elapsed` passes a negative duration once the sleep is over, as `dueAt - Date.now()` does. */
   sleep: { ms: WAIT_MS, until: [1], elapsed: [1] },

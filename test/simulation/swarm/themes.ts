@@ -33,6 +33,7 @@ export const THEMES = {
     'cancel-task',
   ],
   sagas: ['saga', 'durable', 'cancel-task', 'retry-task', 'sleep', 'stream', 'pair', 'unique', 'pause-tasks'],
+  undo: ['durable', 'undo', 'all', 'try', 'failures', 'attempts', 'sleep', 'hangs', 'cancel-task', 'retry-task'],
   families: ['durable', 'child', 'gather', 'cancels', 'try', 'failures', 'retention', 'retry-task', 'cancel-task'],
   shards: ['durable', 'shards', 'parallel', 'failures', 'retry-task', 'cancel-task'],
   broadcasts: ['eachHost', 'hangs', 'failures', 'retries', 'leave', 'retry-task'],

@@ -15,6 +15,7 @@ export interface ExecutionRequest {
   readonly instruction: Instruction;
   readonly signal: AbortSignal;
   readonly step?: StepContext;
+  readonly undoes?: Execution['undoes'];
   readonly context: StreamContext;
 }
 
@@ -29,7 +30,7 @@ export class UserCode {
     this.#recorder = recorder;
   }
 
-  async execute({ pass, name, instruction, signal, step, context }: ExecutionRequest): Promise<number> {
+  async execute({ pass, name, instruction, signal, step, undoes, context }: ExecutionRequest): Promise<number> {
     const recorder = this.#recorder;
     const { deferMs = 1, backsOff, holds, deaf, permanent, retryInMs, uneven } = instruction.args;
     const isFirstPart = pass.shard === undefined ? pass.process === 'w1' : pass.shard === 0;
@@ -39,7 +40,7 @@ export class UserCode {
     this.#lastValue += 1;
     const value = this.#lastValue;
     const given = step && { step: { idempotencyKey: step.idempotencyKey, attempt: step.attempt } };
-    const execution: Execution = { name, instruction, value, start: recorder.now(), ...given };
+    const execution: Execution = { name, instruction, value, start: recorder.now(), undoes, ...given };
     pass.executions.push(execution);
     recorder.trace(pass.process, `execution ${value} of ${name} started ${pass.taskId}`);
     const stopWatching = watchAbort(signal, recorder, (abort) => Object.assign(execution, { abort }));

@@ -107,6 +107,9 @@ function* checkStepFailure(
   const before = listPassesOfWork(subject, evidence)
     .flatMap(({ executions }) => executions)
     .filter((one) => one.name === name && one.start.atMs < subject.from && hasFailed(one));
+  // A manual retry keeps a failure that the handler has built on. The run in which it occurred has checked it.
+  const final = subject.journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= timeOf(end));
+  if (final?.entry.state === 'failed' && final.commit.atMs < subject.from) return;
   const { attempts } = toPolicy(subject, instruction);
   const isPermanent = instruction.args.permanent && failures.some(({ outcome }) => outcome === 'failed');
   if (failures.length === 0 || (failures.length + before.length < attempts && !isPermanent))

@@ -1,7 +1,8 @@
 /* Guarantees 3 and 5: a cancellation, deadline or timeout ends a task in time, and its clean-up completes. */
 import { GRACE_MS } from '../../settings.ts';
+import type { Pass } from '../../swarm/observations.ts';
 import { listBlockers } from './blockers.ts';
-import { findEndMs, findReplayPauseMs, findSettleMs, listWaits } from './due.ts';
+import { findEndMs, findReplayPauseMs, findSettleMs, hasFailed, listWaits } from './due.ts';
 import {
   type Evidence,
   type Finding,
@@ -83,6 +84,7 @@ function hasCleanUp(
   evidence: Evidence,
 ): boolean {
   if (subject.kind === 'plain') return false;
+  if (isUndoing({ subject, window }, evidence)) return true;
   if (subject.kind === 'fan-out' && subject.children.some((part) => overlap(part, window))) return true;
   const hasBegun =
     subject.kind === 'fan-out' || subject.assignments.length > 0 || subject.run.isRetry || subject.part !== undefined;
@@ -120,6 +122,20 @@ function hasCleanUp(
       return overlap({ from: call.start.atMs, to: untilMs }, window);
     });
   });
+}
+
+/** Whether an undo runs during the window, or waits for its next try. */
+function isUndoing(
+  { subject, window }: { readonly subject: Subject; readonly window: Period },
+  evidence: Evidence,
+): boolean {
+  const waits = listWaits(subject, evidence).filter(({ cause }) => cause === 'undo');
+  const isWorking = ({ executions, fence }: Pass) =>
+    executions.some((one) => {
+      const { to } = findPeriod({ start: one.start, fence }, subject);
+      return overlap({ from: one.start.atMs, to: hasFailed(one) ? to : findEndMs(one) }, window);
+    });
+  return subject.undoPasses.some(isWorking) || waits.some(({ from, due }) => overlap({ from, to: due.to }, window));
 }
 
 /** A worker may take a lent slot back just as the primary fills it. The task then waits there until it is handed back. */

@@ -1,6 +1,7 @@
 import type { Violation } from '../../history.ts';
 import { checkContextCalls } from './calls.ts';
 import { checkCancellation } from './cancellation.ts';
+import { checkCompensation } from './compensation.ts';
 import { checkDeduplication, checkSubmission } from './deduplication.ts';
 import { checkFamily } from './families.ts';
 import { checkOutcome } from './outcomes.ts';
@@ -18,6 +19,7 @@ const CHECKS = [
   checkStepRecords,
   checkContextCalls,
   checkCancellation,
+  checkCompensation,
   checkOutcome,
   checkStarts,
   checkDeduplication,

@@ -14,7 +14,7 @@ const JOIN_PAUSE_MS = 2_000;
 
 /** A period without an assignment. */
 export interface Wait extends Period {
-  readonly cause: 'first' | 'backoff' | 'deferral' | 'suspension' | 'requeue';
+  readonly cause: 'first' | 'backoff' | 'deferral' | 'suspension' | 'requeue' | 'undo';
   /** The task may start from `due.from`, and must be ready from `due.to`. */
   readonly due: Period;
 }
@@ -50,7 +50,10 @@ export function findEndMs({ end, abort }: Execution): number {
 }
 
 /** A retry runs failed steps and refused submits again, and so may take another branch. Each pass then waits once for the calls of the old one. */
-export function findReplayPauseMs({ identity, from }: Subject, { subjects, submissions }: Evidence): number {
+export function findReplayPauseMs(
+  { identity, from, passes: own }: Subject,
+  { subjects, submissions }: Evidence,
+): number {
   const earlier = subjects.filter((other) => other.identity === identity && other.from < from);
   const hasGoneOn = ({ passes, journal, to }: Subject) => {
     const failures = passes.flatMap(({ calls }) => calls).filter(({ error }) => error !== undefined);
@@ -70,7 +73,11 @@ export function findReplayPauseMs({ identity, from }: Subject, { subjects, submi
       )
     );
   };
-  return earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
+  // So does a retry that runs undone steps again, and an automatic one that leaves a clean-up behind.
+  const hasThrown = own
+    .slice(0, -1)
+    .some(({ error, calls }) => error && calls.some(({ handles }) => handles?.code === 'own'));
+  return hasThrown || earlier.some((run) => hasGoneOn(run) || run.undoFrom < NEVER) ? REPLAY_PAUSE_MS : 0;
 }
 
 /** A joined task that was cancelled with its parent may have an ancestor in common with the joiner, which waits to learn that. */
@@ -120,6 +127,8 @@ function explainWait(
 ): Pick<Wait, 'cause' | 'due'> {
   const { subject, pass, atMs } = ended;
   const code = write?.lastError?.code;
+  if (atMs >= subject.undoFrom && write !== undefined)
+    return { cause: 'undo', due: { from: atMs, to: findUndoDueMs(ended) } };
   if (write?.suspended !== undefined) return { cause: 'suspension', due: { from: atMs, to: findWakeMs(ended) } };
   if (code === undefined || code === 'worker_lost' || code === 'worker_stopped')
     return { cause: 'requeue', due: { from: atMs, to: atMs } };
@@ -157,6 +166,15 @@ function explainWait(
   );
   const failedMs = Math.min(timeOf(pass?.end), timeOf(pass?.abort), atMs);
   return { cause: 'backoff', due: toDue(failedMs + backoff.from, backoff.to) };
+}
+
+/** The undo begins at once. After that, the task waits only for the backoff or the deferral of an undo. */
+function findUndoDueMs({ subject, atMs }: Ended): number {
+  const last = subject.undoPasses.flatMap(({ executions }) => executions).findLast(({ start }) => start.atMs <= atMs);
+  const step = subject.undoPasses.flatMap(({ calls }) => calls).find(({ name }) => name === last?.undoes?.step);
+  if (last?.outcome === 'deferred') return atMs + (last.instruction.args.deferMs ?? 1);
+  if (last === undefined || !hasFailed(last)) return atMs;
+  return Math.max(atMs, findEndMs(last) + toBackoff(toPolicy(subject, step?.instruction), last.step?.attempt ?? 1).to);
 }
 
 function findWakeMs({ subject, evidence, pass, atMs }: Ended): number {

@@ -99,7 +99,7 @@ function* checkCounters(subject: Subject, evidence: Evidence): Generator<Finding
   for (const [i, { attempt }] of passes.entries()) {
     if (attempt !== i + 1) yield ['counters', `pass ${i + 1} had the attempt number ${attempt}`];
   }
-  if (status?.outcome !== 'succeeded' && status?.outcome !== 'failed') return;
+  if ((status?.outcome !== 'succeeded' && status?.outcome !== 'failed') || subject.undoFrom < NEVER) return;
   const count = (wanted: string) => listWaits(subject, evidence).filter(({ cause }) => cause === wanted).length;
   const expected = { attempts: passes.length, deferrals: count('deferral'), resumptions: count('suspension') };
   for (const name of ['attempts', 'deferrals', 'resumptions'] as const) {
@@ -167,6 +167,8 @@ function* checkFailure(
   const { code, message } = status.error ?? {};
   const fail = (problem: string): Finding => ['outcome', `failed with ${code} ${problem}: ${message}`];
   if (last === undefined) return yield fail('without a start');
+  // `checkCompensation` decides whether it had a cause.
+  if (code === 'clean_up_skipped') return;
   const hasOpenSteps = last.calls.some(
     ({ kind, end, error }) => kind === 'step' && (error !== undefined || timeOf(end) > timeOf(last.end)),
   );

@@ -1,5 +1,6 @@
 /* Guarantees 1 and 2: recorded work is not repeated, and a replay sees what the earlier passes saw. */
-import type { ContextCall, Pass } from '../../swarm/observations.ts';
+import type { ContextCall, Pass, SeenError } from '../../swarm/observations.ts';
+import { findRenewedMs } from './compensation.ts';
 import { type Evidence, type Finding, findPeriod, listPassesOfWork, type Subject } from './subject.ts';
 import { positionOf, timeOf } from './timing.ts';
 
@@ -19,7 +20,7 @@ export function* checkReplay(subject: Subject, evidence: Evidence): Generator<Fi
   const passes = subject.passes.toSorted((a, b) => a.fence - b.fence);
   for (const [i, pass] of passes.entries()) {
     for (const previous of passes.slice(0, i)) yield* comparePasses(subject, previous, pass);
-    yield* checkSuccessesKept(pass, earlier);
+    yield* checkSuccessesKept(pass, earlier, (name) => findRenewedMs(name, subject, evidence));
   }
 }
 
@@ -35,14 +36,20 @@ function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evi
   const foreign = evidence.passes.flatMap((pass) => pass.executions).filter((one) => !executions.includes(one));
   for (const { fence, executions: own, calls } of subject.passes) {
     for (const { name, step, start } of own.filter(({ step }) => step !== undefined)) {
+      const renewedMs = findRenewedMs(name, subject, evidence);
       // An attempt with an older fence is fenced out, and cannot know of the result.
       const isKnown = ({ entry, commit }: (typeof recorded)[number]) =>
         entry.name === name &&
+        commit.atMs > renewedMs &&
         (commit.zxid < fence || own.some(({ value }) => value === entry.value)) &&
         commit.position < start.position;
       if (recorded.some(isKnown)) yield ['step-repeated', `step ${name} ran again after its result was recorded`];
+      const isSameUse = (one: (typeof own)[number]) => one.start.atMs > renewedMs && one.start.atMs <= subject.to;
       const hasKey = (one: (typeof own)[number]) => one.step?.idempotencyKey === step?.idempotencyKey;
-      if (executions.some((one) => (one.name === name) !== hasKey(one)) || foreign.some(hasKey))
+      if (
+        executions.some((one) => (one.name === name ? !hasKey(one) && isSameUse(one) : hasKey(one))) ||
+        foreign.some(hasKey)
+      )
         yield ['idempotency-key', `the key of step ${name} changed, or is that of another step`];
     }
     for (const { kind, name, value, end, error } of calls) {
@@ -79,6 +86,8 @@ function* comparePasses(subject: Subject, earlier: Pass, later: Pass): Generator
     const replayed = select(after);
     for (const [i, first] of select(before).entries()) {
       const second = kind === 'call' ? replayed[i] : replayed.find(({ name }) => name === first.name);
+      // Code outside steps throws a new error in each pass.
+      if (first.kind === 'decision' && (first.value as SeenError | undefined)?.code === 'own') continue;
       if (second === undefined || (second.name === first.name && describe(second) === describe(first))) continue;
       const seen = (call: ContextCall, { fence }: Pass) =>
         `fence ${fence} saw ${describe(call)} from ${call.kind} ${call.name}`;
@@ -90,13 +99,19 @@ function* comparePasses(subject: Subject, earlier: Pass, later: Pass): Generator
   }
 }
 
-/** A retry runs failed steps again, and keeps what has succeeded. */
-function* checkSuccessesKept({ calls }: Pass, earlier: readonly Subject[]): Generator<Finding> {
+/** A retry keeps what has succeeded, unless it was undone or was a clean-up. */
+function* checkSuccessesKept(
+  { calls }: Pass,
+  earlier: readonly Subject[],
+  findRenewed: (name: string) => number,
+): Generator<Finding> {
   const successes = earlier
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.calls))
     .filter(({ kind, end, error }) => kind !== 'decision' && end !== undefined && error === undefined);
   for (const call of calls) {
-    const first = successes.find(({ name, kind }) => name === call.name && kind === call.kind);
+    const first = successes.find(
+      ({ name, kind, end }) => name === call.name && kind === call.kind && timeOf(end) > findRenewed(name),
+    );
     if (
       first !== undefined &&
       call.end !== undefined &&

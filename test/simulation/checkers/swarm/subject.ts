@@ -1,4 +1,5 @@
 /* Joins the stored tasks with what their handlers and clients saw. The checkers of generated tasks read only this view. */
+import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { Call, History } from '../../history.ts';
 import type { Job, Observations, Pass } from '../../swarm/observations.ts';
 import { applyPreset, listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
@@ -29,6 +30,10 @@ export interface Subject extends Period {
   /** Runs with the same identity do the same piece of work, even under different task ids. */
   readonly identity: string;
   readonly passes: readonly Pass[];
+  /** The passes that only undo its steps. They follow the others. */
+  readonly undoPasses: readonly Pass[];
+  /** When its worker decided to undo its steps. */
+  readonly undoFrom: number;
   /** The SDK calls about its task that overlap it. */
   readonly calls: readonly Call[];
   readonly journal: readonly JournalWrite[];
@@ -81,13 +86,22 @@ export function listSubjects(ledger: Ledger, history: History, { passes }: Obser
       ({ start, end }) => start.position < positionOf(run.end) && run.start.position < positionOf(end),
     );
     const draft = { task, run, job, kind, args, parent, part, calls } as const;
+    const journal = ledger.journals.listWrites(task.id);
+    const undoing = journal.find(
+      ({ entry, commit }) =>
+        entry.name === UNDOING_ENTRY && run.start.position < commit.position && commit.position < positionOf(run.end),
+    );
+    const own = (passesByTask.get(task.id) ?? []).filter(({ fence }) => findRun(task, fence) === run);
+    const isUndoing = ({ fence }: Pass) => fence > (undoing?.commit.zxid ?? NEVER);
     const subject: Subject = {
       ...draft,
       ...{ from: run.start.atMs, to: timeOf(run.end), children: [], keys: listKeys(args, job.lineage) },
       handler: `${kind === 'fan-out' ? `${args.shards ? 'shards' : 'hosts'}:` : ''}${toHandlerName(job.args)}`,
       identity: identify(draft, subjects),
-      passes: (passesByTask.get(task.id) ?? []).filter(({ fence }) => findRun(task, fence) === run),
-      journal: ledger.journals.listWrites(task.id),
+      passes: own.filter((pass) => !isUndoing(pass)),
+      undoPasses: own.filter(isUndoing),
+      undoFrom: timeOf(undoing?.commit),
+      journal,
       assignments: run.claims.map(({ workerId, from, to }) => ({
         worker: ledger.sessions.hosts.get(workerId) ?? workerId,
         from: from.atMs,

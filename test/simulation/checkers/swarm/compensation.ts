@@ -1,0 +1,195 @@
+/* Declared undos, hand-written clean-ups, and what a retry makes of both. */
+import { isDeepStrictEqual } from 'node:util';
+import { toUndoName } from '@reeve/tasks/journal';
+import type { ContextCall, Execution, Pass } from '../../swarm/observations.ts';
+import { type Evidence, type Finding, findForcedMs, findPeriod, listPassesOfWork, type Subject } from './subject.ts';
+import { NEVER, positionOf, timeOf } from './timing.ts';
+
+const listExecutions = (passes: readonly Pass[]) => passes.flatMap(({ executions }) => executions);
+/** Code outside steps runs in every pass. */
+const listUndos = (passes: readonly Pass[]) => listExecutions(passes).filter(({ step }) => step !== undefined);
+const listCalls = (passes: readonly Pass[]) => passes.flatMap(({ calls }) => calls);
+const hasSucceeded = ({ kind, end, error }: ContextCall) => kind === 'step' && end !== undefined && !error;
+
+export function* checkCompensation(subject: Subject, evidence: Evidence): Generator<Finding> {
+  if (subject.kind !== 'durable') return;
+  yield* checkUndos(subject, evidence);
+  yield* checkUndoOrder(subject);
+  yield* checkRetriedSteps(subject, evidence);
+  yield* checkAutomaticRetries(subject, evidence);
+  yield* checkLateCancellation(subject, evidence);
+}
+
+function listEarlierRuns({ identity, from }: Subject, { subjects }: Evidence): Subject[] {
+  return subjects.filter((other) => other.identity === identity && other.from < from);
+}
+
+/** The write of the step's entry that was the latest when the run ended. */
+function findLastWrite({ journal, to }: Subject, name: string): Subject['journal'][number] | undefined {
+  return journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= to);
+}
+
+function isUndoneIn(run: Subject, name: string): boolean {
+  const write = findLastWrite(run, toUndoName(name));
+  return write?.entry.state === 'succeeded' && write.commit.atMs >= run.from;
+}
+
+/** The handler called the step because of an error, in a run that did not succeed. */
+function isCleanUpIn(run: Subject, name: string): boolean {
+  const calls = listCalls(run.passes).filter((call) => call.name === name && call.kind === 'step');
+  return run.run.status?.outcome !== 'succeeded' && calls.some((call) => call.isCleanUp || call.handles !== undefined);
+}
+
+/** When the last run ended after which the step may run again with a new idempotency key. */
+export function findRenewedMs(name: string, subject: Subject, evidence: Evidence): number {
+  const renewing = listEarlierRuns(subject, evidence).filter((run) => isUndoneIn(run, name) || isCleanUpIn(run, name));
+  return Math.max(Number.NEGATIVE_INFINITY, ...renewing.map(({ to }) => to));
+}
+
+/** A task that ends without success undoes each step that has had, or may have had, its effect. No other task undoes any. */
+function* checkUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const { status } = subject.run;
+  const undos = listUndos(subject.undoPasses);
+  const [first] = undos;
+  if (first !== undefined && status?.outcome === 'succeeded') yield ['undo-early', `succeeded after ${first.name}`];
+  const later = listExecutions(subject.passes).find(({ start }) => start.position > positionOf(first?.start));
+  if (later !== undefined && evidence.calm.covers(subject))
+    yield ['undo-early', `${later.name} ran after ${first?.name}`];
+  const stray = undos.find(({ undoes }) => undoes === undefined);
+  if (stray !== undefined) yield ['undo-early', `${stray.name} ran although the task was undoing its steps`];
+  const listTries = (name: string) => {
+    const undone = listEarlierRuns(subject, evidence).findLast((run) => isUndoneIn(run, name));
+    return listExecutions(listPassesOfWork(subject, evidence)).filter(
+      (one) => one.name === name && one.start.atMs <= subject.to && one.start.atMs > (undone?.to ?? -1),
+    );
+  };
+  for (const { undoes } of undos) {
+    if (undoes === undefined) continue;
+    const { state, value } = findLastWrite(subject, undoes.step)?.entry ?? {};
+    if (undoes.value !== (state === 'succeeded' ? value : undefined))
+      yield ['undo-value', `the undo of ${undoes.step} got ${undoes.value}, and the step is ${state} with ${value}`];
+    const tries = listTries(undoes.step);
+    const hasOnlyFailed = state === 'failed' && tries.every(({ outcome, abort }) => outcome === 'failed' && !abort);
+    const isFinal = findLastWrite(subject, undoes.step)?.entry.error?.code === 'step_failed';
+    if (hasOnlyFailed && isFinal && evidence.calm.covers(subject))
+      yield ['undo-needless', `step ${undoes.step} was undone, although it had only failed`];
+  }
+  if (status?.outcome !== 'failed' && status?.outcome !== 'cancelled') return;
+  if (findForcedMs(subject, evidence) < NEVER || subject.assignments.length === 0) return;
+  const declared = listCalls(listPassesOfWork(subject, evidence)).filter(({ instruction }) => instruction.args.undo);
+  for (const name of new Set(declared.map((call) => call.name))) {
+    const last = listTries(name).at(-1);
+    const mayHaveEffect = last !== undefined && (last.abort !== undefined || last.outcome === 'succeeded');
+    if (!mayHaveEffect || undos.some(({ undoes, outcome }) => undoes?.step === name && outcome === 'succeeded'))
+      continue;
+    const hasFailed = findLastWrite(subject, toUndoName(name))?.entry.state === 'failed';
+    if (!(hasFailed && status.error?.message.includes('the undo of step')))
+      yield ['undo-missed', `ended as ${status.outcome} without undoing step ${name}: ${status.error?.message}`];
+  }
+}
+
+/** Undos run one at a time, the latest step first, and a recorded one is not repeated. */
+function* checkUndoOrder(subject: Subject): Generator<Finding> {
+  const toPlace = ({ undoes }: Execution) => {
+    const write = findLastWrite(subject, undoes?.step ?? '');
+    return write?.entry.state === 'succeeded' ? write.commit.position : undefined;
+  };
+  for (const pass of subject.undoPasses) {
+    const recorded = subject.journal.filter(
+      ({ entry, commit }) => entry.state === 'succeeded' && commit.atMs >= subject.from && commit.zxid < pass.fence,
+    );
+    const undos = listUndos([pass]);
+    for (const [at, undo] of undos.entries()) {
+      if (recorded.some(({ entry }) => entry.name === undo.name)) yield ['undo-repeated', `${undo.name} ran again`];
+      const previous = undos[at - 1];
+      if (previous !== undefined && previous.abort === undefined && positionOf(previous.end) > undo.start.position)
+        yield ['undo-order', `${undo.name} began during ${previous.name}`];
+      const skipped = listExecutions(subject.undoPasses).find(
+        (other) => other.start.position > undo.start.position && (toPlace(other) ?? 0) > (toPlace(undo) ?? NEVER),
+      );
+      if (skipped !== undefined) yield ['undo-order', `${undo.name} ran before ${skipped.name}`];
+    }
+  }
+}
+
+/** A manual retry builds on no undone step, repeats a clean-up that it needs, and keeps the branch of a caught failure. */
+function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const earlier = listEarlierRuns(subject, evidence);
+  const before = listExecutions(earlier.flatMap(({ passes }) => passes));
+  const own = listExecutions(subject.passes);
+  for (const run of earlier) {
+    for (const { name, step } of own.filter((one) => isUndoneIn(run, one.name))) {
+      const isUsed = (one: Execution) => one.start.atMs <= run.to && one.step?.idempotencyKey === step?.idempotencyKey;
+      if (before.some(isUsed)) yield ['undone-key', `step ${name} was undone, and ran again with the same key`];
+    }
+    for (const { name, value } of listCalls(subject.passes).filter(hasSucceeded)) {
+      if (isUndoneIn(run, name) && before.some((one) => one.value === value && one.start.atMs <= run.to))
+        yield ['undone-result', `step ${name} returned ${value}, which was undone`];
+    }
+  }
+  const last = earlier.at(-1);
+  const final = last?.passes.at(-1);
+  if (last === undefined || final?.error === undefined || !evidence.calm.covers(last)) return;
+  if (findForcedMs(last, evidence) < NEVER) return;
+  const isReaction = ({ handles }: ContextCall) => handles !== undefined && isDeepStrictEqual(handles, final.error);
+  const spent = final.calls.filter((call) => hasSucceeded(call) && isReaction(call) && call.handles?.code !== 'own');
+  for (const pass of subject.passes) {
+    for (const call of pass.calls.filter((one) => hasSucceeded(one) && one.handles !== undefined)) {
+      const isNewError = call.handles?.code === 'aborted' || own.some(({ value }) => value === call.handles?.cause);
+      if (isNewError && spent.some(({ name, value }) => name === call.name && value === call.value))
+        yield ['clean-up-skipped', `the clean-up step ${call.name} did not run again`];
+    }
+  }
+  if (final.error.code !== 'step_failed') return;
+  const fatalAt = Math.min(
+    ...final.calls.map(({ error, end }) => (isDeepStrictEqual(error, final.error) ? positionOf(end) : NEVER)),
+  );
+  const isBuiltOn = ({ end, instruction }: ContextCall) =>
+    !instruction.args.undo &&
+    final.calls.some(
+      (call) =>
+        hasSucceeded(call) &&
+        !call.instruction.args.undo &&
+        positionOf(end) < call.start.position &&
+        call.start.position < fatalAt,
+    );
+  for (const { name } of final.calls.filter((call) => call.error?.code === 'step_failed' && isBuiltOn(call))) {
+    if (own.some((one) => one.name === name) && !isCleanUpIn(last, name))
+      yield ['both-branches', `step ${name} ran again, although the handler had gone on from its failure`];
+  }
+}
+
+/** An automatic retry either reaches the steps of a `catch` or `finally` block again, or does nothing and fails. */
+function* checkAutomaticRetries(subject: Subject, { calm }: Evidence): Generator<Finding> {
+  const { passes, run } = subject;
+  const thrown = passes.filter((pass) => pass.error !== undefined && pass !== passes.at(-1));
+  const cleanUp = listCalls(thrown).filter((call) => hasSucceeded(call) && call.handles !== undefined);
+  const isLeftBehind = (call: ContextCall, pass: Pass) =>
+    pass.start.position > positionOf(call.end) && !pass.calls.some(({ name }) => name === call.name);
+  const isRefused = run.status?.error?.code === 'clean_up_skipped';
+  if (isRefused && !cleanUp.some((call) => passes.some((pass) => isLeftBehind(call, pass))))
+    yield ['outcome', `failed with clean_up_skipped, although it had left no clean-up behind`];
+  if (!calm.covers(subject)) return;
+  for (const pass of passes) {
+    const hasGoneOn =
+      pass.executions.some(({ step }) => step !== undefined) ||
+      (pass === passes.at(-1) && run.status?.outcome === 'succeeded');
+    const passed = cleanUp.find((call) => isLeftBehind(call, pass));
+    if (hasGoneOn && passed !== undefined && !pass.calls.some(({ isCleanUp }) => isCleanUp))
+      yield ['clean-up-passed', `fence ${pass.fence} went on without the clean-up step ${passed.name}`];
+  }
+}
+
+/** A cancellation that has interrupted nothing does not change the outcome. One that has does. */
+function* checkLateCancellation(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const last = subject.passes.at(-1);
+  if (last?.end === undefined || last.error !== undefined || last.abort !== undefined) return;
+  const isUntouched = last.calls.every(({ kind, end, error }) =>
+    end === undefined ? kind !== 'step' : error?.code !== 'aborted',
+  );
+  const isOwner = findPeriod(last, subject).to === timeOf(last.end) && evidence.calm.covers(subject);
+  const isForced = findForcedMs(subject, evidence) < NEVER;
+  const hasFailedStep = last.calls.some(({ isForked, error }) => isForked && error !== undefined);
+  if (isUntouched && isOwner && !isForced && !hasFailedStep && subject.run.status?.outcome === 'cancelled')
+    yield ['cancelled-late', 'completed all its work, and ended as cancelled'];
+}

@@ -99,7 +99,8 @@ export class Janitor {
     const ancestors = statuses.flatMap((status, i) =>
       state.finishedTasks.listFinishedAncestors(status, joiners.get(taskIds[i] as TaskId)),
     );
-    const context = { parents: await this.#readParents([...new Set(ancestors)]), joiners, now: clock.now() };
+    const parents = await this.#readParents([...new Set(ancestors)]);
+    const context = { parents, joiners, retention: this.#options.retention, now: clock.now() };
     const overdue: TaskView[] = [];
     const undone: TaskId[] = [];
     const lost = new Map<TaskId, number>();
@@ -181,6 +182,7 @@ export class Janitor {
 /** Returns the limits above which tasks are deleted even if they are not archived. */
 function toHardLimits(retention: Retention): Retention {
   return {
+    ...retention,
     retainFinishedMs: retention.retainFinishedMs * UNARCHIVED_FACTOR,
     retainFinishedMax: retention.retainFinishedMax * UNARCHIVED_FACTOR,
     retainFinishedBytes: retention.retainFinishedBytes * UNARCHIVED_FACTOR,

@@ -49,7 +49,7 @@ import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
 import { Preloader } from '../scheduling/preloader.ts';
-import { chooseRetentionLimits } from '../scheduling/retention-limits.ts';
+import { chooseFamilyBytes, chooseRetentionLimits } from '../scheduling/retention-limits.ts';
 import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
 import { checkCapacity } from '../scheduling/server-capacity.ts';
 import { SpecReader } from '../scheduling/spec-reader.ts';
@@ -394,11 +394,13 @@ export class MasterSession {
     this.#rebalancer.check();
   }
 
-  async #chooseRetention(): Promise<ReturnType<typeof chooseRetentionLimits>> {
+  async #chooseRetention(): Promise<ReturnType<typeof chooseRetentionLimits> & { readonly retainFamilyBytes: number }> {
     const { server } = this.#watcher;
     const { maxBacklogs } = this.#limits;
     const query = { client: this.#client, layout: this.#layout, server, maxBacklogs, logger: this.#settings.logger };
-    return chooseRetentionLimits(this.#settings, server, await checkCapacity(query));
+    const capacityBytes = await checkCapacity(query);
+    const retainFamilyBytes = chooseFamilyBytes(server, capacityBytes);
+    return { ...chooseRetentionLimits(this.#settings, server, capacityBytes), retainFamilyBytes };
   }
 
   /** Also discards the preloaded specs, because a spec may be rewritten unnoticed while the connection is lost. */

@@ -1,4 +1,4 @@
-import type { Retention } from '@reeve/scheduler';
+import { FINISHED_TASK_BYTES, type Retention } from '@reeve/scheduler';
 
 type Limits = Pick<Retention, 'retainFinishedMax' | 'retainFinishedBytes'>;
 
@@ -18,8 +18,8 @@ const DEFAULTS: Readonly<Record<ServerKind, Limits>> = {
 
 /** The same reasoning for a small coordinator: finished tasks alone must not make it refuse new work. */
 const CAPACITY_SHARE = 1 / 8;
-/** The memory of a finished task without a payload or a result. */
-const FINISHED_TASK_BYTES = 700;
+/** The share for failed families that each exceed the limits. */
+const FAMILY_SHARE = 1 / 4;
 
 /** Completes the configured limits with the defaults for the server and its capacity. */
 export function chooseRetentionLimits(
@@ -34,4 +34,9 @@ export function chooseRetentionLimits(
       configured.retainFinishedMax ?? Math.min(defaults.retainFinishedMax, Math.ceil(bytes / FINISHED_TASK_BYTES)),
     retainFinishedBytes: configured.retainFinishedBytes ?? Math.min(defaults.retainFinishedBytes, bytes),
   };
+}
+
+/** Returns the memory for failed families that each exceed the limits. */
+export function chooseFamilyBytes(server: ServerKind, capacityBytes: number | undefined): number {
+  return capacityBytes === undefined ? DEFAULTS[server].retainFinishedBytes : Math.ceil(capacityBytes * FAMILY_SHARE);
 }

@@ -16,6 +16,7 @@ export type { PrefetchLimits } from './placement/prefetch.ts';
 export type { WorkerLoad } from './placement/worker-load.ts';
 export type { Repair } from './repair.ts';
 export type { FinishedParent, FinishedTasks, Retention } from './retention/finished-tasks.ts';
+export { FINISHED_TASK_BYTES } from './retention/finished-tasks.ts';
 export * from './scheduler-state.ts';
 export type { PreloadedSpecs } from './standby/preloaded-specs.ts';
 export { SpecTrimmer } from './standby/spec-trimmer.ts';

@@ -12,6 +12,8 @@ const retention: Retention = {
   retainFinishedMax: 3,
   retainFinishedBytes: 1_000,
   retainFailedMs: 30 * DAY,
+  // Enough for 14 tasks.
+  retainFamilyBytes: 10_000,
 };
 
 type Outcome = TaskStatus['outcome'];
@@ -63,7 +65,7 @@ function sweep(now: number, bytesOf: (taskId: string) => number = () => 1): read
       ]),
     );
     for (const task of taken) {
-      if (finishedTasks.settle(task, statusOf(task.view), { now, parents }) === 'keep') continue;
+      if (finishedTasks.settle(task, statusOf(task.view), { now, parents, retention }) === 'keep') continue;
       deleted.push(Number.parseInt(task.view.taskId.replaceAll('-', '').slice(0, 12), 16));
       drop(task.view.taskId);
     }
@@ -253,6 +255,30 @@ describe('the family of a task that a retry would resume', () => {
     finish(4, 4);
     expect(sweep(2 * DAY)).toContain(3);
     expect(tree.cluster.task(idOf(4))?.phase).toBe('finished');
+  });
+
+  function failFamily(first: number, head: number): void {
+    for (let n = first; n < head; n += 1) ends.set(idOf(n), { parent: idOf(head) });
+    ends.set(idOf(head), { outcome: 'failed', isResumable: true });
+    finish(first, head);
+  }
+
+  test('that has failed and exceeds the limits alone is kept, and pushes no other failure out', () => {
+    ends.set(idOf(1), { outcome: 'failed' });
+    finish(1, 1);
+    failFamily(2, 11);
+    expect(sweep(MINUTE)).toEqual([]);
+    tree.takeOver(2 * DAY);
+    expect(sweep(2 * DAY)).toEqual([]);
+    expect(sweep(31 * DAY)).toHaveLength(11);
+  });
+
+  test('that has failed is deleted, oldest first, when such families exceed their own allowance', () => {
+    failFamily(1, 10);
+    sweep(MINUTE);
+    failFamily(11, 20);
+    ends.set(idOf(20), { outcome: 'failed', isResumable: true, at: 1 });
+    expect(sweep(2 * DAY).toSorted((a, b) => a - b)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   });
 
   test('that exceeds the limits alone stays for a moment, so that its result can be read', () => {

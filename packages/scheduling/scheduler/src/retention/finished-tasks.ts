@@ -13,7 +13,12 @@ export interface Retention {
   readonly retainFinishedBytes: number;
   /** The retention time of failed tasks. Those kept only for this reason have their own count and size limits. */
   readonly retainFailedMs: number;
+  /** The memory for failed families that each exceed those limits. Without it, they are deleted. */
+  readonly retainFamilyBytes?: number;
 }
+
+/** The memory of a finished task without a payload or a result. */
+export const FINISHED_TASK_BYTES = 700;
 
 /** A finished task whose descendant is a candidate for deletion. */
 export interface FinishedParent {
@@ -43,6 +48,8 @@ export class FinishedTasks {
   readonly #latest = new RetainedTasks();
   /** Failed tasks that have aged out of `#latest`. */
   readonly #failures = new RetainedTasks();
+  /** Failed tasks whose family would push all others out of `#failures`, and then be deleted before it can be retried. */
+  readonly #largeFailures = new RetainedTasks();
   /** Overdue tasks that an ancestor needs. */
   readonly #children = new FinishedChildren();
   /** Overdue tasks whose ancestor has just finished. */
@@ -82,6 +89,7 @@ export class FinishedTasks {
     if (view.phase === 'absent') this.#deleted += 1;
     this.#latest.left();
     this.#failures.left();
+    this.#largeFailures.left();
     const holder = this.#children.findHolder(view);
     const task = this.#children.remove(view);
     if (holder !== undefined && task !== undefined) this.#uncount(task, holder);
@@ -97,13 +105,14 @@ export class FinishedTasks {
   }
 
   #uncount({ bytes = 0 }: RetainedTask, holder: TaskId): void {
-    for (const tasks of [this.#latest, this.#failures])
+    for (const tasks of [this.#latest, this.#failures, this.#largeFailures])
       if (tasks.hasFamily(holder)) tasks.resizeFamily(holder, { count: -1, bytes: -bytes });
   }
 
   /** Returns a task to its list, such as a candidate that must not be deleted yet. */
   putBack(task: RetainedTask): void {
-    (task.outcome === 'failed' ? this.#failures : this.#latest).push(task);
+    if (task.outcome === 'failed_large') this.#largeFailures.push(task);
+    else (task.outcome === 'failed' ? this.#failures : this.#latest).push(task);
   }
 
   /** Returns the number of tasks deleted since the last call. */
@@ -145,6 +154,13 @@ export class FinishedTasks {
     takeFrom(this.#postponed, FAMILY_GRACE);
     takeFrom(this.#latest, latestLimits(retention));
     takeFrom(this.#failures, { ...latestLimits(retention), timeMs: retention.retainFailedMs });
+    const { retainFailedMs: timeMs, retainFamilyBytes = Infinity } = retention;
+    takeFrom(this.#largeFailures, {
+      timeMs,
+      count: Infinity,
+      bytes: retainFamilyBytes,
+      overheadBytes: FINISHED_TASK_BYTES,
+    });
     return taken;
   }
 
@@ -160,6 +176,8 @@ export class FinishedTasks {
     if (status.kind === 'missing') return 'keep';
     // An unreadable status is of no use.
     if (status.kind === 'unreadable') return 'delete';
+    // It has another entry in the list of its family.
+    if (task.outcome !== 'failed_large' && this.#largeFailures.hasFamily(task.view.taskId)) return 'keep';
     const known = { ...task, at: status.ctime };
     const parents = this.#listParents(status, context.joiners?.get(task.view.taskId));
     if (parents.some((parent) => this.#keepForParent(known, parent, context))) return 'keep';
@@ -171,7 +189,7 @@ export class FinishedTasks {
   }
 
   /** Retains a task if its parent may run again and reuse it. */
-  #keepForParent(task: RetainedTask, parent: TaskView, { now, parents }: SettleContext): boolean {
+  #keepForParent(task: RetainedTask, parent: TaskView, { now, parents, retention }: SettleContext): boolean {
     if (parent.phase === 'absent' || (parent.finished && parents.get(parent.taskId)?.isResumable === false))
       return false;
     const holder = this.#findHolder(parent) ?? parent;
@@ -187,13 +205,28 @@ export class FinishedTasks {
         this.#postponed.push({ ...task, at: Math.max(task.at, finishedAt) });
         return true;
       }
-      const tasks = isFailureStatus(status.value) ? this.#failures : this.#latest;
-      tasks.resizeFamily(holder.taskId, { count: 1, bytes: task.bytes ?? 0 });
+      const size = { count: 1, bytes: task.bytes ?? 0 };
+      if (isFailureStatus(status.value)) this.#growFailedFamily(holder, size, { finishedAt, retention });
+      else this.#latest.resizeFamily(holder.taskId, size);
     }
     this.#children.add(task, holder.taskId);
     // Its own descendants move to the same holder.
     this.release(task.view);
     return true;
+  }
+
+  #growFailedFamily(
+    head: TaskView,
+    size: { readonly count: number; readonly bytes: number },
+    { finishedAt, retention }: { readonly finishedAt: number; readonly retention: Retention },
+  ): void {
+    if (this.#largeFailures.hasFamily(head.taskId)) return this.#largeFailures.resizeFamily(head.taskId, size);
+    this.#failures.resizeFamily(head.taskId, size);
+    if (retention.retainFamilyBytes === undefined) return;
+    const family = this.#failures.takeOversized(head.taskId, latestLimits(retention));
+    if (family === undefined) return;
+    this.#largeFailures.resizeFamily(head.taskId, family);
+    this.#largeFailures.push({ view: head, finish: head.finishes, at: finishedAt, bytes: 0, outcome: 'failed_large' });
   }
 
   /** One unfinished parent is enough to keep a task, and needs no read. */
@@ -212,6 +245,7 @@ export class FinishedTasks {
 
 interface SettleContext {
   readonly now: number;
+  readonly retention: Retention;
   /** The tasks from `listFinishedAncestors`. */
   readonly parents: ReadonlyMap<TaskId, FinishedParent>;
   /** The tasks that have joined each candidate. */

@@ -11,8 +11,8 @@ export interface RetainedTask {
   readonly at: number;
   /** The size of its spec and status. Undefined until measured. */
   bytes: number | undefined;
-  /** `unread` unless the task is known to have failed. */
-  readonly outcome: 'unread' | 'failed';
+  /** `unread` unless the task is known to have failed. `failed_large` if its family alone exceeds the limits, too. */
+  readonly outcome: 'unread' | 'failed' | 'failed_large';
 }
 
 /** The limits of one retention list. */
@@ -20,6 +20,8 @@ export interface RetentionLimits {
   readonly timeMs: number;
   readonly count: number;
   readonly bytes: number;
+  /** What each task adds to `bytes`, besides its records. Default: 0. */
+  readonly overheadBytes?: number;
 }
 
 /** The descendants that are retained with a task. */
@@ -63,6 +65,14 @@ export class RetainedTasks {
     else this.#families.set(head, family);
   }
 
+  /** Removes and returns the descendants of a task if, together with it, they exceed the limits. */
+  takeOversized(head: TaskId, limits: RetentionLimits): Pick<Family, 'count' | 'bytes'> | undefined {
+    const { count = 0, bytes = 0 } = this.#families.get(head) ?? {};
+    if (count + 1 <= limits.count && bytes <= limits.bytes) return undefined;
+    this.resizeFamily(head, { count: -count, bytes: -bytes });
+    return { count, bytes };
+  }
+
   #countFamily(head: TaskId, { isCounted }: Pick<Family, 'isCounted'>): void {
     const family = this.#families.get(head);
     if (family === undefined || family.isCounted === isCounted) return;
@@ -77,11 +87,9 @@ export class RetainedTasks {
   }
 
   /** Returns the used fraction of the count or size limit, whichever is higher. */
-  share({ count, bytes }: RetentionLimits): number {
-    return Math.max(
-      (this.#byAge.size + this.#descendants.count) / count,
-      (this.#bytes + this.#descendants.bytes) / bytes,
-    );
+  share({ count, bytes, overheadBytes = 0 }: RetentionLimits): number {
+    const tasks = this.#byAge.size + this.#descendants.count;
+    return Math.max(tasks / count, (this.#bytes + this.#descendants.bytes + tasks * overheadBytes) / bytes);
   }
 
   /** Sets the size of a task in this list. */

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { toRequirements } from '@reeve/tasks';
 import type { SubmitOptions } from '../src/index.ts';
 import { buildSchedule } from '../src/schedules/schedule-request.ts';
 import { buildSpec } from '../src/submit/task-request.ts';
@@ -16,6 +17,11 @@ test.each<object>([
 ])('buildSpec() refuses keepOrder with %j', (options) => {
   const build = () => buildSpec({ handler: 'h', keepOrder: true, ...(options as SubmitOptions) }, 0);
   expect(build).toThrow(expect.objectContaining({ code: 'invalid_task', message: expect.stringMatching('keepOrder') }));
+});
+
+test('a task with keepOrder runs on any worker, but shards with it need one that passes it on', () => {
+  const findFeature = (options: SubmitOptions) => toRequirements(buildSpec({ handler: 'h', ...options }, 0)).feature;
+  expect([ordered, { ...ordered, shards: 2 }].map(findFeature)).toEqual([undefined, 'keep_order']);
 });
 
 test('a schedule accepts keepOrder without a key only if its runs wait for each other', async () => {

@@ -126,6 +126,7 @@ function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], no
 const FEATURE_NAMES = {
   blobs: 'large payloads',
   durable: 'sleep or signal steps',
+  keep_order: 'steps or shards with keepOrder',
   shards: 'shards or broadcasts',
   undo_steps: 'undo steps',
 } as const;

@@ -1,4 +1,4 @@
-import { classifyWork, hasUndoSteps, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
+import { classifyWork, hasOrderedSteps, hasUndoSteps, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
 import { findPayloadBlob } from '../records/blobs.ts';
 import { hasFeature } from '../records/features.ts';
 import { FALLBACK_HANDLER, RECORD_BYTES_MAX, type TaskSpec, type WorkerRecord } from '../records/task.ts';
@@ -21,9 +21,10 @@ export interface TaskRequirements extends WorkerDemands {
   /**
    * Set for work that workers of earlier releases cannot run. `shards`: a shard, or the workflow of shards or a broadcast.
    * `durable`: a workflow with sleep or signal steps. `blobs`: a payload in the blob store; it implies the other two.
-   * `undo_steps`: a workflow with undo steps; it implies all others.
+   * `keep_order`: a workflow that submits tasks with `keepOrder`. `undo_steps`: a workflow with undo steps. Each of these
+   * two implies all others.
    */
-  readonly feature?: 'blobs' | 'durable' | 'shards' | 'undo_steps';
+  readonly feature?: 'blobs' | 'durable' | 'keep_order' | 'shards' | 'undo_steps';
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
@@ -39,10 +40,16 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
   const isFanOut = spec.shard !== undefined || (isWorkflow && workClass.fanOut !== undefined);
   const ofWork = isFanOut ? 'shards' : work.kind === 'handler' && hasWaitSteps(work) ? 'durable' : undefined;
   const ofValue = blob === undefined ? ofWork : 'blobs';
-  const feature = isWorkflow && work.kind === 'handler' && hasUndoSteps(work) ? 'undo_steps' : ofValue;
+  const feature = (isWorkflow ? findStepFeature(work) : undefined) ?? ofValue;
   if (on === undefined && memoryMb === undefined && needs === undefined && feature === undefined) return plain;
   const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
   return { ...plain, ...demands, ...(feature && { feature }) };
+}
+
+function findStepFeature(work: TaskSpec['work']): TaskRequirements['feature'] {
+  if (work.kind !== 'handler') return undefined;
+  if (hasUndoSteps(work)) return 'undo_steps';
+  return hasOrderedSteps(work) ? 'keep_order' : undefined;
 }
 
 /** Whether a worker is eligible for such a task, regardless of free slots. */

@@ -36,7 +36,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
 ];
 
 /** The features that a worker of this release supports. */
-export const WORKER_FEATURES: readonly Feature[] = ['blobs', 'durable', 'shards', 'undo_steps'];
+export const WORKER_FEATURES: readonly Feature[] = ['blobs', 'durable', 'keep_order', 'shards', 'undo_steps'];
 
 /** Spec fields that a reader must not ignore. A spec that has one is version 2, which earlier releases skip. */
 const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = ['needs', 'shard'];

@@ -1,5 +1,4 @@
 import type { Violation } from '../history.ts';
-import { EPOCH_MS } from '../runtime/process.ts';
 import { RETAIN_GRACE_MS } from '../settings.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -13,7 +12,9 @@ export function checkRetain({ tasks, sessions, unfinished, journals }: Ledger, r
   return [...tasks.values()].flatMap(({ id: taskId, spec, runs, isDeleted }) => {
     const { end, status, removed } = runs.at(-1) ?? {};
     if (end === undefined || status === undefined) return [];
-    const throttleMs = spec.unique?.forMs ? (spec.submittedAt ?? 0) - EPOCH_MS + spec.unique.forMs - end.atMs : 0;
+    const throttleMs = spec.unique?.forMs
+      ? (runs.findLast(({ isRetry }) => !isRetry)?.start.atMs ?? 0) + spec.unique.forMs - end.atMs
+      : 0;
     const retainMs = Math.max(spec.retainMs?.[status.outcome] ?? Infinity, RETAIN_GRACE_MS, throttleMs);
     if (!isDeleted) {
       const readers = [spec.parent ?? '', ...journals.listJoiners(taskId)];

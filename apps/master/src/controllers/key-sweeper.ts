@@ -28,7 +28,7 @@ export class KeySweeper {
     this.#next = options.store.epoch * 101;
   }
 
-  /** Call it before deleting tasks that were cancelled or have expired, so that their throttles stay ended. */
+  /** Call it before deleting tasks that have failed, were cancelled or have expired, so that their throttles stay ended. */
   async markUndone(taskIds: readonly TaskId[]): Promise<void> {
     const { client, layout, store } = this.#options;
     const specs = (await store.readSpecs(taskIds)).map(findValue);

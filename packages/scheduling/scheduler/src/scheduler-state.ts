@@ -374,7 +374,7 @@ export class SchedulerState implements ClusterStateListener {
     if (earlier !== undefined) this.#backlog.expedite(earlier);
     this.cancellations.learnSpec(task.taskId, spec.value);
     const view = this.#cluster.task(task.taskId);
-    if (view !== undefined) this.expiringTasks.learnSpec(view, spec.value);
+    if (view !== undefined) this.expiringTasks.learnSpec(view, spec);
     if (view !== undefined && task.spec !== 'outdated') this.census.offerSpec(view, spec.value, this.#now);
     const { parent } = spec.value;
     if (parent !== undefined) this.shares.markParent(this.#cluster.task(parent)?.pending);

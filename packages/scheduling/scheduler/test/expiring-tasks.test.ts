@@ -32,7 +32,8 @@ test.each<[Partial<TaskSpec>, Partial<TaskStatus>, number | undefined]>([
   [AT_ONCE, { outcome: 'failed' }, undefined],
   [{ retainMs: { failed: 500 } }, { outcome: 'failed' }, 600],
   [{}, { retainMs: 200 }, 300],
-  [{ ...AT_ONCE, submittedAt: 50, unique: { key: 'k', hash: 'h', forMs: 900 } }, {}, 950],
+  // The spec was stored at the time 1, whatever its submitter's clock said.
+  [{ ...AT_ONCE, submittedAt: 50, unique: { key: 'k', hash: 'h', forMs: 900 } }, {}, 901],
 ])('ExpiringTasks schedules the spec %j with the status %j for %p', (spec, status, dueAt) => {
   finish(spec, status);
   expect(tree.state.expiringTasks.dueAt).toBe(dueAt);

@@ -375,7 +375,8 @@ describe('a submit with the deduplication key', () => {
 
   test.each<[TaskStatus['outcome'], boolean]>([
     ['succeeded', true],
-    ['failed', true],
+    ['lost', true],
+    ['failed', false],
     ['cancelled', false],
     ['expired', false],
   ])('of a throttled task that has %s joins it: %s', async (outcome, joined) => {

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { initialise, UniqueStore } from '@reeve/task-store';
+import { initialise, UniqueStore, type UniqueTask } from '@reeve/task-store';
 import { Layout, type TaskId, type UniqueKey } from '@reeve/tasks';
 import {
   newTaskId,
@@ -9,6 +9,7 @@ import {
   type UniqueOptions,
   type UniqueThen,
 } from '../src/index.ts';
+import { buildSpec } from '../src/submit/task-request.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -82,6 +83,22 @@ describe('a task with a deduplication key', () => {
     ];
     const tasks = await reeve.submitAll(requests);
     expect(tasks.map(({ joined }) => joined)).toEqual([false, false, false, false, true, true]);
+  });
+
+  test.each([
+    ['is behind', { first: -7_200_000, second: 0, forMs: 3_600_000 }, true],
+    ['is ahead of the next', { first: 7_200_000, second: 0, forMs: 0 }, false],
+    ['is followed by one that is ahead', { first: 0, second: 7_200_000, forMs: 3_600_000 }, true],
+  ])("counts forMs on the coordinators' clock if its submitter's clock %s", async (_, clocks, isJoined) => {
+    const store = new UniqueStore(stage.client, stage.layout);
+    const unique = { key: freshKey(), forMs: clocks.forMs };
+    const submitAt = async (skewMs: number) => {
+      const spec = buildSpec({ handler: 'sync', unique }, Date.now() + skewMs) as UniqueTask['spec'];
+      const taskId = newTaskId();
+      return { taskId, outcome: (await store.submit([{ taskId, spec }]))[0] };
+    };
+    await stage.finish([(await submitAt(clocks.first)).taskId]);
+    expect((await submitAt(clocks.second)).outcome?.kind).toBe(isJoined ? 'taken' : 'submitted');
   });
 
   test('holds its key for forMs even after it finishes', async () => {

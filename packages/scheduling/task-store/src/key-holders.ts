@@ -7,6 +7,7 @@ import {
   isUndone,
   type KeyHolder,
   type Layout,
+  resolveThrottle,
   type TaskId,
   type TaskSpec,
   toDeadlineTimes,
@@ -208,12 +209,8 @@ function heldBy(hash: string, record: ReadResult | undefined, marks: ReadResult 
   if (found.kind === 'unreadable') throw found.error;
   if (found.kind === 'missing' || record === undefined || !('stat' in record)) return [];
   const { mtime } = record.stat;
-  const { storedForMs, ...stored } = found.value;
-  const value = {
-    ...stored,
-    ...(stored.storedSince === 0 && { storedSince: mtime }),
-    ...(storedForMs !== undefined && { storedUntil: Math.max(stored.storedUntil ?? 0, mtime + storedForMs) }),
-  };
+  const stored = resolveThrottle(found.value, mtime);
+  const value = stored.storedSince === 0 ? { ...stored, storedSince: mtime } : stored;
   const children = marks !== undefined && 'children' in marks ? marks.children : [];
   return [{ hash, record: value, version: found.version, marks: children as readonly TaskId[] }];
 }

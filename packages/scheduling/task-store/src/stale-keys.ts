@@ -1,5 +1,5 @@
 import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
-import { decodeUnique, type FoundKey, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
+import { decodeUnique, type FoundKey, findThrottleEnd, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
 import { readKeys } from './key-holders.ts';
 import type { PrimaryStore } from './primary-store.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
@@ -28,7 +28,7 @@ export async function sweepKeys(search: KeySearch, options?: RequestOptions): Pr
   });
   if (suspects.length === 0) return hashes.length;
   const found = [...(await readKeys(client, { layout, hashes: suspects }, options))];
-  const unheld = found.filter(([, { task, takenUntil = 0 }]) => task === 'gone' && takenUntil <= now);
+  const unheld = found.filter(([, key]) => key.task === 'gone' && findThrottleEnd(key) <= now);
   // The next holder learns from the key that a cancelled predecessor may still be cleaning up, or that an older payload waits.
   const predecessors = unheld.flatMap(([, key]) => listPredecessors(key));
   const paths = predecessors.map((taskId) => layout.task(taskId));

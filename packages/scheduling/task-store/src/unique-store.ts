@@ -11,7 +11,6 @@ import {
   isHolding,
   isReplacing,
   type Layout,
-  type NewTask,
   newTaskParts,
   type Refusal,
   type TaskId,
@@ -21,11 +20,12 @@ import {
 import { readKeys } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
+import { isRerunOf, type RerunTask } from './rerun-throttles.ts';
 import { specBytes } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** A task with a deduplication key, before it is submitted. */
-export interface UniqueTask extends NewTask {
+export interface UniqueTask extends RerunTask {
   readonly spec: TaskSpec & { readonly unique: UniqueKey };
 }
 
@@ -62,7 +62,7 @@ export class UniqueStore {
     // Validate all specs before writing any.
     const encoded = tasks.map(({ taskId, spec }) => specBytes(taskId, spec));
     const now = tasks.reduce((latest, { spec }) => Math.max(latest, spec.submittedAt), 0);
-    const keys = await readKeys(this.#client, { layout: this.#layout, hashes: tasks.map(keyHash), now }, options);
+    const keys = await this.#readKeys(tasks, now, options);
     const claims = new Map<string, EncodedClaim>();
     const holders = tasks.map((task, at): TaskId | undefined => {
       const hash = keyHash(task);
@@ -85,6 +85,25 @@ export class UniqueStore {
       if (existing.has(at) || isOwn) return { kind: 'submitted' };
       return by === undefined ? { kind: 'open' } : { kind: 'taken', by };
     });
+  }
+
+  /** Reads the keys of these tasks. The throttle of a task that one of them repeats counts as ended. */
+  async #readKeys(
+    tasks: readonly UniqueTask[],
+    now: number,
+    options?: RequestOptions,
+  ): Promise<ReadonlyMap<string, FoundKey>> {
+    const target = { client: this.#client, layout: this.#layout };
+    const keys = new Map(
+      await readKeys(this.#client, { layout: this.#layout, hashes: tasks.map(keyHash), now }, options),
+    );
+    for (const task of tasks.filter(({ spec }) => spec.parent !== undefined)) {
+      const found = keys.get(keyHash(task));
+      if (found === undefined || isHolding(found) || decideClaim(task.spec.unique, found, now) !== 'taken') continue;
+      if (await isRerunOf(target, { task, holder: found.taskId }, options))
+        keys.set(keyHash(task), { ...found, isCancelled: true });
+    }
+    return keys;
   }
 
   /**
@@ -181,7 +200,8 @@ export async function reclaimParts(
   const { unique } = spec;
   if (unique === undefined) return [];
   const found = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
-  if (found === undefined) return buildClaimParts(layout, { taskId, spec, found, isRerun: true });
+  const storedAt = unique.forMs === undefined ? undefined : (await client.exists(layout.task(taskId), options))?.ctime;
+  if (found === undefined) return buildClaimParts(layout, { taskId, spec, found, isRerun: true, storedAt });
   // A manual retry ignores the key's minimum hold time, and replaces no task.
   if (isHolding(found) && found.taskId === taskId) throw new TaskStoreError({ code: 'task_not_finished', taskId });
   if (isHolding(found)) throw new TaskStoreError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
@@ -192,7 +212,7 @@ export async function reclaimParts(
     if (exists && !isFinished) throw new TaskStoreError({ code: 'key_taken', taskId: follows, key: unique.key });
   }
   const { follows: _, ...holder } = found;
-  return buildClaimParts(layout, { taskId, spec, found: holder, isRerun: true });
+  return buildClaimParts(layout, { taskId, spec, found: holder, isRerun: true, storedAt });
 }
 
 function keyHash({ spec }: UniqueTask): string {

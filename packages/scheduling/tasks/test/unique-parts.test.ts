@@ -7,6 +7,7 @@ import {
   decodeUnique,
   type FoundKey,
   Layout,
+  resolveThrottle,
   type UniqueKey,
 } from '@reeve/tasks';
 import { idOf, specOf } from './fixtures.ts';
@@ -39,7 +40,7 @@ function runs(unique: Omit<UniqueKey, 'key' | 'hash'>, tries: readonly Try[]): r
     const claim = { taskId: idOf(n), spec, found };
     const written = buildClaimParts(layout, claim).find(({ path }) => path === layout.unique(key.hash));
     waiting = { at: buildClaimedSpec(claim).notBefore / 1_000, submittedAt: at };
-    found = { ...decodeUnique(dataOf(written)), task: 'waiting', version: 0, marks: [] };
+    found = { ...resolveThrottle(decodeUnique(dataOf(written)), at * 1_000), task: 'waiting', version: 0, marks: [] };
   }
   wait(Number.POSITIVE_INFINITY);
   return begun;

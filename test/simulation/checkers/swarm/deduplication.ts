@@ -22,6 +22,17 @@ const assignedMs = ({ assignments }: Subject) => assignments[0]?.from ?? NEVER;
 
 const isUndone = ({ run }: Subject) => run.status?.outcome === 'cancelled' || run.status?.outcome === 'expired';
 
+const hasFailedBy = ({ run, to }: Subject, atMs: number) => run.status?.outcome === 'failed' && to <= atMs;
+
+/** Whether a manual retry of one of their common ancestors came between the two tasks. */
+function isRetriedBetween(earlier: Subject, later: Subject): boolean {
+  const listAncestors = ({ parent }: Subject): Subject[] => (parent ? [parent, ...listAncestors(parent)] : []);
+  return listAncestors(later).some(
+    ({ task, run, from }) =>
+      run.isRetry && from >= earlier.from && listAncestors(earlier).some((other) => other.task === task),
+  );
+}
+
 /** From when the task may count as having missed its start deadline. */
 function findExpiryMs(subject: Subject, evidence: Evidence): number {
   if (subject.passes.length > 0) return NEVER;
@@ -48,9 +59,7 @@ export function* checkSubmission(
   if (unique === undefined || (how === 'refused') !== (unique.then === 'refuse'))
     return yield ['unique', `a submit was ${how}, which its options do not allow`];
   const holders = listWithKey(job, evidence).filter(({ task, from, to, run }) => {
-    const untilMs = unique.forMs
-      ? Math.max(to, from + THROTTLE_MS + 10_000 * Number(!evidence.hasOneClock) + SLACK_MS)
-      : to;
+    const untilMs = unique.forMs ? Math.max(to, from + THROTTLE_MS + SLACK_MS) : to;
     const releasedMs =
       unique.while === 'waiting' && !run.isRetry
         ? Math.min(untilMs, assignedMs(listWithKey(job, evidence).find((one) => one.run === run) as Subject))
@@ -59,7 +68,17 @@ export function* checkSubmission(
   });
   if (holders.length === 0)
     return yield ['unique', `a submit was ${how} because of ${taskId}, which did not hold its key`];
-  // A task that succeeds or fails despite its cancellation keeps its throttle.
+  if (holders.every((holder) => hasFailedBy(holder, start.atMs)))
+    yield ['absorbed', `a submit was ${how} because of ${taskId}, which had failed`];
+  const submitter = evidence.subjects.find(({ passes }) => pass && passes.includes(pass));
+  const isDiscarded = ({ parent, job: { name }, to }: Subject) =>
+    to <= start.atMs &&
+    name === job.name &&
+    parent?.task === submitter?.task &&
+    parent?.identity !== submitter?.identity;
+  if (holders.every(isDiscarded))
+    yield ['absorbed', `a submit was ${how} because of ${taskId}, whose work a retry of its parent repeats`];
+  // A task that succeeds despite its cancellation keeps its throttle.
   const isCancelled = (holder: Subject) =>
     (isUndone(holder) && holder.to <= start.atMs) ||
     ((!unique.forMs || isUndone(holder)) &&
@@ -99,14 +118,19 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
       yield ['unique', `is unfinished together with ${rival.task.id}, which has the same key`];
     if (!unique?.while && !run.isRetry && assignedMs(rival) < subject.from && assignedMs(subject) < rival.to)
       yield ['unique', `started before ${rival.task.id}, from which it took its key, had finished`];
-    const ageMs = (subject.task.spec.submittedAt ?? 0) - (rival.task.spec.submittedAt ?? 0);
+    const ageMs = subject.from - (rival.task.runs[0]?.start.atMs ?? rival.from);
+    const endsThrottle = (one: Subject) => isEnding(one) || hasFailedBy(one, subject.from);
     if (
       unique?.forMs &&
       !run.isRetry &&
       !isLeaving &&
+      !hasFailedBy(rival, subject.from) &&
+      !isRetriedBetween(rival, subject) &&
       // The throttle follows the latest run of its task. A retried task takes it over, and may end it.
       rival === rivals.findLast(({ task, from }) => task === rival.task && from <= subject.from) &&
-      !rivals.some((one) => one.run.isRetry && one.from > rival.from && one.from <= subject.from && isEnding(one)) &&
+      !rivals.some(
+        (one) => one.run.isRetry && one.from > rival.from && one.from <= subject.from && endsThrottle(one),
+      ) &&
       ageMs >= 0 &&
       ageMs < THROTTLE_MS - SLACK_MS &&
       evidence.calm.covers({ from: rival.from, to: subject.from })

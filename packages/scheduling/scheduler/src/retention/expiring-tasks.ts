@@ -1,4 +1,5 @@
 import { findRetainMs, parseWorkflowName, type TaskId, type TaskSpec } from '@reeve/tasks';
+import type { StoredSpec } from '../backlog/pending-task.ts';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 import { isUnfinished, type Phase, type TaskView } from '../cluster/task-view.ts';
 import type { CensusRecords } from '../statistics/task-census.ts';
@@ -49,12 +50,12 @@ export class ExpiringTasks {
     return this.#timers.dueAt;
   }
 
-  learnSpec(view: TaskView, spec: TaskSpec): void {
-    const { retainMs, unique, submittedAt, work } = spec;
+  learnSpec(view: TaskView, { value: spec, ctime = spec.submittedAt }: StoredSpec): void {
+    const { retainMs, unique, work } = spec;
     // A preloaded spec has no payload, so only the name can tell.
     const isWorkflow = work.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
     if ((retainMs ?? unique?.forMs) === undefined && !isWorkflow) return;
-    const joinedUntil = unique?.forMs === undefined ? 0 : submittedAt + unique.forMs;
+    const joinedUntil = unique?.forMs === undefined ? 0 : ctime + unique.forMs;
     this.#policies.set(view, { ...(retainMs && { retainMs }), joinedUntil, isWorkflow });
   }
 
@@ -65,7 +66,7 @@ export class ExpiringTasks {
 
   /** Takes a task's current records. @param keepUntil the earliest time to delete it */
   learn(view: TaskView, { spec, status }: CensusRecords, keepUntil: number): void {
-    if (spec?.kind === 'found') this.learnSpec(view, spec.value);
+    if (spec?.kind === 'found') this.learnSpec(view, spec);
     if (status?.kind !== 'found') return;
     const policy = this.#policies.get(view);
     const retainMs = findRetainMs(policy ?? {}, status.value);

@@ -89,7 +89,7 @@ export function isUniqueKey(text: unknown): text is string {
 
 /** Whether a task with this status ends its throttle. A lost task may have done its work, so it does not. */
 export function isUndone({ outcome }: { readonly outcome: string }): boolean {
-  return outcome === 'cancelled' || outcome === 'expired';
+  return outcome === 'failed' || outcome === 'cancelled' || outcome === 'expired';
 }
 
 /** Whether the holder will not do the work of a submit that joins it. */
@@ -112,6 +112,12 @@ export function decideClaim(
   if (holder.task === 'waiting' && ifTaken === 'replace' && holder.isCancelled !== true) return 'replace';
   if (isAbandoned(holder) && key?.startsWith(IDEMPOTENCY_KEY_PREFIX) !== true) return 'take';
   return isHolding(holder) || (holder.isThrottled ?? now < findThrottleEnd(holder)) ? 'taken' : 'take';
+}
+
+/** Turns `storedForMs` into `storedUntil`, given the time of the record's write on the coordinators' clock. */
+export function resolveThrottle({ storedForMs, ...record }: UniqueRecord, writtenAt: number): UniqueRecord {
+  if (storedForMs === undefined) return record;
+  return { ...record, storedUntil: Math.max(record.storedUntil ?? 0, writtenAt + storedForMs) };
 }
 
 /** Returns 0 for a key without a throttle. */

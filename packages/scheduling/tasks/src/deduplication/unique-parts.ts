@@ -5,7 +5,14 @@ import { encodeCancellation, encodeStatus, encodeUnique } from '../records/codec
 import type { Layout } from '../records/layout.ts';
 import type { TaskId, TaskSpec, TaskStatus } from '../records/task.ts';
 import { isDebounced } from './debounce.ts';
-import { decideClaim, isAbandoned, isHolding, type KeyHolder, type UniqueRecord } from './unique-key.ts';
+import {
+  decideClaim,
+  findThrottleEnd,
+  isAbandoned,
+  isHolding,
+  type KeyHolder,
+  type UniqueRecord,
+} from './unique-key.ts';
 
 /** A key as it was read, with the version that a takeover must expect. */
 export interface FoundKey extends KeyHolder {
@@ -22,6 +29,8 @@ export interface Claim {
   readonly found: FoundKey | undefined;
   /** `primary`: the submitter may not write a status, so it asks the primary to cancel the replaced task. */
   readonly ends?: 'primary' | undefined;
+  /** For a manual retry: when the task was stored. Its throttle keeps counting from then. */
+  readonly storedAt?: number | undefined;
   /** Set for a manual retry, whose spec is not written again. */
   readonly isRerun?: boolean;
 }
@@ -107,24 +116,37 @@ function findPredecessor(found: FoundKey): TaskId | undefined {
   return isHolding(found) && isEnding ? found.taskId : undefined;
 }
 
-function buildRecord({ taskId, spec, found, isRerun }: Claim): UniqueRecord {
+function buildRecord({ taskId, spec, found, isRerun, storedAt }: Claim): UniqueRecord {
   const { unique, submittedAt } = spec;
   const isReplacement = isReplacing({ spec, found });
   const isInherited = found !== undefined && (isReplacement || !isAbandoned(found));
-  const ownUntil = unique?.forMs === undefined ? 0 : submittedAt + unique.forMs;
-  const takenUntil = Math.max((isInherited && found.takenUntil) || 0, ownUntil);
   const since = (isReplacement ? found?.since : undefined) ?? submittedAt;
   const storedSince = isReplacement && found?.since !== undefined ? found.storedSince : 0;
   const follows = found && findPredecessor(found);
   return {
     taskId,
     ...(unique?.while === undefined ? {} : { while: unique.while }),
-    ...(takenUntil === 0 ? {} : { takenUntil }),
+    ...buildThrottle({ spec, found: isInherited ? found : undefined, storedAt }),
     ...(unique?.ifTaken === undefined ? {} : { since, ...(storedSince !== undefined && { storedSince }) }),
     ...(follows === undefined || follows === taskId ? {} : { follows }),
     ...(isDebounced(spec) && isRerun !== true && { after: findAfter(found) }),
     ...(hasDeadline(spec) && { hasDeadline: true }),
   };
+}
+
+/** Combines the task's own throttle with the one that it inherits from `found`. */
+function buildThrottle({
+  spec: { unique, submittedAt },
+  found,
+  storedAt,
+}: Omit<Claim, 'taskId'>): Pick<UniqueRecord, 'takenUntil' | 'storedUntil' | 'storedForMs'> {
+  const forMs = unique?.forMs;
+  const takenUntil = Math.max(found?.takenUntil ?? 0, forMs === undefined ? 0 : submittedAt + forMs);
+  if (takenUntil === 0) return {};
+  const storedUntil = found === undefined ? 0 : findThrottleEnd(found);
+  if (forMs === undefined) return { takenUntil, storedUntil };
+  if (storedAt !== undefined) return { takenUntil, storedUntil: Math.max(storedUntil, storedAt + forMs) };
+  return { takenUntil, storedUntil, storedForMs: forMs };
 }
 
 /** Builds the status of a waiting task that another task replaced. */

@@ -1,6 +1,5 @@
 import { Heap } from '@reeve/base';
-import { isSerialKey, type TaskId } from '@reeve/tasks';
-import { isDebounceLimitKey } from '@reeve/tasks/debounce';
+import { isDebounceLimitKey, isSerialKey, type TaskId } from '@reeve/tasks';
 import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';

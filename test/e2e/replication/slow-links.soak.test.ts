@@ -43,7 +43,7 @@ class Load {
 
   async submit(bytes: number): Promise<string> {
     const payload = Buffer.alloc(bytes, crypto.randomUUID()).toString();
-    const { id } = await this.reeve.submit(measure, payload, PATIENCE);
+    const { taskId: id } = await this.reeve.submit(measure, payload, PATIENCE);
     this.#expected.set(id, digestOf(payload));
     return id;
   }

@@ -56,6 +56,8 @@ export interface Call {
   readonly isFresh?: boolean;
   /** The step from which a workflow is retried. */
   readonly fromStep?: string | undefined;
+  /** The clean-up steps of the workflow itself that its retry has reported. */
+  readonly cleanUps?: readonly string[];
   /** Whether the handler of the task's parent made the call. */
   readonly isByParent?: boolean;
   /** Whether an earlier pass of that durable handler has completed the call. A replay does not send it again. */

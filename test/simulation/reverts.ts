@@ -349,6 +349,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'restarts',
     rules: ['workflow'],
   },
+  'undone-step-kept': {
+    bug: 'the retry of a workflow keeps the result of a step that has been undone',
+    patches: [{ find: 'sinceRun: Math.min(undoneIn + 1,', replace: 'sinceRun: Math.min(Number.NEGATIVE_INFINITY,' }],
+    profile: 'graphs',
+    rules: ['workflow'],
+  },
   'tokens-not-reserved': {
     bug: 'tasks of lower priority take, in turn, the tokens of the two rate limits that a task needs together',
     patches: [{ find: 'if (task.setbacks < SETBACKS_MIN) return;', replace: 'return;' }],

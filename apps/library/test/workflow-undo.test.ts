@@ -63,7 +63,9 @@ beforeAll(async () => {
         }
       },
     }),
-    trip: durableHandler({ run: async (_: unknown, { submit }) => (await submit('book', null, {})).result() }),
+    trip: durableHandler({
+      run: async (_: unknown, { submit }) => (await submit('book', null, { childKey: 'book' })).result(),
+    }),
   };
   const started = await startReeve({ handlers, onError: () => {} });
   atTestEnd(started.stop);
@@ -189,6 +191,36 @@ test.each([
   },
 );
 
+test.each([
+  [
+    'a nested workflow',
+    {
+      handler: 'workflow:inner',
+      payload: {
+        input: { $from: 'reserve' },
+        workflow: { steps: { stages: { task: { handler: 'stages', payload: { $from: 'input' } } } } },
+      },
+    },
+  ],
+  ['a shard', { handler: 'stages', payload: { $from: 'reserve' }, shards: 1 }],
+])('a durable task in %s does not resume with a result that was undone', async (_, task) => {
+  const { finish, retry } = await start(
+    { steps: { reserve: order.reserve, release: order.release, use: { task } } },
+    'second',
+  );
+  await finish();
+  expect(await retry()).toEqual(['succeeded', 'reserve', 'first(reserve2)', 'second(reserve2)']);
+});
+
+test('the retry of an undone durable step by its own id names the undo step', async () => {
+  const steps = { stages: { task: { handler: 'stages' } }, revert: undo('revert', 'stages') };
+  const { run, finish } = await start({ steps }, 'second');
+  await finish();
+  const task = reeve.task((await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string);
+  expect(await task.retry()).toMatchObject({ cleanUps: [{ taskId: run.taskId, step: 'revert' }] });
+  await task.finished();
+});
+
 test('an undone nested workflow starts over, and a step whose undo was skipped is kept', async () => {
   const steps = {
     inner: nest({ steps: { reserve: order.reserve, release: order.release } }),
@@ -236,6 +268,9 @@ describe('the retry of a task whose hand-written clean-up has run', () => {
   test.each([
     ['a workflow', { steps }, 'refund'],
     ['a nested workflow', { steps: { inner: nest({ steps }) } }, 'refund'],
+    ['a durable step', { steps: { book: { task: { handler: 'book' } } } }, 'free'],
+    ['the child of a durable step', { steps: { trip: { task: { handler: 'trip' } } } }, 'free'],
+    ['a shard', { steps: { book: { task: { handler: 'book', shards: 1 } } } }, 'free'],
   ])('names it, and is left out of a bulk retry: %s', async (_, workflow, step) => {
     const { run, tags, finish } = await start(workflow, 'ship', 'pay');
     await finish();

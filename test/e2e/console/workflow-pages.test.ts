@@ -101,6 +101,7 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await question.getByText(`reeve tasks retry ${taskId} --fresh`).waitFor();
     await question.getByRole('radio', { name: /^Resume/ }).press('Space');
     await question.getByRole('button', { name: 'Resume' }).press('Enter');
+    await question.waitFor({ state: 'detached' });
     await page.locator('.page-header').getByText('succeeded').waitFor();
     await node('tell').getByText('succeeded').waitFor();
     await row('tell').getByText('succeeded', { exact: true }).waitFor();

@@ -8,7 +8,7 @@ import { type Run, readHandler, type Task } from './task.ts';
 /** The runs of the tasks of each step and item, oldest first, by a path such as `/b/a#1`. The root is `#`. */
 export type StepRuns = ReadonlyMap<string, readonly Run[]>;
 
-interface Subject {
+export interface Subject {
   readonly root: Task;
   readonly calls: readonly Call[];
   readonly stepRuns: StepRuns;
@@ -27,11 +27,11 @@ interface Pair {
   readonly wasReset: (from: number, to: number) => boolean;
 }
 
-const startOf = ({ start }: Run | Call) => start.position;
-const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
-const hasBegun = ({ status, claims }: Run) => (status?.attempts ?? claims.length) > 0;
+export const startOf = ({ start }: Run | Call) => start.position;
+export const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
+export const hasBegun = ({ status, claims }: Run) => (status?.attempts ?? claims.length) > 0;
 const findLatest = (runs: readonly Run[], before: number) => runs.findLast((run) => startOf(run) < before);
-const startsWithin = (from: number, to: number) => (one: Run | Call) => from < startOf(one) && startOf(one) < to;
+export const startsWithin = (from: number, to: number) => (one: Run | Call) => from < startOf(one) && startOf(one) < to;
 const toPath = (nodes: readonly GraphNode[]) => nodes.map(({ name }) => `/${name}`).join('');
 
 export function groupStepRuns(root: Task, tasks: ReadonlyMap<string, Task>): StepRuns {

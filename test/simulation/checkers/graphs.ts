@@ -2,6 +2,7 @@
 
 import type { Call, Violation } from '../history.ts';
 import { FAILING_RUNS_MAX, type Graph, type GraphNode, generateGraph } from '../workloads/graph.ts';
+import { checkCleanUps } from './graph-clean-ups.ts';
 import { checkUndoSteps, groupStepRuns, listUndoRuns, type StepRuns } from './graph-undos.ts';
 import { groupBy } from './groups.ts';
 import { type Run, readHandler, readPayload, type Task } from './task.ts';
@@ -57,6 +58,7 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
       ...units.flatMap((unit) => [...checkRepeats(unit, subject), ...checkOrder(unit, subject)]),
       ...root.runs.flatMap((run) => [...checkEnd(run, subject)]),
       ...checkUndoSteps(graph, { ...subject, stepRuns }),
+      ...checkCleanUps(graph, { ...subject, stepRuns }),
     ];
     for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
   }

@@ -82,9 +82,10 @@ export class Client {
   }
 
   retryWorkflow(task: TaskHandle, options: RetryWorkflowOptions): Promise<Call> {
-    return this.#record('retry', task, (call) => {
+    return this.#record('retry', task, async (call) => {
       Object.assign(call, { isFresh: options.fresh, fromStep: options.from });
-      return this.reeve.workflows.retry(task.taskId, options);
+      const { cleanUps } = await this.reeve.workflows.retry(task.taskId, options);
+      Object.assign(call, { cleanUps: cleanUps.flatMap(({ taskId, step }) => (taskId === task.taskId ? step : [])) });
     });
   }
 

@@ -29,13 +29,10 @@ export const graphStory = story(
     const isReplayed = shape >= REPLAYED_SHAPES_FROM && shape < UNDO_SHAPES_FROM;
     const holder = isReplayed && (await client.reeve.submit('work', { ms: 1_000 }, { unique: toHeldKey(id) }));
     const payload = { workflow: toWorkflow(graph, id), input: { shape } };
-    const workflow = await client.reeve.workflows
-      .submit('graph', payload.workflow, payload.input, { id })
-      .catch((error: Error) => {
-        // Earlier releases accept a step that can never run, so workers still meet such workflows.
-        if (!error.message.includes('can never run')) throw error;
-        return client.reeve.submit('workflow:graph', payload, { id });
-      });
+    // A submit reports the steps that can never run. Earlier releases accept them, so workers still meet such workflows.
+    const workflow = JSON.stringify(graph).includes('"unsuccessful"')
+      ? await client.reeve.submit('workflow:graph', payload, { id })
+      : await client.reeve.workflows.submit('graph', payload.workflow, payload.input, { id });
     const from = graph.nodes.filter(({ kind }) => kind !== 'sleep' && kind !== 'skipped')[fromStep]?.name;
     for (let run = 1; run <= RUNS_MAX; run += 1) {
       if (holder && run > 1) await client.finished(holder);

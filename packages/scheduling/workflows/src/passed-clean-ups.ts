@@ -56,6 +56,21 @@ export function findPassedCleanUps(
   };
 }
 
+/** Returns the undo step that has begun to undo this task of the workflow, if any. */
+export function findUndoOfTask(
+  workflow: Workflow,
+  children: readonly SubmittedStep[],
+  taskId: TaskId,
+): StepName | undefined {
+  const tagNames = chooseTagNames(workflow);
+  const tasks = children.map((child) => ({ ...child, ...readStepTags(child.tags ?? {}, tagNames) }));
+  const task = tasks.find((child) => child.taskId === taskId);
+  if (task?.step === undefined) return undefined;
+  const undoes = ({ step = '', item }: (typeof tasks)[number]) =>
+    workflow.steps[step]?.undoes === task.step && item === task.item;
+  return tasks.find((undo) => undoes(undo) && undo.order > task.order && undo.status?.attempts !== 0)?.step;
+}
+
 /** A clean-up may begin with a wait, such as the approval of a refund. The step after that wait does the work. */
 function listHandWritten(workflow: Workflow): readonly StepName[] {
   const dependencies = findDependencies(workflow);

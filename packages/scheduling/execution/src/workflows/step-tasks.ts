@@ -4,6 +4,7 @@ import { withTimeout } from '@reeve/base/async';
 import { childId, expandFanOut } from '@reeve/sdk/child-tasks';
 import { type ChildPlacement, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
 import {
+  findPayloadBlob,
   isSettledChild,
   isWorkflow,
   type ScheduleTick,
@@ -243,9 +244,9 @@ export class StepTasks {
   }
 
   /** Retries a durable task in place, because a new task would repeat its steps. Returns false for any other task. */
-  async #resume(lookup: StepTaskRequest, { taskId, report: { spec } }: ExistingTask): Promise<boolean> {
-    // Its payload cannot change, so it would continue with a result that has been undone.
-    if (lookup.mayHaveNewInput && !hasPayload(spec, lookup.build().payload)) return false;
+  async #resume(lookup: StepTaskRequest, earlier: ExistingTask): Promise<boolean> {
+    const { taskId } = earlier;
+    if (hasOutdatedPayload(lookup, earlier)) return false;
     // A worker of an earlier release may have replaced it already.
     if (await this.#hasSubmitted(lookup)) return false;
     return (await this.#requester.request({ do: 'resume_step', taskId })) === true;
@@ -395,9 +396,15 @@ function withResumedRuns(given: TaskTemplate, resumes: readonly RunId[] | undefi
   return { ...task, payload: { ...payload, ...(resumes && { resumes }) } };
 }
 
-/** A payload in the blob store counts as different. */
-function hasPayload({ work }: TaskReport['spec'], payload: unknown): boolean {
-  return work.kind === 'handler' && isDeepStrictEqual(work.payload, JSON.parse(JSON.stringify(payload ?? null)));
+/**
+ * A task that resumes keeps its payload, which may hold a result that has been undone since. Such a result comes from a
+ * step of this workflow, or through the input of a nested one. A payload in the blob store is not compared.
+ */
+function hasOutdatedPayload({ mayHaveNewInput = false, build }: StepTaskRequest, earlier: ExistingTask): boolean {
+  const { work } = earlier.report.spec;
+  if (work.kind !== 'handler' || (!mayHaveNewInput && earlier.submittedIn >= 0)) return false;
+  if (findPayloadBlob(work) !== undefined) return mayHaveNewInput;
+  return !isDeepStrictEqual(work.payload ?? null, JSON.parse(JSON.stringify(build().payload ?? null)));
 }
 
 function missingTaskError(): ReeveError {

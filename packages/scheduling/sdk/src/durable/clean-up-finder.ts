@@ -3,6 +3,8 @@ import { readAll, readJournal, TaskStore, TaskStoreError, toSpecResult } from '@
 import {
   decodeRetried,
   findValue,
+  type HandlerCall,
+  hasUndoSteps,
   isSettledChild,
   isWorkflow,
   type Layout,
@@ -68,6 +70,8 @@ export class CleanUpFinder {
       const task = await (taskId === root ? reading : reading.catch(ignoreChanged));
       const { steps, resumed } = task === undefined ? NOTHING : await this.#inspect(task, options);
       found.push(...steps.slice(0, limit - found.length).map((step) => ({ taskId, step })));
+      if (taskId === root && task !== undefined && found.length < limit)
+        found.push(...(await this.#findUndo(task, options)));
       if (found.length === limit) break;
       for (const child of resumed) reached.add(child);
     }
@@ -101,6 +105,17 @@ export class CleanUpFinder {
     return findPassedCleanUps(run.workflow, children.flat(), (child, key) =>
       discarded.some((id) => childId(id, { key }) === child),
     );
+  }
+
+  /** The retry of a workflow starts an undone step over. Retried by its own id, the step would keep the reversed work. */
+  async #findUndo({ taskId, spec, journalZxid }: FinishedTask, options: CallOptions): Promise<readonly CleanUpStep[]> {
+    if (spec.parent === undefined || (journalZxid === undefined && !isWorkflow(spec))) return [];
+    const parent = await this.#readTask(spec.parent, options).catch(ignoreChanged);
+    if (parent === undefined || !hasUndoSteps(parent.spec.work as HandlerCall)) return [];
+    const { findUndoOfTask, readStoredRun } = await import('@reeve/workflows');
+    const run = readStoredRun(parent.spec.work);
+    const step = run && findUndoOfTask(run.workflow, await this.#listChildren(parent.taskId, parent, options), taskId);
+    return step === undefined ? [] : [{ taskId: parent.taskId, step }];
   }
 
   #readTask(taskId: TaskId, options: CallOptions): Promise<FinishedTask | undefined> {

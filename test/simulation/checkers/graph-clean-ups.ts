@@ -1,0 +1,55 @@
+/* Generated workflows: a hand-written clean-up runs in each run that needs it, and no retry passes it silently. */
+
+import type { Graph, GraphNode } from '../workloads/graph.ts';
+import { endOf, hasBegun, type Subject, startOf, startsWithin } from './graph-undos.ts';
+import type { Run } from './task.ts';
+
+/** Checks the outermost workflow. */
+export function* checkCleanUps({ nodes }: Graph, subject: Subject): Generator<string> {
+  for (const node of nodes.filter(({ run, kind }) => run !== 'succeeded' && kind !== 'sleep' && kind !== 'skipped')) {
+    yield* checkReports(node, subject);
+    const before = nodes.filter(({ name, kind }) => node.after.includes(name) && kind === 'task');
+    yield* checkRuns(
+      node,
+      before.filter(({ run }) => run === 'succeeded'),
+      subject,
+    );
+  }
+}
+
+function listRuns({ name }: GraphNode, { stepRuns }: Subject): readonly Run[] {
+  return ['', '0', '1'].flatMap((item) => stepRuns.get(`/${name}#${item}`) ?? []);
+}
+
+function* checkReports(node: GraphNode, subject: Subject): Generator<string> {
+  let since = 0;
+  for (const call of subject.calls.filter(({ method }) => method === 'retry')) {
+    // `--from` deletes the tasks of its step, also if the call then fails.
+    if (call.fromStep === node.name && call.cleanUps === undefined) return;
+    if (call.cleanUps === undefined) continue;
+    if (call.isFresh === true || call.fromStep === node.name) since = call.end?.position ?? 0;
+    const runs = listRuns(node, subject).filter(startsWithin(since, call.end?.position ?? 0));
+    const isNamed = call.cleanUps.includes(node.name);
+    const hasRun = runs.some((run) => hasBegun(run) && endOf(run) < startOf(call));
+    if (hasRun && !isNamed) yield `a retry passed the clean-up ${node.name} silently`;
+    if (isNamed && !listRuns(node, subject).some((run) => startOf(run) < (call.end?.position ?? 0)))
+      yield `a retry named the clean-up ${node.name}, which never ran`;
+  }
+}
+
+/** Both `finished` and `unsuccessful` are needed in a run that ends without the success of a dependency. */
+function* checkRuns(node: GraphNode, before: readonly GraphNode[], subject: Subject): Generator<string> {
+  const { root, calls } = subject;
+  for (const [at, run] of root.runs.entries()) {
+    const isDuring = startsWithin(startOf(run), endOf(run));
+    const { outcome } = run.status ?? {};
+    if ((outcome !== 'failed' && outcome !== 'cancelled') || !hasBegun(run)) continue;
+    if (calls.some((call) => call.isForced && isDuring(call))) continue;
+    const isNeeded = before.some(
+      (other) =>
+        !listRuns(other, subject).some((one) => one.status?.outcome === 'succeeded' && startOf(one) < endOf(run)),
+    );
+    if (isNeeded && !listRuns(node, subject).some(isDuring))
+      yield `run ${at + 1} did not run the clean-up ${node.name}`;
+  }
+}

@@ -153,3 +153,14 @@ describe('from any previous state', () => {
     );
   });
 });
+
+test('a retry record ends the attempt of a batched task, and the end of a term drops the other tasks of the batch', () => {
+  const taskIds = [idOf(1), idOf(2)];
+  const cluster = clusterOf(layout.worker('w'), ...taskIds.map((taskId) => layout.task(taskId)));
+  const listPhases = () => taskIds.map((taskId) => cluster.task(taskId)?.phase);
+  cluster.give({ taskIds, workerId: 'w', name: 'batch', since: 0 });
+  cluster.apply({ type: 'created', path: layout.retry(idOf(1)) });
+  expect(listPhases()).toEqual(['waiting', 'assigned']);
+  cluster.ignore();
+  expect(listPhases()).toEqual(['waiting', 'waiting']);
+});

@@ -53,6 +53,20 @@ describe('a suspended task', () => {
     expect(tree.plan(50)).toEqual(WOKEN);
   });
 
+  test('wakes for a task although another that waited for it has timed out', () => {
+    const tree = startParent();
+    const other = idOf(4);
+    tree.submit(other);
+    tree.plan(0);
+    tree.assign(other, 'w');
+    tree.retry(other, 'w', { attempts: 1, workersLost: 1, notBefore: 5, suspended: { anyOf: [first], until: 5 } });
+    suspend(tree, { anyOf: [first] });
+    expect(tree.plan(4)).toEqual({});
+    expect(tree.plan(5)).toEqual({ w: [other] });
+    finish(tree, first);
+    expect(tree.plan(6)).toEqual(WOKEN);
+  });
+
   test('is read again if a signal arrives during the read', () => {
     const tree = startParent();
     suspend(tree, { signals: ['approve'] });
@@ -360,4 +374,14 @@ describe('a task that is cleaning up', () => {
     expect(tree.state.takeRepairs(10)).toMatchObject([{ kind: 'end_waiting' }]);
     expect(tree.plan(500)).toEqual({});
   });
+});
+
+test('listAncestors() ends with the first finished ancestor', () => {
+  const tree = startParent();
+  const grandchild = idOf(4);
+  tree.submit(grandchild, { queue: 'other', parent: first, attached: true });
+  tree.read();
+  expect(tree.state.cancellations.listAncestors(grandchild)).toEqual([first, parent]);
+  finish(tree, first);
+  expect(tree.state.cancellations.listAncestors(grandchild)).toEqual([first]);
 });

@@ -1,8 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { surveyTenants } from '@reeve/scheduler';
+import { type PendingTask, surveyTenants } from '@reeve/scheduler';
 import type { TaskId, TaskSpec, Weights } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
+import { precedes } from '../src/fairness/start-order.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
 const HANDLERS = ['echo', 'resize', 'render'];
@@ -290,3 +291,26 @@ function disturb(cluster: Cluster, waiting: Set<TaskId>, { kind, at }: { kind: s
   running.delete(taskId);
   waiting.add(taskId);
 }
+
+test('tasks that take no time share one slot by weight', () => {
+  const cluster = new Cluster(1, { a: 3 });
+  for (const key of 'ab') cluster.submit(key, 40);
+  const starts = Array.from({ length: 40 }, () => {
+    for (const taskId of cluster.running.keys()) cluster.finish(taskId);
+    return cluster.keysOf(cluster.assign());
+  });
+  expect(starts.filter((key) => key === 'a')).toHaveLength(30);
+});
+
+test.each([
+  ['by fair share within a pool', 'mail', false],
+  ['by age across pools', 'apart', true],
+])('precedes() orders tasks %s', (_, queue, isOlderFirst) => {
+  const cluster = new Cluster(1);
+  const [, older] = cluster.submit('a', 2);
+  cluster.assign();
+  const [newer] = cluster.submit('b', 1, { queue });
+  cluster.assign();
+  const pendingOf = (taskId?: TaskId) => cluster.tree.cluster.task(taskId as TaskId)?.pending as PendingTask;
+  expect(precedes(pendingOf(older), pendingOf(newer))).toBe(isOlderFirst);
+});

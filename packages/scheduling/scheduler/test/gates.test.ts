@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { TaskSpec } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
+import { isBlocking, toClosed } from '../src/gates/gate.ts';
 import { FakeTree } from './fake-tree.ts';
 
 const work = (handler: string) => ({ kind: 'handler', handler, payload: null }) as const;
@@ -40,4 +41,9 @@ test.each([
   const tree = new FakeTree();
   tree.state.limitKeys(new Map([['api', { atOnce: 0 }]]));
   expect(demandOf(tree, [[3_000, { keys: [key] }]])).toBe(demand);
+});
+
+test('isBlocking() counts the room that is promised to other tasks as used', () => {
+  const allowance = { ...toClosed('key_limited', 'api:a'), room: 3, cost: 2 };
+  expect([0, 1, 2].map((promised) => isBlocking(allowance, promised))).toEqual([false, false, true]);
 });

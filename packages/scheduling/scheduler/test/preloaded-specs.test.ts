@@ -36,6 +36,26 @@ describe('a standby', () => {
     expect(standby.takeUnread(10).map(({ taskId }) => taskId)).toEqual([idOf(2)]);
   });
 
+  test('reads the tasks that already wait in pages, newest first, and no running or cancelled one', () => {
+    const tree = new FakeTree();
+    for (const n of [1, 2, 3, 4, 5]) tree.submit(idOf(n));
+    tree.assign(idOf(4), 'w');
+    tree.created(tree.layout.cancel(idOf(5)));
+    const standby = new StandbyState(tree.cluster);
+    for (const page of [[3, 2], [1], []]) {
+      const views = standby.takeUnread(2);
+      expect(views.map(({ taskId }) => taskId)).toEqual(page.map(idOf));
+      learn(tree, standby, views);
+    }
+  });
+
+  test('counts the changes since its last tick', () => {
+    const tree = new FakeTree();
+    const standby = new StandbyState(tree.cluster);
+    for (const n of [1, 2]) tree.submit(idOf(n));
+    expect([standby.tick(), standby.tick()]).toEqual([2, 0]);
+  });
+
   test('discards a spec that is rewritten during or after its read, and reads it again', () => {
     const tree = new FakeTree();
     for (const n of [1, 2]) tree.submit(idOf(n));
@@ -102,7 +122,7 @@ describe('a primary with preloaded specs', () => {
     tree.submit(idOf(1), { queue: 'night' });
     for (const n of [2, 3]) tree.submit(idOf(n));
     failOver(tree);
-    expect(tree.state.unfinished).toBe(3);
+    expect([tree.state.unfinished, tree.state.counts.unread]).toEqual([3, 3]);
     move(tree, 1, {});
     move(tree, 2, { queue: 'night' });
     tree.deleted(tree.layout.task(idOf(3)));

@@ -105,6 +105,9 @@ describe('a queue concurrency limit', () => {
     for (const n of [3, 4]) tree.submit(idOf(n));
     expect(tree.plan(NOW)).toEqual({});
     const uncounted = state.takeUncounted(10);
+    // A change of the limits has the queue checked again, while the reads are in flight.
+    state.limitQueues(only(1));
+    state.limitQueues(only(2));
     expect(uncounted.map(({ taskId }) => taskId)).toEqual([idOf(1), idOf(2)]);
     expect(state.takeUncounted(10)).toEqual([]);
     expect(tree.plan(NOW)).toEqual({});
@@ -166,4 +169,16 @@ test("a workflow does not count against its queue's limit, which would deadlock 
   for (const n of [1, 2, 3]) tree.assign(idOf(n), 'w');
   tree.finish(idOf(3), 'w');
   expect(tree.plan(2)).toEqual({ w: [idOf(4)] });
+});
+
+test('a workflow does not start while its queue is at its limit', () => {
+  const tree = new FakeTree();
+  tree.worker('w', { slots: 9, workflows: 'run' });
+  tree.state.limitQueues(only(1));
+  tree.submit(idOf(1));
+  tree.submit(idOf(2), { work: { kind: 'handler', handler: 'workflow:flow', payload: { workflow: {} } } });
+  expect(tree.plan(1)).toEqual({ w: [idOf(1)] });
+  tree.assign(idOf(1), 'w');
+  tree.finish(idOf(1), 'w');
+  expect(tree.plan(2)).toEqual({ w: [idOf(2)] });
 });

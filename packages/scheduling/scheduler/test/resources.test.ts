@@ -87,6 +87,19 @@ test('no worker is oversubscribed and no task waits beside free resources, acros
   );
 });
 
+test('a new primary gives out no resources of a worker before it has read the tasks that run there', () => {
+  const cluster = new Cluster({ w: { resources: { cpu: 2 } } });
+  cluster.submit({ cpu: 1 });
+  cluster.plan();
+  cluster.failOver();
+  const next = cluster.submit({ cpu: 1 });
+  cluster.plan();
+  expect([...cluster.waiting]).toEqual([next]);
+  cluster.tree.count();
+  cluster.plan();
+  expect([...cluster.waiting]).toEqual([]);
+});
+
 test('a task goes to the worker that it fits most tightly', () => {
   const cluster = new Cluster({ large: { resources: { cpu: 16 } }, small: { resources: { cpu: 4 } } });
   const tasks = [2, 2, 16].map((cpu) => cluster.submit({ cpu }));

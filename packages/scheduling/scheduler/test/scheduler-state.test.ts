@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Repair } from '@reeve/scheduler';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
+import { VISITS_MAX } from '../src/placement/placement.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
 const [a, b, c] = [idOf(1), idOf(2), idOf(3)];
@@ -333,4 +334,38 @@ describe('invariant I3', () => {
     expect(tree.state.takeAssignedTwice()).toEqual([a]);
     expect(tree.state.takeAssignedTwice()).toEqual([]);
   });
+});
+
+test('lists no queue that has neither tasks nor workers', () => {
+  const tree = new FakeTree();
+  tree.submit(a);
+  tree.read();
+  tree.deleted(tree.layout.task(a));
+  expect(tree.state.queues).toEqual([]);
+});
+
+test('a plan that reaches its bound while it parks tasks is due again at once', () => {
+  const tree = new FakeTree();
+  tree.worker('w');
+  tree.state.limitKeys(new Map([['closed', { atOnce: 0 }]]));
+  for (let n = 1; n <= VISITS_MAX; n += 1) tree.submit(idOf(n), { keys: [`closed:${n}`] });
+  const last = idOf(VISITS_MAX + 1);
+  tree.submit(last, { keys: ['open:a'] });
+  expect([tree.plan(10), tree.state.dueAt]).toEqual([{}, 10]);
+  expect([tree.plan(10), tree.state.dueAt]).toEqual([{ w: [last] }, undefined]);
+});
+
+test('a sweep drops the group of a label that no task needs, and its worker still gets other tasks', () => {
+  const tree = new FakeTree();
+  tree.worker('w', { slots: 1, labels: { zone: 'a' } });
+  const countGroups = () => [...tree.state.workerLoads][0]?.ranks.length;
+  tree.submit(a, { on: { zone: 'a' } });
+  tree.plan(0);
+  tree.assign(a, 'w');
+  tree.finish(a, 'w');
+  expect(countGroups()).toBe(2);
+  tree.state.sweep();
+  expect(countGroups()).toBe(1);
+  tree.submit(b);
+  expect(tree.plan(1)).toEqual({ w: [b] });
 });

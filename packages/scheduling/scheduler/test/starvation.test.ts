@@ -94,19 +94,34 @@ describe('a task with two limits', () => {
     expect(stage.starts.has(urgent)).toBe(true);
   });
 
+  /** Gives a task a reservation, while another task holds its first key for ever. Returns a later task with its second key. */
+  function queueBehindReservation(stage: Stage): TaskId {
+    const [a, b] = [LIMITS['a concurrency key'], LIMITS['another concurrency key']];
+    const holders = [stage.add(a), stage.add(b)];
+    stage.runMs = (taskId) => [1_000, 2_000][holders.indexOf(taskId)] ?? Infinity;
+    stage.run(500);
+    stage.add(a, b, LIMITS['the rate of a handler'], { priority: 1 });
+    stage.add(a);
+    stage.run(5_000);
+    const later = stage.add(b);
+    stage.run(5_000);
+    expect(stage.starts.has(later)).toBe(false);
+    return later;
+  }
+
   test('gives up its reservation for a while if the other limit stays taken', () => {
     const stage = new Stage();
-    const [a, b] = [LIMITS['a concurrency key'], LIMITS['another concurrency key']];
-    const holders = [a, b, a].map((limit) => {
-      const taskId = stage.add(limit, { priority: 9 });
-      return taskId;
-    });
-    stage.runMs = (taskId) => [1_000, 2_000, Infinity][holders.indexOf(taskId)] ?? 1_000;
-    stage.add(a, b, { priority: 1 });
-    stage.run(10_000);
-    const child = stage.add(b);
-    stage.run(70_000);
-    expect(stage.starts.has(child)).toBe(true);
+    const later = queueBehindReservation(stage);
+    stage.run(60_000);
+    expect(stage.starts.has(later)).toBe(true);
+  });
+
+  test('holds nothing back while its handler is paused', () => {
+    const stage = new Stage();
+    const later = queueBehindReservation(stage);
+    stage.state.pauseHandlers(new Set(['rated']));
+    stage.run(2_000);
+    expect(stage.starts.has(later)).toBe(true);
   });
 
   test.each<Limit>(['a concurrency key', 'the limit of a queue'])(

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { CensusRound } from '@reeve/scheduler';
+import type { CensusRound, PendingTask } from '@reeve/scheduler';
 import type { Outcome, TaskSpec } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
@@ -93,4 +93,24 @@ test('TaskCensus does not read the retry records that the scheduler has read', (
   const round = tree.state.census.beginRound(0);
   expect(round.uncounted.map(({ view }) => view.taskId)).toEqual([idOf(5)]);
   expect(complete(tree, round)).toEqual(COUNTS);
+});
+
+test('TaskCensus counts a task that starts during the read as running', () => {
+  const tree = setUp();
+  const round = tree.state.census.beginRound(0);
+  tree.assign(idOf(3), 'w');
+  complete(tree, round);
+  expect(count(tree).default).toEqual({ ready: 1, running: 2, sleeping: 1, failed: 1 });
+});
+
+test("TaskCensus ignores the scheduler's read of a running task that was moved meanwhile", () => {
+  const tree = new FakeTree();
+  tree.submit(idOf(1));
+  tree.assign(idOf(1), 'w');
+  const [task] = tree.takeOver().takeUncounted(1) as [PendingTask];
+  const stale = tree.recordsOf(task);
+  tree.specs.set(idOf(1), specOf({ queue: 'moved' }));
+  tree.cluster.apply({ type: 'data_changed', path: tree.layout.task(idOf(1)) });
+  tree.state.learnQueue(task, stale);
+  expect(count(tree)).toEqual({ moved: { running: 1 } });
 });

@@ -2,7 +2,9 @@ import { describe, expect, test } from '@jest/globals';
 import {
   changedSpec,
   decodeAssignment,
+  decodeHistoryRecord,
   decodePrimary,
+  decodeProgress,
   decodeRetry,
   decodeSpec,
   decodeStatus,
@@ -64,6 +66,12 @@ describe('record codec', () => {
     ['specification of a handler with tags', specOf({ tags: { customer: '42' }, by: 'ada' }), encodeSpec, decodeSpec],
     ['specification of a command', command, encodeSpec, decodeSpec],
     ['assignment', { attempt: 1, workersLost: 0, repeat: 'once' }, encodeAssignment, decodeAssignment],
+    [
+      'assignment that leaves nothing',
+      { attempt: 1, workersLost: 0, repeat: 'once', left: 'nothing' },
+      encodeAssignment,
+      decodeAssignment,
+    ],
     [
       'cancelled assignment',
       { attempt: 2, workersLost: 1, repeat: 'repeatable', cancel: 'requested' },
@@ -172,4 +180,15 @@ test('decodeStatus() validates nested causes and drops their unknown fields', ()
     withCause({ message: 'a', errors: [inner] }),
   );
   expect(() => decode({ message: 'a', cause: { message: 1 } })).toThrow('error.cause.cause.message: ');
+});
+
+test('decodeHistoryRecord() reads both kinds of erasure', () => {
+  const decode = (record: object) => decodeHistoryRecord('erasure', bytes({ v: 1, ...record }));
+  for (const record of [{ taskIds: [idOf(1)] }, { namespace: 'shop' }]) expect(decode(record)).toEqual(record);
+  expect(decode({ namespace: 'a/b' })).toBeUndefined();
+});
+
+test('decodeProgress() keeps the report of each task', () => {
+  const tasks = { [idOf(1)]: { fraction: 0.5, note: 'half', at: 7 } };
+  expect(decodeProgress(bytes({ v: 1, tasks }))).toEqual({ tasks });
 });

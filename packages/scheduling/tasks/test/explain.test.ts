@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type BusyWorker, explainWaiting, type TaskId, type WaitingTask, type WakeConditions } from '@reeve/tasks';
-import { specOf, workerOf } from './fixtures.ts';
+import { idOf, specOf, workerOf } from './fixtures.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
 const idle = { record: workerOf({}), assigned: 0 };
@@ -128,6 +128,19 @@ describe('explainWaiting()', () => {
     ['next_in_line', plain, [busy, idle], 'a slot is free: it is about to be assigned'],
     [
       'next_in_line',
+      { spec: specOf({ keys: ['serial:a'] }) },
+      [idle],
+      'starts when the earlier tasks with key serial:a have finished',
+    ],
+    ['awaiting_children', suspended({ allOf: [idOf(1)] }), [idle], `awaiting child task ${idOf(1)}`],
+    [
+      'awaiting_children',
+      suspended({ allOf: [idOf(1)], anyOf: [idOf(2)], until: NOW + 4_000 }),
+      [idle],
+      'awaiting 2 child tasks: next timer in 4 s',
+    ],
+    [
+      'next_in_line',
       { spec: specOf({ unique: { key: 'a', hash: '0'.repeat(40), follows: 'task-0' as TaskId } }) },
       [idle],
       'starts when task task-0, which had its deduplication key, has finished',
@@ -140,6 +153,26 @@ describe('explainWaiting()', () => {
     ],
   ])('%s', (code, task, workers, message) => {
     expect(explainWaiting(task, workers, NOW)).toEqual({ code, message });
+  });
+
+  test.each<[string, number | undefined, Partial<WaitingTask>, BusyWorker, string]>([
+    ['a recorded delay, even without a free slot', NOW + 1, {}, busy, 'queue_rate_limited'],
+    ['an unexplained free slot', undefined, {}, idle, 'queue_rate_limited'],
+    ['a queue below its concurrency limit', undefined, { limit: 1 }, idle, 'queue_rate_limited'],
+    ['a queue at its concurrency limit', undefined, { limit: 1 }, { ...idle, assigned: 1 }, 'queue_limited'],
+    ['busy slots', undefined, {}, busy, 'slots_busy'],
+    ['busy slots after a delay has ended', NOW, {}, busy, 'slots_busy'],
+  ])('weighs a rate limit against %s', (...[, nextAt, different, worker, code]) => {
+    const throttle = { kind: 'queue', name: 'default', nextAt } as const;
+    expect(explainWaiting({ ...plain, ...different, throttle }, [worker], NOW).code).toBe(code);
+  });
+
+  test('blames resources only if no worker with a free slot has them', () => {
+    const needs = { gpu: 1 };
+    const free = { record: workerOf({ resources: needs }), assigned: 0 };
+    const taken = { ...free, assigned: 1, held: [needs] };
+    const explain = (...workers: BusyWorker[]) => explainWaiting({ spec: specOf({ needs }) }, workers, NOW).code;
+    expect([explain(taken), explain(taken, free)]).toEqual(['resources_busy', 'next_in_line']);
   });
 });
 

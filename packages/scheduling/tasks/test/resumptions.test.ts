@@ -7,10 +7,12 @@ import {
   decodeStatus,
   encodeRetry,
   encodeStatus,
+  FIRST_ATTEMPT,
   findRecordedAttempt,
   numberAttempt,
   pastAttempts,
   type RetryRecord,
+  SPEC_DEFAULTS,
   splitAttempts,
   type TaskStatus,
   toResumed,
@@ -54,6 +56,26 @@ describe('resumptions', () => {
     const task = run('suspend');
     expect(splitAttempts(task)).toEqual({ attempts: 1, resumptions: 0 });
     expect(splitAttempts({ ...task, assignment: { attempt: 2 } })).toEqual({ attempts: 1, resumptions: 1 });
+  });
+
+  test('locate the output of each part that has any, which a plain attempt does not need', () => {
+    const context = { now: 0, random: () => 0, policy: SPEC_DEFAULTS.retry };
+    const first = { taskId: idOf(1), workerId: 'w', assignment: FIRST_ATTEMPT, log: 'abc', logBytes: 3 };
+    let record: RetryRecord | undefined;
+    for (const [index, logBytes] of [3, 0, 2].entries()) {
+      const assignment = { ...FIRST_ATTEMPT, attempt: index + 1 };
+      const completion = completeAttempt(
+        { ...first, assignment, logBytes, resumed: toResumed(record) },
+        RESULTS.suspend,
+        context,
+      );
+      if (completion.kind === 'retry') record = completion.record;
+    }
+    expect(record?.logSegments).toEqual([
+      { attempt: 1, workerId: 'w', from: 0, bytes: 3 },
+      { attempt: 3, workerId: 'w', from: 3, bytes: 2 },
+    ]);
+    expect(completeAttempt(first, RESULTS.succeed, context)).not.toHaveProperty('status.logSegments');
   });
 
   test.each(['fail', 'lose'] as const)('are counted apart from the retry after "%s"', (end) => {

@@ -336,3 +336,10 @@ describe('completeAttempt() of a durable task', () => {
     });
   });
 });
+
+test('the history names the host and the release of each attempt', () => {
+  const origin = { host: 'h', release: 'v7' };
+  expect(completeAttempt({ ...attemptOf(1), ...origin }, failed, moment)).toMatchObject({
+    record: { history: [origin] },
+  });
+});

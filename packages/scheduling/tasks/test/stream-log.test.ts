@@ -39,6 +39,39 @@ test('a new beginning voids the chunks of a reader at the end of the last page',
   expect(listStreamEvents([fillPageAndApply([{ kind: 'begin' }, chunk('next')])], END_OF_PAGE)).toBeUndefined();
 });
 
+describe('a later attempt', () => {
+  /** Continues a log that has one sealed page and a published state. */
+  function continueLog(submittedAt: number, run = 0): StreamLog {
+    const log = new StreamLog({ submittedAt: 1, fence: 7, run: 0 });
+    log.apply([{ kind: 'begin', owner: 'journal' }, chunk('x'.repeat(2_000))]);
+    const { head, sealed } = log.apply([chunk('next'), publish('"second"', 2)]);
+    return new StreamLog({ submittedAt, fence: 8, run }, { head: head as StreamHead, pages: sealed });
+  }
+
+  const publish = (json: string, write: number): StreamWrite => ({
+    kind: 'publish',
+    json,
+    replay: { outcome: 0, write },
+  });
+
+  test('drops exactly the sealed pages when it starts over, and keeps the state', () => {
+    expect(continueLog(1).apply([{ kind: 'begin' }])).toMatchObject({ droppedPages: [0], head: { stateBytes: 8 } });
+  });
+
+  test('of a resubmitted task inherits neither chunks nor state', () => {
+    const begin = { kind: 'begin', owner: 'journal' } as const;
+    expect(continueLog(1).apply([begin]).head).toBeUndefined();
+    expect(continueLog(2).apply([begin]).head).toMatchObject({ segments: [], stateBytes: undefined });
+  });
+
+  test('replays an earlier state silently, unless it is a manual retry', () => {
+    expect([0, 1].map((run) => continueLog(1, run).apply([publish('"first"', 1)]).state)).toEqual([
+      undefined,
+      '"first"',
+    ]);
+  });
+});
+
 /** Stores the changes of a log as a coordinator would. */
 class StoredLog {
   readonly #pages = new Map<number, Buffer>();

@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import {
   type Assignment,
   type AttemptEnd,
+  applyHandlerDefaults,
   buildCancellation,
   type Canceller,
   classifyWork,
@@ -11,13 +12,19 @@ import {
   encodeEnd,
   FIRST_ATTEMPT,
   findCanceller,
+  hasOrderedSteps,
+  hasUndoSteps,
+  hasWaitSteps,
   hasYielded,
+  Layout,
   NOT_STARTED,
   replacedStatus,
+  type TaskSpec,
   toNextAssignment,
   toRequirements,
   toTaskProgress,
 } from '../src/index.ts';
+import { describeCauses } from '../src/records/task-error.ts';
 import { idOf, specOf } from './fixtures.ts';
 
 describe('decodeCanceller()', () => {
@@ -108,4 +115,47 @@ describe('classifyWork()', () => {
       prefetch: 'allowed',
     });
   });
+});
+
+test('toNextAssignment() omits a count of zero, which would keep the assignment from the fast decoder', () => {
+  expect(toNextAssignment(NOT_STARTED, 'repeatable')).toEqual(FIRST_ATTEMPT);
+});
+
+test.each([
+  [hasWaitSteps, { sleep: '1s' }],
+  [hasWaitSteps, { signal: 'approve' }],
+  [hasOrderedSteps, { task: { handler: 'echo', keepOrder: true } }],
+  [hasUndoSteps, { task: { handler: 'echo' }, undoes: 'plain' }],
+])('%p finds the step %j at any depth of a workflow', (has, step) => {
+  const plain = { task: { handler: 'echo' } };
+  const workflowOf = (steps: unknown) => ({ handler: 'workflow:run', payload: { workflow: { steps } } });
+  const found = workflowOf({ plain, step });
+  expect([found, workflowOf({ plain, nested: { task: found } })].map(has)).toEqual([true, true]);
+  const others = [workflowOf({ plain }), workflowOf(null), workflowOf('text'), { ...found, handler: 'echo' }];
+  expect(others.filter(has)).toEqual([]);
+});
+
+test.each<[string, Partial<TaskSpec>, boolean]>([
+  ['a serial key', { keys: ['serial:a'] }, true],
+  ['no serial key', { keys: ['customer:a'] }, false],
+  ['keepOrder turned off', { keys: ['serial:a'], explicit: ['keepOrder'] }, false],
+])("applyHandlerDefaults() with a handler's keepOrder, for a task with %s", (_, spec, keepOrder) => {
+  expect(applyHandlerDefaults(specOf(spec), { keepOrder: true }).keepOrder === true).toBe(keepOrder);
+});
+
+test('Layout.locate() ignores the paths of another root', () => {
+  const path = new Layout().task(idOf(1));
+  expect(new Layout().locate(path)).toEqual({ kind: 'task', taskId: idOf(1) });
+  for (const other of ['/other/', '/reeve-'])
+    expect(new Layout().locate(path.replace('/reeve/', other))).toBeUndefined();
+});
+
+test('describeCauses() indents members and causes by depth', () => {
+  const member = { name: 'TypeError', message: 'first', cause: { message: 'refused', code: 'ECONNREFUSED' } };
+  expect(describeCauses({ errors: [member], errorsOmitted: 2, cause: { message: 'last' } })).toEqual([
+    '- TypeError: first',
+    '  refused (ECONNREFUSED)',
+    '- and 2 more',
+    'last',
+  ]);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { checkRun, checkWorkflow, parseRun } from '@reeve/workflows';
+import { idOf } from '../../tasks/test/fixtures.ts';
 
 const task = { handler: 'work' };
 const item = { $from: 'item' };
@@ -16,6 +17,7 @@ test.each([
   withStep({ each: 'one\ntwo' }),
   withStep({ task: { ...task, payload: item }, each: ['x'] }),
   withPayload({ $from: 'Paris', to: 'Rome', total: { $floor: 'list' } }),
+  withPayload({ $ref: 'list', $filter: 'input.x', $fetch: 'list', from: 'list' }),
   { ...withStep({}), result: [{ $from: 'list.stdout' }, { $from: 'input' }] },
   { steps: { steps: { task }, schedule: { task } }, result: [{ $from: 'steps.x' }, { $from: 'schedule.y' }] },
   nested({ steps: { x: { task }, y: { task: { ...task, payload: { $from: 'x' } } } } }),
@@ -83,6 +85,7 @@ test.each([
   ],
   ['reference as its program', withStep({ task: { argv: [input] } })],
   ['reference in "queue"', withStep({ task: { ...task, queue: input } })],
+  ['reference in "on"', withStep({ task: { ...task, on: { zone: input } } })],
   ['reference in "argv"', withStep({ task: { argv: input } })],
   ['Step a: Step a runs after the unknown step', nested(withStep({ after: 'x' }))],
 ])('checkWorkflow() reports: %s (%#)', (message, workflow) => {
@@ -108,4 +111,10 @@ test('checkRun() validates a payload; parseRun() opens any stored one', () => {
   const stored = { workflow: withPayload({ $from: 'list', defualt: 1 }) };
   expect(() => checkRun(stored)).toThrow('invalid reference');
   expect(parseRun(stored)).toEqual(stored);
+});
+
+test('parseRun() accepts only task ids as the runs to resume', () => {
+  const resuming = (taskId: unknown) => ({ workflow: withStep({}), resumes: [{ taskId, redriven: 0 }] });
+  expect(parseRun(resuming(idOf(1)))).toEqual(resuming(idOf(1)));
+  for (const taskId of ['order-42', 42]) expect(() => parseRun(resuming(taskId))).toThrow('{ workflow, input }');
 });

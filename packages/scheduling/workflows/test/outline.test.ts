@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import type { TaskId } from '@reeve/tasks';
 import { type ChildTask, type OutlineOptions, type Step, summarizeSteps } from '../src/index.ts';
 
@@ -87,4 +87,29 @@ test('summarizeSteps() tells items apart when the step has its own "item" tag', 
   const workflow = { steps: { all: { task: { ...task, tags: { item: 'sku' } }, each: [1, 2] } } };
   const children = ['0', '1'].map((index) => ({ ...list, tags: { step: 'all', item: 'sku', 'reeve.item': index } }));
   expect(summarizeSteps({ workflow, status: undefined, children })[0]?.tasks).toEqual({ succeeded: 2 });
+});
+
+test.each([
+  ['succeeded', { finishedAt: 9 }],
+  ['failed', { finishedAt: 9, message: 'boom', taskId: 'all-1' }],
+  ['running', {}],
+] as const)('summarizeSteps() gives the times and the error of a step whose last item is %s', (state, expected) => {
+  const children = [
+    { ...child('all', 'succeeded', 0), startedAt: 3, finishedAt: 9 },
+    { ...child('all', state, 1), startedAt: 2, ...(state !== 'running' && { finishedAt: 5 }), message: 'boom' },
+  ];
+  const [summary] = summarizeSteps({ workflow: { steps: { all: { task, each: [1, 2] } } }, status: failed, children });
+  expect(summary).toEqual({ name: 'all', after: [], state, tasks: expect.anything(), startedAt: 2, ...expected });
+});
+
+describe('summarizeSteps() of a failed run with an undo step', () => {
+  const own = { charge: { task }, refund: { task, undoes: 'charge' } };
+  const charge = (submittedAt: number) => ({ ...child('charge', 'succeeded', undefined, submittedAt), startedAt: 4 });
+  const refund = child('refund', 'succeeded', undefined, 2);
+
+  test.each<[string, readonly ChildTask[], string]>([
+    ['shows the undo of the current task', [charge(1), refund], 'succeeded succeeded'],
+    ['ignores the undo of an earlier task', [charge(3), refund], 'succeeded stopped'],
+    ['needs no undo for a task that never started', [child('charge', 'cancelled')], 'failed not_needed'],
+  ])('%s', (_, children, expected) => expect(states({ status: failed, children }, own)).toBe(expected));
 });

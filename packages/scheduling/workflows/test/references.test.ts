@@ -11,8 +11,10 @@ import {
   type Step,
   type StepOutcome,
   selectItems,
+  toDiagnostics,
   toStepResult,
 } from '@reeve/workflows';
+import { idOf } from '../../tasks/test/fixtures.ts';
 
 const command = { task: { argv: ['x'] } };
 const scope: Scope = {
@@ -59,6 +61,7 @@ describe('resolve()', () => {
     ['list.fils', 'list has the keys files, text'],
     ['list.files.2', 'list.files is a list of length 2'],
     ['input.folder.name', 'input.folder is a string'],
+    ['input.folder.length', 'input.folder is a string'],
     ['skipped', 'step skipped was skipped'],
     ['skipped.id', 'step skipped was skipped'],
     ['silent.id', 'step silent returned no result'],
@@ -233,4 +236,12 @@ describe('buildTask()', () => {
       'reeve.item': '3',
     });
   });
+});
+
+test.each([
+  [{ outcome: 'succeeded' }, undefined],
+  [{ outcome: 'failed', error: { code: 'handler_failed', message: 'boom' } }, 'boom'],
+  [{ outcome: 'lost' }, 'lost'],
+] as const)('toDiagnostics() gives %j the error %j', (status, error) => {
+  expect(toDiagnostics(command, idOf(1), { ...status, attempts: 1, finishedAt: 0 }).error).toBe(error);
 });

@@ -15,7 +15,7 @@ import type { WorkerLoad } from './worker-load.ts';
 import type { WorkerLoads } from './worker-loads.ts';
 
 /** Keeps a plan that parks a large backlog from blocking the event loop. The next plan continues. */
-const VISITS_MAX = 20_000;
+export const VISITS_MAX = 20_000;
 
 /** The limits of one plan. */
 export interface PlanLimits {

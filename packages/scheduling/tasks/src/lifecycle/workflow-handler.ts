@@ -75,29 +75,26 @@ export function listPartKeys(work: Parameters<typeof classifyWork>[0]): readonly
 
 /** Whether this is a workflow with a sleep or signal step, at any depth. Workers of earlier releases cannot run those. */
 export function hasWaitSteps(task: HandlerCall): boolean {
-  if (!isWorkflow({ work: task })) return false;
-  const steps = read(read(task.payload, 'workflow'), 'steps');
-  return Object.values(typeof steps === 'object' ? { ...steps } : {}).some(
+  return listSteps(task).some(
     (step) => (read(step, 'sleep') ?? read(step, 'signal')) !== undefined || hasWaitSteps(read(step, 'task') ?? {}),
   );
 }
 
 /** Whether this is a workflow or fan-out in which a task has `keepOrder`, at any depth. */
 export function hasOrderedSteps(task: HandlerCall): boolean {
-  if (!isWorkflow({ work: task })) return false;
-  const steps = read(read(task.payload, 'workflow'), 'steps');
-  return Object.values(typeof steps === 'object' ? { ...steps } : {})
+  return listSteps(task)
     .map((step) => read(step, 'task') ?? {})
     .some((step) => read(step, 'keepOrder') === true || hasOrderedSteps(step));
 }
 
 /** Whether this is a workflow with an undo step, at any depth. Workers of earlier releases reject those. */
 export function hasUndoSteps(task: HandlerCall): boolean {
-  if (!isWorkflow({ work: task })) return false;
-  const steps = read(read(task.payload, 'workflow'), 'steps');
-  return Object.values(typeof steps === 'object' ? { ...steps } : {}).some(
-    (step) => read(step, 'undoes') !== undefined || hasUndoSteps(read(step, 'task') ?? {}),
-  );
+  return listSteps(task).some((step) => read(step, 'undoes') !== undefined || hasUndoSteps(read(step, 'task') ?? {}));
+}
+
+function listSteps(task: HandlerCall): readonly unknown[] {
+  const steps = isWorkflow({ work: task }) ? read(read(task.payload, 'workflow'), 'steps') : undefined;
+  return typeof steps === 'object' ? Object.values({ ...steps }) : [];
 }
 
 /** A payload may be any JSON. */

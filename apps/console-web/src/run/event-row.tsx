@@ -49,7 +49,7 @@ export function EventRow({ event, depth }: { readonly event: RunEvent; readonly 
             <JsonView name={`${kind === 'signal' ? 'payload' : 'result'} of ${name}`} value={value} />
           )}
           {failedTries?.map((tried) => (
-            <FailedTryDetails key={tried.attempt} tried={tried} />
+            <FailedTryDetails key={tried.finishedAt} tried={tried} />
           ))}
         </WideRow>
       )}

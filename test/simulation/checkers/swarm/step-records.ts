@@ -17,8 +17,9 @@ export function* checkStepRecords({ journal, passes }: Subject): Generator<Findi
     const own = executions.filter((one) => one.name === name);
     if (state === 'succeeded' && own.some((one) => one.value === value && one.abort !== undefined))
       yield ['interrupted-step-recorded', `step ${name} returned ${value} after its signal had fired`];
-    // Generated steps fail too rarely to reach the limits on failed tries.
-    if (failedTries.length !== failures || failedTries.some(({ attempt }, at) => attempt !== at + 1))
+    // Generated steps fail too rarely to reach the limits on failed tries. Those of earlier runs come first.
+    const ofRun = failedTries.slice(Math.max(0, failedTries.length - failures));
+    if (ofRun.length !== failures || ofRun.some(({ attempt }, at) => attempt !== at + 1))
       yield [
         'failed-tries',
         `step ${name} failed ${failures} times, and lists ${failedTries.map((one) => one.attempt)}`,

@@ -36,14 +36,14 @@ export function mergeDefaults<T extends SubmitOptions>(defaults: HandlerDefaults
 
 /** Returns the defaults that a worker applies to every task of the handler. @throws ReeveError `invalid_task` */
 export function toAttemptOptions(defaults: HandlerDefaults): AttemptOptions {
-  const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat, keepOrder } = resolveOptions(defaults);
+  const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat } = resolveOptions(defaults);
   const given = Object.entries({ retries, backoffMs, backoffMaxMs, timeoutMs }).flatMap(([name, value]) => {
     const max = name === 'retries' ? RETRIES_MAX : Number.MAX_SAFE_INTEGER;
     return value === undefined ? [] : [[name, within(value, { name, min: 0, max })] as const];
   });
   const flags = {
     ...(repeat === 'once' && { repeat }),
-    ...(parseKeepOrder(keepOrder) && { keepOrder: true as const }),
+    ...(parseKeepOrder(defaults) && { keepOrder: true as const }),
   };
   return { ...Object.fromEntries(given), ...parseRetain(defaults.retain), ...flags };
 }

@@ -2,16 +2,17 @@ import { canKeepOrder, hasFeature, hasOrderedSteps, type PrimaryRecord, type Tas
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
+import type { TaskOptions } from './submit-options.ts';
 
 /** @throws ReeveError `invalid_task` */
-export function parseKeepOrder(keepOrder: unknown = false): boolean {
+export function parseKeepOrder({ keepOrder = false }: TaskOptions): boolean {
   if (typeof keepOrder === 'boolean') return keepOrder;
   throw invalid(`Invalid keepOrder ${quoteValue(keepOrder)}.`, 'Use true or false.');
 }
 
 /** Applies the option `keepOrder` to a spec. @throws ReeveError `invalid_task` */
-export function withKeepOrder(spec: TaskSpec, keepOrder: unknown): TaskSpec {
-  if (!parseKeepOrder(keepOrder)) return spec;
+export function withKeepOrder(spec: TaskSpec, options: TaskOptions): TaskSpec {
+  if (!parseKeepOrder(options)) return spec;
   if (canKeepOrder(spec)) return { keepOrder: true, ...spec };
   const advice = 'Add a key such as "serial:account-7" to "keys" (--key), or remove "keepOrder".';
   throw invalid('"keepOrder" requires a serial key.', advice);

@@ -100,7 +100,7 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
     throw invalid(`Invalid trace ${quoteValue(task.trace)}.`, 'Use "link" or "child".');
   const full = Object.assign(plain, parseRareOptions(task, work));
-  const spec = withKeepOrder(task.debounce === undefined ? full : withDebounce(full, task), task.keepOrder);
+  const spec = withKeepOrder(task.debounce === undefined ? full : withDebounce(full, task), task);
   const valid = validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
   return isFanOut(task) ? buildSpec(toFanOutRequest(task, work), now) : valid;
 }

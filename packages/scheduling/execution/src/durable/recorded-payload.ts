@@ -1,6 +1,7 @@
 /* Gives a durable handler the payload with which its task began, whatever its schema would make of it today. */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { check, type Schema } from '@reeve/sdk/handlers';
+import type { Schema } from '@reeve/sdk/handlers';
+import { checkStored } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
 import type { Journal, LoadedJournal } from './journal.ts';
@@ -47,7 +48,7 @@ export async function resolvePayload(request: PayloadRequest): Promise<unknown> 
 
 async function restore(recipe: Recipe, { input, schema, onRefused }: PayloadRequest): Promise<unknown> {
   if (!needsSchema(recipe)) return build(recipe, { input, output: undefined });
-  const checked = schema && (await check(schema, copy(input)).catch(() => undefined));
+  const checked = schema && (await checkStored(schema, copy(input)).catch(() => undefined));
   if (schema !== undefined && checked?.ok !== true) onRefused();
   return build(recipe, { input, output: checked?.ok === true ? checked.value : undefined });
 }

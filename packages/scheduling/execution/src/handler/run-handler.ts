@@ -1,5 +1,5 @@
 import { check, type FailedAttempt, type Handler, type Middleware } from '@reeve/sdk/handlers';
-import { isDurable } from '@reeve/sdk/in-handler';
+import { checkStored, isDurable } from '@reeve/sdk/in-handler';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
 import { FALLBACK_HANDLER } from '@reeve/tasks/task';
 import {
@@ -109,7 +109,7 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
 }
 
 async function parsePayload(handler: Handler, payload: unknown): Promise<unknown> {
-  const input = await check(handler.payload, payload);
+  const input = await checkStored(handler.payload, payload);
   if (!input.ok) throw new AttemptError(failed('payload_invalid', `Invalid payload: ${input.message}`, 'never'));
   return input.value;
 }

@@ -1,5 +1,7 @@
 import type { NamedHandler } from '../handlers/handler.ts';
-import { type Checked, check, type Schema } from '../handlers/schema.ts';
+import { check, type Schema } from '../handlers/schema.ts';
+import { checkStored } from '../handlers/stored-value.ts';
+import { describeEmptied } from '../values/emptied-values.ts';
 import { invalid } from './invalid-task.ts';
 
 /** Any handler that can be submitted by reference. */
@@ -28,10 +30,13 @@ export async function checkedName(handler: AnyNamedHandler, payload: unknown): P
 
 /** Validates a value after a JSON round trip, and returns the schema's output. @throws ReeveError `invalid_task` */
 export async function parseAsJson(schema: Schema, value: unknown, subject: string): Promise<unknown> {
-  const checked: Checked<unknown> = await check(schema, toStoredForm(value));
+  const checked = await checkStored(schema, toStoredForm(value));
   if (checked.ok) return checked.value;
   const isChangedByJson = (await check(schema, value)).ok;
-  throw invalid(`Invalid ${subject}: ${checked.message}`, isChangedByJson ? JSON_ADVICE : undefined);
+  throw invalid(
+    `Invalid ${subject}: ${checked.message}`,
+    isChangedByJson ? (describeEmptied(value, 'value') ?? JSON_ADVICE) : undefined,
+  );
 }
 
 /** Copies a value through JSON. */

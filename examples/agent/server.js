@@ -8,7 +8,7 @@ import { chat } from './handlers.js';
 
 const PAGE = readFileSync(new URL('index.html', import.meta.url));
 const QUESTION_BYTES_MAX = 2_000;
-const STATUSES = { invalid_task: 404, task_unknown: 404, task_finished: 409 };
+const STATUSES = { invalid_task: 404, task_unknown: 404, wait_closed: 409 };
 
 const reeve = await connect();
 
@@ -31,7 +31,8 @@ async function route(request) {
   const task = reeve.task(id);
   if ((await task.describe()).spec.tags?.user !== user) return refuse(404);
   if (action === 'events') return task.streamResponse(request);
-  if (isPost && (action === 'approve' || action === 'reject')) return Response.json(await task.sendSignal(action));
+  if (isPost && (action === 'approve' || action === 'reject'))
+    return Response.json(await task.sendSignal(action, undefined, { wait: 'decision' }));
   return refuse(404);
 }
 

@@ -18,6 +18,7 @@ export class Recorder {
     passes: [],
     submissions: [],
     signals: [],
+    answers: [],
     limitChanges: [],
     holdReleases: [],
     readings: [],

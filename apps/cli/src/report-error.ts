@@ -25,6 +25,7 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   namespace_deleting: EXIT_CODES.refused,
   namespace_busy: EXIT_CODES.refused,
   signals_full: EXIT_CODES.refused,
+  wait_closed: EXIT_CODES.refused,
   stream_expired: EXIT_CODES.notFound,
   namespace_full: EXIT_CODES.refused,
   queue_full: EXIT_CODES.refused,

@@ -78,7 +78,12 @@ class Pass {
     const name = this.#name();
     if ('ms' in program) {
       const { kind, ms } = program;
-      return kind === 'sleep' ? sleep(name, ms) : waitForSignal(name, { signals: ['go'], timeout: ms });
+      if (kind === 'sleep') return sleep(name, ms);
+      const wait = waitForSignal(name, { signals: ['go'], timeout: ms });
+      if (this.#calls % 2 === 0) return wait;
+      // The wait closes if it loses, and opens again after the step.
+      const first = await Promise.race([wait, sleep(this.#name(), 400)]);
+      return first ?? step(this.#name(), () => {}).then(() => wait);
     }
     const { kind, fails, isProtected } = program;
     if (kind === 'child') return (await submit('child', fails, { childKey: name })).result();
@@ -122,7 +127,7 @@ class UnreliableTask extends VirtualTask {
     return {
       ...journal,
       record: (entry) => write(() => journal.record(entry)),
-      receive: (entry) => write(() => journal.receive(entry)),
+      receive: (entry, terms) => write(() => journal.receive(entry, terms)),
     };
   }
 }

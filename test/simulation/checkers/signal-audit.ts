@@ -1,6 +1,6 @@
 import type { Commit, Violation } from '../history.ts';
 
-const SIGNAL = /^\/reeve\/signals\/[^/]+\/([^/]+)\/[^~]+~/;
+const SIGNAL = /^\/reeve\/signals\/[^/]+\/([^/]+)\/(?:[^~]+|~answer)~/;
 const LOG = '/reeve/signal-audit';
 /** The log keeps this many entries of the SDK. */
 const KEPT = 200;

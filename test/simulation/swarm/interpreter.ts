@@ -8,7 +8,7 @@ import { EPOCH_MS } from '../runtime/process.ts';
 import type { ContextCall, Job, Pass, SeenError } from './observations.ts';
 import { buildOptions, dropConflicts, toHandlerName } from './options.ts';
 import { type Instruction, type Program, UNDOS } from './program.ts';
-import { SIGNAL_NAMES, type SignalSender, toSignalName } from './signal-sender.ts';
+import { ANSWER, SIGNAL_NAMES, type SignalSender, toSignalName } from './signal-sender.ts';
 import { recordSubmission } from './submissions.ts';
 import { toSeenError, type UserCode } from './user-code.ts';
 
@@ -45,7 +45,7 @@ export class Interpreter {
     const { job, pass, signals } = this.#options;
     const places = toPlaces(job.program, { name: '', isForked: false });
     for (const { name, instruction } of listEarlySignals(places))
-      signals.send({ pass, wait: name, afterMs: instruction.args.sendMs ?? 0 });
+      signals.send({ pass, wait: name, afterMs: instruction.args.sendMs ?? 0, answers: instruction.args.answers });
     await this.#runInOrder(places);
   }
 
@@ -147,16 +147,19 @@ export class Interpreter {
     const isOver = recorder.ledger.journals.hasSucceeded(pass.taskId, name);
     const isFirstRun = recorder.ledger.tasks.get(pass.taskId)?.runs.length === 1;
     const wakeAt = Math.ceil(EPOCH_MS + recorder.now().atMs + ms);
-    return this.#call({ kind: 'sleep', ...place }, () =>
+    const sleeping = this.#call({ kind: 'sleep', ...place }, () =>
       until ? context.sleepUntil(name, wakeAt) : context.sleep(name, elapsed && isOver && isFirstRun ? -1 : ms),
     );
+    if (instruction.args.races)
+      Promise.race([sleeping, context.waitForSignal(toLoserName(name), { signals: SIGNAL_NAMES })]).catch(() => {});
+    return sleeping;
   }
 
   #awaitSignal(place: Place): Promise<unknown> {
     const { context, pass, signals } = this.#options;
     const { name, instruction } = place;
-    const { sendMs = 0, unsent } = instruction.args;
-    if (!unsent) signals.send({ pass, wait: name, afterMs: sendMs });
+    const { sendMs = 0, unsent, answers } = instruction.args;
+    if (!unsent) signals.send({ pass, wait: name, afterMs: sendMs, answers });
     const options = { signals: toSignalNames(instruction), timeout: toSignalTimeoutMs(instruction) };
     return this.#call({ kind: 'signal', ...place }, async () => {
       const signal = await context.waitForSignal<number>(name, options);
@@ -256,7 +259,13 @@ export class Interpreter {
 
 /** A wait whose signal is never sent has a name of its own, so that it takes no signal from another wait. */
 export function toSignalNames({ args }: Instruction): readonly string[] {
-  return args.unsent ? ['rare'] : SIGNAL_NAMES;
+  if (args.unsent) return ['rare'];
+  return args.answers ? [ANSWER] : SIGNAL_NAMES;
+}
+
+/** Names the signal wait that races with a sleep. */
+export function toLoserName(sleep: string): string {
+  return `${sleep} rival`;
 }
 
 export function toSignalTimeoutMs({ args }: Instruction): number | undefined {

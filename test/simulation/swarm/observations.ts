@@ -107,6 +107,17 @@ export interface SentSignal {
   accepted?: Moment;
 }
 
+/** A signal that was sent to one wait. */
+export interface SentAnswer {
+  readonly taskId: string;
+  readonly wait: string;
+  readonly payload: number;
+  readonly start: Moment;
+  end?: Moment;
+  /** Absent if the call has not ended, or the task was deleted. */
+  outcome?: 'accepted' | 'closed';
+}
+
 /** A change of a concurrency limit. A pause is the limit 0, and no limit is infinity. */
 export interface LimitChange {
   /** Such as `queue tuned`, `pause default`, `pause free-plain` or `key tuned`. */
@@ -135,6 +146,7 @@ export interface Observations {
   readonly passes: Pass[];
   readonly submissions: Submission[];
   readonly signals: SentSignal[];
+  readonly answers: SentAnswer[];
   readonly limitChanges: LimitChange[];
   readonly holdReleases: Pick<LimitChange, 'start' | 'end'>[];
 }

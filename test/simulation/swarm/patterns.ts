@@ -55,6 +55,19 @@ const STEPS: readonly Pattern[] = [
 
 const WAITS: readonly Pattern[] = [
   {
+    // The answers race with each other, the timeout, the suspension, a cancellation and a retry.
+    shared: '{580|590|595|600|605}',
+    plan: `0 submit durable=1 (signal answers=2 sendMs={20|2004|2600}) (signal answers={1|3} sendMs=$ waitMs=600)
+      0 submit durable=1 (all (signal answers=2 sendMs=300) (signal answers=1 sendMs={300|2600}))
+      0 submit durable=1 (finally (signal answers=2 sendMs=$) (step)) (sleep ms=300)
+      {600|610|620} cancel-task {|force=1}
+      650 retry-task fresh={0|1}`,
+  },
+  {
+    plan: `0 submit durable=1 (sleep ms={20|300} races=1) {(step ms=900)|(sleep ms=2600)} (signal early=1 sendMs=600 waitMs=900)
+      0 submit durable=1 (sleep ms=2600 races=1) (signal early=1 sendMs={2590|2620|3300} waitMs=900)`,
+  },
+  {
     // The events race with the suspension.
     shared: '{2000|2002|2004|2006|2008|2010|2013}',
     plan: `0 submit durable=1 count=2 gapMs=50 (signal sendMs=$)
@@ -84,6 +97,10 @@ const WAITS: readonly Pattern[] = [
 ];
 
 const CHILDREN: readonly Pattern[] = [
+  {
+    // The parents fill the limit of their children's queue.
+    plan: '0 submit durable=1 queue=2 count=2 ({all|gather} (child queue=2 (work ms=20)) (child queue=2 (work ms={20|400})))',
+  },
   {
     plan: `0 submit durable=1 tenant=1 tagged=1 (gather (child (work ms={400|3300})) (child tenant=2 (work ms={20|2600})))
       0 submit durable=1 (try (gather (child (work ms=400 failures=1)) (child (work failures=1)) (child (work ms=900))) (step defers=1))`,

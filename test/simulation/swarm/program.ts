@@ -51,10 +51,13 @@ export const INSTRUCTIONS = {
     shielded: [1],
     undo: [1, 1, 1, 2, 3, 4, 5],
   },
-  /** `elapsed` passes a negative duration once the sleep is over, as `dueAt - Date.now()` does. */
-  sleep: { ms: WAIT_MS, until: [1], elapsed: [1] },
-  /** A client sends the signal `sendMs` after the wait has begun, or after the task has started, or never. */
-  signal: { sendMs: WAIT_MS, early: [1], unsent: [1], waitMs: WAIT_MS },
+  /** `elapsed` passes a negative duration once the sleep is over, as `dueAt - Date.now()` does. `races` a signal wait. */
+  sleep: { ms: WAIT_MS, until: [1], elapsed: [1], races: [] },
+  /**
+   * A client sends the signal `sendMs` after the wait has begun, or after the task has started, or never. With `answers`,
+   * it sends that many at once to this wait alone.
+   */
+  signal: { sendMs: WAIT_MS, early: [1], unsent: [1], waitMs: WAIT_MS, answers: [1, 2, 3] },
   /** Submits its body as a child, and waits for it, unless it `leaves` it. It may cancel it first. */
   child: { ...OPTION_CHOICES, durable: [1], detach: [1], leaves: [1], cancels: [1] },
   /** Submits the children of its body, and waits for them with `context.all`. */

@@ -1,13 +1,20 @@
 import { inspect } from 'node:util';
 import { codeOf } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
 import type { Reeve, TaskId } from '@reeve/sdk';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
-import type { Pass, SentSignal } from './observations.ts';
+import type { Pass, SentAnswer, SentSignal } from './observations.ts';
 
 export const SIGNAL_NAMES = ['go', 'also'] as const;
 
-export const toSignalName = (payload: number): string => SIGNAL_NAMES[payload % 3 === 0 ? 1 : 0];
+/** The name of the signals that are sent to one wait. Their payloads are negative. */
+export const ANSWER = 'answer';
+
+const RESEND_MS = 700;
+
+export const toSignalName = (payload: number): string =>
+  payload < 0 ? ANSWER : SIGNAL_NAMES[payload % 3 === 0 ? 1 : 0];
 
 export const isTaskOver = (error: unknown): boolean =>
   codeOf(error) === 'task_finished' || codeOf(error) === 'task_unknown';
@@ -15,6 +22,14 @@ export const isTaskOver = (error: unknown): boolean =>
 /** Finds a simulated process by name. */
 export interface NodeFinder {
   find(name: string): { readonly process: SimProcess; readonly client?: { readonly reeve: Reeve } } | undefined;
+}
+
+interface SignalPlan {
+  readonly pass: Pass;
+  readonly wait: string;
+  readonly afterMs: number;
+  /** Sends this many signals to the wait alone. */
+  readonly answers?: number | undefined;
 }
 
 /** Lets a client send the signals that generated handlers wait for. Each is sent twice, with one id. */
@@ -29,13 +44,44 @@ export class SignalSender {
   }
 
   /** Sends one signal for each wait and each run of its task. */
-  send({ pass, wait, afterMs }: { readonly pass: Pass; readonly wait: string; readonly afterMs: number }): void {
+  send({ pass, wait, afterMs, answers }: SignalPlan): void {
     const { taskId } = pass;
     const key = `${taskId} ${this.#recorder.ledger.tasks.get(taskId)?.runs.length} ${wait}`;
     const { process, client } = this.#cluster.find('c1') ?? {};
     if (this.#planned.has(key) || client === undefined) return;
     const payload = this.#planned.add(key).size;
-    process?.after(afterMs, () => this.#sendTwice(client.reeve, { taskId, payload }));
+    process?.after(afterMs, () =>
+      answers
+        ? this.#answer(client.reeve, { taskId, wait }, answers)
+        : this.#sendTwice(client.reeve, { taskId, payload }),
+    );
+  }
+
+  /** Repeats the answers while they may be too early. The last ones are always too late. */
+  async #answer(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>, count: number): Promise<void> {
+    const { journals, tasks } = this.#recorder.ledger;
+    const run = tasks.get(to.taskId)?.runs.at(-1);
+    for (let isOver = false; !isOver; await sleep(RESEND_MS)) {
+      isOver = run?.status !== undefined || journals.hasSucceeded(to.taskId, to.wait);
+      await Promise.all(Array.from({ length: count }, () => this.#sendAnswer(reeve, to)));
+    }
+  }
+
+  async #sendAnswer(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>): Promise<void> {
+    const recorder = this.#recorder;
+    const { answers } = recorder.observations;
+    const answer: SentAnswer = { ...to, payload: -1 - answers.length, start: recorder.now() };
+    const { taskId, wait, payload } = answer;
+    answers.push(answer);
+    try {
+      await reeve.task(taskId as TaskId).sendSignal(ANSWER, payload, { wait });
+      answer.outcome = 'accepted';
+    } catch (error) {
+      if (codeOf(error) === 'wait_closed') answer.outcome = 'closed';
+      else if (codeOf(error) !== 'task_unknown')
+        recorder.report({ rule: 'call-failed', taskId, message: `sendSignal(): ${inspect(error)}` });
+    }
+    answer.end = recorder.now();
   }
 
   async #sendTwice(reeve: Reeve, request: Pick<SentSignal, 'taskId' | 'payload'>): Promise<void> {

@@ -81,10 +81,11 @@ function describeFailedTry({ error, fields }: FailedTry): string {
     .join(' ');
 }
 
-function toState({ kind, state, signal, error }: JournalEntry, { isFinished }: StepsView): string {
+function toState({ kind, state, signal, error, closed }: JournalEntry, { isFinished }: StepsView): string {
   if (state === 'failed') return error?.code === 'aborted' ? 'cancelled' : state;
   if (state === 'succeeded') return kind === 'signal' && signal === undefined ? 'timed out' : state;
   if (isFinished) return 'discarded';
+  if (closed) return 'closed';
   return kind === 'step' ? 'retrying' : 'waiting';
 }
 
@@ -94,7 +95,7 @@ function formatElapsed({ startedAt, finishedAt }: Pick<JournalEntry, 'startedAt'
 
 function formatDetails(entry: JournalEntry, { now, isFinished }: StepsView): string {
   const { kind, state, value, error, signal, failures = 0, wakeAt } = entry;
-  const isWaiting = state === 'pending' && !isFinished;
+  const isWaiting = state === 'pending' && !isFinished && !entry.closed;
   if (kind !== 'step')
     return signal === undefined ? (isWaiting ? describeWait(entry, now) : '') : describeSignal(signal);
   const parts = [

@@ -177,9 +177,10 @@ export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefi
 }
 
 function describePending(
-  { kind, wakeAt, signals = [], error }: JournalEntry,
+  { kind, wakeAt, signals = [], error, closed, startedAt }: JournalEntry,
   taskFinishedAt: number | undefined,
 ): Pick<RunEvent, 'status' | 'word' | 'to' | 'until' | 'note'> {
+  if (closed) return { status: 'cancelled', word: 'closed', to: startedAt };
   if (taskFinishedAt !== undefined) {
     const hasElapsed = kind === 'sleep' && wakeAt !== undefined && wakeAt <= taskFinishedAt;
     return hasElapsed

@@ -54,7 +54,7 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
     'data-acts': 'immediately' as const,
   });
   const steps = userSteps(journal);
-  const awaited = steps.flatMap((step) => (step.state === 'pending' ? (step.signals ?? []) : []));
+  const { waits = [] } = task;
   const isDurable = steps.length > 0 || retry?.suspended !== undefined || isWorkflow(spec.work);
   const isDelayed = state === 'waiting' && retry?.suspended === undefined && earliestStart(task) > Date.now();
   const hasCancelOptions = isDurable || hasChildren;
@@ -75,9 +75,9 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
           Run now
         </GuardedButton>
       )}
-      {!status && (isWorkflow(spec.work) ? awaited.length > 0 || hasSignalStep(task) : isDurable) && (
+      {!status && (isWorkflow(spec.work) ? waits.length > 0 || hasSignalStep(task) : isDurable) && (
         <GuardedButton
-          look={awaited.length > 0 ? 'primary' : 'secondary'}
+          look={waits.length > 0 ? 'primary' : 'secondary'}
           needs="submit"
           onClick={() => setDialog('signal')}
         >
@@ -109,7 +109,7 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
       {typeof dialog === 'object' && (
         <CleanUpDialog taskId={taskId} cleanUps={dialog} onSubmit={(body) => change('retry', body)} onClose={close} />
       )}
-      {dialog === 'signal' && <SignalDialog taskId={taskId} awaited={awaited} onSent={finish} onClose={close} />}
+      {dialog === 'signal' && <SignalDialog taskId={taskId} waits={waits} onSent={finish} onClose={close} />}
       {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}
     </>
   );

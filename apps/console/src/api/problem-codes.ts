@@ -38,6 +38,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   key_taken: 409,
   task_not_resumable: 409,
   signals_full: 409,
+  wait_closed: 409,
   stream_expired: 410,
   task_failed: 409,
   task_cancelled: 409,

@@ -5,8 +5,16 @@ import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
 export interface ScriptedSignal {
   readonly name: string;
   readonly payload?: unknown;
-  /** The virtual time since the start of the run. Default: 0, before the handler starts. */
+  /** The one wait that the signal answers, as in `sendSignal`. */
+  readonly wait?: string | undefined;
+  /** The virtual time since the start of the run. Default: before the handler starts or, with `wait`, when that wait opens. */
   readonly after?: Duration | undefined;
+}
+
+/** A scripted signal whose wait was not open, so that `sendSignal` would have rejected it. */
+export interface RejectedSignal {
+  readonly name: string;
+  readonly wait: string;
 }
 
 /** Callbacks around each run of a crash test. */
@@ -44,6 +52,8 @@ export interface DurableRun<Result = unknown> extends Omit<HandlerRun<Result>, '
   readonly elapsedMs: number;
   /** The conditions that a suspended task waits for. */
   readonly waitingFor?: WakeConditions;
+  /** The signals with `wait` that were not delivered. Absent if there is none. */
+  readonly rejectedSignals?: readonly RejectedSignal[];
   /** The number of crashes that `crashTest` tried. */
   readonly crashes?: number;
 }

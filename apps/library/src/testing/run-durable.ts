@@ -49,11 +49,17 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
   const task = new VirtualTask(options);
   const { taskId, childAnswers } = options;
   const { saved: _, ...ended } = await new TestRun(definition, options, { taskId, childAnswers, task }).run(payload);
-  const { steps, now, waitingFor, isCancelled } = task;
+  const { steps, now, waitingFor, isCancelled, rejectedSignals } = task;
   const suspension = waitingFor && ({ outcome: 'suspended', waitingFor } as const);
   const replayOptions = { steps, startedAt: now, stopAfter: 0, signals: [], cancelAfter: undefined, crash: undefined };
   return {
-    run: { ...ended, steps: toVisibleSteps(steps), elapsedMs: now - options.startedAt, ...suspension },
+    run: {
+      ...ended,
+      steps: toVisibleSteps(steps),
+      elapsedMs: now - options.startedAt,
+      ...suspension,
+      ...(rejectedSignals.length > 0 && { rejectedSignals }),
+    },
     writes: task.writes,
     calls: task.calls,
     changedChildren: [...childAnswers.changed],

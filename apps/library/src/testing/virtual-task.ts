@@ -1,8 +1,9 @@
 import { type AttemptResult, UndoTracker } from '@reeve/execution/pool';
 import type { Journal, LoadedJournal, Pace, ReplayHooks, RunningAttempt } from '@reeve/execution/runtime';
-import type { JournalEntry, TaskId, WakeConditions } from '@reeve/sdk';
+import type { JournalEntry, OpenWait, TaskId, WakeConditions } from '@reeve/sdk';
+import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
-import type { RunDurableOptions } from './durable-run-types.ts';
+import type { RejectedSignal, RunDurableOptions } from './durable-run-types.ts';
 import { OutsideWork, runUntracked } from './outside-work.ts';
 import type { StepProbe } from './step-probe.ts';
 import { awaitClockChange, VirtualTime } from './virtual-time.ts';
@@ -38,6 +39,8 @@ export class VirtualTask implements ReplayHooks {
   readonly #options: VirtualTaskOptions;
   readonly #entries: Map<string, JournalEntry>;
   readonly #writeCounts = new Map<string, number>();
+  /** When each wait was last opened, unless that was in an earlier run. */
+  readonly #openedAt = new Map<string, number>();
   readonly #time: VirtualTime;
   readonly #cancellation = new AbortController();
   /** Present during a pass. */
@@ -52,7 +55,8 @@ export class VirtualTask implements ReplayHooks {
     this.#entries = new Map(steps.map((entry) => [entry.name, copy(entry)]));
     const isRunning = () => this.#outside !== undefined;
     const isBusy = () => this.#running > 0 || childAnswers.isBusy || this.#outside?.isBusy === true;
-    this.#time = new VirtualTime({ ...options, isBusy, isRunning, onCancel: () => this.cancel() });
+    const findOpenWait = (name: string) => this.#findOpenWait(name);
+    this.#time = new VirtualTime({ ...options, isBusy, isRunning, findOpenWait, onCancel: () => this.cancel() });
     childAnswers.onIdle = () => this.#time.tick();
   }
 
@@ -62,6 +66,10 @@ export class VirtualTask implements ReplayHooks {
 
   get steps(): readonly JournalEntry[] {
     return copy([...this.#entries.values()]);
+  }
+
+  get rejectedSignals(): readonly RejectedSignal[] {
+    return this.#time.listRejected(this.waitingFor === undefined ? Number.POSITIVE_INFINITY : this.now);
   }
 
   get isCancelled(): boolean {
@@ -108,7 +116,11 @@ export class VirtualTask implements ReplayHooks {
       now: () => this.now,
       load: async () => ({ entries: this.steps, run: 0, retry: this.#options.retry }),
       record: (entry) => whileOwned(() => this.#write(attempt, entry)),
-      receive: (entry) => whileOwned(() => this.#receive(attempt, entry)),
+      receive: (entry, terms = {}) => whileOwned(() => this.#receive(attempt, entry, terms)),
+      findSignalTime: async ({ name, signals = [] }) => {
+        const { answer, signals: pending } = this.#time.readInbox(name, signals);
+        return (answer ?? pending[0])?.sentAt;
+      },
       wait: (conditions, signal) => whileOwned(() => this.#time.wait(conditions, signal)).then(() => {}),
       suspend: (conditions) => this.#interrupt(attempt, conditions),
     };
@@ -160,16 +172,25 @@ export class VirtualTask implements ReplayHooks {
     return this.waitingFor === undefined;
   }
 
-  #receive(attempt: RunningAttempt, entry: JournalEntry): JournalEntry | undefined {
-    const { signals = [], wakeAt = Number.POSITIVE_INFINITY } = entry;
-    const sent = this.#time.findSignal(signals, wakeAt);
-    if (sent === undefined && this.now < wakeAt) return undefined;
+  #receive(attempt: RunningAttempt, entry: JournalEntry, { accepts, otherwise }: WaitTerms): JournalEntry | undefined {
+    const { name, signals = [] } = entry;
+    const decision = decideWait(entry, { ...this.#time.readInbox(name, accepts ?? signals), now: this.now, otherwise });
+    if (decision === undefined) return undefined;
+    const decided = copy(decision.decided);
+    if (decided.closed && this.#entries.get(name)?.closed) return decided;
     // A signal is consumed in the same write that records it.
-    if (sent !== undefined && !this.#crashesAt(entry.name, 'before')) this.#time.consume(sent);
-    const signal = sent && { signal: { name: sent.name, payload: sent.payload } };
-    const decided = copy({ ...entry, state: 'succeeded', ...signal, finishedAt: this.now } as const);
+    if (decision.consumed !== undefined && !this.#crashesAt(name, 'before'))
+      this.#time.consume(decision.consumed.signal);
     this.#write(attempt, decided);
     return decided;
+  }
+
+  #findOpenWait(name: string): OpenWait | undefined {
+    const entry = this.#entries.get(name);
+    if (entry === undefined || !isOpenWait(entry)) return undefined;
+    const { signals = [], wakeAt } = entry;
+    const startedAt = this.#openedAt.get(name) ?? this.#options.startedAt;
+    return { name, signals, startedAt, ...(wakeAt !== undefined && { timeoutAt: wakeAt }) };
   }
 
   #write(attempt: RunningAttempt, entry: JournalEntry): void {
@@ -178,6 +199,7 @@ export class VirtualTask implements ReplayHooks {
     const nth = (this.#writeCounts.get(name) ?? 0) + 1;
     this.#writeCounts.set(name, nth);
     this.writes.push({ name, nth });
+    if (!before && this.#findOpenWait(name) === undefined) this.#openedAt.set(name, this.now);
     if (!before) this.#entries.set(name, copy(entry));
     if (before || after) this.#interrupt(attempt, 'crash');
   }

@@ -2,9 +2,10 @@ import { performance } from 'node:perf_hooks';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { deferred, parseDurationMs } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import { ReeveError, type WakeConditions } from '@reeve/sdk';
+import type { WaitConditions } from '@reeve/execution/runtime';
+import { type OpenWait, ReeveError, type WakeConditions } from '@reeve/sdk';
 import { isSignalName, quoteValue, SIGNAL_NAME_RULE } from '@reeve/sdk/in-handler';
-import type { RunDurableOptions, ScriptedSignal } from './durable-run-types.ts';
+import type { RejectedSignal, RunDurableOptions, ScriptedSignal } from './durable-run-types.ts';
 import { runUntracked } from './outside-work.ts';
 
 /** Captured on import, so that fake timers do not stop virtual time. */
@@ -18,11 +19,19 @@ const REAL_WAIT_MS_MAX = 86_400_000;
 export interface SentSignal {
   readonly name: string;
   readonly payload: unknown;
-  readonly at: number;
+  readonly wait: string | undefined;
+  /** Undefined for an answer that is sent as soon as its wait is open. */
+  readonly at: number | undefined;
+}
+
+interface DeliverableSignal {
+  readonly signal: SentSignal;
+  readonly record: Pick<SentSignal, 'name' | 'payload'>;
+  readonly sentAt: number;
 }
 
 interface Waiter {
-  readonly conditions: WakeConditions;
+  readonly conditions: WaitConditions;
   readonly resolve: () => void;
 }
 
@@ -36,6 +45,8 @@ export interface VirtualTimeOptions extends Pick<RunDurableOptions, 'signals' | 
   /** Whether a pass through the handler has begun and not ended. */
   readonly isRunning: () => boolean;
   readonly onCancel: () => void;
+  /** Returns the wait with this name if it is open. Its `startedAt` is when it was last opened. */
+  readonly findOpenWait: (name: string) => OpenWait | undefined;
 }
 
 /** The clock of a durable handler under test, and the events that the test has scheduled on it. */
@@ -58,7 +69,7 @@ export class VirtualTime {
     this.#options = options;
     this.#now = startedAt;
     if (!Array.isArray(signals)) throw invalid(`The option signals must be a list. ${SIGNALS_EXAMPLE}`);
-    this.#signals = signals.map((signal) => toSentSignal(signal, startedAt)).sort((a, b) => a.at - b.at);
+    this.#signals = signals.map((signal) => toSentSignal(signal, startedAt));
     this.#cancelAt = startedAt + toMs(cancelAfter, 'cancelAfter');
     this.#stopAt = startedAt + toMs(stopAfter, 'stopAfter');
   }
@@ -72,9 +83,21 @@ export class VirtualTime {
     return Math.min(this.#now, this.#stopAt);
   }
 
-  /** The oldest signal with one of these names that has been sent, and was sent before `timeoutAt`. */
-  findSignal(names: readonly string[], timeoutAt: number): SentSignal | undefined {
-    return this.#signals.find(({ name, at }) => names.includes(name) && at <= this.#now && at < timeoutAt);
+  /** The answer to a wait, and the other signals with one of these names, as far as they have been sent. */
+  readInbox(
+    wait: string,
+    names: readonly string[],
+  ): { readonly answer: DeliverableSignal | undefined; readonly signals: readonly DeliverableSignal[] } {
+    const sent = this.#listDeliverable({ signals: names, answerTo: wait }).filter(({ sentAt }) => sentAt <= this.#now);
+    return {
+      answer: sent.find(({ signal }) => signal.wait !== undefined),
+      signals: sent.filter(({ signal }) => signal.wait === undefined),
+    };
+  }
+
+  /** The answers that no wait has received, except those that are scheduled after `until`. */
+  listRejected(until: number): readonly RejectedSignal[] {
+    return this.#signals.flatMap(({ name, wait, at = 0 }) => (wait === undefined || at > until ? [] : { name, wait }));
   }
 
   consume(signal: SentSignal): void {
@@ -82,7 +105,7 @@ export class VirtualTime {
   }
 
   /** Waits within an attempt. Resolves in a later turn of the event loop, unless `signal` is aborted. */
-  wait(conditions: WakeConditions, signal: AbortSignal | undefined): Promise<void> {
+  wait(conditions: WaitConditions, signal: AbortSignal | undefined): Promise<void> {
     if (signal?.aborted === true) return Promise.resolve();
     return new Promise((resolve) => {
       const waiter = {
@@ -171,8 +194,29 @@ export class VirtualTime {
     else this.#busySinceMs = undefined;
   }
 
-  #findDueTime({ until = Number.POSITIVE_INFINITY, signals = [] }: WakeConditions): number {
-    return Math.min(until, this.#signals.find(({ name }) => signals.includes(name))?.at ?? until);
+  #findDueTime({ until = Number.POSITIVE_INFINITY, ...conditions }: WaitConditions): number {
+    return Math.min(until, this.#listDeliverable(conditions)[0]?.sentAt ?? until);
+  }
+
+  /** The signals that would end a wait with these conditions, oldest first, including those that are yet to be sent. */
+  #listDeliverable({ signals = [], answerTo }: WaitConditions): readonly DeliverableSignal[] {
+    const deliverable = this.#signals.flatMap((signal): DeliverableSignal[] => {
+      const { name, payload, wait } = signal;
+      const isWanted = wait === undefined || answerTo === undefined ? signals.includes(name) : wait === answerTo;
+      const sentAt = isWanted ? this.#findAcceptTime(signal) : undefined;
+      return sentAt === undefined ? [] : [{ signal, record: { name, payload }, sentAt }];
+    });
+    return deliverable.sort((a, b) => a.sentAt - b.sentAt);
+  }
+
+  /** Returns undefined for an answer whose wait is not open at its time. */
+  #findAcceptTime({ name, wait, at }: SentSignal): number | undefined {
+    if (wait === undefined) return at;
+    const open = this.#options.findOpenWait(wait);
+    if (open === undefined || !open.signals.includes(name)) return undefined;
+    const { startedAt, timeoutAt = Number.POSITIVE_INFINITY } = open;
+    const sentAt = at ?? startedAt;
+    return startedAt <= sentAt && sentAt < timeoutAt ? sentAt : undefined;
   }
 
   #advance(to: number): void {
@@ -191,14 +235,23 @@ export function awaitClockChange(): Promise<void> {
 const SIGNALS_EXAMPLE = "Example: signals: [{ name: 'approve', payload: { by: 'ada' }, after: '2d' }].";
 
 function toSentSignal(signal: ScriptedSignal, startedAt: number): SentSignal {
-  const { name, payload, after = 0, ...others } = typeof signal === 'object' ? { ...signal } : { name: undefined };
+  const {
+    name,
+    payload,
+    wait,
+    after = wait === undefined ? 0 : undefined,
+    ...others
+  } = typeof signal === 'object' ? { ...signal } : { name: undefined };
   if (!isSignalName(name)) {
     throw invalid(`Invalid signal name ${quoteValue(name)}. Use ${SIGNAL_NAME_RULE}. ${SIGNALS_EXAMPLE}`);
   }
   const [unknown] = Object.keys(others);
   if (unknown !== undefined)
     throw invalid(`Unknown key ${quoteValue(unknown)} in signal "${name}". ${SIGNALS_EXAMPLE}`);
-  return { name, payload, at: startedAt + toMs(after, `"after" of signal "${name}"`) };
+  if (wait !== undefined && (typeof wait !== 'string' || wait === ''))
+    throw invalid(`Invalid wait ${quoteValue(wait)} in signal "${name}". Use the name of a waitForSignal() call.`);
+  const at = after === undefined ? undefined : startedAt + toMs(after, `"after" of signal "${name}"`);
+  return { name, payload, wait, at };
 }
 
 function toMs(duration: unknown, name: string): number {

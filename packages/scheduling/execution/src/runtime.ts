@@ -6,7 +6,7 @@ export * from './attempt/messages.ts';
 export * from './attempt/output-tail.ts';
 export * from './attempt/task-error.ts';
 export type { ReplayHooks } from './durable/durable-attempt.ts';
-export type { Journal, LoadedJournal } from './durable/journal.ts';
+export type { Journal, LoadedJournal, WaitConditions } from './durable/journal.ts';
 export type { Pace } from './durable/replay.ts';
 export * from './handler/current-attempt.ts';
 export * from './handler/progress-reporter.ts';

@@ -12,6 +12,7 @@ export type {
   FailedTry,
   JournalEntry,
   NamespaceBounds,
+  OpenWait,
   Outcome,
   PastAttempt,
   PrimaryFailure,
@@ -99,6 +100,8 @@ export type {
   StreamRequest,
   TaskEvent,
   TaskEventOptions,
+  WaitEventOptions,
+  WaitsEvent,
 } from './streams/stream-types.ts';
 export type { SubmitContext, SubmitMiddleware } from './submit/middleware.ts';
 export { checkTask, type SubmitManyOptions } from './submit/submitter.ts';

@@ -27,6 +27,8 @@ export type ReeveErrorCode =
   | 'task_not_resumable'
   /** The task has as many unconsumed signals as it may. */
   | 'signals_full'
+  /** The wait that a signal was sent to is not open. The signal was dropped. */
+  | 'wait_closed'
   /** The task was deleted or archived before its streams were read to the end. */
   | 'stream_expired'
   /** A task waits for another one that cannot finish before it: itself, or a task with the same serial key. */

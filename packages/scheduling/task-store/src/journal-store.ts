@@ -1,52 +1,27 @@
-import { createHash } from 'node:crypto';
-import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import type { Coordination, TransactionPart } from '@reeve/client';
 import {
-  decodeJournal,
+  decideWait,
   decodeStep,
   encodeJournal,
   encodeStep,
   findValue,
+  isOpenWait,
   type JournalEntry,
   type JournalRecord,
   type Layout,
   type Refusal,
   type TaskId,
+  toClosed,
   toResumedJournal,
+  type WaitTerms,
 } from '@reeve/tasks';
-import { addBucket, toChildren } from './journal-folders.ts';
+import { hashEntryName } from './entry-hash.ts';
+import { addBucket } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
+import { readJournal, type StoredJournal } from './read-journal.ts';
 import { readAll, toRecordResult } from './read-records.ts';
-import { SignalStore } from './signal-store.ts';
+import { type Inbox, SignalStore } from './signal-store.ts';
 import { TaskStoreError } from './task-store-error.ts';
-
-/** A journal as stored. */
-export interface StoredJournal {
-  readonly record: JournalRecord;
-  /** In the order in which they were first recorded. */
-  readonly entries: readonly JournalEntry[];
-}
-
-/** Reads a task's journal. Returns undefined if it has none. @throws RecordError */
-export async function readJournal(
-  client: Coordination,
-  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
-  options?: RequestOptions,
-): Promise<StoredJournal | undefined> {
-  const folder = layout.stepsOf(taskId);
-  const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
-  const [stored, listing] = await client.multiRead(parts, options);
-  const children = toChildren(listing as ReadResult) ?? [];
-  const record = toRecordResult('journal', stored, decodeJournal);
-  if (record.kind === 'missing') return undefined;
-  if (record.kind === 'unreadable') throw record.error;
-  const paths = children.map((child) => `${folder}/${child}`);
-  const entries = (await readAll(client, paths, options)).flatMap((result) => {
-    const entry = toRecordResult('step', result, decodeStep);
-    if (entry.kind === 'unreadable') throw entry.error;
-    return entry.kind === 'found' ? [entry] : [];
-  });
-  return { record: record.value, entries: entries.sort((a, b) => a.czxid - b.czxid).map(({ value }) => value) };
-}
 
 /** The attempt that writes a journal. */
 export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'> {
@@ -57,6 +32,9 @@ export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'>
   /** Must be false once the worker has begun to complete the attempt: its path may then name a later assignment. */
   isActive(): boolean;
 }
+
+/** Each conflict means that a signal has arrived since the read. */
+const CONFLICTS_MAX = 20;
 
 /** The attempt no longer owns the task, and nothing was written. */
 type Taken = 'taken';
@@ -71,6 +49,10 @@ export class JournalStore {
   readonly #recorded = new Set<string>();
   /** Signal waits whose decision was sent, and may have been written. */
   readonly #inDoubt = new Set<string>();
+  /** The signal waits that a sender may find open. */
+  readonly #open = new Set<string>();
+  /** The signal waits that are not decided, whether open or closed. */
+  readonly #pending = new Set<string>();
 
   constructor(client: Coordination, layout: Layout, owner: JournalOwner) {
     this.#client = client;
@@ -92,6 +74,8 @@ export class JournalStore {
     if (refusal === 'taken') return refusal;
     if (refusal !== undefined) throw new TaskStoreError({ code: 'task_contended', taskId });
     for (const { name } of journal.entries) this.#recorded.add(name);
+    for (const { name } of journal.entries.filter(isOpenWait)) this.#open.add(name);
+    for (const { name } of journal.entries.filter(isPendingWait)) this.#pending.add(name);
     return journal;
   }
 
@@ -105,7 +89,9 @@ export class JournalStore {
     if (isOwn && stored.record.run === run) return { journal: stored, parts: [] };
     const record = isOwn ? { ...stored.record, run } : { submittedAt, firstRun: run, run, ...handler };
     const before = new Map(stored?.entries.map((entry) => [entry.name, entry]));
-    const entries = isOwn ? toResumedJournal(stored.entries) : [];
+    // The new run may never reach a wait of the last one, so each is closed until it does.
+    const close = (entry: JournalEntry) => (isOpenWait(entry) ? toClosed(entry) : entry);
+    const entries = isOwn ? toResumedJournal(stored.entries).map(close) : [];
     const kept = new Set(entries.map(({ name }) => name));
     const parts: TransactionPart[] = [
       {
@@ -128,59 +114,88 @@ export class JournalStore {
   }
 
   /** Creates or replaces an entry. */
-  record(entry: JournalEntry): Promise<'recorded' | Taken> {
-    return this.#record(entry, []);
+  async record(entry: JournalEntry): Promise<'recorded' | Taken> {
+    const result = await this.#record(entry, []);
+    if (result === 'conflict') throw new TaskStoreError({ code: 'task_contended', taskId: this.#owner.taskId });
+    return result;
   }
 
-  /** When the oldest pending signal with one of these names was sent. */
-  async findSignalTime(names: readonly string[]): Promise<number | undefined> {
-    const { taskId, submittedAt } = this.#owner;
-    const pending = await this.#signals.readPending(taskId, { names });
-    return pending.find(({ record }) => record?.submittedAt === submittedAt)?.sentAt;
+  /** When the signal was sent that a wait would receive. */
+  async findSignalTime({ name, signals = [] }: JournalEntry): Promise<number | undefined> {
+    const { answer, signals: pending } = await this.#readInbox(name, signals);
+    return (answer ?? pending[0])?.sentAt;
   }
 
   /**
-   * Decides a signal wait: records the oldest matching signal that was sent before the timeout, and deletes that signal
-   * in the same transaction. Records the timeout if it has passed. Returns undefined if the task is still waiting.
+   * Decides a signal wait as `decideWait` does, and deletes its signal in the same transaction. Returns the recorded entry, or
+   * undefined if the task is still waiting.
+   *
+   * A sender writes only while the entry is unchanged, and this write only while the task's signals are. So a wait never
+   * times out or closes with an accepted answer.
    */
-  async receive(entry: JournalEntry, now: number): Promise<JournalEntry | undefined | Taken> {
-    const { taskId, submittedAt } = this.#owner;
-    const { name, signals: names = [], wakeAt = Number.POSITIVE_INFINITY } = entry;
+  async receive(entry: JournalEntry, now: number, terms: WaitTerms = {}): Promise<JournalEntry | undefined | Taken> {
+    const { name, signals = [], wakeAt = Number.POSITIVE_INFINITY } = entry;
     // A lagging server would hide a signal that was sent in time, or this attempt's own earlier decision.
     if (now >= wakeAt || this.#inDoubt.has(name)) await this.#client.sync(this.#layout.root);
     const earlier = this.#inDoubt.has(name) ? await this.#readEntry(name) : undefined;
-    if (earlier !== undefined && earlier.state !== 'pending') return earlier;
-    const pending = await this.#signals.readPending(taskId, { names });
-    // These would wake the task again and again.
-    const foreign = pending.filter(({ record }) => record?.submittedAt !== submittedAt);
-    if (foreign.length > 0) await this.#write(foreign.map(({ path }) => ({ op: 'delete', path })));
-    const oldest = pending.find((signal) => !foreign.includes(signal));
-    // A late signal shows that the timeout has passed, whatever this worker's clock says.
-    if (oldest === undefined && now < wakeAt) return undefined;
-    const winner = oldest !== undefined && oldest.sentAt < wakeAt ? oldest : undefined;
-    let decided: JournalEntry = { ...entry, state: 'succeeded', finishedAt: now };
-    if (winner?.record !== undefined) {
-      const { submittedAt: _, ...signal } = winner.record;
-      decided = { ...decided, signal };
+    if (earlier !== undefined && earlier.state !== 'pending') {
+      this.#open.delete(name);
+      this.#pending.delete(name);
+      return earlier;
     }
-    this.#inDoubt.add(name);
-    const result = await this.#record(decided, winner === undefined ? [] : [{ op: 'delete', path: winner.path }]);
-    this.#inDoubt.delete(name);
-    return result === 'taken' ? result : decided;
+    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
+      const inbox = await this.#readInbox(name, terms.accepts ?? signals);
+      const decision = decideWait(entry, { ...inbox, now, otherwise: terms.otherwise });
+      if (decision === undefined) return undefined;
+      const { decided, consumed } = decision;
+      const isOpen = this.#open.has(name);
+      // Every replay of a wait that has lost a race closes it again.
+      if (decided.state === 'pending' && !isOpen && this.#pending.has(name)) return decided;
+      const parts: TransactionPart[] = consumed === undefined ? [] : [{ op: 'delete', path: consumed.path }];
+      if (isOpen && inbox.check !== undefined) parts.push(inbox.check);
+      // No operation checks that a folder is still missing. So the wait is closed first, and then the signals are read again.
+      const mustClose = isOpen && inbox.check === undefined;
+      this.#inDoubt.add(name);
+      const result = await this.#record(mustClose ? toClosed(entry) : decided, parts);
+      this.#inDoubt.delete(name);
+      if (result === 'taken') return result;
+      if (result === 'recorded' && !mustClose) return decided;
+    }
+    throw new TaskStoreError({ code: 'task_contended', taskId: this.#owner.taskId });
   }
 
-  async #record(entry: JournalEntry, more: readonly TransactionPart[]): Promise<'recorded' | Taken> {
-    const write = { path: this.#path(entry.name), data: encodeStep(entry) };
+  /** Also deletes the signals that no wait can receive, because they would wake the task again and again. */
+  async #readInbox(name: string, names: readonly string[]): Promise<Inbox> {
+    const { taskId, submittedAt, run } = this.#owner;
+    const inbox = await this.#signals.readInbox(taskId, {
+      submittedAt,
+      run,
+      wait: name,
+      names,
+      pending: this.#pending,
+    });
+    if (inbox.stale.length > 0) await this.#write(inbox.stale.map((path) => ({ op: 'delete', path })));
+    return inbox;
+  }
+
+  /** `conflict`: one of the `more` operations was refused. */
+  async #record(entry: JournalEntry, more: readonly TransactionPart[]): Promise<'recorded' | 'conflict' | Taken> {
+    const { name } = entry;
+    const write = { path: this.#path(name), data: encodeStep(entry) };
+    if (isOpenWait(entry)) this.#open.add(name);
+    if (isPendingWait(entry)) this.#pending.add(name);
     // A create whose reply was lost may have succeeded.
-    const forms = this.#recorded.has(entry.name) ? (['setData'] as const) : (['create', 'setData'] as const);
+    const forms = this.#recorded.has(name) ? (['setData'] as const) : (['create', 'setData'] as const);
     for (const op of forms) {
       const refusal = await this.#write([{ op, ...write }, ...more]);
       if (refusal === 'taken') return refusal;
       if (refusal !== undefined) continue;
-      this.#recorded.add(entry.name);
+      this.#recorded.add(name);
+      if (!isOpenWait(entry)) this.#open.delete(name);
+      if (!isPendingWait(entry)) this.#pending.delete(name);
       return 'recorded';
     }
-    throw new TaskStoreError({ code: 'task_contended', taskId: this.#owner.taskId });
+    return 'conflict';
   }
 
   async #readEntry(name: string): Promise<JournalEntry | undefined> {
@@ -203,8 +218,10 @@ export class JournalStore {
   }
 
   #path(name: string): string {
-    // JSON keeps names apart that differ only in unpaired surrogates, which UTF-8 would merge.
-    const hash = createHash('sha256').update(JSON.stringify(name)).digest('base64url');
-    return `${this.#layout.stepsOf(this.#owner.taskId)}/${hash.slice(0, 22)}`;
+    return `${this.#layout.stepsOf(this.#owner.taskId)}/${hashEntryName(name)}`;
   }
+}
+
+function isPendingWait({ kind, state }: JournalEntry): boolean {
+  return kind === 'signal' && state === 'pending';
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { codeOf } from '@reeve/base';
-import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodeSignal,
   encodeSignal,
@@ -8,6 +8,8 @@ import {
   findFanOutKind,
   findValue,
   type Layout,
+  type OpenWait,
+  parseAnswerName,
   parseSignalName,
   type ReceivedSignal,
   SIGNAL_AUDIT_BACKLOG_MAX,
@@ -16,21 +18,40 @@ import {
   type SignalAuditRequest,
   type SignalRecord,
   type TaskId,
+  type TaskSpec,
+  toAnswerName,
 } from '@reeve/tasks';
+import { hashEntryName } from './entry-hash.ts';
 import { addPlainFolders } from './initialise.ts';
-import { addBucket, listFolders } from './journal-folders.ts';
+import { addBucket, listFolders, toChildren } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
+import { findSuitedWorker, OldProcesses } from './old-processes.ts';
+import { listOpenWaits } from './open-waits.ts';
+import { readJournalZnodes } from './read-journal.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { runNumber } from './run-guard.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** Every conflict means that another sender has succeeded, so a task's signals are full long before this. */
 const CONFLICTS_MAX = 10 * SIGNALS_PENDING_MAX;
 
+const oldProcessesByClient = new WeakMap<Coordination, OldProcesses>();
+
 /**
  * `duplicate`: a signal with this name and id was sent before. `full`: too many signals are pending. `audit_full`: too
  * many audit entries wait for a primary. `fan_out`: it is a sharded task or a broadcast, which never waits for a signal.
+ * `open`: none of these open waits has the signal's `wait` as its name and accepts the signal. `oldProcess`: this master or
+ * worker would overlook an answer.
  */
-export type SendResult = 'sent' | 'duplicate' | 'finished' | 'full' | 'audit_full' | 'fan_out';
+export type SendResult =
+  | 'sent'
+  | 'duplicate'
+  | 'finished'
+  | 'full'
+  | 'audit_full'
+  | 'fan_out'
+  | { readonly open: readonly OpenWait[] }
+  | { readonly oldProcess: string };
 
 /** The sender of a signal, for the audit log. */
 export type SignalSender = Pick<SignalAuditRequest, 'source' | 'by'>;
@@ -38,6 +59,45 @@ export type SignalSender = Pick<SignalAuditRequest, 'source' | 'by'>;
 interface OutgoingSignal extends ReceivedSignal {
   readonly id: string;
   readonly sender: SignalSender;
+  /** Makes the signal an answer. Pass the same object to every repetition of one call. */
+  readonly to?: Addressee | undefined;
+}
+
+/** The wait that an answer is for. */
+interface Addressee {
+  readonly wait: string;
+  /** Set by the first try, so that a repetition never answers the wait of a later run. */
+  run?: number;
+}
+
+/** One try to send a signal. */
+interface Sending extends OutgoingSignal {
+  readonly inbox: SignalAuditInbox;
+  /** Whether this call has written the folder, whose `mtime` is then the time on the coordinators' clock. */
+  hasClock?: boolean;
+}
+
+/** The wait for which a worker reads signals. */
+interface InboxQuery extends Pick<SignalRecord, 'submittedAt'> {
+  readonly run: number;
+  /** The name of its entry. */
+  readonly wait: string;
+  readonly names: readonly string[];
+  /** The entry names of all undecided waits. */
+  readonly pending: ReadonlySet<string>;
+}
+
+type ReadableSignal = StoredSignal & { readonly record: SignalRecord };
+
+/** The signals that one wait may consume. */
+export interface Inbox {
+  readonly answer: ReadableSignal | undefined;
+  /** Oldest first. */
+  readonly signals: readonly ReadableSignal[];
+  /** The paths of the signals that no wait can consume: those of a deleted task, and answers to a wait that is gone. */
+  readonly stale: readonly string[];
+  /** Fails if a signal has been sent since. Undefined if the task has no folder of signals. */
+  readonly check: TransactionPart | undefined;
 }
 
 /** A signal that has not been consumed. */
@@ -67,8 +127,9 @@ export class SignalStore {
     // A lagging server would hide a task that was just submitted or has just finished.
     await this.#client.sync(this.#layout.root, options);
     const send = async (inbox: SignalAuditInbox) => {
+      const sending = { ...signal, inbox };
       for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
-        const result = await this.#trySend(taskId, { ...signal, inbox }, options);
+        const result = await this.#trySend(taskId, sending, options);
         if (result !== undefined) return result;
       }
       throw new TaskStoreError({ code: 'task_contended', taskId });
@@ -83,51 +144,95 @@ export class SignalStore {
 
   async #trySend(
     taskId: TaskId,
-    { id, sender, inbox, ...signal }: OutgoingSignal & { readonly inbox: SignalAuditInbox },
+    sending: Sending,
     options: RequestOptions | undefined,
   ): Promise<SendResult | undefined> {
+    const { id, sender, inbox, to, hasClock, ...signal } = sending;
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
     const inboxPath = layout.signalAuditInbox(inbox);
-    const [task, status, stored, listing, backlog] = await this.#client.multiRead(
+    // Before the receipts: if this signal has ended the wait, the next read finds its receipt.
+    const journal = to && (await readJournalZnodes(this.#client, { layout, taskId }, options));
+    const [task, status, cancel, stored, listing, backlog] = await this.#client.multiRead(
       [
         { op: 'getData', path: layout.task(taskId) },
         { op: 'getChildren', path: layout.status(taskId) },
+        { op: 'getData', path: layout.cancel(taskId) },
         { op: 'getData', path: folder },
         { op: 'getChildren', path: folder },
         { op: 'getData', path: inboxPath },
       ],
       options,
     );
-    const spec = toSpecResult(task);
-    if (spec.kind === 'missing') throw new TaskStoreError({ code: 'task_unknown', taskId });
-    if (spec.kind === 'unreadable') throw spec.error;
-    const { submittedAt } = spec.value;
-    const hash = createHash('sha256')
-      .update(JSON.stringify([submittedAt, signal.name, id]))
-      .digest('base64url');
-    const receipt = `~${hash.slice(0, 22)}`;
+    const found = toSpecResult(task);
+    if (found.kind === 'missing') throw new TaskStoreError({ code: 'task_unknown', taskId });
+    if (found.kind === 'unreadable') throw found.error;
+    const { value: spec, version } = found;
+    const { submittedAt } = spec;
+    const receipt = toReceiptName([submittedAt, signal.name, id]);
     const children = listing !== undefined && 'children' in listing ? listing.children : [];
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
-    if (findFanOutKind(spec.value.work) !== undefined) return 'fan_out';
-    if (children.filter((child) => parseSignalName(child) !== undefined).length >= SIGNALS_PENDING_MAX) return 'full';
+    if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
+    const stat = stored !== undefined && 'data' in stored ? stored.stat : undefined;
+    const parts: TransactionPart[] = [
+      stat
+        ? { op: 'setData', path: folder, data: null, version: stat.version }
+        : { op: 'create', path: folder, data: null },
+      { op: 'check', path: layout.task(taskId), version },
+    ];
+    let pending = { path: `${folder}/${signal.name}${receipt}`, data: encodeSignal({ ...signal, submittedAt }) };
+    if (to !== undefined) {
+      const run = runNumber(version, spec);
+      to.run ??= run;
+      const open = to.run === run ? listOpenWaits({ journal, spec, run, cancel, children, now: stat?.mtime ?? 0 }) : [];
+      const target = open.find(({ wait }) => wait.name === to.wait && wait.signals.includes(signal.name));
+      if (target === undefined) return { open: open.map(({ wait }) => wait) };
+      // The worker records a timeout only when it runs, and the sender's own clock may be wrong.
+      if (target.wait.timeoutAt !== undefined && hasClock !== true) {
+        sending.hasClock = await this.#write(taskId, parts, options);
+        return undefined;
+      }
+      const oldProcess = await this.#findOldProcess(spec, options);
+      if (oldProcess !== undefined) return { oldProcess };
+      const { path, version: entryVersion, entry } = target.znode;
+      parts.push({ op: 'check', path, version: entryVersion });
+      const data = encodeSignal({ ...signal, submittedAt, wait: to.wait, run });
+      pending = { path: `${folder}/${toAnswerName(hashEntryName(entry.name), signal.name)}`, data };
+    }
+    if (children.filter(to === undefined ? isPlainSignal : parseAnswerName).length >= SIGNALS_PENDING_MAX)
+      return 'full';
     if (backlog === undefined || !('data' in backlog)) await addPlainFolders(this.#client, layout.signalAuditFolders);
     else if (backlog.stat.numChildren >= SIGNAL_AUDIT_BACKLOG_MAX) return 'audit_full';
     const auditRequest = encodeSignalAuditRequest({ ...sender, taskId, name: signal.name });
-    const parts: TransactionPart[] = [
-      stored !== undefined && 'data' in stored
-        ? { op: 'setData', path: folder, data: null, version: stored.stat.version }
-        : { op: 'create', path: folder, data: null },
-      { op: 'check', path: layout.task(taskId), version: spec.version },
+    parts.push(
       { op: 'create', path: `${folder}/${receipt}`, data: null },
-      { op: 'create', path: `${folder}/${signal.name}${receipt}`, data: encodeSignal({ ...signal, submittedAt }) },
+      { op: 'create', ...pending },
       { op: 'create', path: `${inboxPath}/s-`, data: auditRequest, mode: 'persistent_sequential' },
-    ];
+    );
+    return (await this.#write(taskId, parts, options)) ? 'sent' : undefined;
+  }
+
+  async #findOldProcess(spec: TaskSpec, options: RequestOptions | undefined): Promise<string | undefined> {
+    const old = oldProcessesByClient.get(this.#client) ?? new OldProcesses('answers');
+    oldProcessesByClient.set(this.#client, old);
+    const [hasMaster, workers] = await Promise.all([
+      old.hasMaster(this.#client, this.#layout, options),
+      old.readWorkers(this.#client, this.#layout, options),
+    ]);
+    const workerId = findSuitedWorker(workers, spec);
+    return hasMaster ? 'a master' : workerId && `worker ${workerId}`;
+  }
+
+  /** Returns false after a conflict. @param parts the first one writes the task's folder */
+  async #write(
+    taskId: TaskId,
+    parts: readonly TransactionPart[],
+    options: RequestOptions | undefined,
+  ): Promise<boolean> {
     const refusal = await writeOne(this.#client, parts, options);
-    if (refusal === undefined) return 'sent';
-    if (refusal.part === 0 && refusal.code === 'no_node') await addBucket(this.#client, layout.signals, taskId);
-    return undefined;
+    if (refusal?.part === 0 && refusal.code === 'no_node') await addBucket(this.#client, this.#layout.signals, taskId);
+    return refusal === undefined;
   }
 
   /** Lists the names of each task's pending signals. */
@@ -137,15 +242,57 @@ export class SignalStore {
     return listings.map((children = []) => children.flatMap((child) => parseSignalName(child) ?? []));
   }
 
-  /** Reads a task's pending signals, oldest first: those with one of `names`, or all. */
-  async readPending(
+  /** Whether the wait has an answer, or a signal for any wait is pending with one of the names. */
+  async hasPending(
     taskId: TaskId,
-    { names, ...options }: RequestOptions & { readonly names?: readonly string[] } = {},
-  ): Promise<readonly StoredSignal[]> {
+    { names, wait }: { readonly names: readonly string[]; readonly wait: string | undefined },
+  ): Promise<boolean> {
+    const [children = []] = await listFolders(this.#client, [this.#layout.signalsOf(taskId)]);
+    const hash = wait === undefined ? '' : hashEntryName(wait);
+    return children.some((child) =>
+      isPlainSignal(child) ? names.includes(parseSignalName(child) as string) : parseAnswerName(child) === hash,
+    );
+  }
+
+  /** Reads a task's pending signals and answers, oldest first. */
+  async readPending(taskId: TaskId, options?: RequestOptions): Promise<readonly StoredSignal[]> {
     const folder = this.#layout.signalsOf(taskId);
     const [children = []] = await listFolders(this.#client, [folder], options);
-    const isWanted = (name: string | undefined) => name !== undefined && (names?.includes(name) ?? true);
-    const paths = children.filter((child) => isWanted(parseSignalName(child))).map((child) => `${folder}/${child}`);
+    return this.#readSignals(
+      children.filter(parseSignalName).map((child) => `${folder}/${child}`),
+      options,
+    );
+  }
+
+  /** Reads the signals for one wait. */
+  async readInbox(taskId: TaskId, { submittedAt, run, wait, names, pending }: InboxQuery): Promise<Inbox> {
+    const folder = this.#layout.signalsOf(taskId);
+    const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
+    const [stored, listing] = await this.#client.multiRead(parts);
+    const children = toChildren(listing as ReadResult) ?? [];
+    const answers = children.filter(parseAnswerName);
+    const hashes = new Set(answers.length === 0 ? [] : [...pending].map(hashEntryName));
+    const orphans = answers.filter((child) => !hashes.has(parseAnswerName(child) as string));
+    const wanted = [
+      ...answers.filter((child) => parseAnswerName(child) === hashEntryName(wait) && !orphans.includes(child)),
+      ...children.filter((child) => isPlainSignal(child) && names.includes(parseSignalName(child) as string)),
+    ];
+    const read = await this.#readSignals(wanted.map((child) => `${folder}/${child}`));
+    const isOwn = (signal: StoredSignal): signal is ReadableSignal =>
+      signal.record?.submittedAt === submittedAt && (signal.record.run ?? run) === run;
+    const own = read.filter(isOwn);
+    return {
+      answer: own.find(({ record }) => record.wait !== undefined),
+      signals: own.filter(({ record }) => record.wait === undefined),
+      stale: [...orphans.map((child) => `${folder}/${child}`), ...read.flatMap((one) => (isOwn(one) ? [] : one.path))],
+      check:
+        stored !== undefined && 'data' in stored
+          ? { op: 'check', path: folder, version: stored.stat.version }
+          : undefined,
+    };
+  }
+
+  async #readSignals(paths: readonly string[], options?: RequestOptions): Promise<readonly StoredSignal[]> {
     const results = await readAll(this.#client, paths, options);
     return results
       .flatMap((result, at) => ('data' in result ? [{ result, path: paths[at] as string }] : []))
@@ -155,4 +302,12 @@ export class SignalStore {
         return { path, record: findValue(found), sentAt: result.stat.ctime };
       });
   }
+}
+
+function isPlainSignal(child: string): boolean {
+  return parseSignalName(child) !== undefined && parseAnswerName(child) === undefined;
+}
+
+function toReceiptName(identity: readonly unknown[]): string {
+  return `~${createHash('sha256').update(JSON.stringify(identity)).digest('base64url').slice(0, 22)}`;
 }

@@ -1,6 +1,7 @@
 /* What each call of a context may return, and when: steps and their policies, sleeps, signals and children. */
 import { toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution } from '../../swarm/observations.ts';
+import { ANSWER } from '../../swarm/signal-sender.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import {
   type Caller,
@@ -58,7 +59,7 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
       pass.executions.some((execution) => overlap({ from: execution.start.atMs, to: findEndMs(execution) }, window)) ||
       pass.calls.some(({ end }) => overlap({ from: timeOf(end), to: timeOf(end) }, window)) ||
       awaited.some(({ to }) => overlap({ from: to, to }, window)) ||
-      evidence.signals.some(
+      [...evidence.signals, ...evidence.answers].some(
         ({ taskId, start }) => taskId === pass.taskId && overlap({ from: start.atMs, to: start.atMs }, window),
       );
     const idle = evidence.calm.findWindow(held, LINGER_MS + pauseMs + SLACK_MS, isWorking);
@@ -123,7 +124,7 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
   const { subject, evidence } = caller;
   if (call.isCleanUp && !subject.run.isRetry)
     yield ['clean-up', `${kind} ${name} did not reject after the cancellation`];
-  if (value !== undefined) return yield* checkReceived(call, caller);
+  if (value !== undefined) return instruction.args.answers ? undefined : yield* checkReceived(call, caller);
   const first = listPassesOfWork(subject, evidence)
     .flatMap(({ calls }) => calls)
     .find((one) => one.name === name);
@@ -229,7 +230,7 @@ function* checkStepPolicies(subject: Subject, { calm }: Evidence): Generator<Fin
 
 /** Each signal is consumed once, and the oldest first. */
 function* checkSignalOrder(subject: Subject, { signals }: Evidence): Generator<Finding> {
-  const writes = subject.journal.filter(({ entry }) => entry.signal !== undefined);
+  const writes = subject.journal.filter(({ entry }) => entry.signal !== undefined && entry.signal.name !== ANSWER);
   for (const { entry, commit } of writes.filter(
     ({ commit }) => subject.from <= commit.atMs && commit.atMs <= subject.to,
   )) {

@@ -1,4 +1,5 @@
 import type { Violation } from '../../history.ts';
+import { checkAnswers } from './answers.ts';
 import { checkContextCalls } from './calls.ts';
 import { checkCancellation } from './cancellation.ts';
 import { checkCompensation } from './compensation.ts';
@@ -18,6 +19,7 @@ const CHECKS = [
   checkPayload,
   checkStepRecords,
   checkContextCalls,
+  checkAnswers,
   checkCancellation,
   checkCompensation,
   checkOutcome,

@@ -221,6 +221,13 @@ export function findBeginMs({ name, start }: ContextCall, { subject, pass }: Cal
 
 /** When a signal arrived that no other wait has taken. */
 export function findPendingSignalMs({ name, instruction }: ContextCall, { subject, evidence }: Caller): number {
+  if (instruction.args.answers) {
+    const accepted = evidence.answers.filter(
+      ({ taskId, wait, outcome, start }) =>
+        taskId === subject.task.id && wait === name && outcome === 'accepted' && start.atMs >= subject.from,
+    );
+    return Math.min(NEVER, ...accepted.map(({ end }) => timeOf(end)));
+  }
   const isTaken = (payload: number) =>
     subject.journal.some(({ entry }) => entry.name !== name && entry.signal?.payload === payload);
   const pending = evidence.signals.filter(

@@ -181,16 +181,17 @@ function addStart(tasks: Command, act: Act): void {
 function addSignal(tasks: Command, act: Act): void {
   const command = tasks
     .command('signal')
-    .description('Send a signal to a durable task or workflow. The signal is kept until the task waits for it.')
+    .description('Send a signal to a durable task or workflow. Without --wait, it is kept until the task waits for it.')
     .addArgument(nameArgument('task', '<id>', 'Task id'))
     .argument('<name>', 'Signal name, such as approve')
     .option('-p, --payload <json>', 'JSON payload: inline, @file, or - for standard input')
+    .option('--wait <name>', 'The one wait or workflow step to answer; fails with wait_closed unless it is open')
     .option('--id <key>', 'Deduplication key: a task accepts one signal per name and key');
   withSettings(command)
     .addHelpText(
       'after',
       examples(
-        'reeve tasks signal 01a1f9d8-ea13-7650-9fc1-40191144f53a approve',
+        'reeve tasks signal 01a1f9d8-ea13-7650-9fc1-40191144f53a approve --wait send-draft',
         `reeve tasks signal 01a1f9d8-ea13-7650-9fc1-40191144f53a reject --payload '{"reason": "too late"}'`,
       ),
     )

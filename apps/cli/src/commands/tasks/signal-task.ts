@@ -10,6 +10,7 @@ import { localIdentity } from '../../input/local-identity.ts';
 export interface RawSignal {
   readonly payload?: string;
   readonly id?: string;
+  readonly wait?: string;
 }
 
 /** `reeve tasks signal`. */
@@ -26,12 +27,12 @@ export async function signalTask(
     const task = reeve.task(taskId);
     // Read first: once the signal is sent, the task soon stops waiting for it.
     const { retry, assignment } = await task.describe({ signal });
-    const options = withSender({ signal, by, ...defined({ id: raw.id }) }, { source: 'cli', by });
+    const options = withSender({ signal, by, ...defined({ id: raw.id, wait: raw.wait }) }, { source: 'cli', by });
     const { duplicate } = await task.sendSignal(name, payload, options);
     await output.show({ taskId, name, duplicate }, () =>
       duplicate ? `${taskId}  already received signal ${name} with this id` : `${taskId}  sent signal ${name}`,
     );
-    if (duplicate) return EXIT_CODES.ok;
+    if (duplicate || raw.wait !== undefined) return EXIT_CODES.ok;
     const awaited = assignment === undefined ? retry?.suspended?.signals : undefined;
     if (awaited !== undefined && !awaited.includes(name)) {
       output.note(`The task waits for ${awaited.join(' or ')}, not for ${name}. The signal is kept for a later wait.`);

@@ -48,10 +48,14 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     operationId: 'signalTask',
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Send a signal to a durable task or workflow',
-    description: 'The signal is kept until the task waits for it.',
+    description: 'Without `wait`, the signal is kept until the task waits for it.',
     body: z.strictObject({
       payload: z.unknown().optional().describe('Any JSON value of up to 32 MiB.'),
       id: z.string().optional().describe('Deduplication key: a task accepts one signal per name and id.'),
+      wait: z
+        .string()
+        .optional()
+        .describe('The one wait, or workflow step, to answer. Unless it is open, the error is `wait_closed`.'),
       by: authorField,
     }),
     headers: KEY_HEADER,
@@ -64,7 +68,9 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
       const task = await openRequestedTask(context);
       return runOnce(context, async (derivedId) => {
         const id = body.id ?? derivedId;
-        const options = { signal, by: formatAuthor(caller, body.by), ...(id !== undefined && { id }) };
+        const { wait } = body;
+        const by = formatAuthor(caller, body.by);
+        const options = { signal, by, ...(id !== undefined && { id }), ...(wait !== undefined && { wait }) };
         const sender = { source: 'http', by: caller.name } as const;
         const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender));
         state.shared.forget('audit');

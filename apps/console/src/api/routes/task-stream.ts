@@ -12,7 +12,7 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
   operationId: 'streamTask',
   summary: 'Follow the streams, published state and outcome of a task',
   description:
-    'Server-sent events, each with a JSON object whose `type` is `chunk`, `reset`, `published`, `finished` or `unavailable`.',
+    'Server-sent events, each with a JSON object whose `type` is `chunk`, `reset`, `published`, `waits`, `finished` or `unavailable`.',
   query: z.strictObject({
     name: z
       .string()
@@ -24,6 +24,10 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
       .refine((id) => parseEventId(id) !== undefined, 'expected the id of an earlier event, such as "4294967310-17"')
       .optional()
       .describe('Resume after the event with this id.'),
+    waits: z
+      .enum(['', 'true', 'false'])
+      .optional()
+      .describe('Also send the open signal waits, and each change of them.'),
   }),
   headers: { 'Last-Event-ID': 'Replaces `after`. With the id of the last event of a task, the status is 204.' },
   response: z.string(),
@@ -31,7 +35,9 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
   run: async (context) => {
     const { state, query, headers, signal, whileWaiting } = context;
     const task = state.reeve.task((await readRequestedTask(context)).taskId);
-    const options = { after: query.after, streams: query.name === undefined ? undefined : [query.name] };
+    const { after, name } = query;
+    const waits = query.waits !== undefined && query.waits !== 'false';
+    const options = { after, waits, streams: name === undefined ? undefined : [name] };
     // The response counts as a long poll until the client has left.
     return new Promise((resolve, reject) => {
       whileWaiting(async (stopping) => {

@@ -511,6 +511,17 @@ export const taskReport = z
       .optional()
       .describe('Present while the task is being retried.'),
     published: z.unknown().optional().describe('The state that the handler last published.'),
+    waits: z
+      .array(
+        z.object({
+          name: z.string(),
+          signals: z.array(z.string()),
+          startedAt: recordTime,
+          timeoutAt: recordTime.optional(),
+        }),
+      )
+      .optional()
+      .describe('The open signal waits, oldest first.'),
     hasStreams: z.literal(true).optional().describe('Present once the handler has streamed or published.'),
     progress: z.looseObject({ fraction: z.number(), note: z.string().optional() }).optional(),
     reason: reason.optional().describe('Why the task is waiting.'),

@@ -44,6 +44,10 @@ const step = z
       .optional()
       .describe('The first and the latest failed tries of a step, oldest first.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
+    closed: z
+      .literal(true)
+      .optional()
+      .describe('Marks a pending wait that takes no signal, such as the loser of a race.'),
     signal: signal.optional().describe('The signal that ended a wait. A wait that succeeded without one timed out.'),
     startedAt: time,
     finishedAt: time.optional(),
@@ -53,7 +57,9 @@ const step = z
 export const taskSteps = z
   .object({
     steps: z.array(step).describe('In the order in which they were recorded.'),
-    signals: z.array(signal.extend({ sentAt: time })).describe('Signals that no wait has consumed, oldest first.'),
+    signals: z
+      .array(signal.extend({ sentAt: time, wait: z.string().optional().describe('The wait that it answers.') }))
+      .describe('Signals that no wait has consumed, oldest first.'),
     omitted: z.array(z.string()).optional().describe('Fields that are left out for lack of the "payloads" right.'),
   })
   .meta({ id: 'TaskSteps' });

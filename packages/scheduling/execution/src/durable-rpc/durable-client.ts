@@ -1,8 +1,8 @@
 import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
-import type { JournalEntry, WakeConditions } from '@reeve/tasks';
-import type { CleanUpStep, Journal, JournalAuthor, LoadedJournal } from '../durable/journal.ts';
+import type { JournalEntry, WaitTerms, WakeConditions } from '@reeve/tasks';
+import type { CleanUpStep, Journal, JournalAuthor, LoadedJournal, WaitConditions } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from './durable-messages.ts';
 
@@ -57,15 +57,15 @@ export class DurableClient implements Journal {
     return this.#call({ do: 'record', entry }) as Promise<void>;
   }
 
-  async receive(entry: JournalEntry): Promise<JournalEntry | undefined> {
-    return (await this.#call({ do: 'receive', entry })) as JournalEntry | undefined;
+  async receive(entry: JournalEntry, terms?: WaitTerms): Promise<JournalEntry | undefined> {
+    return (await this.#call({ do: 'receive', entry, terms })) as JournalEntry | undefined;
   }
 
-  async findSignalTime(signals: readonly string[]): Promise<number | undefined> {
-    return (await this.#call({ do: 'find_signal', signals })) as number | undefined;
+  async findSignalTime(entry: JournalEntry): Promise<number | undefined> {
+    return (await this.#call({ do: 'find_signal', entry })) as number | undefined;
   }
 
-  async wait(conditions: WakeConditions, signal?: AbortSignal): Promise<void> {
+  async wait(conditions: WaitConditions, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted === true) return;
     this.#waits += 1;
     const id = this.#waits;

@@ -1,15 +1,15 @@
-import type { JournalEntry, WakeConditions } from '@reeve/tasks';
-import type { CleanUpStep, JournalAuthor, LoadedJournal } from '../durable/journal.ts';
+import type { JournalEntry, WaitTerms } from '@reeve/tasks';
+import type { CleanUpStep, JournalAuthor, LoadedJournal, WaitConditions } from '../durable/journal.ts';
 
 /** A durable attempt's request to its worker. Plain data, because it may cross a process boundary. */
 export type DurableRequest =
   | { readonly do: 'load'; readonly author?: JournalAuthor | undefined }
   /** Reads the coordinators' clock, and needs no journal. */
   | { readonly do: 'now' }
-  | { readonly do: 'record' | 'receive'; readonly entry: JournalEntry }
-  | { readonly do: 'find_signal'; readonly signals: readonly string[] }
+  | { readonly do: 'record' | 'find_signal'; readonly entry: JournalEntry }
+  | { readonly do: 'receive'; readonly entry: JournalEntry; readonly terms?: WaitTerms | undefined }
   /** `id` numbers the waits of the attempt. */
-  | { readonly do: 'wait'; readonly id: number; readonly conditions: WakeConditions }
+  | { readonly do: 'wait'; readonly id: number; readonly conditions: WaitConditions }
   | { readonly do: 'stop_wait'; readonly id: number }
   | { readonly do: 'clean_up'; readonly step?: CleanUpStep | undefined }
   /** Answered when the task is cancelled. */

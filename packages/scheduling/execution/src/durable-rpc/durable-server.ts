@@ -8,10 +8,10 @@ import {
   RecordError,
   type RetryPolicy,
   type TaskId,
-  type WakeConditions,
+  type WaitTerms,
 } from '@reeve/tasks';
 import { LazyAbort } from '../attempt/lazy-abort.ts';
-import type { CleanUpStep, JournalAuthor } from '../durable/journal.ts';
+import type { CleanUpStep, JournalAuthor, WaitConditions } from '../durable/journal.ts';
 import { UndoTracker } from '../durable/undo-tracker.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 import type { JournalValues } from '../values/journal-values.ts';
@@ -69,9 +69,9 @@ export class DurableServer {
       case 'record':
         return this.#record(request.entry);
       case 'receive':
-        return this.#receive(request.entry);
+        return this.#receive(request.entry, request.terms);
       case 'find_signal':
-        return this.#withRetries(async () => ({ kind: 'done', value: await store.findSignalTime(request.signals) }));
+        return this.#withRetries(async () => ({ kind: 'done', value: await store.findSignalTime(request.entry) }));
       case 'wait':
         return this.#wait(request.id, request.conditions);
       case 'stop_wait':
@@ -116,12 +116,12 @@ export class DurableServer {
     return this.#write(write, { mayUpload: stored === undefined });
   }
 
-  #receive(entry: JournalEntry): Promise<DurableAnswer> {
+  #receive(entry: JournalEntry, terms: WaitTerms | undefined): Promise<DurableAnswer> {
     const { store, values, clock } = this.#options;
     // Survives a failed download, because deciding again would consume another signal.
     let decided: JournalEntry | 'taken' | undefined;
     const write = async (): Promise<DurableAnswer> => {
-      decided ??= await store.receive(values.admit(entry), clock.now());
+      decided ??= await store.receive(values.admit(entry), clock.now(), terms);
       if (decided === 'taken') return TAKEN;
       if (decided?.signal === undefined) return { kind: 'done', value: decided };
       const { name, signal } = decided;
@@ -168,7 +168,7 @@ export class DurableServer {
     return { kind: 'done', value: { entries, run, hasSchema, retry: policy, now: clock.now(), isCancelled } };
   }
 
-  async #wait(id: number, conditions: WakeConditions): Promise<DurableAnswer> {
+  async #wait(id: number, conditions: WaitConditions): Promise<DurableAnswer> {
     const wait = new AbortController();
     // The same id comes again from an attempt that starts again in another process.
     this.#waits.get(id)?.abort();

@@ -5,7 +5,8 @@ import { retry } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { readCancellation, SignalStore } from '@reeve/task-store';
-import type { Layout, TaskId, WakeConditions } from '@reeve/tasks';
+import type { Layout, TaskId } from '@reeve/tasks';
+import type { WaitConditions } from '../durable/journal.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 
 export interface WakeWaiterOptions {
@@ -25,22 +26,21 @@ export class WakeWaiter {
   }
 
   /** Resolves when one of the conditions holds, or when `abort` is aborted. */
-  async wait(taskId: TaskId, conditions: WakeConditions, abort: AbortSignal): Promise<void> {
+  async wait(taskId: TaskId, conditions: WaitConditions, abort: AbortSignal): Promise<void> {
     const { client, layout, clock, awaitChild } = this.#options;
-    const { until, signals = [], anyOf = [], allOf = [] } = conditions;
+    const { until, signals = [], answerTo, anyOf = [], allOf = [] } = conditions;
     const done = new AbortController();
     const signal = AbortSignal.any([abort, done.signal]);
     setMaxListeners(0, signal);
-    const hasSignal = async () => {
-      const [pending = []] = await new SignalStore(client, layout).listPending([taskId]);
-      return pending.some((name) => signals.includes(name));
-    };
+    const hasSignal = () => new SignalStore(client, layout).hasPending(taskId, { names: signals, wait: answerTo });
     const awaitAll = async () => {
       for (const child of allOf) if (!signal.aborted) await awaitChild(taskId, child, signal);
     };
     const waits = [
       sleep(until === undefined ? Number.POSITIVE_INFINITY : until - clock.now(), { signal }),
-      ...(signals.length === 0 ? [] : [this.#watchUntil(layout.signalsOf(taskId), hasSignal, signal)]),
+      ...(signals.length === 0 && answerTo === undefined
+        ? []
+        : [this.#watchUntil(layout.signalsOf(taskId), hasSignal, signal)]),
       ...anyOf.map((child) => awaitChild(taskId, child, signal)),
       ...(allOf.length === 0 ? [] : [awaitAll()]),
     ];

@@ -19,6 +19,7 @@ import { RetryGuard } from './retry-guard.ts';
 import { findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.ts';
 import { StepExecution } from './step-execution.ts';
 import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
+import { Interest, WaitPromise, watchRaces } from './wait-promise.ts';
 
 const RESOLVED = Promise.resolve();
 
@@ -73,6 +74,7 @@ export class DurableAttempt {
   }
 
   private constructor(attempt: RunningAttempt, { journal, loaded, hooks }: OpenedJournal) {
+    watchRaces();
     this.#hooks = hooks;
     const { timeoutMs } = attempt.message;
     this.#attempt = attempt;
@@ -224,10 +226,11 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
   const sleep = async (name: string, example: string, toRequest: () => WaitRequest) => {
     await wait(name, example, (recorded) => (recorded === undefined ? toRequest() : { name, durationMs: undefined }));
   };
-  const waitForSignal = async (name: string, options: SignalWaitOptions) => {
+  const waitForSignal = async (name: string, options: SignalWaitOptions, interest: Interest) => {
     const { signal } = await wait(name, "waitForSignal('approve', { timeout: '3d' })", (recorded) => {
-      if (recorded === undefined) return toSignalRequest(name, options);
-      if (recorded.state === 'pending') return toSignalRequest(name, { ...options, timeout: undefined });
+      if (recorded === undefined) return { ...toSignalRequest(name, options), interest };
+      if (recorded.state === 'pending')
+        return { ...toSignalRequest(name, { ...options, timeout: undefined }), interest };
       return { name, signals: [], durationMs: undefined };
     });
     return signal && { name: signal.name, payload: signal.payload };
@@ -253,7 +256,12 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
       const toRequest = () => toSleepUntilRequest(name, time, replay.journal.now());
       return replay.expose(sleep(name, "sleepUntil('reminder', appointment.startsAt)", toRequest));
     },
-    waitForSignal: (name, options: SignalWaitOptions = {}) => replay.expose(waitForSignal(name, options)),
+    waitForSignal: (name, options: SignalWaitOptions = {}) => {
+      const interest = new Interest();
+      return Object.assign(replay.expose(waitForSignal(name, options, interest), history.begin(), WaitPromise), {
+        interest,
+      });
+    },
   };
   return members as DurableMembers;
 }

@@ -1,8 +1,14 @@
-import type { JournalEntry } from '@reeve/tasks';
+import { once } from 'node:events';
+import { onAbort } from '@reeve/base/signals';
+import type { JournalEntry, WaitTerms } from '@reeve/tasks';
+import { isOpenWait, toClosed } from '@reeve/tasks/waits';
+import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
-import type { OutcomeOrder } from './outcome-order.ts';
+import type { OutcomeOrder, Turn } from './outcome-order.ts';
+import { type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
 import type { Suspender } from './suspender.ts';
+import type { Interest } from './wait-promise.ts';
 
 /** The error of an entry that a cancellation interrupted. */
 export const ABORTED = { code: 'aborted', message: 'The task was cancelled' } as const;
@@ -27,6 +33,8 @@ export interface WaitRequest {
   readonly durationMs: number | undefined;
   /** The end of a new wait, instead of a duration. */
   readonly wakeAt?: number;
+  /** Tells when a signal wait has lost a race. */
+  readonly interest?: Interest | undefined;
 }
 
 export interface DurableWaitsOptions {
@@ -35,79 +43,179 @@ export interface DurableWaitsOptions {
   readonly suspender: Suspender;
   /** A workflow has none, because its next step does not depend on the order in which others have ended. */
   readonly order?: OutcomeOrder;
+  /** Aborted when the pass has ended. Its waits then stay open for the next one. */
+  readonly over?: LazySignal;
 }
 
 /** The sleeps and signal waits of durable handlers and workflows. */
 export class DurableWaits {
   readonly #options: DurableWaitsOptions;
+  readonly #listeners = new SignalListeners();
 
   constructor(options: DurableWaitsOptions) {
     this.#options = options;
   }
 
   /**
-   * Resolves to the entry of the wait once it is decided. The entry is still `pending` if `stop` was aborted first.
+   * Resolves to the entry of the wait once it is decided. If `stop` was aborted first, the entry is interrupted or still
+   * `pending`.
    *
    * @throws MisuseError
    */
-  async run({ name, signals, durationMs, wakeAt }: WaitRequest, stop: AbortSignal): Promise<JournalEntry> {
-    const { journal, entries, suspender, order } = this.#options;
+  async run({ name, signals, durationMs, wakeAt, interest }: WaitRequest, stop: AbortSignal): Promise<JournalEntry> {
+    const { journal, entries, order } = this.#options;
     const kind = signals === undefined ? 'sleep' : 'signal';
     const recorded = entries.open(name, kind);
     if (recorded?.state === 'succeeded') await order?.replay(recorded);
     if (recorded !== undefined && recorded.state !== 'pending') return recorded;
     const startedAt = journal.now();
     const endAt = durationMs === undefined ? wakeAt : startedAt + durationMs;
-    const entry: JournalEntry = {
-      ...(recorded ?? { name, kind, state: 'pending', startedAt, ...(endAt !== undefined && { wakeAt: endAt }) }),
-      ...(signals !== undefined && { signals }),
+    const { closed: _, ...entry }: JournalEntry = recorded ?? {
+      name,
+      kind,
+      state: 'pending',
+      startedAt,
+      ...(endAt !== undefined && { wakeAt: endAt }),
     };
-    let isRecorded = recorded !== undefined && String(recorded.signals) === String(signals);
-    let sentAt = isRecorded && signals !== undefined && !stop.aborted ? await this.#findSignalTime(signals) : undefined;
-    while (!stop.aborted) {
-      const decided = await this.#decide(entry, sentAt);
-      if (decided !== undefined) return decided;
-      sentAt = undefined;
-      if (!isRecorded) await suspender.work(() => entries.record(entry));
-      isRecorded = true;
-      await this.idle({ until: entry.wakeAt, signals }, stop);
+    if (signals === undefined) return this.#sleep(entry, stop);
+    const listener = { name, signals, since: order?.lastDelivered ?? 0, interest };
+    this.#listeners.add(listener);
+    try {
+      return await this.#listen({ ...entry, signals }, listener, stop);
+    } finally {
+      this.#listeners.remove(listener);
     }
-    return entry;
   }
 
-  /** Resolves when the time may have come or a signal may be pending, or when `stop` is aborted. */
-  async idle(
-    wait: { until: number | undefined; signals?: readonly string[] | undefined },
-    stop: AbortSignal,
-  ): Promise<void> {
+  /** Resolves when the time may have come, or when `stop` is aborted. */
+  async idle({ until }: { readonly until: number | undefined }, stop: AbortSignal): Promise<void> {
     const { journal, suspender } = this.#options;
-    const { until, signals } = wait;
-    const conditions = { ...(until !== undefined && { until }), ...(signals !== undefined && { signals }) };
+    const conditions = until === undefined ? {} : { until };
     if (!stop.aborted) await suspender.wait(conditions, journal.wait(conditions, stop));
   }
 
-  /** A signal that was sent while the task was not running takes its place among the other events of that time. */
-  async #findSignalTime(signals: readonly string[]): Promise<number | undefined> {
-    const { journal, suspender, order } = this.#options;
-    return order && suspender.work(() => order.request(async () => journal.findSignalTime?.(signals)));
+  /** Closes the open waits that changed code has not reached. Their answers would wake the task again and again. */
+  async closeUnreached(): Promise<void> {
+    const { entries, suspender } = this.#options;
+    const unreached = entries.all.filter((entry) => isOpenWait(entry) && !this.#listeners.has(entry.name));
+    const close = (entry: JournalEntry) => entries.receive(entry, { accepts: [], otherwise: toClosed(entry) });
+    if (unreached.length > 0) await suspender.work(() => Promise.allSettled(unreached.map(close)));
   }
 
-  /** Records the end of the wait and waits for its turn. Returns undefined if the wait continues. */
-  async #decide(entry: JournalEntry, sentAt: number | undefined): Promise<JournalEntry | undefined> {
+  async #sleep(entry: JournalEntry, stop: AbortSignal): Promise<JournalEntry> {
     const { journal, entries, suspender, order } = this.#options;
-    const { kind, wakeAt = Number.POSITIVE_INFINITY } = entry;
-    const isDue = sentAt !== undefined || journal.now() >= wakeAt;
-    const at = Math.min(sentAt ?? wakeAt, wakeAt);
-    if (!isDue && kind === 'sleep') return undefined;
-    const turn = isDue && order !== undefined ? (await order.arrive({ at }))?.turn : order?.reserve();
-    const placed = turn === undefined ? entry : { ...entry, order: turn.order };
-    const decided = await suspender.work(() =>
-      kind === 'signal'
-        ? entries.receive(placed)
-        : entries.record({ ...placed, state: 'succeeded', finishedAt: journal.now() }),
+    const { wakeAt: at = Number.POSITIVE_INFINITY } = entry;
+    while (!stop.aborted && journal.now() < at) {
+      if (entries.find(entry.name) === undefined) await suspender.work(() => entries.record(entry));
+      await this.idle({ until: entry.wakeAt }, stop);
+    }
+    if (stop.aborted) return entry;
+    const turn = order && (await order.arrive({ at }))?.turn;
+    const decided = { ...place(entry, turn), state: 'succeeded', finishedAt: journal.now() } as const;
+    await dropOnError(
+      turn,
+      suspender.work(() => entries.record(decided)),
     );
-    if (decided === undefined) turn?.drop();
-    else await turn?.wait();
+    await turn?.wait();
     return decided;
   }
+
+  async #listen(entry: JournalEntry, listener: Listener, stop: AbortSignal): Promise<JournalEntry> {
+    const { entries, suspender, order, over } = this.#options;
+    let turn = stop.aborted ? undefined : await this.#awaitFirstTurn(entry, listener, stop);
+    while (!stop.aborted) {
+      // An earlier outcome may win a race against this wait.
+      await turn?.reach();
+      if (over?.aborted) return entry;
+      const terms = this.#listeners.watch(listener);
+      const decided = await this.#receive(entry, terms, turn);
+      if (decided !== undefined) return decided;
+      const wanted = terms.accepts === undefined ? toClosed(entry) : entry;
+      if (!this.#isStored(wanted)) await suspender.work(() => entries.record(wanted));
+      turn = await this.#awaitTurn(entry, terms, stop);
+    }
+    if (over?.aborted || entries.find(entry.name) === undefined) {
+      turn?.drop();
+      return entry;
+    }
+    const otherwise = toInterrupted(entry, this.#options.journal.now());
+    return (await this.#decide(entry, { accepts: [], otherwise }, turn ?? order?.reserve())) ?? otherwise;
+  }
+
+  /** A signal that was sent while the task was not running takes its place among the other events of that time. */
+  async #awaitFirstTurn(entry: JournalEntry, listener: Listener, stop: AbortSignal): Promise<Turn | undefined> {
+    const { journal, entries, suspender, order } = this.#options;
+    if (order === undefined) return undefined;
+    const { wakeAt = Number.POSITIVE_INFINITY } = entry;
+    const isNew = entries.find(entry.name) === undefined;
+    const sentAt = isNew ? undefined : await suspender.work(() => order.request(() => journal.findSignalTime(entry)));
+    const now = journal.now();
+    if (sentAt === undefined && now < wakeAt) {
+      if (isNew) return order.reserve();
+      const terms = this.#listeners.watch(listener);
+      if (this.#isStored(entry) && terms.accepts !== undefined) return this.#awaitTurn(entry, terms, stop);
+    }
+    return (await order.arrive({ at: Math.min(sentAt ?? now, wakeAt) }))?.turn;
+  }
+
+  /** Resolves when the wait may be decided, or its terms have changed. */
+  async #awaitTurn(entry: JournalEntry, { accepts, changed }: Terms, stop: AbortSignal): Promise<Turn | undefined> {
+    const { journal, suspender, order } = this.#options;
+    const { name, signals, wakeAt } = entry;
+    let turn: Turn | undefined;
+    const ended = new AbortController();
+    const subscriptions = [
+      onAbort(stop, () => ended.abort()),
+      onAbort(changed, () => {
+        // The turn is taken at once, so that a wait that has lost a race is closed before the handler gets any further.
+        turn = order?.reserve();
+        ended.abort();
+      }),
+    ];
+    const until = wakeAt === undefined ? {} : { until: wakeAt };
+    if (!stop.aborted && !changed.aborted) {
+      if (accepts === undefined) await once(ended.signal, 'abort');
+      else {
+        const waiting = journal.wait({ ...until, signals: accepts, answerTo: name }, ended.signal);
+        await suspender.wait({ ...until, signals }, waiting);
+      }
+    }
+    for (const unsubscribe of subscriptions) unsubscribe();
+    return stop.aborted ? turn : (turn ?? order?.reserve());
+  }
+
+  /** A wait that has lost a race is closed. It receives only an answer that was accepted before that. */
+  async #receive(entry: JournalEntry, { accepts }: Terms, turn: Turn | undefined): Promise<JournalEntry | undefined> {
+    if (accepts !== undefined) return this.#decide(entry, { accepts }, turn);
+    return this.#decide(entry, { accepts: [], otherwise: toClosed(entry) }, turn);
+  }
+
+  /** Returns the entry once the handler may receive it, or undefined if it has no outcome. */
+  async #decide(entry: JournalEntry, terms: WaitTerms, turn: Turn | undefined): Promise<JournalEntry | undefined> {
+    const { entries, suspender } = this.#options;
+    const decided = await dropOnError(
+      turn,
+      suspender.work(() => entries.receive(place(entry, turn), terms)),
+    );
+    if (decided?.state !== 'succeeded') return void turn?.drop();
+    await turn?.wait();
+    return decided;
+  }
+
+  #isStored({ name, signals, closed }: JournalEntry): boolean {
+    const stored = this.#options.entries.find(name);
+    return stored !== undefined && stored.closed === closed && String(stored.signals) === String(signals);
+  }
+}
+
+function place(entry: JournalEntry, turn: Turn | undefined): JournalEntry {
+  return turn === undefined ? entry : { ...entry, order: turn.order };
+}
+
+/** A write that exceeds a limit interrupts the handler, which must not wait for this turn. */
+function dropOnError<T>(turn: Turn | undefined, write: Promise<T>): Promise<T> {
+  return write.catch((error: unknown) => {
+    turn?.drop();
+    throw error;
+  });
 }

@@ -1,6 +1,6 @@
 import { measureJson } from '@reeve/base';
 import { quoteValue } from '@reeve/sdk/in-handler';
-import type { JournalEntry } from '@reeve/tasks';
+import type { JournalEntry, WaitTerms } from '@reeve/tasks';
 import {
   CLEAN_UP_ENTRIES_MAX,
   INTERRUPTION_ENTRY,
@@ -94,10 +94,10 @@ export class JournalEntries {
   }
 
   /** Like `Journal.receive`. @throws MisuseError */
-  async receive(entry: JournalEntry): Promise<JournalEntry | undefined> {
+  async receive(entry: JournalEntry, terms?: WaitTerms): Promise<JournalEntry | undefined> {
     // The size of the payload is known only after it is recorded, so the next write reports an excess.
     this.#checkTotal(entry.name, measureJson(entry));
-    const decided = await this.#journal.receive(entry);
+    const decided = await this.#journal.receive(entry, terms);
     if (decided !== undefined) this.#keep(decided, measureJson(decided));
     return decided;
   }

@@ -1,4 +1,4 @@
-import type { JournalEntry, RetryPolicy, WakeConditions } from '@reeve/tasks';
+import type { JournalEntry, RetryPolicy, WaitTerms, WakeConditions } from '@reeve/tasks';
 
 /** The state of a durable task at the start of an attempt. */
 export interface LoadedJournal {
@@ -14,6 +14,12 @@ export interface LoadedJournal {
 /** What a new journal records about its handler. */
 export interface JournalAuthor {
   readonly hasSchema: boolean;
+}
+
+/** What ends a wait within an attempt. */
+export interface WaitConditions extends WakeConditions {
+  /** The name of a signal wait, which its answer ends. `signals` then stands only for signals without a `wait`. */
+  readonly answerTo?: string;
 }
 
 export type CleanUpStep = Pick<JournalEntry, 'name' | 'state' | 'error'>;
@@ -40,14 +46,15 @@ export interface Journal {
   /** Creates or replaces the entry with this name, in one fenced write. */
   record(entry: JournalEntry): Promise<void>;
   /**
-   * Decides a signal wait, if it can be decided now: consumes the oldest matching signal that was sent before `wakeAt`,
-   * or else records the timeout. Returns the recorded entry, or undefined if the task is still waiting. Records nothing then.
+   * Decides a signal wait, if it can be decided now: consumes its answer, or the oldest matching signal that was sent before
+   * `wakeAt`, or else records the timeout. Returns the recorded entry, or undefined if the task is still waiting. Records
+   * nothing then. It is the only way to end an open wait, because `record` would overlook an answer.
    */
-  receive(entry: JournalEntry): Promise<JournalEntry | undefined>;
-  /** When the oldest pending signal with one of these names was sent. Absent in virtual time, where no task resumes late. */
-  findSignalTime?(signals: readonly string[]): Promise<number | undefined>;
+  receive(entry: JournalEntry, terms?: WaitTerms): Promise<JournalEntry | undefined>;
+  /** When the signal was sent that this wait would receive. */
+  findSignalTime(entry: JournalEntry): Promise<number | undefined>;
   /** Resolves when one of the conditions may hold, or when `signal` is aborted. Writes nothing. */
-  wait(conditions: WakeConditions, signal?: AbortSignal): Promise<void>;
+  wait(conditions: WaitConditions, signal?: AbortSignal): Promise<void>;
   /**
    * Ends the attempt without settling the handler's promise. The handler runs again from the top when one of the
    * conditions holds. No step, `record` or `receive` may be in flight.

@@ -8,6 +8,8 @@ export interface Turn {
   readonly order: number;
   /** Call it once the outcome is recorded. Resolves when the handler may receive the outcome. */
   wait(): Promise<void>;
+  /** Resolves when the handler has reacted to all earlier outcomes. Later ones still wait for this one. */
+  reach(): Promise<void>;
   /** Gives up the place, because there is no outcome after all. */
   drop(): void;
 }
@@ -45,6 +47,8 @@ interface Place {
   readonly rank: number;
   /** Set when the outcome is ready for delivery. */
   deliver?: () => void;
+  /** Set while its owner waits for the earlier outcomes. */
+  onReached?: (() => void) | undefined;
   isDropped?: true;
 }
 
@@ -121,7 +125,12 @@ export class OutcomeOrder {
     if (this.#unreached.delete(order)) this.#endPause();
     const place: Place = { order, rank };
     this.#places.push(place);
-    return { order, wait: () => this.#wait(place), drop: () => this.#drop(place) };
+    return {
+      order,
+      wait: () => this.#wait(place, 'deliver'),
+      reach: () => this.#wait(place, 'onReached'),
+      drop: () => this.#drop(place),
+    };
   }
 
   /** Resolves when it is the turn of a recorded entry. Those without a number come first, in the order of their times. */
@@ -182,15 +191,18 @@ export class OutcomeOrder {
   close(): void {
     this.#isClosed = true;
     this.#endPause();
-    for (let place = this.#places.pop(); place !== undefined; place = this.#places.pop()) place.deliver?.();
+    for (let place = this.#places.pop(); place !== undefined; place = this.#places.pop()) {
+      place.onReached?.();
+      place.deliver?.();
+    }
   }
 
-  #wait(place: Place): Promise<void> {
+  #wait(place: Place, callback: 'deliver' | 'onReached'): Promise<void> {
     if (this.#isClosed) return Promise.resolve();
     this.#ready += 1;
     this.notify();
     return new Promise((resolve) => {
-      place.deliver = resolve;
+      place[callback] = resolve;
     });
   }
 
@@ -209,6 +221,7 @@ export class OutcomeOrder {
     const isNextReady = next?.deliver !== undefined;
     const isNextDue = next !== undefined && next.order < unreached;
     if (isNextReady && isNextDue) this.#deliver(next);
+    else if (isNextDue && next.onReached !== undefined) this.#reach(next);
     else if (!this.#admitArrivals(Math.min(unreached, next?.order ?? unreached)) && !this.#resolveCondition()) {
       const isHeldUp = !isNextDue && Number.isFinite(unreached) && this.#ready + this.arrived > 0;
       if (isHeldUp) this.#beginPause();
@@ -221,6 +234,13 @@ export class OutcomeOrder {
     if (this.#unreached.size === 0) return Number.POSITIVE_INFINITY;
     if (!this.#unreached.has(this.#firstUnreached)) [this.#firstUnreached = 0] = this.#unreached;
     return this.#firstUnreached;
+  }
+
+  #reach(place: Place): void {
+    this.#ready -= 1;
+    this.#endPause();
+    place.onReached?.();
+    place.onReached = undefined;
   }
 
   #deliver(place: Place): void {

@@ -116,7 +116,10 @@ export class Replay {
     this.host = options.host;
     this.pace = pace;
     this.onCall = options.onCall;
-    const onSuspend = (conditions: WakeConditions) => this.#finish({ kind: 'suspended', conditions });
+    const onSuspend = (conditions: WakeConditions) => {
+      if (!this.#isHandingOver) void this.waits.closeUnreached();
+      this.#finish({ kind: 'suspended', conditions });
+    };
     this.suspender = new Suspender({ journal, timeoutAt, onSuspend, runsUserCode: true, onIdle });
     this.orderLog = new OrderLog(entries, journal);
     this.undoesFor = options.undoesFor;
@@ -269,7 +272,7 @@ export class Replay {
   };
 
   /** The promise that the handler gets for an outcome. Misuse ends the pass, and the promise never settles. */
-  expose<T>(outcome: Promise<T>, past: PastCall = this.history.begin()): Promise<T> {
+  expose<T>(outcome: Promise<T>, past: PastCall = this.history.begin(), Exposed = WatchedPromise<T>): Promise<T> {
     let isAwaitedByStep = false;
     let withheld: (() => void) | undefined;
     // After the end of the pass, outcomes are out of order. A step in flight may still need one, and the pass waits for it.
@@ -278,7 +281,7 @@ export class Replay {
       withheld = settle;
       if (this.runningSteps.size > 0) void this.#awaitStuckStep().then(() => this.runningSteps.size > 0 && settle());
     };
-    const promise: WatchedPromise<T> = new WatchedPromise((resolve, reject) => {
+    const promise: WatchedPromise<T> = new Exposed((resolve, reject) => {
       const fail = (error: unknown) => {
         this.history.end(past, { error });
         this.#rejections.add(promise, error);

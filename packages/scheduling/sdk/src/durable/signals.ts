@@ -1,21 +1,28 @@
 import { randomUUID } from 'node:crypto';
 import { isNestedDeeper, messageOf, NESTING_MAX } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { readJournal, type SignalSender, SignalStore, TaskStore } from '@reeve/task-store';
+import { readJournal, type SendResult, type SignalSender, SignalStore, TaskStore } from '@reeve/task-store';
 import {
   isSignalName,
   type Layout,
+  type OpenWait,
   type ReceivedSignal,
+  SIGNAL_AUDIT_BACKLOG_MAX,
   SIGNAL_NAME_RULE,
+  SIGNALS_PENDING_MAX,
   type TaskId,
+  type TaskStatus,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { findCleanUpEntries, isStepEntry } from '@reeve/tasks/journal';
+import { ReeveError } from '../reeve-error.ts';
 import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
 import { unknownTaskError } from '../results/task-result.ts';
 import { invalidArgument, quoteValue, requireText } from '../submit/argument-checks.ts';
+import { warnIfEmptied } from '../values/emptied-values.ts';
 
 const ID_LENGTH_MAX = 256;
+const WAITS_QUOTED_MAX = 5;
 
 const senders = new WeakMap<SignalOptions, SignalSender>();
 
@@ -39,8 +46,73 @@ export function parseSignal(name: unknown, payload: unknown, id: unknown): Recei
   if (typeof id === 'string' && (id === '' || id.length > ID_LENGTH_MAX)) {
     throw invalidArgument(`The signal \`id\` must have 1 to ${ID_LENGTH_MAX} characters; got ${id.length}.`);
   }
+  warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
   const copy = payload === undefined ? {} : { payload: JSON.parse(toJson(name, payload)) as unknown };
   return { name, ...copy, id: (id as string | undefined) ?? randomUUID() };
+}
+
+/** @throws ReeveError `invalid_argument` */
+export function parseWait(wait: unknown): { readonly wait: string } | undefined {
+  if (wait === undefined) return undefined;
+  if (typeof wait === 'string' && wait !== '') return { wait };
+  throw invalidArgument(`\`wait\` must be the name of a wait, such as "send-draft"; got ${quoteValue(wait)}.`);
+}
+
+interface RefusedSignal {
+  readonly taskId: TaskId;
+  readonly name: string;
+  readonly wait: string | undefined;
+  readonly status?: TaskStatus | undefined;
+}
+
+/** Returns the error for a signal that was not sent. */
+export function toRefusal(
+  result: Exclude<SendResult, 'sent' | 'duplicate' | 'finished'>,
+  signal: RefusedSignal,
+): ReeveError {
+  const { taskId, name } = signal;
+  if (result === 'fan_out') {
+    const advice = `Send the signal to its parts, which "reeve tasks list --parent ${taskId}" lists.`;
+    const message = `Task ${taskId} is a sharded task or a broadcast, so it receives no signals.`;
+    return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
+  }
+  if (result === 'audit_full') {
+    const advice = 'Check that a master of this release is primary, then send the signal again.';
+    const message = `The audit entries of ${SIGNAL_AUDIT_BACKLOG_MAX} signals are waiting for a primary, which is the limit.`;
+    return new ReeveError({ code: 'signals_full', taskId, advice }, message);
+  }
+  if (result === 'full') {
+    const advice = `Check that the task waits for the signal "${name}", or send it again later.`;
+    const message = `Task ${taskId} has ${SIGNALS_PENDING_MAX} signals that it has not consumed, which is the limit.`;
+    return new ReeveError({ code: 'signals_full', taskId, advice }, message);
+  }
+  if ('open' in result) return toWaitError(result.open, signal);
+  const advice = 'Upgrade that process, or send the signal without naming a wait.';
+  const message = `Cannot send a signal to one wait of task ${taskId}, because ${result.oldProcess} is older than version 1.3.`;
+  return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
+}
+
+function toWaitError(open: readonly OpenWait[], { taskId, name, wait, status }: RefusedSignal): ReeveError {
+  const subject = `The wait ${quoteValue(wait)} of task ${taskId}`;
+  const accepted = open.find((one) => one.name === wait)?.signals;
+  if (accepted !== undefined) {
+    const advice = `Send ${quoteSome(accepted)}.`;
+    const message = `${subject} does not accept the signal "${name}".`;
+    return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
+  }
+  if (status !== undefined) {
+    const message = `${subject} is closed, because the task has finished (${status.outcome}).`;
+    return new ReeveError({ code: 'wait_closed', taskId, status }, message);
+  }
+  const advice =
+    open.length === 0 ? 'The task has no open wait.' : `The task waits at ${quoteSome(open.map((one) => one.name))}.`;
+  const message = `${subject} is not open: it has been answered, has ended, or has not begun.`;
+  return new ReeveError({ code: 'wait_closed', taskId, advice }, message);
+}
+
+function quoteSome(names: readonly string[]): string {
+  const quoted = names.slice(0, WAITS_QUOTED_MAX).map((name) => quoteValue(name));
+  return [...quoted, ...(names.length > quoted.length ? [`${names.length - quoted.length} more`] : [])].join(' or ');
 }
 
 function toJson(name: string, payload: unknown): string {
@@ -77,7 +149,7 @@ export async function readSteps(
   const { submittedAt } = spec.value;
   const signals = pending.flatMap(({ record, sentAt }) => {
     if (record?.submittedAt !== submittedAt) return [];
-    const { submittedAt: _, ...signal } = record;
+    const { submittedAt: _, run: __, ...signal } = record;
     return [{ ...signal, sentAt }];
   });
   const stored = journal?.record.submittedAt === submittedAt ? journal.entries : [];

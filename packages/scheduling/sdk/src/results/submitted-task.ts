@@ -1,13 +1,19 @@
 import { codeOf } from '@reeve/base';
 import type { ArchivedRun } from '@reeve/task-index';
-import { type GuardedOptions, SignalStore, TaskChangesStore, type TaskDescription, TaskStore } from '@reeve/task-store';
+import {
+  type GuardedOptions,
+  readOpenWaits,
+  SignalStore,
+  TaskChangesStore,
+  type TaskDescription,
+  TaskStore,
+} from '@reeve/task-store';
 import {
   CANCEL_REASON_MAX,
   type Canceller,
   type Layout,
-  SIGNAL_AUDIT_BACKLOG_MAX,
+  type OpenWait,
   SIGNAL_BYTES_MAX,
-  SIGNALS_PENDING_MAX,
   type TaskId,
   type TaskStatus,
   type WaitingReason,
@@ -15,7 +21,7 @@ import {
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { CleanUpFinder, describeCleanUps } from '../durable/clean-up-finder.ts';
-import { findSender, parseSignal, readSteps } from '../durable/signals.ts';
+import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
@@ -31,6 +37,8 @@ import type {
   StreamRequest,
   TaskEvent,
   TaskEventOptions,
+  WaitEventOptions,
+  WaitsEvent,
 } from '../streams/stream-types.ts';
 import { requireBoolean, requireText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
@@ -83,7 +91,11 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
 
   async describe(options?: CallOptions): Promise<TaskReport> {
     const found = await this.#describe(options);
-    return found.state === 'waiting' ? { ...found, reason: await this.#explain(found, options) } : found;
+    const [waits, reason] = await Promise.all([
+      this.#readWaits(found, options),
+      found.state === 'waiting' ? this.#explain(found, options) : undefined,
+    ]);
+    return { ...found, ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
   }
 
   /** Like `finished`, without downloading a large result. For Reeve's own processes. */
@@ -198,12 +210,12 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
   }
 
   async sendSignal(name: string, payload?: unknown, given: SignalOptions = {}): Promise<SignalReceipt> {
-    const { id, by, ...options } = given;
+    const { id, by, wait, ...options } = given;
     const { taskId } = this;
     const { connection, layout } = this.#context;
     const author = shortText(by, 'by');
     const sender = findSender(given) ?? { source: 'sdk', ...author };
-    const inline = { ...parseSignal(name, payload, id), ...author, sender };
+    const inline = { ...parseSignal(name, payload, id), ...author, sender, to: parseWait(wait) };
     const values = LargeValues.of(this.#context);
     const payloadBlob = values.blobs.isInline(inline.payload, SIGNAL_BYTES_MAX)
       ? undefined
@@ -212,24 +224,12 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const result = await connection
       .run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), options)
       .catch((error: unknown) => this.#findArchived(error, options).then(() => 'finished' as const));
-    if (result === 'finished') {
-      throw finished(taskId, (await this.#describe(options)).status, 'Only a waiting or running task accepts signals.');
-    }
-    if (result === 'fan_out') {
-      const advice = `Send the signal to its parts, which "reeve tasks list --parent ${taskId}" lists.`;
-      const message = `Task ${taskId} is a sharded task or a broadcast, so it receives no signals.`;
-      throw new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
-    }
-    if (result === 'audit_full') {
-      const advice = 'Check that a master of this release is primary, then send the signal again.';
-      const message = `The audit entries of ${SIGNAL_AUDIT_BACKLOG_MAX} signals are waiting for a primary, which is the limit.`;
-      throw new ReeveError({ code: 'signals_full', taskId, advice }, message);
-    }
     // Without an `id`, only this call's own try can have sent it, before a lost reply.
-    if (result !== 'full') return { duplicate: result === 'duplicate' && id !== undefined };
-    const advice = `Check that the task waits for the signal "${name}", or send it again later.`;
-    const message = `Task ${taskId} has ${SIGNALS_PENDING_MAX} signals that it has not consumed, which is the limit.`;
-    throw new ReeveError({ code: 'signals_full', taskId, advice }, message);
+    if (result === 'sent' || result === 'duplicate') return { duplicate: result === 'duplicate' && id !== undefined };
+    if (result !== 'finished') throw toRefusal(result, { taskId, name, wait });
+    const { status } = await this.#describe(options);
+    if (wait !== undefined) throw toRefusal({ open: [] }, { taskId, name, wait, status });
+    throw finished(taskId, status, 'Only a waiting or running task accepts signals.');
   }
 
   steps(options?: CallOptions): Promise<TaskSteps> {
@@ -249,12 +249,14 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     }
   }
 
-  async *events(options: TaskEventOptions = {}): AsyncGenerator<TaskEvent<Result>, void> {
+  events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
+  events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
+  async *events(options: WaitEventOptions = {}): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void> {
     for await (const events of new StreamReader(this.#toStreamSource('value'), options).read())
-      yield* events as readonly TaskEvent<Result>[];
+      yield* events as readonly (TaskEvent<Result> | WaitsEvent)[];
   }
 
-  streamResponse(request: StreamRequest, options: TaskEventOptions = {}): Response {
+  streamResponse(request: StreamRequest, options: WaitEventOptions = {}): Response {
     return createStreamResponse(this.#toStreamSource('value'), request, options);
   }
 
@@ -279,6 +281,18 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const run = runs?.get(this.taskId);
     if (run === undefined) throw error;
     return run;
+  }
+
+  async #readWaits(
+    { status, retry, assignment }: TaskDescription,
+    options?: CallOptions,
+  ): Promise<readonly OpenWait[]> {
+    const isAsleep =
+      assignment === undefined && retry?.suspended !== undefined && retry.suspended.signals === undefined;
+    if (status !== undefined || (assignment ?? retry) === undefined || isAsleep) return [];
+    const { connection, layout } = this.#context;
+    const target = { layout, taskId: this.taskId, now: Date.now() };
+    return connection.run((client, request) => readOpenWaits(client, target, request), options);
   }
 
   #explain(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | typeof NO_PRIMARY> {

@@ -1,5 +1,5 @@
 import type { TaskDescription } from '@reeve/task-store';
-import type { JournalEntry, ReceivedSignal, TaskId, TaskStatus } from '@reeve/tasks';
+import type { JournalEntry, OpenWait, ReceivedSignal, TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type {
   StreamEvent,
@@ -7,12 +7,16 @@ import type {
   StreamRequest,
   TaskEvent,
   TaskEventOptions,
+  WaitEventOptions,
+  WaitsEvent,
 } from '../streams/stream-types.ts';
 
 /** The full state of a task. */
 export interface TaskReport extends TaskDescription {
   /** Why the task is waiting, if it is. */
   readonly reason?: { readonly code: string; readonly message: string };
+  /** The signal waits that `sendSignal` can answer with `wait`, oldest first. Absent if there is none. */
+  readonly waits?: readonly OpenWait[];
   /** Present if the task exists only in history. */
   readonly archived?: true;
 }
@@ -102,6 +106,11 @@ export interface TaskHandle<Result = unknown> {
 export interface SignalOptions extends CallOptions {
   /** A deduplication key of up to 256 characters. A task accepts one signal per name and id. */
   readonly id?: string;
+  /**
+   * The name of the one wait, or workflow step, that the signal answers. Only the first such signal is delivered, and only
+   * while that wait is open. Any other rejects with `wait_closed`.
+   */
+  readonly wait?: string;
   /** Who sends it. Recorded with the signal. */
   readonly by?: string;
 }
@@ -115,6 +124,8 @@ export interface SignalReceipt {
 /** A signal that no wait has consumed yet. `sentAt` is in milliseconds since the epoch. */
 export interface PendingSignal extends ReceivedSignal {
   readonly sentAt: number;
+  /** The wait that it answers, if it was sent to one. */
+  readonly wait?: string;
 }
 
 /** The progress of a durable handler or workflow. */
@@ -128,8 +139,8 @@ export interface TaskSteps {
 /** A handle from a connection, which can also signal a durable task and read its steps. */
 export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> {
   /**
-   * Sends a signal with a JSON payload of up to 32 MiB. It is kept until the task waits for it. Rejects with
-   * `task_finished`, `task_unknown`, or `signals_full` if 100 signals are pending.
+   * Sends a signal with a JSON payload of up to 32 MiB. Without `wait`, it is kept until the task waits for it. Rejects
+   * with `wait_closed`, `task_finished`, `task_unknown`, or `signals_full` if 100 signals are pending.
    */
   sendSignal(name: string, payload?: unknown, options?: SignalOptions): Promise<SignalReceipt>;
 
@@ -158,7 +169,9 @@ export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle
   stream<Value = unknown>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void>;
   /** Like `stream`, for all streams, the published state and the outcome. */
   events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
+  /** With `waits: true`, it also yields the open signal waits. */
+  events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
   /** Returns `events()` as server-sent events, from the request's `Last-Event-ID` on. Check the user's access first. */
-  streamResponse(request: StreamRequest, options?: TaskEventOptions): Response;
+  streamResponse(request: StreamRequest, options?: WaitEventOptions): Response;
   rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result>>;
 }

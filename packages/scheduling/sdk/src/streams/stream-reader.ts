@@ -22,9 +22,10 @@ import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import { invalidArgument, quoteValue, requireBoolean } from '../submit/argument-checks.ts';
 import { readBatched } from './read-batcher.ts';
-import type { TaskEvent, TaskEventOptions } from './stream-types.ts';
+import type { TaskEvent, WaitEventOptions, WaitsEvent } from './stream-types.ts';
+import { WaitFollower } from './wait-follower.ts';
 
 export interface StreamSource {
   readonly connection: ReconnectingClient;
@@ -45,7 +46,8 @@ interface Snapshot {
 /** Reads the events of one task. It reads only when its consumer asks, and its watch keeps at most one head. */
 export class StreamReader {
   readonly #source: StreamSource;
-  readonly #options: TaskEventOptions;
+  readonly #options: WaitEventOptions;
+  readonly #waits: WaitFollower | undefined;
   readonly #store: StreamStore;
   readonly #closed = new AbortController();
   readonly #stale = new Set<'head' | 'state' | 'task'>(['task']);
@@ -60,9 +62,11 @@ export class StreamReader {
   #failure: unknown;
 
   /** @throws ReeveError `invalid_argument` */
-  constructor(source: StreamSource, options: TaskEventOptions) {
-    warnUnknownOptions(options, { of: 'a stream reader', known: ['after', 'streams', 'signal', 'timeoutMs'] });
+  constructor(source: StreamSource, options: WaitEventOptions) {
+    warnUnknownOptions(options, { of: 'a stream reader', known: ['after', 'streams', 'waits', 'signal', 'timeoutMs'] });
     checkNames(options.streams ?? []);
+    requireBoolean(options.waits, 'waits');
+    this.#waits = options.waits ? new WaitFollower(source, () => this.#mark('head')) : undefined;
     this.#source = source;
     this.#options = options;
     this.#store = new StreamStore(source.layout, source.taskId);
@@ -70,7 +74,7 @@ export class StreamReader {
   }
 
   /** Yields the new events after each change. */
-  async *read(): AsyncGenerator<readonly TaskEvent[], void> {
+  async *read(): AsyncGenerator<readonly (TaskEvent | WaitsEvent)[], void> {
     const { connection } = this.#source;
     const call = connection.call(this.#options);
     this.#awaitStatus();
@@ -86,14 +90,31 @@ export class StreamReader {
             throw error;
           }),
         );
-        if (events.length > 0) yield events;
+        const all = this.#waits === undefined ? events : await this.#addWaits(events, this.#waits, call);
+        if (all.length > 0) yield all;
         if (events.at(-1)?.type === 'finished') return;
       }
     } finally {
       this.#closed.abort();
       call.dispose();
       void this.#watch?.disarm();
+      this.#waits?.close();
     }
+  }
+
+  async #addWaits(
+    events: readonly TaskEvent[],
+    follower: WaitFollower,
+    call: Call,
+  ): Promise<readonly (TaskEvent | WaitsEvent)[]> {
+    if (this.#submittedAt === undefined) return events;
+    const isFinished = events.at(-1)?.type === 'finished';
+    const waits = isFinished
+      ? follower.toChange([])
+      : await this.#source.connection.repeat(call, (client) => follower.readChange(client, call.request));
+    if (waits === undefined) return events;
+    const all: readonly (TaskEvent | WaitsEvent)[] = events;
+    return all.toSpliced(isFinished ? -1 : all.length, 0, { type: 'waits', id: toEventId(this.#cursor), waits });
   }
 
   #awaitStatus(): void {

@@ -5,7 +5,7 @@ import { LAST_EVENT_SUFFIX } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 import { invalidArgument } from '../submit/argument-checks.ts';
 import { StreamReader, type StreamSource } from './stream-reader.ts';
-import type { StreamRequest, TaskEvent, TaskEventOptions } from './stream-types.ts';
+import type { StreamRequest, TaskEvent, TaskEventOptions, WaitEventOptions, WaitsEvent } from './stream-types.ts';
 
 /** Below the idle timeout of common proxies. */
 const HEARTBEAT_MS = 15_000;
@@ -26,7 +26,7 @@ const HEADERS = {
 export function createStreamResponse(
   source: StreamSource,
   request: StreamRequest,
-  options: TaskEventOptions,
+  options: WaitEventOptions,
 ): Response {
   const lastId = readLastEventId(request);
   // An EventSource reconnects whenever a response ends, until it gets this status.
@@ -62,7 +62,7 @@ async function* writeEvents(reader: StreamReader): AsyncGenerator<string, void> 
 }
 
 /** The events have no SSE name, so that `onmessage` gets them all. */
-function formatEvent(event: TaskEvent | { type: 'unavailable'; id: string; code: string }): string {
+function formatEvent(event: TaskEvent | WaitsEvent | { type: 'unavailable'; id: string; code: string }): string {
   return `id: ${event.id}\ndata: ${JSON.stringify(event)}\n\n`;
 }
 

@@ -1,4 +1,4 @@
-import type { ChunkEvent, Outcome, ResetEvent } from '@reeve/tasks';
+import type { ChunkEvent, OpenWait, Outcome, ResetEvent } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 
 /** An event of one stream. */
@@ -20,6 +20,13 @@ export interface FinishedEvent<Result = unknown> {
   readonly error?: { readonly code: string };
 }
 
+/** The open signal waits of a task. A reader with `waits: true` gets the current list first, and then each change. */
+export interface WaitsEvent {
+  readonly type: 'waits';
+  readonly id: string;
+  readonly waits: readonly OpenWait[];
+}
+
 /** An event of any stream of a task, its published state, or its outcome. */
 export type TaskEvent<Result = unknown> = StreamEvent | PublishedEvent | FinishedEvent<Result>;
 
@@ -33,6 +40,12 @@ export interface StreamOptions extends CallOptions {
 export interface TaskEventOptions extends StreamOptions {
   /** The names of the streams to include. Default: all. */
   readonly streams?: readonly string[] | undefined;
+}
+
+/** Options for reading the events of a task, with or without its open waits. */
+export interface WaitEventOptions extends TaskEventOptions {
+  /** Adds `waits` events. */
+  readonly waits?: boolean | undefined;
 }
 
 /** A Fetch API `Request`, or a request of Node.js, Express or Fastify. */

@@ -1,20 +1,8 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import {
-  configPath,
-  decodePrimary,
-  decodeWorker,
-  HistoryLayout,
-  hasFeature,
-  INLINE_MAX_KEY,
-  offers,
-  parseInlineMax,
-  type TaskId,
-  toRequirements,
-  type WorkerRecord,
-} from '@reeve/tasks';
-import { listFolders } from '../journal-folders.ts';
-import { existAll, readAll, toRecordResult, toSpecResult } from '../read-records.ts';
+import { configPath, HistoryLayout, INLINE_MAX_KEY, parseInlineMax, type TaskId } from '@reeve/tasks';
+import { findSuitedWorker, OldProcesses } from '../old-processes.ts';
+import { existAll, readAll, toSpecResult } from '../read-records.ts';
 import type { BlobEndpointOptions } from './blob-endpoint.ts';
 
 const FRESH_MS = 5_000;
@@ -31,8 +19,7 @@ export class BlobPolicy {
   #known: Settings | undefined;
   #freshUntil = 0;
   #reading: Promise<Settings> | undefined;
-  /** The workers that can read blobs. Their records need no second read. */
-  #capable: ReadonlySet<string> = new Set();
+  readonly #old = new OldProcesses('blobs');
 
   constructor(options: BlobEndpointOptions) {
     this.#options = options;
@@ -60,10 +47,10 @@ export class BlobPolicy {
   /** Returns the id of a worker that could get the task, and cannot read blobs. */
   findOldWorker(taskId: TaskId): Promise<string | undefined> {
     return this.#options.run(async (client) => {
-      const old = await this.#readOldWorkers(client);
+      const old = await this.#old.readWorkers(client, this.#options.layout);
       if (old.size === 0) return undefined;
       const spec = toSpecResult((await readAll(client, [this.#options.layout.task(taskId)]))[0]);
-      return [...old].find(([, record]) => spec.kind === 'found' && offers(record, toRequirements(spec.value)))?.[0];
+      return spec.kind === 'found' ? findSuitedWorker(old, spec.value) : undefined;
     });
   }
 
@@ -84,33 +71,7 @@ export class BlobPolicy {
   }
 
   async #hasOldProcess(client: Coordination): Promise<boolean> {
-    const { masters } = this.#options.layout;
-    const [names = []] = await listFolders(client, [masters]);
-    const hasOldMaster = (
-      await readAll(
-        client,
-        names.map((name) => `${masters}/${name}`),
-      )
-    )
-      .map((result) => toRecordResult('primary', result, decodePrimary))
-      .some((record) => record.kind === 'found' && !hasFeature(record.value, 'blobs'));
-    return hasOldMaster || (await this.#readOldWorkers(client)).size > 0;
-  }
-
-  async #readOldWorkers(client: Coordination): Promise<ReadonlyMap<string, WorkerRecord>> {
     const { layout } = this.#options;
-    const [ids = []] = await listFolders(client, [layout.workers]);
-    const unknown = ids.filter((id) => !this.#capable.has(id));
-    const results = await readAll(
-      client,
-      unknown.map((id) => layout.worker(id)),
-    );
-    const old = new Map<string, WorkerRecord>();
-    for (const [at, id] of unknown.entries()) {
-      const record = toRecordResult('worker', results[at], decodeWorker);
-      if (record.kind === 'found' && !hasFeature(record.value, 'blobs')) old.set(id, record.value);
-    }
-    this.#capable = new Set(ids.filter((id) => !old.has(id)));
-    return old;
+    return (await this.#old.hasMaster(client, layout)) || (await this.#old.readWorkers(client, layout)).size > 0;
   }
 }

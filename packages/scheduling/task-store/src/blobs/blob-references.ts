@@ -9,7 +9,7 @@ import {
   RecordError,
   type TaskId,
 } from '@reeve/tasks';
-import { readJournal } from '../journal-store.ts';
+import { readJournal } from '../read-journal.ts';
 import { readAll, toRecordResult, toSpecResult, unwrapRecord } from '../read-records.ts';
 import { SignalStore } from '../signal-store.ts';
 

@@ -40,8 +40,22 @@ export function isSignalName(value: unknown): value is string {
   return typeof value === 'string' && /^[A-Za-z0-9][\w.:-]{0,127}$/.test(value);
 }
 
-/** Returns the signal name of a pending signal's znode. Undefined for a receipt, whose name is only `~<hash>`. */
+/** Starts the znode name of an answer. Workers of earlier releases take it for a receipt, so they give it to no wait. */
+const ANSWER_PREFIX = '~answer~';
+
+/** Returns the znode name of an answer: a signal that was sent to one wait. */
+export function toAnswerName(entryHash: string, signal: string): string {
+  return `${ANSWER_PREFIX}${entryHash}~${signal}`;
+}
+
+/** Returns the hash of the wait's entry if the znode is an answer. */
+export function parseAnswerName(znodeName: string): string | undefined {
+  return znodeName.startsWith(ANSWER_PREFIX) ? znodeName.split('~')[2] : undefined;
+}
+
+/** Returns the signal name of a pending signal or answer. Undefined for a receipt or marker, which has only one `~`. */
 export function parseSignalName(znodeName: string): string | undefined {
+  if (znodeName.startsWith(ANSWER_PREFIX)) return znodeName.split('~')[3];
   const end = znodeName.indexOf('~');
   return end > 0 ? znodeName.slice(0, end) : undefined;
 }

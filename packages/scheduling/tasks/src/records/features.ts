@@ -4,6 +4,7 @@ import type { TaskSpec } from './task.ts';
 
 /** A capability that masters or workers of earlier releases lack. Each process lists its own in its record. */
 export type Feature =
+  | 'answers'
   | 'blobs'
   | 'counts'
   | 'deadlines'
@@ -21,6 +22,7 @@ export type Feature =
 
 /** The features that a master of this release supports. */
 export const MASTER_FEATURES: readonly Feature[] = [
+  'answers',
   'blobs',
   'counts',
   'deadlines',
@@ -36,7 +38,14 @@ export const MASTER_FEATURES: readonly Feature[] = [
 ];
 
 /** The features that a worker of this release supports. */
-export const WORKER_FEATURES: readonly Feature[] = ['blobs', 'durable', 'keep_order', 'shards', 'undo_steps'];
+export const WORKER_FEATURES: readonly Feature[] = [
+  'answers',
+  'blobs',
+  'durable',
+  'keep_order',
+  'shards',
+  'undo_steps',
+];
 
 /** Spec fields that a reader must not ignore. A spec that has one is version 2, which earlier releases skip. */
 const VERSION_2_FIELDS: readonly (keyof TaskSpec)[] = ['needs', 'shard'];

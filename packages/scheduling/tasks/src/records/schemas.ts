@@ -191,6 +191,8 @@ const logSegments = z.array(
   z.object({ attempt: count, workerId: z.string(), host: z.string().exactOptional(), from: count, bytes: count }),
 );
 
+const taskProgress = z.object({ fraction: z.number(), note: z.string().exactOptional(), at: z.number() });
+
 const logged = z.object({
   position: z.object({ outcome: count, write: count }).exactOptional(),
   hashes: z.array(z.string()).exactOptional(),
@@ -241,6 +243,7 @@ const retry = z.object({
   log: z.string().exactOptional(),
   logSegments: logSegments.exactOptional(),
   logged: logged.exactOptional(),
+  progress: taskProgress.exactOptional(),
   history: history.exactOptional(),
 });
 
@@ -364,13 +367,14 @@ const step = z.object({
   cleanUp: z.literal(true).exactOptional(),
   generation: count.exactOptional(),
   signals: z.array(z.string()).exactOptional(),
+  closed: z.literal(true).exactOptional(),
   signal: signal.exactOptional(),
   startedAt: z.number(),
   finishedAt: z.number().exactOptional(),
 });
 
 const progress = z.object({
-  tasks: z.record(z.string(), z.object({ fraction: z.number(), note: z.string().exactOptional(), at: z.number() })),
+  tasks: z.record(z.string(), taskProgress),
 });
 
 /** The schema of each record. Unknown fields are dropped. */
@@ -388,7 +392,9 @@ export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
   checkpoint: exactly<CheckpointRecord>()(checkpoint),
   journal: exactly<JournalRecord>()(journal),
   step: exactly<JournalEntry>()(step),
-  signal: exactly<SignalRecord>()(signal.extend({ submittedAt: z.number() })),
+  signal: exactly<SignalRecord>()(
+    signal.extend({ submittedAt: z.number(), wait: z.string().exactOptional(), run: z.int().exactOptional() }),
+  ),
   progress: exactly<ProgressRecord>()(progress),
   cancellation: exactly<CancellationRequest>()(
     cancellation.extend({ replacedBy: z.string().refine(isTaskId).exactOptional() }),

@@ -362,6 +362,8 @@ export interface RetryRecord {
   readonly log?: string;
   /** Where the output of a task that was suspended is kept, oldest first. */
   readonly logSegments?: readonly LogSegment[];
+  /** With `suspended`: the progress that the task last reported. */
+  readonly progress?: Progress;
   /** With `suspended`: the output that the next replay must not log again. */
   readonly logged?: LoggedOutput;
   /** Up to `HISTORY_MAX` attempts, oldest first. */
@@ -535,6 +537,8 @@ export interface JournalEntry {
   readonly generation?: number;
   /** The signal names that a wait accepts. */
   readonly signals?: readonly string[];
+  /** Marks a pending signal wait that its handler does not listen to, for example because it has lost a race. */
+  readonly closed?: true;
   /** The signal that decided a wait. A wait that has succeeded without one has timed out. */
   readonly signal?: ReceivedSignal;
   readonly startedAt: number;
@@ -569,6 +573,9 @@ export interface JournalRecord {
 export interface SignalRecord extends ReceivedSignal {
   /** The `submittedAt` of the task that it was sent to. */
   readonly submittedAt: number;
+  /** For an answer, whose znode is `~answer~<hash of the entry's name>~<name>`: the wait and the run that it was sent to. */
+  readonly wait?: string;
+  readonly run?: number;
 }
 
 /** A task's progress, as reported by its handler. */

@@ -1,0 +1,143 @@
+import { describe, expect, test } from '@jest/globals';
+import { codeOf } from '@reeve/base';
+import { type DurableHandlerContext, type DurableTaskHandle, durableHandler } from '@reeve/sdk';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
+
+type Flow = (context: DurableHandlerContext) => Promise<unknown>;
+
+const APPROVE = { signals: ['approve'] };
+const toHandler = (flow: Flow) => durableHandler({ run: (_: null, context) => flow(context) });
+const run = (flow: Flow, options?: RunDurableOptions) =>
+  runHandler(toHandler(flow), null, { crashTest: true, ...options });
+
+const askTwice: Flow = async ({ waitForSignal }) => {
+  const first = await waitForSignal('send draft', { ...APPROVE, timeout: '1d' });
+  const second = await waitForSignal('delete', { ...APPROVE, timeout: '1d' });
+  return [first?.payload ?? null, second?.payload ?? null];
+};
+
+describe('runHandler() with a signal for one wait', () => {
+  test('delivers only the first of a double click', async () => {
+    const click = { name: 'approve', wait: 'send draft' };
+    const signals = [1, 2].map((payload) => ({ ...click, payload, after: '1h' }) as const);
+    expect(await run(askTwice, { signals })).toMatchObject({ result: [1, null], rejectedSignals: [click] });
+  });
+
+  test('sends it when its wait opens, unless it has a time', async () => {
+    const signal = { name: 'approve', wait: 'delete', payload: 1 };
+    expect((await run(askTwice, { signals: [signal] })).result).toEqual([null, 1]);
+    for (const after of ['1h', '2d'] as const)
+      expect((await run(askTwice, { signals: [{ ...signal, after }] })).result).toEqual([null, null]);
+  });
+});
+
+describe('a wait that has lost a race', () => {
+  const signals = [{ name: 'approve', payload: 'yes', after: '2h' }] as const;
+
+  test.each<[string, Flow]>([
+    ['race', ({ waitForSignal, sleep }) => Promise.race([waitForSignal('a', APPROVE), sleep('patience', '1h')])],
+    ['any', ({ waitForSignal, step }) => Promise.any(new Set([waitForSignal('a', APPROVE), step('work', () => 1)]))],
+    [
+      'a chain against an async function',
+      ({ waitForSignal, sleep }) =>
+        Promise.race([waitForSignal('a', APPROVE).then(Boolean), (async () => sleep('s', '1h'))()]),
+    ],
+  ])('consumes nothing: %s', async (_, race) => {
+    const flow: Flow = async (context) => {
+      await race(context);
+      await context.sleep('between', '1d');
+      return (await context.waitForSignal('b', { ...APPROVE, timeout: '1d' }))?.payload;
+    };
+    const late = { name: 'approve', wait: 'a', after: '90m' } as const;
+    expect(await run(flow, { signals: [...signals, late] })).toMatchObject({
+      result: 'yes',
+      rejectedSignals: [{ wait: 'a' }],
+    });
+  });
+
+  test('leaves a signal to a later wait if an async function hides the race', async () => {
+    const flow: Flow = async ({ waitForSignal, sleep }) => {
+      const ask = async (name: string) => (await waitForSignal(name, APPROVE))?.payload;
+      await Promise.race([ask('a'), sleep('patience', '1h')]);
+      return ask('b');
+    };
+    expect((await run(flow, { signals })).result).toBe('yes');
+  });
+
+  test.each([undefined, 'approve'])('opens again when the handler races it again (wait: %s)', async (wait) => {
+    const flow: Flow = async ({ waitForSignal, sleep, step }) => {
+      const approval = waitForSignal('approve');
+      for (let day = 0; ; day += 1) {
+        if (await Promise.race([approval, sleep(`day ${day}`, '1d')])) return day;
+        await step(`remind ${day}`, () => {});
+      }
+    };
+    expect((await run(flow, { signals: [{ name: 'approve', wait, after: '60h' }] })).result).toBe(2);
+  });
+
+  test('stays open while other code awaits it', async () => {
+    const flow: Flow = async ({ waitForSignal, sleep }) => {
+      const approval = waitForSignal('approve');
+      const [signal] = await Promise.all([approval, Promise.race([approval, sleep('patience', '1h')])]);
+      return signal?.payload;
+    };
+    expect((await run(flow, { signals })).result).toBe('yes');
+  });
+});
+
+describe('sendSignal() with wait', () => {
+  const reach = (task: DurableTaskHandle, name: string) =>
+    eventually(async () => (await task.describe()).waits?.map((wait) => wait.name).join() === name, { what: name });
+  const answer = (task: DurableTaskHandle, wait: string, payload?: unknown) =>
+    task.sendSignal('approve', payload, { wait }).then(() => 'sent', codeOf);
+
+  test('answers each wait of a durable task once, and the events list the waits', async () => {
+    const { reeve, stop } = await startReeve({ handlers: { ask: toHandler(askTwice) } });
+    atTestEnd(stop);
+    const task = await reeve.submit('ask');
+    const outcomes: unknown[] = [];
+    let last: unknown;
+    for await (const event of task.events({ waits: true })) {
+      if (event.type !== 'waits') continue;
+      last = event.waits;
+      for (const { name } of event.waits)
+        outcomes.push((await Promise.all([answer(task, name, name), answer(task, name, name)])).toSorted());
+    }
+    expect(outcomes).toEqual(Array(2).fill(['sent', 'wait_closed']));
+    expect([last, await task.result(), await answer(task, 'delete')]).toEqual([
+      [],
+      ['send draft', 'delete'],
+      'wait_closed',
+    ]);
+  });
+
+  test('addresses the signal step of a workflow by its name in every run', async () => {
+    const { reeve, stop } = await startReeve({ handlers: { idle: () => {} } });
+    atTestEnd(stop);
+    const task = await reeve.workflows.submit('release', { steps: { review: { signal: 'approve' } } });
+    await reach(task, 'review');
+    await task.cancel({ force: true });
+    expect(await answer(task, 'review')).toBe('wait_closed');
+    await task.finished();
+    await task.retry();
+    await reach(task, 'review');
+    expect(await answer(task, 'review', 7)).toBe('sent');
+    await task.result();
+    expect((await task.steps()).entries.at(-1)).toMatchObject({ signal: { payload: 7 } });
+  });
+
+  test('finds a wait closed that has lost a race', async () => {
+    const race = toHandler(async ({ waitForSignal, step }) => {
+      await Promise.race([step('work', () => 1), waitForSignal('a', APPROVE)]);
+      return (await waitForSignal('b', APPROVE))?.payload;
+    });
+    const { reeve, stop } = await startReeve({ handlers: { race } });
+    atTestEnd(stop);
+    const task = await reeve.submit('race');
+    await reach(task, 'b');
+    expect(await answer(task, 'a')).toBe('wait_closed');
+    await task.sendSignal('approve', 1);
+    expect(await task.result()).toBe(1);
+  });
+});

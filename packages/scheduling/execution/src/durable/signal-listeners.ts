@@ -1,0 +1,72 @@
+import type { Interest } from './wait-promise.ts';
+
+/** A signal wait that a pass has reached and not decided. */
+export interface Listener {
+  readonly name: string;
+  readonly signals: readonly string[];
+  /** The number of the last outcome that the handler had received when it began the wait. */
+  readonly since: number;
+  readonly interest: Interest | undefined;
+}
+
+/** What a wait may consume at the moment. */
+export interface Terms {
+  /** The names of the signals without a `wait` that it takes. Undefined while it has lost a race. */
+  readonly accepts: readonly string[] | undefined;
+  /** Aborted when these terms have changed. */
+  readonly changed: AbortSignal;
+}
+
+interface Watch {
+  readonly accepts: Terms['accepts'];
+  readonly controller: AbortController;
+}
+
+/**
+ * Shares signals among the waits of a pass. A wait that has lost a race takes none. A wait inside an `async` function cannot be
+ * seen to lose, so a wait also leaves its signals to one that the handler has begun after a later outcome.
+ */
+export class SignalListeners {
+  readonly #listeners = new Map<string, Listener>();
+  readonly #watches = new Map<Listener, Watch>();
+  /** For each signal name, the highest `since` of its listeners. */
+  readonly #latest = new Map<string, number>();
+
+  has(name: string): boolean {
+    return this.#listeners.has(name);
+  }
+
+  add(listener: Listener): void {
+    this.#listeners.set(listener.name, listener);
+    if (listener.interest !== undefined) listener.interest.onChange = () => this.#update();
+    this.#update();
+  }
+
+  remove(listener: Listener): void {
+    this.#listeners.delete(listener.name);
+    this.#watches.delete(listener);
+    this.#update();
+  }
+
+  watch(listener: Listener): Terms {
+    const watch = { accepts: this.#listAccepted(listener), controller: new AbortController() };
+    this.#watches.set(listener, watch);
+    return { accepts: watch.accepts, changed: watch.controller.signal };
+  }
+
+  #update(): void {
+    const latest = this.#latest;
+    latest.clear();
+    for (const { signals, since, interest } of this.#listeners.values()) {
+      if (interest?.isLost !== true)
+        for (const name of signals) latest.set(name, Math.max(since, latest.get(name) ?? 0));
+    }
+    for (const [listener, { accepts, controller }] of this.#watches) {
+      if (accepts?.join() !== this.#listAccepted(listener)?.join()) controller.abort();
+    }
+  }
+
+  #listAccepted({ signals, since, interest }: Listener): Terms['accepts'] {
+    return interest?.isLost === true ? undefined : signals.filter((name) => this.#latest.get(name) === since);
+  }
+}

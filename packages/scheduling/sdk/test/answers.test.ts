@@ -1,0 +1,116 @@
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { codeOf } from '@reeve/base';
+import { JournalStore } from '@reeve/task-store';
+import { type JournalEntry, toClosed } from '@reeve/tasks';
+import type { DurableTaskHandle, Reeve } from '../src/index.ts';
+import { Stage } from './stage.ts';
+
+let stage: Stage;
+let reeve: Reeve;
+
+beforeAll(async () => {
+  stage = await Stage.open();
+  reeve = await stage.reeve();
+  // Its record lists no features, like that of an earlier release. It has only the handler "resize".
+  await stage.addWorker('w');
+});
+
+const WAIT: JournalEntry = { name: 'draft', kind: 'signal', state: 'pending', signals: ['yes', 'no'], startedAt: 0 };
+
+async function openJournal({ taskId }: DurableTaskHandle, run = 0): Promise<JournalStore> {
+  const { spec, assignment } = await reeve.task(taskId).describe();
+  if (assignment === undefined) await stage.assign('w', taskId);
+  const owner = { taskId, workerId: 'w', submittedAt: spec.submittedAt, run };
+  const store = new JournalStore(stage.client, stage.layout, {
+    ...owner,
+    batch: () => undefined,
+    isActive: () => true,
+  });
+  await store.open();
+  return store;
+}
+
+async function beginWait(entry = WAIT, handler = 'flow') {
+  const task = await reeve.submit(handler);
+  const store = await openJournal(task);
+  await store.record(entry);
+  const answer = (name = 'yes') => task.sendSignal(name, 1, { wait: 'draft' }).then(() => 'sent', codeOf);
+  return { task, store, answer };
+}
+
+describe('sendSignal() with wait', () => {
+  test('accepts one of several concurrent answers, which only that wait receives', async () => {
+    const { task, store, answer } = await beginWait();
+    expect((await task.describe()).waits).toEqual([{ name: 'draft', signals: ['yes', 'no'], startedAt: 0 }]);
+    expect((await Promise.all(['yes', 'no', 'yes'].map(answer))).toSorted()).toEqual([
+      'sent',
+      'wait_closed',
+      'wait_closed',
+    ]);
+    expect((await task.describe()).waits).toBeUndefined();
+    expect((await task.steps()).signals).toMatchObject([{ wait: 'draft', payload: 1 }]);
+    expect(await store.receive({ ...WAIT, name: 'other' }, 1)).toBeUndefined();
+    expect(await store.receive(WAIT, 1)).toMatchObject({ signal: { payload: 1 } });
+    expect([await answer(), (await task.steps()).signals]).toEqual(['wait_closed', []]);
+  });
+
+  test('reports a repeated id as a duplicate, also after the task has finished', async () => {
+    const { task, store } = await beginWait();
+    const send = () => task.sendSignal('yes', null, { wait: 'draft', id: 'click' });
+    await send();
+    await store.receive(WAIT, 1);
+    await stage.finish([task.taskId]);
+    expect(await send()).toEqual({ duplicate: true });
+  });
+
+  test('rejects after a timeout that no worker has recorded, and after a cancellation', async () => {
+    expect(await (await beginWait({ ...WAIT, wakeAt: Date.now() - 1 })).answer()).toBe('wait_closed');
+    const { task, answer } = await beginWait();
+    await task.cancel();
+    expect(await answer()).toBe('wait_closed');
+  });
+
+  test.each([
+    ['times out, and the task has had no signal', false, undefined],
+    ['times out', true, undefined],
+    ['is closed', true, toClosed(WAIT)],
+  ])(
+    'delivers an answer that arrives just before the write with which the wait %s',
+    async (_, hasFolder, otherwise) => {
+      const wakeAt = Date.now() + 3_600_000;
+      const { task, store, answer } = await beginWait({ ...WAIT, wakeAt });
+      if (hasFolder) await task.sendSignal('other');
+      const multi = stage.client.multi.bind(stage.client);
+      const spy = jest.spyOn(stage.client, 'multi').mockImplementationOnce(async (...args) => {
+        expect(await answer()).toBe('sent');
+        return multi(...args);
+      });
+      expect(await store.receive({ ...WAIT, wakeAt }, wakeAt, { otherwise })).toMatchObject({ signal: { payload: 1 } });
+      spy.mockRestore();
+    },
+  );
+
+  test('gives a retry neither the open wait nor the answer of the last run', async () => {
+    const { task, answer } = await beginWait();
+    await answer();
+    await stage.finish([task.taskId], { outcome: 'failed' });
+    await task.retry();
+    expect(await answer()).toBe('wait_closed');
+    const store = await openJournal(task, 1);
+    expect([await store.receive(WAIT, 1), await answer()]).toEqual([undefined, 'wait_closed']);
+    await store.record(WAIT);
+    expect(await answer()).toBe('sent');
+  });
+
+  test('refuses a signal that the wait does not accept, and one that an old worker could overlook', async () => {
+    expect(await (await beginWait()).answer('maybe')).toBe('invalid_argument');
+    expect(await (await beginWait(WAIT, 'resize')).answer()).toBe('invalid_argument');
+  });
+
+  test('stores nothing that a worker of an earlier release takes for a signal', async () => {
+    const { task, answer } = await beginWait();
+    await answer();
+    const children = await stage.client.getChildren(stage.layout.signalsOf(task.taskId));
+    expect(children.map((child) => child.indexOf('~'))).toEqual([0, 0]);
+  });
+});

@@ -145,7 +145,7 @@ export class TaskStore {
         attempts: pastAttempts({ status: final, retry: record }),
       };
     const [reported] = assignment === undefined ? [] : await this.readProgress([assignment.workerId], options);
-    const progress = reported?.tasks[taskId];
+    const progress = reported?.tasks[taskId] ?? record?.progress;
     return {
       ...known,
       ...(progress && { progress }),

@@ -1,5 +1,7 @@
 /* A task is neither suspended nor resumed without a reason, and events that it has missed reach it in their order. */
-import type { ContextCall } from '../../swarm/observations.ts';
+import { LIMITS, TUNED } from '../../settings.ts';
+import type { ContextCall, Pass } from '../../swarm/observations.ts';
+import { listBlockers } from './blockers.ts';
 import { findJoinPauseMs, findSettleMs, listWaits } from './due.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, formatMs, positionOf, SLACK_MS, timeOf } from './timing.ts';
@@ -16,8 +18,10 @@ export function* checkSuspensions(subject: Subject, evidence: Evidence): Generat
     const pass = passes.findLast(({ start }) => start.atMs <= from);
     if (cause !== 'suspension' || pass === undefined || to >= cancelledMs) continue;
     const activeMs = Math.max(pass.start.atMs, ...pass.calls.map(({ start }) => start.atMs));
-    if (from < activeMs + IDLE_MS - CLOCK_ERROR_MS)
+    if (from < activeMs + IDLE_MS - CLOCK_ERROR_MS && !listRivals(subject, pass, evidence).length)
       yield ['suspended-early', `was suspended after only ${formatMs(from - activeMs)}`];
+    if (hasBlockedItsChild(subject, { pass, suspendedMs: from }, evidence))
+      yield ['suspended-late', `kept its child from starting until ${formatMs(from)}`];
     const open = pass.calls.filter(({ end }) => end === undefined);
     // A backoff has jitter, and a suspension lists only one group of children in full.
     const isExact = open.every(
@@ -40,6 +44,40 @@ export function* checkSuspensions(subject: Subject, evidence: Evidence): Generat
       if (late !== undefined) yield ['wait-order', `${late.kind} ${late.name} overtook ${early.kind} ${early.name}`];
     }
   }
+}
+
+/** The awaited tasks that have a queue, a key or resources in common with the waiter, which may then be suspended at once. */
+function listRivals(subject: Subject, { calls }: Pass, { subjects }: Evidence): readonly Subject[] {
+  const isAwaited = ({ task }: Subject) => calls.some(({ taskIds }) => taskIds?.includes(task.id));
+  const listQueues = ({ run }: Subject) => run.specs.map(({ spec }) => spec.queue);
+  const limited = listQueues(subject).filter((queue) => queue === LIMITS.queue || queue === TUNED);
+  return subjects.filter(
+    (other) =>
+      isAwaited(other) &&
+      (listQueues(other).some((queue) => limited.includes(queue)) ||
+        other.keys.some((key) => subject.keys.includes(key)) ||
+        (other.task.spec.needs && subject.task.spec.needs)),
+  );
+}
+
+/** Whether a parent that only awaited children lingered, although the limit of their common queue kept them all waiting. */
+function hasBlockedItsChild(
+  subject: Subject,
+  { pass, suspendedMs }: { readonly pass: Pass; readonly suspendedMs: number },
+  evidence: Evidence,
+): boolean {
+  const activeMs = Math.max(...pass.calls.map(({ start }) => start.atMs));
+  const window = { from: activeMs, to: suspendedMs };
+  if (pass.calls.some(({ kind }) => kind !== 'result') || suspendedMs - activeMs < IDLE_MS / 2) return false;
+  const open = subject.children.filter(({ to }) => to > pass.start.atMs);
+  const isBlocked = (child: Subject) =>
+    child.run.specs.every(({ spec }) => subject.run.specs.every((own) => own.spec.queue === spec.queue)) &&
+    child.assignments.every(({ from }) => from >= suspendedMs) &&
+    child.to >= suspendedMs &&
+    [...listBlockers(child, window, evidence)].includes('queue-limit');
+  const awaited = pass.calls.flatMap(({ end, taskIds = [] }) => (end === undefined ? taskIds : []));
+  const isOwn = awaited.every((taskId) => open.some(({ task }) => task.id === taskId));
+  return awaited.length > 0 && isOwn && evidence.limitChanges.length === 0 && open.every(isBlocked);
 }
 
 /** A draining worker starts no further step. */

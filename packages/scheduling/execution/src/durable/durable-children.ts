@@ -21,6 +21,7 @@ import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
 import type { PastCall } from './call-history.ts';
 import { ChildOutcomes, type Fetched } from './child-outcomes.ts';
+import { ChildWaits } from './child-waits.ts';
 import { CANCELLATION_NOTICE_MS } from './durable-waits.ts';
 import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
@@ -37,6 +38,7 @@ export interface DurableChildrenOptions {
 
 interface Parent extends DurableChildrenOptions {
   readonly outcomes: ChildOutcomes;
+  readonly waits: ChildWaits;
   /** Whether a timer, backoff or signal wait may have ended while the task was not running. A child that finished earlier still wins against it. */
   readonly hasOverdueWait: boolean;
 }
@@ -72,7 +74,8 @@ export class DurableChildren {
       ({ kind, state, wakeAt = Number.POSITIVE_INFINITY }) =>
         state === 'pending' && (kind === 'signal' || wakeAt <= now),
     );
-    this.#parent = { ...options, outcomes: new ChildOutcomes(replay), hasOverdueWait };
+    const waits = new ChildWaits(replay, options.submitter);
+    this.#parent = { ...options, outcomes: new ChildOutcomes(replay), waits, hasOverdueWait };
   }
 
   get outcomes(): ChildOutcomes {
@@ -282,7 +285,12 @@ class DurableChild extends ChildTask<unknown> {
     const ended = deferred<TaskStatus | undefined>();
     const unsubscribe = onAbort(stop, () => ended.resolve(undefined));
     super.finished().then(ended.resolve, ended.reject);
-    return this.#parent.replay.suspender.wait({ taskId: this.taskId, group }, ended.promise).finally(unsubscribe);
+    const { replay, waits } = this.#parent;
+    waits.add(this.taskId);
+    return replay.suspender.wait({ taskId: this.taskId, group }, ended.promise).finally(() => {
+      unsubscribe();
+      waits.remove(this.taskId);
+    });
   }
 
   /** Inside a step, the change is part of that step. */

@@ -31,6 +31,10 @@ export class ProgressWriter {
     this.#changed();
   }
 
+  find(taskId: TaskId): Progress | undefined {
+    return this.#tasks.get(taskId);
+  }
+
   forget(taskId: TaskId): void {
     if (this.#tasks.delete(taskId)) this.#changed();
   }

@@ -532,7 +532,8 @@ export class WorkerSession {
     const started = startedAt === undefined ? undefined : now - Math.max(0, Date.now() - startedAt);
     const plain = toAttempt(active, result, { workerId: this.workerId, origin: this.#origin, startedAt: started });
     const durable = this.#durable.describe(active, result);
-    const attempt = durable === undefined ? plain : { ...plain, ...durable };
+    const attempt =
+      durable === undefined ? plain : { ...plain, ...durable, progress: this.#progress.find(active.taskId) };
     const completion = completeAttempt(attempt, result, {
       now,
       lagMs: this.#registration.lagMs,

@@ -20,7 +20,8 @@ import { StepTasks } from './step-tasks.ts';
 import type { WorkflowAttemptOptions } from './workflow-attempt.ts';
 
 export interface FanOutAttemptOptions
-  extends Pick<WorkflowAttemptOptions, 'owner' | 'ask' | 'log' | 'progress' | 'saved' | 'signal'> {
+  extends Pick<WorkflowAttemptOptions, 'owner' | 'ask' | 'log' | 'progress' | 'saved' | 'signal'>,
+    Partial<Pick<WorkflowAttemptOptions, 'suspender'>> {
   readonly run: FanOutRun;
   readonly save: (state: HostsCheckpoint) => Promise<SaveAnswer>;
   readonly resultBytesMax: number;
@@ -56,10 +57,11 @@ export class FanOutAttempt {
   #cancelCause: TaskError | undefined;
 
   constructor(options: FanOutAttemptOptions) {
-    const { run, owner, ask, signal, log } = options;
+    const { run, owner, ask, signal, log, suspender } = options;
     this.#options = options;
     this.#step = run.shards === undefined ? 'hosts' : 'shards';
-    this.#requester = new RetryingRequester({ send: ask, signal, onBlocked: (reason) => log(`waiting: ${reason}`) });
+    const onBlocked = (reason: string) => log(`waiting: ${reason}`);
+    this.#requester = new RetryingRequester({ send: ask, signal, onBlocked, ...(suspender && { suspender }) });
     this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, this.#requester, log);
   }
 

@@ -39,6 +39,8 @@ export type ChildRequest =
   | { readonly do: 'list_step_facts'; readonly taskId: TaskId; readonly step: string }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
+  /** Answers whether the asking task holds a place under a limit that the waiting task `taskId` may need. */
+  | { readonly do: 'is_blocking'; readonly taskId: TaskId }
   /** Answers how many runs a task has had. */
   | { readonly do: 'count_runs'; readonly taskId: TaskId }
   /** Lists the hosts whose workers can run the task, as `BroadcastHosts`. */

@@ -21,6 +21,7 @@ import { JoinRecorder } from './join-recorder.ts';
 import type { InheritedOptions } from './parent-options.ts';
 import { countRuns, readWaits } from './predecessor.ts';
 import { resumeStep } from './resume-step.ts';
+import { SharedLimits } from './shared-limits.ts';
 import { SubmitWindow } from './submit-window.ts';
 
 export { expandFanOut } from '../submit/task-request.ts';
@@ -67,6 +68,7 @@ export class ChildTasks {
   readonly #handles: HandleContext;
   readonly #sizes: FamilySizes;
   readonly #joins: JoinRecorder;
+  readonly #limits: SharedLimits;
   /** By the abort signal of each attempt. */
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
 
@@ -77,6 +79,7 @@ export class ChildTasks {
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
     this.#sizes = new FamilySizes(this.#connection);
     this.#joins = new JoinRecorder(this.#connection, layout);
+    this.#limits = new SharedLimits(this.#connection, layout);
     this.#handles = {
       connection: this.#connection,
       layout,
@@ -106,6 +109,8 @@ export class ChildTasks {
     signal: AbortSignal,
   ): Promise<unknown> {
     switch (request.do) {
+      case 'is_blocking':
+        return this.#limits.isBlocking(parent.taskId, request.taskId);
       case 'list_hosts':
         return this.#listHosts(request.task);
       case 'finished':

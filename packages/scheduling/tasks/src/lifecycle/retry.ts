@@ -84,6 +84,8 @@ export interface Attempt extends KeyKeeper {
   /** Number of earlier attempts that were deferred. */
   readonly deferrals?: number | undefined;
   readonly resumed?: Resumed | undefined;
+  /** Its last progress, which a suspension keeps. */
+  readonly progress?: RetryRecord['progress'] | undefined;
   /** Present if the task is cancelled and has to clean up first. */
   readonly cleanUp?: CleanUp | undefined;
 }
@@ -180,7 +182,7 @@ function buildInterrupted(ended: Attempt, now: number): Completion {
 
 /** Without a timer, `notBefore` is far ahead, because a master of an earlier release sees only that. */
 function buildSuspension(ended: Attempt, suspended: WakeConditions, now: number): Completion {
-  const { history, startedAt, logged = ended.resumed?.output?.logged } = ended;
+  const { history, startedAt, progress, logged = ended.resumed?.output?.logged } = ended;
   const notBefore = Math.max(0, Math.ceil(suspended.until ?? now + WAIT_MS_MAX));
   return buildRequeue(ended, 'suspension', {
     notBefore,
@@ -188,6 +190,7 @@ function buildSuspension(ended: Attempt, suspended: WakeConditions, now: number)
     ...(startedAt !== undefined && { startedAt }),
     ...(history && { history }),
     ...(logged && { logged }),
+    ...(progress && { progress }),
     ...continueLog(ended),
   });
 }

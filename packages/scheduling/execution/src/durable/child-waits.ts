@@ -1,0 +1,50 @@
+import type { TaskId } from '@reeve/tasks';
+import type { ChildSubmitter } from '../handler/child-submitter.ts';
+import type { Replay } from './replay.ts';
+
+/** A parent asks only after it has been idle for this long, because most children that can start have finished by then. */
+const QUIET_MS = 50;
+
+/**
+ * Suspends a parent early if it holds a place that its child needs. In a queue with a limit of 1, it would otherwise linger
+ * before each child, which cannot start until then.
+ */
+export class ChildWaits {
+  readonly #replay: Replay;
+  readonly #submitter: ChildSubmitter;
+  /** Oldest first. */
+  readonly #awaited = new Set<TaskId>();
+  #changes = 0;
+  #state: 'idle' | 'watching' | 'asked' = 'idle';
+
+  constructor(replay: Replay, submitter: ChildSubmitter) {
+    this.#replay = replay;
+    this.#submitter = submitter;
+  }
+
+  add(taskId: TaskId): void {
+    this.#awaited.add(taskId);
+    this.#changes += 1;
+    // If the request fails, the parent only lingers as usual.
+    if (this.#state === 'idle') this.#watch().catch(() => {});
+  }
+
+  remove(taskId: TaskId): void {
+    this.#awaited.delete(taskId);
+    this.#changes += 1;
+  }
+
+  /** Asks once per pass. */
+  async #watch(): Promise<void> {
+    const { pace, over, suspender } = this.#replay;
+    this.#state = 'watching';
+    for (let seen = -1; seen !== this.#changes && !over.aborted; await pace.pause(QUIET_MS, over.signal))
+      seen = this.#changes;
+    const [taskId] = this.#awaited;
+    this.#state = taskId === undefined ? 'idle' : 'asked';
+    if (taskId === undefined || over.aborted) return;
+    const seen = this.#changes;
+    const isBlocking = await this.#submitter.call({ do: 'is_blocking', taskId });
+    if (isBlocking === true && seen === this.#changes && this.#replay.runningSteps.size === 0) suspender.hurry();
+  }
+}

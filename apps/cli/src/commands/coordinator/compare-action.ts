@@ -1,5 +1,5 @@
 import { formatZxid } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
+import { sleep, timeoutSignal } from '@reeve/base/timers';
 import { type Comparison, compareReplicas } from '@reeve/console/compare-replicas';
 import { type EnsembleView, parseAddresses, queryEnsemble } from '@reeve/console/ensemble';
 import { CliError } from '../../cli-error.ts';
@@ -32,7 +32,7 @@ const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
 
 /** `reeve coordinator compare`. */
 export async function showComparison(context: Context, { timeout = TIMEOUT_MS }: RawCompare): Promise<ExitCode> {
-  const deadline = AbortSignal.timeout(Math.min(timeout, 2 ** 31 - 1));
+  const deadline = timeoutSignal(timeout);
   const view = await compare(context, AbortSignal.any([context.signal, deadline])).catch((error: unknown) => {
     if (!deadline.aborted) throw error;
     const facts = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, advice: 'Raise --timeout.' } as const;

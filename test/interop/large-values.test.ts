@@ -195,6 +195,7 @@ test('an outage of the store delays only large values, and repeats no at-most-on
   await eventually(async () => (await reader.describe()).retry?.lastError?.code === 'blob_store_unavailable', {
     what: 'it is deferred',
   });
+  await reeve.queues.set('default', { limit: 1 });
   const writer = await reeve.submit('produce', null, { repeat: 'once' });
   await eventually(() => produced === 1, { what: 'the result is ready' });
   const discarded = await reeve.submit('produce');
@@ -208,4 +209,5 @@ test('an outage of the store delays only large values, and repeats no at-most-on
   await startHistory();
   expect(await reader.finished()).toMatchObject({ attempts: 1, result: medium });
   expect((await writer.result()) === `1${LARGE}`).toBe(true);
+  await reeve.queues.set('default', { limit: null });
 });

@@ -391,6 +391,7 @@ export class SchedulerState implements ClusterStateListener {
   learnWorker(worker: WorkerView, record: WorkerRecord): 'new' | 'known' {
     const isKnown = this.#workerLoads.get(worker.workerId) !== undefined;
     if (worker.alive) this.#workerLoads.learn(worker, record);
+    if (worker.alive) this.#gates.concurrency.setAwaitingStore(worker.workerId, record.awaitingStore);
     return isKnown ? 'known' : 'new';
   }
 
@@ -532,6 +533,7 @@ export class SchedulerState implements ClusterStateListener {
     }
     this.#newcomers.delete(worker);
     this.#workerLoads.remove(worker.workerId);
+    this.#gates.concurrency.setAwaitingStore(worker.workerId);
     for (const taskId of worker.tasks) this.#repairs.mark(this.#cluster.task(taskId));
   }
 

@@ -26,6 +26,22 @@ describe('a queue concurrency limit', () => {
     expect(tree.plan(NOW)).toEqual({ w: [idOf(3)] });
   });
 
+  test('does not count a task while its result waits for the blob store, which keeps its keys', () => {
+    const tree = new FakeTree();
+    const keys = ['serial:a'];
+    tree.worker('w', { slots: 10 });
+    tree.state.limitQueues(only(1));
+    for (const n of [1, 2, 3, 4]) tree.submit(idOf(n), n <= 2 ? { keys } : {});
+    expect(tree.plan(NOW)).toEqual({ w: [idOf(1)] });
+    tree.assign(idOf(1), 'w');
+    tree.worker('w', { slots: 10, awaitingStore: [idOf(1)] });
+    expect(tree.plan(NOW)).toEqual({ w: [idOf(3)] });
+    tree.assign(idOf(3), 'w');
+    tree.finish(idOf(1), 'w');
+    tree.worker('w', { slots: 10 });
+    expect(tree.plan(NOW)).toEqual({});
+  });
+
   test('leaves the workers available to other queues', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 3, queues: ['default', 'mail'] });

@@ -192,7 +192,10 @@ export class WorkerStore {
     const will: WorkerRecord =
       record.phase === 'draining' ? record : { ...record, phase: 'draining', isDisconnected: true };
     const whole = encodeWorker(will);
-    const data = whole.length <= WILL_BYTES_MAX ? whole : encodeWorker({ ...will, handlers: [], onceHandlers: [] });
+    const data =
+      whole.length <= WILL_BYTES_MAX
+        ? whole
+        : encodeWorker({ ...will, handlers: [], onceHandlers: [], awaitingStore: [] });
     if (data.length <= WILL_BYTES_MAX) await this.#client.setWill?.(this.#layout.worker(this.workerId), data);
   }
 

@@ -72,6 +72,17 @@ function* checkOverlap(subject: Subject, { subjects, processPauses }: Evidence):
   }
 }
 
+/** While the blob store fails, a task whose handler has returned, or will not start, takes no room in its queue. */
+function mayAwaitStore({ assignments, passes, task, run }: Subject, atMs: number, { calm }: Evidence): boolean {
+  const { work } = task.spec;
+  const usesStore = ((work?.kind === 'handler' && work.payloadBlob) || run.status?.resultBlob) !== undefined;
+  const assigned = assignments.find(({ from, to }) => from <= atMs && atMs < to);
+  if (!usesStore || assigned === undefined || calm.covers({ from: assigned.from, to: atMs })) return false;
+  return !passes.some(
+    ({ start, end }) => assigned.from <= start.atMs && start.atMs < assigned.to && timeOf(end) > atMs,
+  );
+}
+
 function* checkLimits(subject: Subject, { from, to: atMs }: Wait, evidence: Evidence): Generator<Finding> {
   const assigned = evidence.subjects.filter(({ assignments }) =>
     assignments.some(({ from, to }) => from <= atMs && atMs < to),
@@ -79,7 +90,8 @@ function* checkLimits(subject: Subject, { from, to: atMs }: Wait, evidence: Evid
   for (const { subject: name, blocker, counts } of listConcurrencyLimits(subject, atMs)) {
     const limit = Math.max(...listLimits(name, { from: atMs, to: atMs }, evidence));
     const isCertain = (other: Subject) => blocker !== 'queue-limit' || new Set(listQueues(other, atMs)).size === 1;
-    const count = assigned.filter(counts).filter(isCertain).length;
+    const isCounted = (other: Subject) => blocker !== 'queue-limit' || !mayAwaitStore(other, atMs, evidence);
+    const count = assigned.filter(counts).filter(isCertain).filter(isCounted).length;
     if (count > limit) yield [blocker, `was assigned as number ${count} under "${name}", which allows ${limit}`];
   }
   for (const { key, holder, from: thrownMs } of listHolds(evidence)) {

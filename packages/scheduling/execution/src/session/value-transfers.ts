@@ -2,7 +2,7 @@ import { type Backoff, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
 import { isFinalBlobError } from '@reeve/task-store';
-import { estimateJsonSize, type TaskError } from '@reeve/tasks';
+import { estimateJsonSize, type TaskError, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
@@ -63,6 +63,11 @@ export class ValueTransfers {
   /** The slots that other tasks may use while the store fails. */
   get extraSlots(): number {
     return this.#stalled.size;
+  }
+
+  /** The tasks that have lent those slots. None of them runs its handler again under its assignment. */
+  get stalled(): readonly TaskId[] {
+    return [...this.#stalled.keys()].map(({ taskId }) => taskId);
   }
 
   get downloading(): readonly AttemptSpec[] {

@@ -671,7 +671,8 @@ export class WorkerSession {
     // HTTP workers cannot run workflows.
     const workflows = remote === undefined ? { workflows: 'run' as const } : {};
     const blocked = this.#options.pool.hasBlockedHolder === true && { hasBlockedHolder: true as const };
-    return { ...record, ...workflows, ...blocked, host: this.#origin.host, pid: remote?.pid ?? record.pid };
+    const stalled = this.#transfers.extraSlots > 0 && { awaitingStore: this.#transfers.stalled };
+    return { ...record, ...workflows, ...blocked, ...stalled, host: this.#origin.host, pid: remote?.pid ?? record.pid };
   }
 
   #lose(reason: string): void {

@@ -35,6 +35,8 @@ export class ConcurrencyGate implements Gate {
   readonly #reading = new Set<TaskView>();
   /** Those of both sets that are waiting, and so count towards no queue. */
   readonly #unknownWaiting = new Set<TaskView>();
+  /** By worker: its tasks that only wait for the blob store. They hold their keys, and no room in their queues. */
+  readonly #awaitingStore = new Map<string, ReadonlySet<TaskId>>();
 
   constructor(options: ConcurrencyGateOptions) {
     this.#options = options;
@@ -67,6 +69,17 @@ export class ConcurrencyGate implements Gate {
     this.#countAll(tasks);
   }
 
+  /** Replaces the tasks of a worker that wait for the blob store. */
+  setAwaitingStore(workerId: string, taskIds: readonly TaskId[] = NONE): void {
+    const before = this.#awaitingStore.get(workerId) ?? NONE;
+    if (taskIds.length === 0) this.#awaitingStore.delete(workerId);
+    else this.#awaitingStore.set(workerId, new Set(taskIds));
+    for (const taskId of [...before, ...taskIds]) {
+      const view = this.#options.findView(taskId);
+      if (view !== undefined) this.update(view);
+    }
+  }
+
   /** Updates the counts after a task or its reservation changed. */
   update(view: TaskView): void {
     if (!this.isCounting) return;
@@ -76,7 +89,9 @@ export class ConcurrencyGate implements Gate {
     if (!isTaken && !mayKeepKeys) return this.#count(view, undefined);
     if (task?.requirements !== undefined) {
       const kept = task.keptKeys.length > 0 ? task.keptKeys : undefined;
-      return this.#count(view, isTaken ? listNames(task.requirements, task.keys) : kept);
+      if (!isTaken) return this.#count(view, kept);
+      const awaitsStore = view.workerId !== undefined && this.#awaitingStore.get(view.workerId)?.has(view.taskId);
+      return this.#count(view, awaitsStore ? task.keys : listNames(task.requirements, task.keys));
     }
     // A task whose spec is read again keeps its counts meanwhile.
     if (this.#counted.has(view)) return;

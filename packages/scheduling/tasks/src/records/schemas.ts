@@ -274,6 +274,7 @@ const worker = z.object({
   labels: strings,
   memoryMb: count.exactOptional(),
   resources: resources.exactOptional(),
+  awaitingStore: z.array(z.string().refine(isTaskId)).exactOptional(),
   hasBlockedHolder: z.literal(true).exactOptional(),
   isDisconnected: z.literal(true).exactOptional(),
   devices: z.record(z.string(), z.array(z.string())).exactOptional(),

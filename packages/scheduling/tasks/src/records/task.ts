@@ -437,6 +437,8 @@ export interface WorkerRecord {
   readonly resources?: Resources;
   /** The resources that are devices. A task holds whole devices. */
   readonly devices?: Devices;
+  /** Its tasks that run no code while they wait for the blob store. They do not count towards the limits of their queues. */
+  readonly awaitingStore?: readonly TaskId[];
   /** Set while one of its tasks holds resources and waits for another task. */
   readonly hasBlockedHolder?: true;
   readonly fleet: string;

@@ -330,6 +330,6 @@ describe('the retry of a workflow', () => {
       mail: { after: 'refund', run: 'finished', task: named('mail') },
     } as const;
     const { reeve } = await fail(steps, new Set(['ship']));
-    expect(await reeve.tasks.retry({ handler: 'workflow:order' })).toMatchObject({ done });
+    expect(await reeve.tasks.retry({ handler: 'workflow:order' }, { includeCleanedUp: true })).toMatchObject({ done });
   });
 });

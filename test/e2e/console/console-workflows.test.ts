@@ -66,7 +66,12 @@ describe('a workflow over HTTP', () => {
       detail: expect.stringContaining('"nothing"'),
       advice: expect.stringContaining('list, each, last, clean'),
     });
-    expect(await it.ask(`/workflows/${taskId}/retry`, {})).toEqual({ taskId, done: 'retried' });
+    expect(await it.ask(`/workflows/${taskId}/retry`, {})).toEqual({
+      taskId,
+      done: 'retried',
+      cleanUps: [{ taskId, step: 'clean' }],
+      warning: expect.stringContaining('--fresh'),
+    });
     await it.ask(`/tasks/${taskId}?waitMs=30000`);
     // An item has two tasks now, and the later one counts.
     const good = (name: string) => ({ name, state: 'succeeded' });

@@ -20,6 +20,18 @@ const failed = { attempt: 1, workerId: 'w', startedAt: 3_000, endedAt: 4_000, co
 const retry = { attempts: 1, workersLost: 0, notBefore: 20_000 };
 
 describe('listEvents()', () => {
+  test('shows an undo, and its step as undone', () => {
+    const done = { kind: 'step', state: 'succeeded', startedAt: 2_000 } as const;
+    const steps = [
+      { ...done, name: 'reserve' },
+      { ...done, name: 'reeve:undo reserve', undoes: 'reserve' },
+    ];
+    expect(listEvents(reportOf({}), { steps, signals: [] }, NOW).slice(-2)).toMatchObject([
+      { name: 'reserve', word: 'undone' },
+      { name: 'undo reserve', status: 'succeeded' },
+    ]);
+  });
+
   test('shows the delay, the queue, the attempt and the backoff of a retrying task', () => {
     expect(rowsOf(reportOf({ attempts: [failed], retry }, { notBefore: 2_000 }))).toEqual([
       ['Delay', 'delayed', 1_000, 2_000],

@@ -1,4 +1,5 @@
 import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
+import { listUndoneSteps, toStepLabel } from '@reeve/tasks/journal';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { formatDuration } from '../input/duration.ts';
 import { describeBlob, formatTime } from './format.ts';
@@ -37,14 +38,16 @@ export function renderSteps(
   view: StepsView,
 ): string {
   const { colors } = output;
+  const undone = listUndoneSteps(entries);
   const paints = { succeeded: colors.green, failed: colors.red, waiting: colors.yellow, retrying: colors.yellow };
   const columns: readonly Column<JournalEntry>[] = [
-    { head: 'STEP', text: ({ name }) => name, widthMax: 40 },
-    { head: 'KIND', text: ({ kind }) => kind },
+    { head: 'STEP', text: ({ name }) => toStepLabel(name), widthMax: 40 },
+    { head: 'KIND', text: toKind },
     {
       head: 'STATE',
-      text: (entry) => toState(entry, view),
-      paint: (entry) => paints[toState(entry, view) as keyof typeof paints] ?? colors.dim,
+      text: (entry) => (undone.has(entry.name) ? 'undone' : toState(entry, view)),
+      paint: (entry) =>
+        undone.has(entry.name) ? colors.dim : (paints[toState(entry, view) as keyof typeof paints] ?? colors.dim),
     },
     { head: 'TOOK', text: formatElapsed, align: 'right' },
     { head: 'DETAILS', text: (entry) => formatDetails(entry, view) },
@@ -59,7 +62,7 @@ function renderFailedTries(
 ): readonly string[] {
   const rows = entries.flatMap(({ name, failedTries = [] }) => failedTries.map((tried) => ({ name, ...tried })));
   const columns: readonly Column<(typeof rows)[number]>[] = [
-    { head: 'STEP', text: ({ name }) => name },
+    { head: 'STEP', text: ({ name }) => toStepLabel(name) },
     { head: 'TRY', text: ({ attempt }) => String(attempt), align: 'right' },
     { head: 'FAILED', text: ({ finishedAt }) => formatTime(finishedAt, now) },
     { head: 'TOOK', text: formatElapsed, align: 'right' },
@@ -81,12 +84,16 @@ function describeFailedTry({ error, fields }: FailedTry): string {
     .join(' ');
 }
 
+function toKind({ kind, undoes, cleanUp }: JournalEntry): string {
+  return undoes === undefined ? (cleanUp ? 'clean-up' : kind) : 'undo';
+}
+
 function toState({ kind, state, signal, error, closed }: JournalEntry, { isFinished }: StepsView): string {
   if (state === 'failed') return error?.code === 'aborted' ? 'cancelled' : state;
   if (state === 'succeeded') return kind === 'signal' && signal === undefined ? 'timed out' : state;
   if (isFinished) return 'discarded';
   if (closed) return 'closed';
-  return kind === 'step' ? 'retrying' : 'waiting';
+  return kind === 'step' ? (error === undefined ? 'pending' : 'retrying') : 'waiting';
 }
 
 function formatElapsed({ startedAt, finishedAt }: Pick<JournalEntry, 'startedAt' | 'finishedAt'>): string {

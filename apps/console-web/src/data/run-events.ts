@@ -1,5 +1,5 @@
 import type { BlobReference, TaskReport } from '@reeve/sdk';
-import type { JournalEntry } from '@reeve/tasks/journal';
+import { type JournalEntry, listUndoneSteps, toStepLabel } from '@reeve/tasks/journal';
 import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { HISTORY_MAX } from '@reeve/tasks/task';
 import { sizeText } from '../components/text/format.ts';
@@ -74,12 +74,16 @@ function attemptStart({ assignment, retry }: TaskReport): number | undefined {
 
 /** Returns the journal entries that the user's code made. */
 export function userSteps(journal: Journal | undefined): readonly JournalEntry[] {
-  return journal?.steps.filter(({ name }) => !name.startsWith('reeve:')) ?? [];
+  return journal?.steps.filter(({ name, undoes }) => undoes !== undefined || !name.startsWith('reeve:')) ?? [];
 }
 
 /** Lists a task's waits, attempts, steps and signals by start time. */
 export function listEvents(task: TaskReport, journal: Journal | undefined, now: number): readonly RunEvent[] {
-  const steps = userSteps(journal).map((entry) => toStepEvent(entry, task.status?.finishedAt));
+  const undone = listUndoneSteps(userSteps(journal));
+  const steps = userSteps(journal).map((entry): RunEvent => {
+    const event = toStepEvent(entry, task.status?.finishedAt);
+    return undone.has(entry.name) ? { ...event, status: 'cancelled', word: 'undone' } : event;
+  });
   const signals = (journal?.signals ?? []).map(toSignalEvent);
   const all = [...listFirstWaits(task, now), ...listAttempts(task), ...listRetryWait(task, now), ...steps, ...signals];
   return all.sort((a, b) => a.from - b.from);
@@ -159,8 +163,17 @@ function listRetryWait(task: TaskReport, now: number): readonly RunEvent[] {
 /** @param taskFinishedAt when the task finished, which ends the waits that were still pending */
 export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefined): RunEvent {
   const { name, kind, state, startedAt, finishedAt, error, failedTries, signal, failures = 0 } = entry;
+  const label = entry.cleanUp && entry.undoes === undefined ? `${name} (clean-up)` : toStepLabel(name);
   const tries = failures === 0 ? undefined : `${failures} failed ${failures === 1 ? 'try' : 'tries'}`;
-  const event = { key: `step ${name}`, kind, name, from: startedAt, to: finishedAt ?? startedAt, error, failedTries };
+  const event = {
+    key: `step ${name}`,
+    kind,
+    name: label,
+    from: startedAt,
+    to: finishedAt ?? startedAt,
+    error,
+    failedTries,
+  };
   if (state === 'failed')
     return { ...event, status: error?.code === 'aborted' ? 'cancelled' : 'failed', note: error?.message };
   if (state === 'pending') return { ...event, ...describePending(entry, taskFinishedAt) };
@@ -188,6 +201,7 @@ function describePending(
       : { status: 'cancelled', word: 'abandoned', to: taskFinishedAt };
   }
   const open = { to: undefined, until: wakeAt };
+  if (kind === 'step' && error === undefined) return { ...open, status: 'running', word: 'pending' };
   if (kind === 'step') return { ...open, status: 'retrying', note: error?.message };
   return { ...open, status: 'sleeping', note: kind === 'signal' ? `waits for ${signals.join(' or ')}` : undefined };
 }

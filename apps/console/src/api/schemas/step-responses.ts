@@ -30,7 +30,7 @@ const step = z
     kind: z.enum(['step', 'sleep', 'signal']),
     state: z
       .enum(['pending', 'succeeded', 'failed'])
-      .describe('"pending": a wait that is not over, or a step that waits for a retry.'),
+      .describe('"pending": a wait that is not over, or a step that has not ended.'),
     valueBlob: blobField,
     value: z.unknown().optional().describe('The result of a step. Requires the "payloads" right.'),
     error: z
@@ -43,6 +43,17 @@ const step = z
       .array(failedTry)
       .optional()
       .describe('The first and the latest failed tries of a step, oldest first.'),
+    undoable: z.literal(true).optional().describe('The step has an undo, and has had or may have had its effect.'),
+    undoes: z.string().optional().describe('The step that this one undoes.'),
+    cleanUp: z
+      .literal(true)
+      .optional()
+      .describe('A step of a catch or finally block, or an undo that has not succeeded.'),
+    generation: z
+      .int()
+      .min(1)
+      .optional()
+      .describe('How often a manual retry has given the step a new idempotency key.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
     closed: z
       .literal(true)

@@ -94,6 +94,30 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['interrupted-step-recorded'],
     plan: 'step-records.plan',
   },
+  'undo-not-run': {
+    bug: 'a task ends without undoing its steps',
+    patches: [{ find: 'if (listStepsToUndo(entries).length === 0) return', replace: 'return' }],
+    rules: ['undo-missed'],
+    plan: 'compensation.plan',
+  },
+  'undone-result-kept': {
+    bug: 'a manual retry builds on a step that was undone',
+    patches: [{ find: 'if (undone.has(name)) return', replace: 'if (false) return' }],
+    rules: ['undone-result'],
+    plan: 'compensation.plan',
+  },
+  'clean-up-passed': {
+    bug: 'an automatic retry goes on without the steps of a catch block',
+    patches: [{ find: 'if (leftBehind.length === 0)', replace: 'if (true)' }],
+    rules: ['clean-up-passed'],
+    plan: 'compensation.plan',
+  },
+  'clean-up-only-once': {
+    bug: 'a manual retry skips the clean-up that an earlier run has recorded',
+    patches: [{ find: 'if (earlierRuns.cleanUp.includes(entry.order))', replace: 'if (false)' }],
+    rules: ['clean-up-skipped'],
+    plan: 'compensation.plan',
+  },
   'payload-parsed-again': {
     bug: 'each replay gets another generated default in its payload',
     patches: [remove('if (recorded !== undefined) return restore(decode(recorded), request);')],

@@ -305,6 +305,17 @@ describe('a hand-written clean-up', () => {
     expect([first, second, third].map(cleanUpOf)).toEqual([['release'], ['release'], ['release']]);
   });
 
+  test('is named and runs again if a worker of version 1.2 has recorded it', async () => {
+    const service = createService('reserve');
+    const flow = guarded(service);
+    // A copy lacks the hidden entries, which that version did not write.
+    const steps = [...(await run(flow)).steps];
+    expect(findCleanUpSteps(steps)).toEqual(['release']);
+    service.down = ['charge'];
+    await run(flow, { steps: toResumedJournal(steps) });
+    expect(service.effects).toEqual(['release', 'reserve', 'release']);
+  });
+
   test('in a finally block runs again when the retry succeeds', async () => {
     const service = createService('lock');
     const flow: Flow = ({ step }) =>

@@ -144,6 +144,7 @@ export class Interpreter {
     const { context, pass, recorder } = this.#options;
     const { name, instruction } = place;
     const { ms = 0, until, elapsed } = instruction.args;
+    if (instruction.args.tooLong) return this.#call({ kind: 'sleep', ...place }, () => context.sleep(name, '800d'));
     const isOver = recorder.ledger.journals.hasSucceeded(pass.taskId, name);
     const isFirstRun = recorder.ledger.tasks.get(pass.taskId)?.runs.length === 1;
     const wakeAt = Math.ceil(EPOCH_MS + recorder.now().atMs + ms);

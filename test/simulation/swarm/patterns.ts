@@ -187,6 +187,10 @@ const UNDOABLE = '(step undo={1|1|2|3|4|5} {|attempts=2 stepBackoffMs={10|5000}}
 
 const COMPENSATIONS: readonly Pattern[] = [
   {
+    plan: `0 submit durable=1 {|retries=1} ({try|finally} (all (seq (step {|undo=1} ms=20) (sleep tooLong=1)) {(step ms=900 undo=1)|(step ms=400 shielded=1)|(sleep ms=4000)}) {(step ms=900)|(step failures=1 attempts=2 stepBackoffMs=5000)})
+      {|{30|400} ${WORKER_EXIT}}`,
+  },
+  {
     plan: `0 submit durable=1 {|retries=1} ${UNDOABLE} (step) ${UNDOABLE} {(step undo=1 failures={1|2} attempts=1)|(work failures=2)|(step undo=1 hangs=1 stepTimeoutMs=200 attempts=1)}
       50 retry-task fresh={0|0|0|1} cancelMs={0|0|1|200}
       60 retry-task

@@ -9,6 +9,7 @@ import {
   findCancellation,
   findDueTime,
   findForcedMs,
+  findLimitMs,
   findPeriod,
   listPassesOfWork,
   type Subject,
@@ -37,9 +38,19 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
       'cancel-late',
       `was cancelled at ${formatMs(cancelledMs)}, and had no reason to be unfinished at ${formatMs(stuck.to)}`,
     ];
-  if (kind === 'durable' && run.status?.outcome === 'cancelled') yield* checkCleanUp(subject, evidence);
+  const isAtLimit = run.status?.error?.code === 'step_limit';
+  if (run.status?.outcome === 'succeeded' && findLimitMs(subject) < NEVER)
+    yield ['outcome', 'succeeded beyond a limit'];
+  if (isAtLimit && findLimitMs(subject) === NEVER) yield ['outcome', 'failed with step_limit within its limits'];
+  if (kind === 'durable' && (run.status?.outcome === 'cancelled' || isAtLimit)) yield* checkCleanUp(subject, evidence);
   const wasSeen = passes.some((pass) => pass.calls.some(({ error }) => error?.code === 'aborted'));
-  if (kind === 'durable' && wasSeen && run.status !== undefined && !['cancelled', 'lost'].includes(run.status.outcome))
+  if (
+    kind === 'durable' &&
+    wasSeen &&
+    !isAtLimit &&
+    run.status !== undefined &&
+    !['cancelled', 'lost'].includes(run.status.outcome)
+  )
     yield ['outcome', `saw its cancellation, and ended as ${run.status.outcome}`];
   yield* checkStartDeadline(subject, evidence);
   yield* checkTimeouts(subject, evidence);

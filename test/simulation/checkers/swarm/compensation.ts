@@ -40,6 +40,15 @@ function isCleanUpIn(run: Subject, name: string): boolean {
   return run.run.status?.outcome !== 'succeeded' && calls.some((call) => call.isCleanUp || call.handles !== undefined);
 }
 
+/** Whether the handler has seen the child's failure, and has ended for a reason that cannot be that failure. */
+export function mayKeepFailure({ passes, run }: Subject, child: Subject): boolean {
+  const { calls = [], error } = passes.at(-1) ?? {};
+  const wait = calls.find((call) => call.error !== undefined && call.taskIds?.includes(child.task.id));
+  if (wait?.error?.code === 'aborted' || isDeepStrictEqual(wait?.error, error)) return false;
+  const isFinal = run.status?.outcome !== 'failed' || error?.code !== 'own';
+  return isFinal && wait !== undefined;
+}
+
 /** When the last run ended after which the step may run again with a new idempotency key. */
 export function findRenewedMs(name: string, subject: Subject, evidence: Evidence): number {
   const renewing = listEarlierRuns(subject, evidence).filter((run) => isUndoneIn(run, name) || isCleanUpIn(run, name));
@@ -153,6 +162,14 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
         positionOf(end) < call.start.position &&
         call.start.position < fatalAt,
     );
+  for (const { taskIds = [] } of final.calls.filter((call) => call.error?.code === 'task_failed' && isBuiltOn(call))) {
+    const rerun = evidence.subjects.find(
+      ({ task, parent, from }) =>
+        taskIds.includes(task.id) && parent?.task === last.task && last.to < from && from <= subject.from,
+    );
+    if (rerun !== undefined)
+      yield ['both-branches', `child ${rerun.task.id} ran again, although the handler had gone on from its failure`];
+  }
   for (const { name } of final.calls.filter((call) => call.error?.code === 'step_failed' && isBuiltOn(call))) {
     if (own.some((one) => one.name === name) && !isCleanUpIn(last, name))
       yield ['both-branches', `step ${name} ran again, although the handler had gone on from its failure`];

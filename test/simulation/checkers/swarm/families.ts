@@ -1,5 +1,6 @@
 /* Parents and their children: shards, broadcasts, retries and retention. */
 import type { HostResults } from '@reeve/sdk';
+import { mayKeepFailure } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
@@ -45,6 +46,8 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
     const { outcome = '', cancellation } = child.run.status ?? {};
     const isWithParent =
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
+    // `checkCompensation` requires that of a child whose failure the handler has caught and built on.
+    if (mayKeepFailure(previous, child)) continue;
     if (isWithParent || (child.to <= previous.to && ['failed', 'lost', 'expired'].includes(outcome)))
       yield ['child-not-retried', `was retried without its child ${child.task.id}, which ended as ${outcome}`];
   }

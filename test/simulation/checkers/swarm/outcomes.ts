@@ -167,8 +167,8 @@ function* checkFailure(
   const { code, message } = status.error ?? {};
   const fail = (problem: string): Finding => ['outcome', `failed with ${code} ${problem}: ${message}`];
   if (last === undefined) return yield fail('without a start');
-  // `checkCompensation` decides whether it had a cause.
-  if (code === 'clean_up_skipped') return;
+  // `checkCompensation` and `checkCancellation` decide whether these had a cause.
+  if (code === 'clean_up_skipped' || code === 'step_limit') return;
   const hasOpenSteps = last.calls.some(
     ({ kind, end, error }) => kind === 'step' && (error !== undefined || timeOf(end) > timeOf(last.end)),
   );

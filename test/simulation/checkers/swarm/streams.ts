@@ -67,6 +67,7 @@ function listRecorded(subject: Subject, evidence: Evidence): readonly Execution[
   return listPassesOfWork(subject, evidence)
     .filter(({ fence }) => (kind === 'durable' ? fence > submitted : run.status?.result === `fence ${fence}`))
     .flatMap(({ executions }) => executions.filter(({ instruction }) => instruction.args.chunks))
+    .filter((one, _, all) => !all.some((other) => replaces(other, one) && other.start.atMs <= subject.to))
     .filter(
       ({ name, value }) =>
         kind !== 'durable' || writes.some(({ entry }) => entry.name === name && entry.value === value),
@@ -78,5 +79,12 @@ function applyEvent(view: View, event: Reading['events'][number]): View {
   if (event.type !== 'reset') return view;
   return view.filter(
     ({ stream, step }) => event.stream !== undefined && (stream !== event.stream || step !== event.step),
+  );
+}
+
+/** A step that runs again after it was undone, or after it had cleaned up, voids its earlier chunks. */
+function replaces(later: Execution, { name, step, start }: Execution): boolean {
+  return (
+    later.name === name && later.start.position > start.position && later.step?.idempotencyKey !== step?.idempotencyKey
   );
 }

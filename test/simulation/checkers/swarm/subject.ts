@@ -188,11 +188,17 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
   if (parent !== undefined && (part !== undefined || job.isAttached))
     causes.push(findInherited(subject, parent, evidence));
   if (parent !== undefined && (parent.kind !== 'durable' || job.isAttached)) causes.push(findRequestedCascade(parent));
+  causes.push({ from: findLimitMs(subject), to: NEVER });
   causes.push({ from: Math.min(findCascadeMs(subject, evidence), findDepartureMs(subject, evidence)), to: NEVER });
   return {
     from: Math.min(NEVER, ...causes.map(({ from }) => from)),
     to: Math.max(subject.from, Math.min(NEVER, ...causes.map(({ to }) => to))),
   };
+}
+
+/** When the handler reached a limit, which interrupts it as a cancellation does. */
+export function findLimitMs({ passes }: Subject): number {
+  return timeOf(passes.flatMap(({ calls }) => calls).find(({ instruction }) => instruction.args.tooLong)?.start);
 }
 
 /** A child is cancelled with its parent. That of a durable parent outlives every other outcome. */

@@ -1,4 +1,5 @@
 import { types } from 'node:util';
+import type { TaskId } from '@reeve/tasks';
 import { type CallSite, isBetween, isRepeatOf, isSameSite, parseCallSite } from './call-site.ts';
 
 /** A parent may have tens of thousands of calls about children. Only the first ones keep their stack trace. */
@@ -21,12 +22,21 @@ export interface PastCall {
   errors?: readonly unknown[];
 }
 
+/** The stored failure of a call about children. */
+export interface ChildFailure {
+  readonly order: number;
+  /** The children that the call waited for. */
+  readonly taskIds: readonly TaskId[];
+}
+
 /** The roles of a pass's steps in its end, by name. */
 export interface StepRoles {
   readonly cleanUp: readonly string[];
   readonly suspected: readonly string[];
   /** The failed steps that the handler has caught, and then had further effects. */
   readonly caught: readonly string[];
+  /** The same for children. Empty if the cause is unknown, because a retry has to decide about them before it begins. */
+  readonly caughtChildren: readonly ChildFailure[];
   /** Whether the handler's error names no failed call, and may yet stem from one. */
   readonly isCauseUnknown: boolean;
 }
@@ -43,6 +53,8 @@ export class CallHistory {
   /** The steps, the submits and the failed calls. */
   readonly #calls = new Set<PastCall>();
   readonly #failures: PastCall[] = [];
+  /** With the time at which the handler received each. */
+  readonly #childFailures = new Map<ChildFailure, number>();
   readonly #sites = new Map<PastCall, CallSite>();
   #time = 0;
   #begun = 0;
@@ -80,6 +92,10 @@ export class CallHistory {
     this.#failures.push(call);
   }
 
+  addChildFailure(failure: ChildFailure): void {
+    this.#childFailures.set(failure, this.#time);
+  }
+
   endHandler(): void {
     this.#final = this.#latest;
   }
@@ -88,16 +104,26 @@ export class CallHistory {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
     const isOwnError = thrown !== undefined && fatal.length === 0;
     const cleanUp = isOwnError ? this.#findAfterThrow(thrown.error) : this.#findReactions(fatal);
-    const isCauseUnknown = isOwnError && cleanUp.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
-    const suspected = isCauseUnknown ? this.#findReactions(this.#failures.slice(-1)) : [];
+    const isCauseUnknown = isOwnError && !BUG_NAMES.has(read(thrown.error, 'name'));
+    const suspected = isCauseUnknown && cleanUp.length === 0 ? this.#findReactions(this.#failures.slice(-1)) : [];
     const excluded = new Set(cleanUp);
     const effects = [...this.#calls].filter(
       (call) => !excluded.has(call) && (call.step === undefined ? call.isSubmit && !call.errors : hasEffect(call.step)),
     );
-    const lastEffectAt = effects.reduce((latest, { startedAt }) => Math.max(latest, startedAt), 0);
-    const caughtUntil = Math.min(lastEffectAt, fatal[0]?.endedAt ?? lastEffectAt);
-    const caught = this.#failures.filter(({ endedAt = 0 }) => endedAt < caughtUntil);
-    return { cleanUp: toNames(cleanUp), suspected: toNames(suspected), caught: toNames(caught), isCauseUnknown };
+    const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
+    const lastEffectAt = effects.reduce(
+      (last, { startedAt }) => (startedAt < fatalAt ? Math.max(last, startedAt) : last),
+      0,
+    );
+    const caught = this.#failures.filter(({ endedAt = 0 }) => endedAt < lastEffectAt);
+    const children = isCauseUnknown ? [] : [...this.#childFailures].filter(([, at]) => at < lastEffectAt);
+    return {
+      cleanUp: toNames(cleanUp),
+      suspected: toNames(suspected),
+      caught: toNames(caught),
+      caughtChildren: children.map(([failure]) => failure),
+      isCauseUnknown,
+    };
   }
 
   /** The failed calls that `error` reports, oldest first. */

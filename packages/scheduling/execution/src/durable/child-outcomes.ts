@@ -1,6 +1,6 @@
 import { measureJson } from '@reeve/base';
 import { ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
-import type { JournalEntry } from '@reeve/tasks';
+import type { JournalEntry, TaskId } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
 import { misuse } from './misuse-error.ts';
@@ -23,6 +23,8 @@ export interface ChildCall<T> {
   readonly subject: string;
   /** `wait`: a cancellation interrupts it. `change`: a replay must not repeat it. */
   readonly kind: 'submit' | 'wait' | 'change';
+  /** The children that a wait is for. */
+  readonly taskIds?: readonly TaskId[];
   /** Resolves to undefined if the call is interrupted. @param isRecorded whether an earlier pass has delivered the outcome */
   readonly fetch: (known: { readonly isRecorded: boolean }) => Promise<Fetched<T> | undefined>;
 }
@@ -44,7 +46,8 @@ const FAILURE_PREFIX = `${ORDER_PREFIX}of failure `;
 
 /**
  * Gives the calls about children their place in the order of outcomes. A success can be fetched again, so only its number
- * is recorded, and not even that if no other call was open. A failure is stored until a manual retry deletes it.
+ * is recorded, and not even that if no other call was open. A failure is stored until a manual retry deletes it,
+ * which it does unless the handler has built on that failure.
  */
 export class ChildOutcomes {
   readonly #replay: Replay;
@@ -68,7 +71,7 @@ export class ChildOutcomes {
     const failure = this.#storedBytes === 0 ? undefined : entries.find(toFailureName(key));
     if (failure?.state === 'failed') {
       await order.replay(failure);
-      this.#lastFailure = failure;
+      this.#onFailure(failure, child);
       return unwrap(failure.value as Stored);
     }
     const logged = orderLog.find(key);
@@ -82,8 +85,14 @@ export class ChildOutcomes {
     const turn = outcome && (recordedTurn ?? (await this.#place(outcome, { call, key, kind: child.kind })));
     if (outcome === undefined || turn === undefined) return interruption.hold(call);
     await turn.wait();
-    if (outcome.mayChange === true) this.#lastFailure = entries.find(toFailureName(key));
+    if (outcome.mayChange === true) this.#onFailure(entries.find(toFailureName(key)), child);
     return unwrap(outcome.stored);
+  }
+
+  /** @param entry is absent if the failure was too large to store */
+  #onFailure(entry: JournalEntry | undefined, { taskIds = [] }: ChildCall<unknown>): void {
+    this.#lastFailure = entry;
+    if (entry?.order !== undefined) this.#replay.history.addChildFailure({ order: entry.order, taskIds });
   }
 
   /**

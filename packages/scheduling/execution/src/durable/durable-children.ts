@@ -163,7 +163,12 @@ export class DurableChildren {
       };
     };
     const subject = `all ${children.map(({ key }) => JSON.stringify(key)).join()}`;
-    return this.#parent.outcomes.settle(call, { subject, kind: 'wait', fetch });
+    return this.#parent.outcomes.settle(call, {
+      subject,
+      kind: 'wait',
+      fetch,
+      taskIds: children.map(({ taskId }) => taskId),
+    });
   }
 
   /** A child that an earlier pass has submitted ignores the arguments of a replay, such as a delay that is negative by now. */
@@ -260,7 +265,7 @@ class DurableChild extends ChildTask<unknown> {
         const value = await this.readStatus({ call, ...known });
         return value && { value, at: value.finishedAt, mayChange: value.outcome !== 'succeeded' };
       };
-      return outcomes.settle(call, { subject: `result ${this.key}`, kind: 'wait', fetch });
+      return outcomes.settle(call, { subject: `result ${this.key}`, kind: 'wait', fetch, taskIds: [this.taskId] });
     });
   }
 

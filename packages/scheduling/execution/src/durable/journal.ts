@@ -35,7 +35,7 @@ export interface Journal {
   now(): number;
   /**
    * Aborted when the task is cancelled, and before `load` resolves if it already was. The attempt continues, so that it
-   * can clean up. The task finishes as `cancelled` whatever the attempt returns.
+   * can clean up. A handler's attempt may still succeed, if the cancellation has interrupted nothing.
    */
   readonly cancellation: AbortSignal;
   /**

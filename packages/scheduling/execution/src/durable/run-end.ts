@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { JournalEntry } from '@reeve/tasks';
 import {
   findRunEnd,
+  guessCleanUp,
   INTERRUPTION_ENTRY,
   isHandlerStep,
   RUN_END_ENTRY,
@@ -12,11 +13,15 @@ import {
 import type { StepRoles } from './call-history.ts';
 import type { Replay, ReplayEnd } from './replay.ts';
 
+/** Keeps the entry well below the size limit. */
+const SETTLED_CHILDREN_MAX = 2_000;
+
 export const EMPTY_RUN_END: RunEnd = {
   cleanUp: [],
   suspected: [],
   reached: [],
   caught: [],
+  settledChildren: [],
   isCauseUnknown: false,
   guardsRetry: false,
 };
@@ -44,14 +49,25 @@ export async function recordRunEnd(
   const reached = new Set(toOrders(history.steps));
   // This attempt may have ended sooner than the one before.
   const merge = (kind: 'cleanUp' | 'suspected' | 'caught') => [
-    ...previous[kind].filter((order) => !reached.has(order)),
+    ...previous[kind].filter((order) => previous.reached.includes(order) && !reached.has(order)),
     ...toOrders(roles[kind]),
   ];
-  const lists = { cleanUp: merge('cleanUp'), suspected: merge('suspected'), caught: merge('caught') };
+  const awaited = roles.caughtChildren.flatMap(({ taskIds }) => taskIds);
+  const children = awaited.length <= SETTLED_CHILDREN_MAX ? roles.caughtChildren : [];
+  const settledChildren = children.length === 0 ? [] : awaited;
+  const lists = {
+    cleanUp: merge('cleanUp'),
+    suspected: merge('suspected'),
+    caught: [...merge('caught'), ...children.map(({ order }) => order)],
+  };
   const allReached = [...new Set([...previous.reached, ...reached])];
   const guardsRetry = (mayBeRetried || previous.guardsRetry) && allReached.length > 0;
-  const isNeeded = guardsRetry || earlierRuns !== undefined || Object.values(lists).some(({ length }) => length > 0);
-  const end = { ...lists, reached: allReached, isCauseUnknown: roles.isCauseUnknown, guardsRetry };
+  const isNeeded =
+    guardsRetry ||
+    guessCleanUp(entries.all).length > 0 ||
+    earlierRuns !== undefined ||
+    Object.values(lists).some(({ length }) => length > 0);
+  const end = { ...lists, settledChildren, reached: allReached, isCauseUnknown: roles.isCauseUnknown, guardsRetry };
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
 }
 

@@ -8,13 +8,12 @@ import {
   isSettledChild,
   isWorkflow,
   type Layout,
-  RecordError,
   type RecordResult,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
-import { findCleanUpSteps } from '@reeve/tasks/journal';
+import { findCleanUpSteps, findRunEnd } from '@reeve/tasks/journal';
 import type { SubmittedStep } from '@reeve/workflows';
 import { childId } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
@@ -22,7 +21,7 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { listTaskIds } from '../query/task-records.ts';
 import type { CleanUpStep } from '../results/task-handle.ts';
 import { ChildListings } from './child-listings.ts';
-import { ignoreChanged } from './failed-children.ts';
+import { ignoreChanged, ignoreUnreadable } from './failed-children.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
@@ -90,7 +89,10 @@ export class CleanUpFinder {
     const resumed = (await this.#listChildren(taskId, task, options)).filter(
       ({ attached, order, status }) => attached && order > journalZxid && status && !isSettledChild(status),
     );
-    return { steps: findCleanUpSteps(journal?.entries ?? []), resumed: resumed.map((child) => child.taskId) };
+    const entries = journal?.entries ?? [];
+    const settled = new Set(findRunEnd(entries)?.settledChildren);
+    const retried = resumed.map((child) => child.taskId).filter((child) => !settled.has(child));
+    return { steps: findCleanUpSteps(entries), resumed: retried };
   }
 
   async #inspectWorkflow(task: FinishedTask, options: CallOptions): Promise<Findings> {
@@ -168,12 +170,6 @@ function toChild(
   if (spec?.kind !== 'found' || spec.value.parent === undefined) return undefined;
   const { parent, attached = false, tags } = spec.value;
   return { taskId, parent, attached, tags, order: spec.czxid, status: full && { ...full, result: undefined } };
-}
-
-/** A replay fails on such a journal, so its retry passes nothing. */
-function ignoreUnreadable(error: unknown): undefined {
-  if (error instanceof RecordError) return undefined;
-  throw error;
 }
 
 /** Explains the clean-up steps that the retry of a task has passed. */

@@ -5,6 +5,7 @@ import {
   existAll,
   isRetriedSince,
   readAll,
+  readJournal,
   runNumber,
   TaskStore,
   TaskStoreError,
@@ -13,10 +14,12 @@ import {
 import {
   classifyWork,
   decodeRetried,
+  findRunEnd,
   hasSerialKey,
   isSettledChild,
   isWorkflow,
   type Layout,
+  RecordError,
   type RecordResult,
   type Retried,
   type TaskId,
@@ -77,9 +80,25 @@ export class FailedChildren {
 
   /** Waits for those that are being cancelled with the parent. Returns none for a workflow, which retries its steps itself. */
   async find(parent: FinishedParent, options: CallOptions): Promise<readonly FailedChild[]> {
-    if (parent.journalZxid !== undefined) return this.#findStopped(parent, options);
+    if (parent.journalZxid !== undefined)
+      return this.#dropSettled(parent, await this.#findStopped(parent, options), options);
     await this.#awaitDescendants(parent, options);
     return [];
+  }
+
+  /** Leaves out the children whose failure the handler has caught and built on. Its replay keeps that branch. */
+  async #dropSettled(
+    { taskId }: FinishedParent,
+    children: readonly FailedChild[],
+    options: CallOptions,
+  ): Promise<readonly FailedChild[]> {
+    if (children.length === 0) return children;
+    const journal = await this.#connection.run(
+      (client, request) => readJournal(client, { layout: this.#layout, taskId }, request).catch(ignoreUnreadable),
+      options,
+    );
+    const settled = new Set(findRunEnd(journal?.entries ?? [])?.settledChildren);
+    return children.filter((child) => !settled.has(child.taskId));
   }
 
   async #awaitDescendants(parent: FinishedParent, options: CallOptions): Promise<void> {
@@ -162,6 +181,12 @@ export class FailedChildren {
       cancelledZxid: isCancelled ? status.czxid : undefined,
     };
   }
+}
+
+/** The worker reports such a journal. */
+export function ignoreUnreadable(error: unknown): undefined {
+  if (!(error instanceof RecordError)) throw error;
+  return undefined;
 }
 
 /** An older child belongs to a journal that a fresh retry has discarded. */

@@ -1,5 +1,5 @@
 /** What a journal says about the clean-up of its task. Steps are named by their `order`, which bounds the size of a list. */
-import type { JournalEntry } from '../records/task.ts';
+import type { JournalEntry, TaskId } from '../records/task.ts';
 import {
   EARLIER_RUNS_ENTRY,
   INTERRUPTION_ENTRY,
@@ -8,6 +8,9 @@ import {
   RUN_END_ENTRY,
   toStepLabel,
 } from './entry-names.ts';
+
+/** More steps than this after a failure are rather the handler's further work than its clean-up. */
+const GUESSED_STEPS_MAX = 10;
 
 /** The steps of `catch` and `finally` blocks. */
 export interface CleanUpSteps {
@@ -21,8 +24,10 @@ export interface CleanUpSteps {
 export interface RunEnd extends CleanUpSteps {
   /** The steps that the handler reached. */
   readonly reached: readonly number[];
-  /** The failed steps that the handler caught and built on. */
+  /** The failures of steps and children that the handler caught and built on. */
   readonly caught: readonly number[];
+  /** The children behind those failures, which a retry of the task leaves as they are. */
+  readonly settledChildren: readonly TaskId[];
   /** Whether the handler threw an error of its own, which one of `caught` may have caused. */
   readonly isCauseUnknown: boolean;
   /** Whether the next attempt has to reach the same steps before it does anything new. */
@@ -65,12 +70,29 @@ export function listCleanUp(entries: readonly JournalEntry[]): CleanUpSteps {
 }
 
 /**
+ * The steps after the last failure of a finished task whose handler has not described its end. It was forced to stop, has
+ * crashed, or ran on a worker of version 1.2.
+ */
+export function guessCleanUp(entries: readonly JournalEntry[]): readonly number[] {
+  if (entries.some(({ name }) => name === RUN_END_ENTRY || name === INTERRUPTION_ENTRY)) return [];
+  const steps = entries.filter(isHandlerStep).toSorted(({ order: a = 0 }, { order: b = 0 }) => a - b);
+  const failed = steps.findLast(({ state }) => state === 'failed');
+  if (failed?.finishedAt === undefined) return [];
+  const { finishedAt } = failed;
+  const later = steps.slice(steps.indexOf(failed) + 1).filter(({ startedAt }) => startedAt >= finishedAt);
+  return later.length > GUESSED_STEPS_MAX ? [] : later.flatMap(({ order }) => order ?? []);
+}
+
+/**
  * Returns the entries of the clean-up that a manual retry cannot take into account: the steps of `catch` and `finally`
  * blocks, and each undo that began and did not succeed.
  */
-export function findCleanUpEntries(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+export function findCleanUpEntries(
+  entries: readonly JournalEntry[],
+  guessed: readonly number[] = [],
+): readonly JournalEntry[] {
   const { cleanUp, suspected } = listCleanUp(entries);
-  const orders = new Set<number | undefined>([...cleanUp, ...suspected]);
+  const orders = new Set<number | undefined>([...cleanUp, ...suspected, ...guessed]);
   return entries.filter((entry) =>
     parseUndoName(entry.name) === undefined
       ? isHandlerStep(entry) && orders.has(entry.order)
@@ -78,9 +100,9 @@ export function findCleanUpEntries(entries: readonly JournalEntry[]): readonly J
   );
 }
 
-/** The names of `findCleanUpEntries`, for display. A retry of the task is safe if there are none. */
+/** The names of the clean-up steps of a finished task, for display. Its retry is safe if there are none. */
 export function findCleanUpSteps(entries: readonly JournalEntry[]): readonly string[] {
-  return findCleanUpEntries(entries).map(({ name }) => toStepLabel(name));
+  return findCleanUpEntries(entries, guessCleanUp(entries)).map(({ name }) => toStepLabel(name));
 }
 
 /** Whether the entry is a step that is not an undo. Undos are numbered apart from the handler's own outcomes. */

@@ -1,6 +1,7 @@
 import type { JournalEntry } from '../records/task.ts';
-import { type EarlierRuns, findEarlierRuns, findRunEnd, isHandlerStep, listCleanUp } from './clean-up.ts';
+import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
 import { EARLIER_RUNS_ENTRY, parseUndoName } from './entry-names.ts';
+import { listUndoneSteps } from './undo.ts';
 
 const FAILED_NAMES_MAX = 100;
 const DISCARDED_MAX = 10_000;
@@ -16,9 +17,7 @@ export function toReopened({ name, kind, startedAt }: JournalEntry, generation: 
  */
 export function toResumedJournal(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const end = findRunEnd(entries);
-  const undone = new Set(
-    entries.flatMap(({ name, state }) => (state === 'succeeded' ? (parseUndoName(name) ?? []) : [])),
-  );
+  const undone = listUndoneSteps(entries);
   const caught = new Set<number | undefined>(end?.caught);
   const isFailure = ({ name, state, order }: JournalEntry) =>
     state === 'failed' && order !== undefined && parseUndoName(name) === undefined;
@@ -45,7 +44,7 @@ function describeEarlierRuns(
   const kept = new Set(resumed.map(({ order }) => order));
   const listed = listCleanUp(entries);
   const cleanUp = listed.cleanUp.filter((order) => kept.has(order));
-  const suspected = listed.suspected.filter((order) => kept.has(order));
+  const suspected = [...listed.suspected, ...guessCleanUp(entries)].filter((order) => kept.has(order));
   if (cleanUp.length + suspected.length + doubtful.length === 0) return [];
   const own = entries.filter(({ name }) => parseUndoName(name) === undefined);
   const orders = own.flatMap(({ order }) => order ?? []);

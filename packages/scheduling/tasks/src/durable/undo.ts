@@ -39,6 +39,10 @@ function findUndoing(entries: readonly JournalEntry[]): JournalEntry | undefined
   return entries.find(({ name }) => name === UNDOING_ENTRY);
 }
 
+export function listUndoneSteps(entries: readonly JournalEntry[]): ReadonlySet<string> {
+  return new Set(entries.flatMap(({ state, undoes }) => (state === 'succeeded' ? (undoes ?? []) : [])));
+}
+
 /** The steps whose undo has not ended, in the order in which to undo them: the interrupted ones, and then the latest. */
 export function listStepsToUndo(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const ended = new Set(entries.filter(({ state }) => state !== 'pending').map(({ name }) => name));

@@ -313,7 +313,9 @@ function buildCancelled(
   const { cancellation } = attempt.assignment;
   // An error with a cause already says what ended the clean-up.
   const incomplete = error.cause === undefined ? describeCleanUp(attempt, cause) : '';
-  const message = `${error.message}${describeCanceller(cancellation ?? {})}${incomplete}`;
+  // The canceller belongs to the first clause, which a note about the clean-up may follow.
+  const { length } = error.message.startsWith(CANCELLED.message) ? CANCELLED.message : error.message;
+  const message = `${error.message.slice(0, length)}${describeCanceller(cancellation ?? {})}${error.message.slice(length)}${incomplete}`;
   return buildFinal(attempt, 'cancelled', { error: { ...error, message }, cancellation, now });
 }
 

@@ -1,0 +1,84 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { startReeve, type TestReeve } from '@reeve/library/testing';
+import type { DurableTaskHandle } from '@reeve/sdk';
+import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
+import { Member } from '../fleet.ts';
+
+jest.setTimeout(90_000);
+
+const HANDLERS = fileURLToPath(new URL('../fixtures/undo-handlers.mjs', import.meta.url));
+
+let cluster: TestReeve;
+
+beforeAll(async () => {
+  cluster = await startReeve({ handlers: { unused: () => {} } });
+  atTestEnd(cluster.stop);
+  const worker = new Member('worker', 'worker', ['--connect', cluster.connect, '--handlers', HANDLERS, '--slots', '1']);
+  worker.start();
+  atTestEnd(() => worker.stop());
+  await worker.ready();
+}, 90_000);
+
+async function submit(handler: string, faults: readonly string[]) {
+  const directory = temporaryDirectory();
+  for (const fault of faults) writeFileSync(join(directory, fault), '');
+  const task = await cluster.reeve.submit(handler, directory);
+  const takeLog = () => {
+    const lines = readFileSync(join(directory, 'log'), 'utf8').trim().split('\n');
+    rmSync(join(directory, 'log'));
+    return lines;
+  };
+  return { task, takeLog, repair: () => faults.map((fault) => rmSync(join(directory, fault))) };
+}
+
+function untilWaiting(task: DurableTaskHandle): Promise<unknown> {
+  const isWaiting = async () =>
+    (await task.steps()).entries.some(({ name, state }) => name === 'ship' && state === 'pending');
+  return eventually(isWaiting, { what: 'the task waits', deadlineMs: 40_000 });
+}
+
+describe('a durable handler in a child process', () => {
+  test('undoes its steps after a step and then an undo have killed the process, and again after a retry', async () => {
+    const { task, takeLog } = await submit('book', ['kill charge', 'kill release']);
+    const { outcome, error } = await task.finished();
+    expect([outcome, error?.message]).toEqual(['failed', expect.not.stringContaining('undo')]);
+    const undone = ['refund undefined', 'release RESERVE', 'release RESERVE'];
+    expect(takeLog()).toEqual(['reserve', 'mail', 'charge', ...undone]);
+    await task.retry();
+    await untilWaiting(task);
+    await task.cancel({ by: 'ada' });
+    expect(await task.finished()).toMatchObject({ outcome: 'cancelled', cancellation: { by: 'ada' } });
+    expect(takeLog()).toEqual(['reserve', 'charge', 'refund CHARGE', 'release RESERVE']);
+    expect((await task.steps()).entries.flatMap(({ undoes }) => undoes ?? [])).toEqual(['charge', 'reserve']);
+  });
+
+  test('names an undo that has failed after a cancellation', async () => {
+    const { task } = await submit('book', ['fail refund']);
+    await untilWaiting(task);
+    await task.cancel({ by: 'ada' });
+    expect((await task.finished()).error?.message).toBe(
+      'The task was cancelled by ada; the undo of step "charge" did not complete: refund is down',
+    );
+    expect((await task.steps()).entries.filter(({ cleanUp }) => cleanUp)).toMatchObject([{ undoes: 'charge' }]);
+  });
+
+  test('undoes nothing after a forced cancellation', async () => {
+    const { task, takeLog } = await submit('book', []);
+    await untilWaiting(task);
+    await task.cancel({ force: true });
+    await task.finished();
+    expect(takeLog()).toEqual(['reserve', 'mail', 'charge']);
+  });
+
+  test('is retried without the child whose failure it had caught', async () => {
+    const { task, takeLog, repair } = await submit('pay', ['fail card', 'fail ship']);
+    await task.finished();
+    repair();
+    await task.retry();
+    await task.result();
+    expect(takeLog()).toEqual(['card', 'invoice', 'ship', 'ship']);
+  });
+});

@@ -37,7 +37,10 @@ describe('a wait that has lost a race', () => {
 
   test.each<[string, Flow]>([
     ['race', ({ waitForSignal, sleep }) => Promise.race([waitForSignal('a', APPROVE), sleep('patience', '1h')])],
-    ['any', ({ waitForSignal, step }) => Promise.any(new Set([waitForSignal('a', APPROVE), step('work', () => 1)]))],
+    [
+      'any',
+      ({ waitForSignal, step }) => Promise.any(new Set<unknown>([waitForSignal('a', APPROVE), step('w', () => 1)])),
+    ],
     [
       'a chain against an async function',
       ({ waitForSignal, sleep }) =>

@@ -26,7 +26,7 @@ test('waits that ended while the task was not running are delivered in the order
     suspend: () => {},
     record: async () => {},
     receive: async (entry) => ({ ...entry, state: 'succeeded' }),
-    findSignalTime: async ([name = '']) => sentAt[name],
+    findSignalTime: async ({ name }) => sentAt[name],
   };
   const waits = new DurableWaits({
     journal,

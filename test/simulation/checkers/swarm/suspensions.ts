@@ -54,7 +54,7 @@ function listRivals(subject: Subject, { calls }: Pass, { subjects }: Evidence): 
   return subjects.filter(
     (other) =>
       isAwaited(other) &&
-      (listQueues(other).some((queue) => limited.includes(queue)) ||
+      (listQueues(other).some((queue) => limited.some((own) => own === queue)) ||
         other.keys.some((key) => subject.keys.includes(key)) ||
         (other.task.spec.needs && subject.task.spec.needs)),
   );

@@ -4,7 +4,7 @@ import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
 
-test('onError hears of each failed try of a step once, and steps() lists them', async () => {
+test('onError hears of each failed try of a step once, and steps() lists them even after a manual retry', async () => {
   const { reeve, connect, stop } = await startReeve();
   atTestEnd(stop);
   const refuse = () => Promise.reject(Object.assign(new Error('refused'), { responseBody: 'no credit' }));
@@ -24,4 +24,11 @@ test('onError hears of each failed try of a step once, and steps() lists them', 
     const failedTries = [1, 2].map((attempt) => ({ attempt, fields: { responseBody: 'no credit' } }));
     expect((await task.steps()).entries).toMatchObject([{ failedTries }]);
   }
+  const [task] = tasks;
+  const fixed = durableHandler({ run: (_, { step }) => step('model', () => 'answer') });
+  const next = await runWorker({ connect, handlers: { awaited: fixed }, signals: [] });
+  await task?.retry();
+  await task?.result();
+  expect((await task?.steps())?.entries).toMatchObject([{ value: 'answer', failedTries: [{}, {}] }]);
+  await next.drain();
 });

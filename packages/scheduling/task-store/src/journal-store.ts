@@ -18,6 +18,7 @@ import {
 import { hashEntryName } from './entry-hash.ts';
 import { addBucket } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
+import { PastTries } from './past-tries.ts';
 import { readJournal, type StoredJournal } from './read-journal.ts';
 import { readAll, toRecordResult } from './read-records.ts';
 import { type Inbox, SignalStore } from './signal-store.ts';
@@ -47,6 +48,7 @@ export class JournalStore {
   readonly #signals: SignalStore;
   /** The names whose znodes are known to exist. */
   readonly #recorded = new Set<string>();
+  readonly #pastTries = new PastTries();
   /** Signal waits whose decision was sent, and may have been written. */
   readonly #inDoubt = new Set<string>();
   /** The signal waits that a sender may find open. */
@@ -92,6 +94,7 @@ export class JournalStore {
     // The new run may never reach a wait of the last one, so each is closed until it does.
     const close = (entry: JournalEntry) => (isOpenWait(entry) ? toClosed(entry) : entry);
     const entries = isOwn ? toResumedJournal(stored.entries).map(close) : [];
+    if (isOwn) this.#pastTries.remember(stored.entries, entries);
     const kept = new Set(entries.map(({ name }) => name));
     const parts: TransactionPart[] = [
       {
@@ -181,7 +184,7 @@ export class JournalStore {
   /** `conflict`: one of the `more` operations was refused. */
   async #record(entry: JournalEntry, more: readonly TransactionPart[]): Promise<'recorded' | 'conflict' | Taken> {
     const { name } = entry;
-    const write = { path: this.#path(name), data: encodeStep(entry) };
+    const write = { path: this.#path(name), data: encodeStep(this.#pastTries.addTo(entry)) };
     if (isOpenWait(entry)) this.#open.add(name);
     if (isPendingWait(entry)) this.#pending.add(name);
     // A create whose reply was lost may have succeeded.

@@ -111,12 +111,9 @@ export class DurableAttempt {
   /** Returns the payload with which the task began. Only the first attempt calls `parse`. @throws AttemptError */
   resolvePayload(schema: Schema | undefined, parse: () => Promise<unknown>): Promise<unknown> {
     const { payload: input, message } = this.#attempt;
-    const onRefused = () =>
-      this.#attempt.logger.warn(
-        'The schema refuses the payload of a task that has begun. The task continues with the recorded data.',
-      );
+    const warn = (text: string) => this.#attempt.logger.warn(text);
     const [journal, loaded] = [this.#journal, this.#loaded];
-    return resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, onRefused });
+    return resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, warn });
   }
 
   /** Runs the handler from the top. Resolves to undefined if it was suspended. */

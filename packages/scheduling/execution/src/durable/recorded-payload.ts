@@ -11,6 +11,9 @@ import { build, needsSchema, type Recipe, toRecipe } from './payload-recipe.ts';
 /** The recipe of a long list repeats itself, and would otherwise need the blob store where the payload does not. */
 const COMPRESS_FROM_LENGTH = 2_048;
 const FROM_SCHEMA: Recipe = ['opaque'];
+const REFUSED = 'The schema refuses the payload of a task that has begun. The task continues with the recorded data.';
+const TOO_LARGE =
+  "The schema's changes to the payload are too large to record, so each replay runs the schema again. Generate no values in it, or enable the blob store.";
 
 export interface PayloadRequest {
   /** The payload as it was submitted. */
@@ -22,8 +25,7 @@ export interface PayloadRequest {
   readonly loaded: LoadedJournal;
   /** The number of the attempt, which counts resumptions. */
   readonly attempt: number;
-  /** Called if the payload needs its schema, and the schema refuses it by now. */
-  readonly onRefused: () => void;
+  readonly warn: (message: string) => void;
 }
 
 /** Validates the payload of a task that has not begun, and records the result. @throws AttemptError */
@@ -39,17 +41,17 @@ export async function resolvePayload(request: PayloadRequest): Promise<unknown> 
   const original = copy(input);
   const payload = await (hasBegun ? restore(FROM_SCHEMA, request) : request.parse());
   await record(describe(payload, original), request).catch((error: unknown) => {
-    // Without a blob store, a very large record does not fit.
-    if (error instanceof MisuseError) return record(FROM_SCHEMA, request);
-    throw error;
+    if (!(error instanceof MisuseError)) throw error;
+    request.warn(TOO_LARGE);
+    return record(FROM_SCHEMA, request);
   });
   return payload;
 }
 
-async function restore(recipe: Recipe, { input, schema, onRefused }: PayloadRequest): Promise<unknown> {
+async function restore(recipe: Recipe, { input, schema, warn }: PayloadRequest): Promise<unknown> {
   if (!needsSchema(recipe)) return build(recipe, { input, output: undefined });
   const checked = schema && (await checkStored(schema, copy(input)).catch(() => undefined));
-  if (schema !== undefined && checked?.ok !== true) onRefused();
+  if (schema !== undefined && checked?.ok !== true) warn(REFUSED);
   return build(recipe, { input, output: checked?.ok === true ? checked.value : undefined });
 }
 

@@ -157,9 +157,33 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'signal-not-deleted': {
     bug: 'a signal is consumed twice',
-    patches: [{ find: "[{ op: 'delete', path: winner.path }]", replace: '[]' }],
+    patches: [{ find: "[{ op: 'delete', path: consumed.path }]", replace: '[]' }],
     profile: 'durable',
     rules: ['signal-once'],
+  },
+  'second-answer-accepted': {
+    bug: 'a wait accepts a second answer before its worker has recorded the first',
+    patches: [
+      remove(' || answered.has(hashEntryName(entry.name))'),
+      {
+        find: "{ op: 'create', ...pending },",
+        replace: "{ op: 'create', ...pending, path: pending.path + '~' + receipt },",
+      },
+    ],
+    plan: 'answers.plan',
+    rules: ['answer'],
+  },
+  'loser-consumes-signal': {
+    bug: 'a wait that has lost a race consumes the next signal',
+    patches: [remove('watchRaces();')],
+    plan: 'answers.plan',
+    rules: ['lost-race'],
+  },
+  'parent-blocks-child': {
+    bug: 'a parent lingers although it holds the place that its child needs',
+    patches: [{ find: 'if (isBlocking === true &&', replace: 'if (false &&' }],
+    plan: 'answers.plan',
+    rules: ['suspended-late'],
   },
   'suspended-task-skips-clean-up': {
     bug: 'the primary ends a cancelled suspended task itself',

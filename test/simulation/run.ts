@@ -201,7 +201,7 @@ class Run {
       retainMax: this.#setup.retainMax,
       tasks: ledger.tasks,
       calls: history.calls,
-      hasOneClock: this.#setup.clockSkewMs === 0,
+      hasBlobStore: this.#store !== undefined,
     };
   }
 

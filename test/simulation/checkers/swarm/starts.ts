@@ -73,11 +73,9 @@ function* checkOverlap(subject: Subject, { subjects, processPauses }: Evidence):
 }
 
 /** While the blob store fails, a task whose handler has returned, or will not start, takes no room in its queue. */
-function mayAwaitStore({ assignments, passes, task, run }: Subject, atMs: number, { calm }: Evidence): boolean {
-  const { work } = task.spec;
-  const usesStore = ((work?.kind === 'handler' && work.payloadBlob) || run.status?.resultBlob) !== undefined;
+function mayAwaitStore({ assignments, passes }: Subject, atMs: number, { hasBlobStore, calm }: Evidence): boolean {
   const assigned = assignments.find(({ from, to }) => from <= atMs && atMs < to);
-  if (!usesStore || assigned === undefined || calm.covers({ from: assigned.from, to: atMs })) return false;
+  if (!hasBlobStore || assigned === undefined || calm.covers({ from: assigned.from, to: atMs })) return false;
   return !passes.some(
     ({ start, end }) => assigned.from <= start.atMs && start.atMs < assigned.to && timeOf(end) > atMs,
   );

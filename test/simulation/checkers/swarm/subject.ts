@@ -60,8 +60,7 @@ export interface Evidence extends Observations {
   readonly retainMax: number;
   /** All tasks, also those that are not generated. */
   readonly tasks: Ledger['tasks'];
-  /** Whether the wall clocks of all processes agree. */
-  readonly hasOneClock: boolean;
+  readonly hasBlobStore: boolean;
 }
 
 /** A delay counts from the submitter's clock if the submission reaches the coordinators within this time. */

@@ -27,6 +27,21 @@ const follower = (id: number, zxid = '0x300000010') =>
 const looking = (id: number) => memberView(`m${id}:1`, NOT_SERVING, NOT_SERVING);
 const gone = (id: number) => memberView(`m${id}:1`, undefined, undefined);
 
+test('ensembleView() tells a member that catches up from one without a leader, and reports a mismatch', () => {
+  const down = 'This ZooKeeper instance is not currently serving requests\n';
+  const answers = [
+    'Mode: leader\nMismatch: the data of members 1, 2 differs at zxid 0x5\n',
+    `${down}Synchronizing: with member 1\n`,
+    down,
+  ];
+  const { members } = ensembleView(answers.map((srvr, id) => memberView(`host${id}:2181`, srvr, undefined)));
+  expect(members.map(({ problem }) => problem)).toEqual([
+    'reports that the data of members 1, 2 differs at zxid 0x5',
+    'is catching up',
+    'has no leader',
+  ]);
+});
+
 describe('ensembleView()', () => {
   test('is healthy when all voting members have caught up', () => {
     const view = ensembleView([leader(), follower(2), follower(3)]);

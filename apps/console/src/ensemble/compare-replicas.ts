@@ -11,6 +11,7 @@ const comparisonSchema = z.object({
     z.object({
       id: z.number(),
       digest: z.string().optional(),
+      isCopy: z.boolean(),
       verdict: z.enum(['agrees', 'differs', 'disputed', 'absent']),
     }),
   ),

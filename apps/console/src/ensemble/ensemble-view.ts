@@ -97,7 +97,9 @@ function describeProblem(member: MemberView, { leader, learner }: LeaderContext)
   const clusters = new Set([member.clusterId, leader?.clusterId]);
   if (clusters.size > 1 && !clusters.has(undefined)) return OTHER_CLUSTER;
   if (member.pressure?.level === 'critical') return describeShortage(member.pressure);
-  if (member.state === 'not_serving') return learner === undefined ? 'has no leader' : 'is catching up';
+  if (member.state === 'not_serving') {
+    return learner === undefined && !member.isSynchronizing ? 'has no leader' : 'is catching up';
+  }
   if (member.role === 'read-only') return 'is read-only';
   if (member.role === 'leader' && member !== leader) return 'is a stale leader';
   const lag = learner === undefined ? '' : describeLag(learner);

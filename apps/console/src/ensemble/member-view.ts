@@ -41,6 +41,8 @@ export interface MemberView {
   readonly clusterId?: string | undefined;
   /** Why it cannot join the ensemble, and what to do. */
   readonly obstacle?: { readonly code: string; readonly message: string } | undefined;
+  /** Present while it receives the leader's history. */
+  readonly isSynchronizing?: true;
   /** Present for a leader whose members have different data, while no majority shows which is right. */
   readonly mismatch?: string;
   /** Present for a leader that allows `mntr`. */
@@ -71,6 +73,7 @@ export function memberView(address: string, srvr: string | undefined, mntr: stri
     leading: role === 'leader' ? parseLeader(figures) : undefined,
     ...parsePressure(srvr ?? ''),
     ...parseMismatch(srvr ?? ''),
+    ...(/^Synchronizing: /m.test(srvr ?? '') && { isSynchronizing: true }),
   };
 }
 

@@ -1,5 +1,6 @@
 import { aclBypass, type Resources } from '@reeve/tree';
 import {
+  bool,
   buffer,
   type Codec,
   type Fields,
@@ -57,11 +58,13 @@ const moved = record({ session: sessionId });
  * resources, which answers with those that were missing. Version 1.1 rejects this message.
  */
 const capacity = record({ members: vector(record({ member: long, capacityBytes: long })) });
-/** A learner offers to compare its tree. It does so only on a link of a revision that has this and the next three. */
+/** A learner offers to compare its tree. It does so only on a link of a revision that has this and the next four. */
 const comparable = record({});
 /** The leader requests the digest of the tree at `zxid`. */
 const compare = record({ round: long, zxid: long });
-const digest = record({ round: long, digest: ustring });
+const digest = record({ round: long, digest: ustring, isCopy: bool });
+/** The learner's copy of a snapshot has the majority's digest. */
+const confirmed = record({});
 /** The learner's digest at `zxid` differs from the majority's. */
 const diverged = record({ zxid: long });
 
@@ -82,6 +85,7 @@ const records = {
   compare,
   digest,
   diverged,
+  confirmed,
 } as const;
 type Kind = keyof typeof records;
 const kinds = Object.keys(records) as readonly Kind[];

@@ -21,6 +21,8 @@ export interface ReplicaOptions extends WriteRules {
   readonly zab: ZabOptions;
   /** The zxid at which this member has diverged before. With it, the member stays out of the ensemble. */
   readonly divergedZxid?: number | undefined;
+  /** Whether the last stored `Outbox.origin` is `copied`. */
+  readonly isCopy?: boolean;
   /** Parses the server specifications in a membership. */
   readonly readPlace: ParseServerSpec;
   /** Derives a session's 16-byte password. Deterministic for a given id and secret. */

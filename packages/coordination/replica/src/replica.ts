@@ -115,7 +115,7 @@ export class Replica {
     });
     const shared = { options, context, sessionPassword, sessions, connections, proposals, proposer, closer, syncs };
     const { id } = options.zab;
-    this.#comparisons = new Comparisons({ id, tree, zab, outbox });
+    this.#comparisons = new Comparisons({ id, tree, zab, outbox, isCopy: options.isCopy ?? false });
     this.#learners = new LearnerRequests({ ...shared, id, zab, pressure, comparisons: this.#comparisons });
     this.#leaderService = new LeaderService({
       ...shared,
@@ -413,6 +413,7 @@ export class Replica {
     this.#disconnectAll();
     this.#frames.service = undefined;
     this.#lookingSinceMs = Number.POSITIVE_INFINITY;
+    this.#comparisons.setOrigin('copied');
     this.#recovery.begin();
   }
 

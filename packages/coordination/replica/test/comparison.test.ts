@@ -14,7 +14,7 @@ afterEach(() => void jest.restoreAllMocks());
 /** Starts an ensemble with one znode, and returns a function that changes that znode in one member's memory. */
 function start(size = 3, options: Partial<ReplicaOptions> = {}) {
   const loaded = jest.spyOn(Tree.prototype, 'loaded');
-  const ensemble = new TestEnsemble(size, options);
+  const ensemble = new TestEnsemble(size, options, { recentEntriesMax: 1 });
   const trees = [...new Set(loaded.mock.contexts as Tree[])];
   const client = ensemble.connect(ensemble.leader, { timeoutMs: 40_000 });
   ensemble.ask(client, 'create', { path: '/a', data: Buffer.from('intact'), acl: OPEN_ACL, flags: 0 });
@@ -86,6 +86,30 @@ describe('the comparison of replicas', () => {
     expect(ensemble.leader.differences).toMatchObject([{ kind: 'disputed' }]);
   });
 
+  test("does not let a copy of a damaged leader's snapshot outvote the intact member", () => {
+    const { ensemble, damage } = start();
+    const { leader } = ensemble;
+    const [intact, late] = ensemble.followers as [TestMember, TestMember];
+    ensemble.kill(late);
+    damage(leader);
+    ensemble.replace(late);
+    ensemble.pass(2 * ROUND_MS);
+    expect([leader, intact, late].map(standing)).toEqual(['leader', 'follower', 'follower']);
+    expect(verdicts(ensemble)).toEqual(['disputed', 'disputed', 'disputed']);
+  });
+
+  test('counts a copy again once a comparison has confirmed it', () => {
+    const { ensemble, damage } = start();
+    const [damaged, late] = ensemble.followers as [TestMember, TestMember];
+    ensemble.kill(late);
+    ensemble.replace(late);
+    ensemble.pass(5_000);
+    expect(ensemble.leader.replica.status().zab.tally.snapshotsSent).toBe(1);
+    damage(damaged);
+    ensemble.pass(ROUND_MS);
+    expect(standing(damaged)).toBe('diverged');
+  });
+
   test('keeps a member out that had diverged before its start', () => {
     const ensemble = new TestEnsemble(3, { divergedZxid: 7 });
     ensemble.pass(5_000);
@@ -107,7 +131,7 @@ describe('the comparison of replicas', () => {
 });
 
 describe('judgeDigests()', () => {
-  // One letter per member: its digest, in upper case for an observer, or "-" for none.
+  // One letter per member: its digest, in upper case for an observer, "-" for none, or "*" for a copy of "a".
   test.each([
     ['aab', 'agrees agrees differs'],
     ['abc', 'disputed disputed disputed'],
@@ -116,6 +140,10 @@ describe('judgeDigests()', () => {
     ['aabb', 'disputed disputed disputed disputed'],
     ['aaabc', 'agrees agrees agrees differs differs'],
     ['ab-AA', 'disputed disputed absent disputed disputed'],
+    ['ab*', 'disputed disputed disputed*'],
+    ['a-*', 'agrees absent agrees*'],
+    ['a**', 'agrees agrees agrees'],
+    ['bb*', 'agrees agrees differs*'],
     ['aa-BB', 'agrees agrees absent differs differs'],
   ])('judges %s as: %s', (letters, expected) => {
     const members = [...letters].map((letter, id) => ({
@@ -123,8 +151,10 @@ describe('judgeDigests()', () => {
       place: '',
       role: /[A-Z]/.test(letter) ? ('observer' as const) : ('participant' as const),
     }));
-    const digests = new Map([...letters.toLowerCase()].flatMap((letter, id) => (letter === '-' ? [] : [[id, letter]])));
-    const judged = judgeDigests(digests, { version: 0, members });
-    expect(judged.map(({ verdict }) => verdict).join(' ')).toBe(expected);
+    const digests = [...letters.toLowerCase()].flatMap((letter, id) =>
+      letter === '-' ? [] : [[id, { digest: letter === '*' ? 'a' : letter, isCopy: letter === '*' }] as const],
+    );
+    const judged = judgeDigests(new Map(digests), { version: 0, members });
+    expect(judged.map(({ verdict, isCopy }) => (isCopy ? `${verdict}*` : verdict)).join(' ')).toBe(expected);
   });
 });

@@ -36,15 +36,19 @@ export class TestEnsemble {
   readonly members: readonly TestMember[];
   readonly #clients = new Map<TestClient, { readonly member: TestMember; readonly arrivals: Arrival[] }>();
   readonly closed = new Set<TestClient>();
+  readonly #create: (id: MemberId) => Replica;
   #numbers = 0;
 
   constructor(size: number, options: Partial<ReplicaOptions> = {}, zabOptions: Partial<ZabOptions> = {}) {
     const members = Array.from({ length: size }, (_, at) => ({ id: at + 1, role: 'participant', place: '' }) as const);
-    this.members = members.map(({ id }) => {
+    this.#create = (id) => {
       const firstSessionId = `0${id}00000000000001` as SessionId;
       const zab = { ...ZAB_DEFAULTS, ...zabOptions, id, membership: { version: 0, members }, epochs: undefined };
       const own = { reconfiguration: 'offered', readPlace, firstSessionId, zab } as const;
-      const replica = new Replica({ ...testOptions, ...own, ...options });
+      return new Replica({ ...testOptions, ...own, ...options });
+    };
+    this.members = members.map(({ id }) => {
+      const replica = this.#create(id);
       return { id, replica, log: [], differences: [], dialling: undefined, links: new Map(), phase: 'up' };
     });
     for (const { replica } of this.members) replica.start(this.now);
@@ -112,6 +116,12 @@ export class TestEnsemble {
   kill(member: TestMember): void {
     member.phase = 'down';
     for (const [link, other] of [...member.links]) this.#cut(member, link, other);
+  }
+
+  /** Starts a killed member again with an empty disk. */
+  replace(member: TestMember): void {
+    Object.assign(member, { replica: this.#create(member.id), log: [], dialling: undefined, phase: 'up' });
+    member.replica.start(this.now);
   }
 
   /** Delivers messages and persists entries until the ensemble is idle. */

@@ -11,7 +11,7 @@ import {
   type ZabNote,
   type ZabOutbox,
 } from '@reeve/zab';
-import { reportDifference } from './differences.ts';
+import { reportDifference, writeOrigin } from './comparison-files.ts';
 import { LineageWriter } from './lineage-file.ts';
 import { sameMembers, writeDynamicConfig } from './peers/dynamic-config.ts';
 import type { EnsembleConfig } from './peers/ensemble-config.ts';
@@ -48,6 +48,8 @@ export class EnsembleIo {
   #timer: NodeJS.Timeout | undefined;
   #wakeAtMs = 0;
   #paused = false;
+  /** The messages that passed the framing, but that Zab could not decode. */
+  #invalidMessages = 0;
 
   constructor({ config, dataDirectory, logger, step, restart }: EnsembleIoOptions) {
     this.#config = config;
@@ -84,18 +86,19 @@ export class EnsembleIo {
   }
 
   get invalidFrames(): number {
-    return this.#peers.invalidFrames;
+    return this.#peers.invalidFrames + this.#invalidMessages;
   }
 
   /**
    * Persists the state that must be durable before any other part of the outbox takes effect. If that fails, it returns
    * `false` and restarts the member, and the rest of the outbox must be discarded.
    */
-  persist({ membership, secret, differences, zab }: Outbox): boolean {
+  persist({ membership, secret, origin, differences, zab }: Outbox): boolean {
     for (const difference of differences) reportDifference(difference, this.#dataDirectory, this.#logger);
     try {
       if (membership !== undefined) this.#reconfigured(membership);
       if (secret !== undefined) replaceSessionSecret(this.#dataDirectory, secret);
+      if (origin !== undefined) writeOrigin(this.#dataDirectory, origin);
       if (zab.epochs !== undefined) writeEpochs(this.#dataDirectory, zab.epochs);
     } catch (error) {
       const facts = { reason: messageOf(error), dataDirectory: this.#dataDirectory };
@@ -226,6 +229,7 @@ export class EnsembleIo {
   }
 
   #log({ level, message, facts }: ZabNote): void {
+    if (facts.event === 'member_message_invalid') this.#invalidMessages += 1;
     this.#logger[level]({ ...facts }, message);
   }
 }

@@ -77,7 +77,9 @@ export async function answer(
   if (!isAllowed(word, rules)) return `${word} is not executed because it is not in the whitelist.\n`;
   const { obstacle } = report;
   const blocked = word === 'srvr' && obstacle !== undefined ? `Blocked: ${obstacle.code}: ${obstacle.message}\n` : '';
-  if (!report.isServing && !AVAILABLE_WITHOUT_QUORUM.has(word)) return NOT_SERVING + formatShortages(report) + blocked;
+  if (!report.isServing && !AVAILABLE_WITHOUT_QUORUM.has(word)) {
+    return NOT_SERVING + formatShortages(report) + blocked + (word === 'srvr' ? formatSynchronization(report) : '');
+  }
   return word === 'stmk' ? setTraceMask(report, argument) : (await compose(word, report)) + blocked;
 }
 
@@ -208,6 +210,12 @@ function formatShortages(report: CoordinatorReport): string {
     .shortages()
     .map(({ resource, level, detail }) => `Pressure: ${resource} ${level}: ${detail}\n`)
     .join('');
+}
+
+function formatSynchronization(report: CoordinatorReport): string {
+  const { zabState, leader, own } = report.quorum() ?? {};
+  const isLearning = zabState === 'synchronization' && leader !== undefined && leader.id !== own?.id;
+  return isLearning ? `Synchronizing: with member ${leader.id}\n` : '';
 }
 
 function formatDispute({ comparison: { result } }: CoordinatorReport): string {

@@ -27,7 +27,7 @@ const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
   agrees: 'agrees',
   differs: 'differs from the majority, and has stopped serving',
   disputed: 'differs from another member, and there is no majority',
-  absent: 'not compared: it is not serving, lags behind, or runs a version before 1.3',
+  absent: 'not compared: it is stopped, behind or of an older version',
 };
 
 /** `reeve coordinator compare`. */
@@ -81,10 +81,14 @@ function formatComparison(view: ComparisonView, output: Pick<Output, 'colors' | 
   const columns = [
     { head: 'ID', text: ({ id }: ComparedMember) => String(id), align: 'right' },
     { head: 'DIGEST', text: ({ digest }: ComparedMember) => digest ?? '-' },
-    { head: 'RESULT', text: ({ verdict }: ComparedMember) => VERDICTS[verdict] },
+    { head: 'RESULT', text: describeVerdict },
   ] as const;
   const advice = view.stopped.map(({ address, message }) => `${address}: ${message}.`);
   return [summaries[view.status], renderTable(columns, view.members, output), ...advice].join('\n\n');
+}
+
+function describeVerdict({ verdict, isCopy }: ComparedMember): string {
+  return verdict === 'disputed' && isCopy ? "has copied a leader's data, and so does not count" : VERDICTS[verdict];
 }
 
 function noLeader(): CliError {

@@ -1,9 +1,9 @@
 import type { Tree } from '@reeve/tree';
 import { diverged, type MemberId, REVISIONS, type Zab } from '@reeve/zab';
 import { type MemberMessage, sendMemberMessage } from '../member-messages.ts';
-import type { Outbox } from '../outbox.ts';
+import type { DataOrigin, Outbox } from '../outbox.ts';
 import { OwnDigest } from './own-digest.ts';
-import { judgeDigests, type MemberVerdict } from './verdict.ts';
+import { judgeDigests, type MemberDigest, type MemberVerdict } from './verdict.ts';
 
 /** The pause between two rounds. */
 const PAUSE_MS = 10_000;
@@ -31,7 +31,7 @@ interface Round {
   readonly round: number;
   readonly zxid: number;
   readonly awaited: Set<MemberId>;
-  readonly digests: Map<MemberId, string>;
+  readonly digests: Map<MemberId, MemberDigest>;
   deadlineMs: number;
 }
 
@@ -40,6 +40,8 @@ export interface ComparisonsOptions {
   readonly tree: Tree;
   readonly zab: Zab;
   readonly outbox: Outbox;
+  /** Whether the data on disk is an unconfirmed copy. */
+  readonly isCopy: boolean;
 }
 
 type MessageOfKind<K extends MemberMessage['kind']> = Extract<MemberMessage, { kind: K }>;
@@ -63,10 +65,12 @@ export class Comparisons {
   /** When the next round is due. Undefined unless this member leads. */
   #dueMs: number | undefined;
   #hasDiverged = false;
+  #isCopy: boolean;
 
   constructor(options: ComparisonsOptions) {
     this.#options = options;
     this.#own = new OwnDigest(options.tree);
+    this.#isCopy = options.isCopy;
   }
 
   get hasDiverged(): boolean {
@@ -82,6 +86,7 @@ export class Comparisons {
     else this.#capable.delete(peer);
     this.#learners.delete(peer);
     this.#round?.awaited.delete(peer);
+    this.#round?.digests.delete(peer);
   }
 
   leads(): void {
@@ -98,6 +103,12 @@ export class Comparisons {
     this.#round = undefined;
     this.#result = undefined;
     this.#dueMs = undefined;
+  }
+
+  /** Records that a leader's snapshot replaces this member's data, or that a comparison has confirmed such a copy. */
+  setOrigin(origin: DataOrigin): void {
+    this.#isCopy = origin === 'copied';
+    this.#options.outbox.origin = origin;
   }
 
   /** Makes a leader begin a round as soon as the current one has ended. */
@@ -126,13 +137,13 @@ export class Comparisons {
 
   /** The leader's request follows its proposal of that zxid and precedes any later one, so the tree is not past it. */
   digestRequested(leader: MemberId, { round, zxid }: MessageOfKind<'compare'>): void {
-    this.#compute(zxid, (digest) => this.#send(leader, { kind: 'digest', round, digest }));
+    this.#compute(zxid, (digest) => this.#send(leader, { kind: 'digest', round, ...digest }));
   }
 
-  digestReceived(member: MemberId, { round: number, digest }: Omit<MessageOfKind<'digest'>, 'kind'>): void {
+  digestReceived(member: MemberId, { round: number, digest, isCopy }: Omit<MessageOfKind<'digest'>, 'kind'>): void {
     const round = this.#round;
     if (round?.round !== number || !round.awaited.delete(member)) return;
-    round.digests.set(member, digest);
+    round.digests.set(member, { digest, isCopy });
     for (const { id, verdict } of judgeDigests(round.digests, this.#options.zab.membership)) {
       if (verdict !== 'differs') continue;
       if (id === this.#options.id) this.diverged(round.zxid);
@@ -164,14 +175,14 @@ export class Comparisons {
     for (const learner of this.#learners) this.#send(learner, { kind: 'compare', round: round.round, zxid });
     this.#compute(zxid, (digest) => {
       round.deadlineMs = this.#nowMs + WAIT_MS_MAX;
-      this.digestReceived(id, { round: round.round, digest });
+      this.digestReceived(id, { round: round.round, ...digest });
     });
   }
 
-  #compute(zxid: number, then: (digest: string) => void): void {
+  #compute(zxid: number, then: (digest: MemberDigest) => void): void {
     const done = (digest: string): void => {
       this.#digests += 1;
-      then(digest);
+      then({ digest, isCopy: this.#isCopy });
     };
     this.#own.request({ zxid, done });
   }
@@ -183,6 +194,11 @@ export class Comparisons {
     if (isWaiting && this.#nowMs < deadlineMs) return;
     const result = { round, zxid, members: judgeDigests(digests, zab.membership) };
     if (isDisputed(result) && !isDisputed(this.#result)) outbox.differences.push({ kind: 'disputed', result });
+    for (const { id: member, isCopy } of result.members) {
+      if (isCopy || digests.get(member)?.isCopy !== true) continue;
+      if (member === id) this.setOrigin('confirmed');
+      else if (this.#learners.has(member)) this.#send(member, { kind: 'confirmed' });
+    }
     this.#result = result;
     this.#round = undefined;
     if (this.#learners.size > 0) this.#dueMs = Math.min(this.#dueMs ?? 0, this.#nowMs + PAUSE_MS);

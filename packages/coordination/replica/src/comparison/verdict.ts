@@ -1,9 +1,21 @@
 import type { MemberId, Membership } from '@reeve/zab';
 
+/** What one member contributes to a comparison. */
+export interface MemberDigest {
+  readonly digest: string;
+  /**
+   * Whether its data is a leader's snapshot that no comparison has confirmed since. It would repeat that leader's damage,
+   * so it does not count towards a majority.
+   */
+  readonly isCopy: boolean;
+}
+
 /** One member's part in a comparison. */
 export interface MemberVerdict {
   readonly id: MemberId;
   readonly digest: string | undefined;
+  /** Whether it is a copy that this comparison has not confirmed either. */
+  readonly isCopy: boolean;
   /**
    * `differs`: a majority of the voting members has another digest. `disputed`: the digests differ, and none has such a
    * majority. `absent`: the member gave none, because it is down, catching up or of an older release.
@@ -11,16 +23,20 @@ export interface MemberVerdict {
   readonly verdict: 'agrees' | 'differs' | 'disputed' | 'absent';
 }
 
-/** Judges the digests that members have computed at one zxid. Only voting members form the majority. */
-export function judgeDigests(digests: ReadonlyMap<MemberId, string>, { members }: Membership): MemberVerdict[] {
-  const votes = members.filter(({ role }) => role === 'participant').map(({ id }) => digests.get(id));
-  const distinct = [...new Set(digests.values())];
-  const majority = distinct.find((digest) => votes.filter((vote) => vote === digest).length * 2 > votes.length);
+/** Judges the digests that members have computed at one zxid. */
+export function judgeDigests(given: ReadonlyMap<MemberId, MemberDigest>, { members }: Membership): MemberVerdict[] {
+  const votes = members.filter(({ role }) => role === 'participant').map(({ id }) => given.get(id));
+  const distinct = [...new Set([...given.values()].map(({ digest }) => digest))];
+  const countVotes = (digest: string) => votes.filter((vote) => vote?.digest === digest && !vote.isCopy).length;
+  const isUnanimous = distinct.length === 1 && !votes.includes(undefined);
+  const majority = isUnanimous ? distinct[0] : distinct.find((digest) => countVotes(digest) * 2 > votes.length);
   const judge = (digest: string | undefined): MemberVerdict['verdict'] => {
     if (digest === undefined) return 'absent';
     if (distinct.length === 1 || digest === majority) return 'agrees';
     return majority === undefined ? 'disputed' : 'differs';
   };
-  const ids = new Set([...members.map(({ id }) => id), ...digests.keys()]);
-  return [...ids].map((id) => ({ id, digest: digests.get(id), verdict: judge(digests.get(id)) }));
+  return [...new Set([...members.map(({ id }) => id), ...given.keys()])].map((id) => {
+    const { digest, isCopy = false } = given.get(id) ?? {};
+    return { id, digest, isCopy: isCopy && digest !== majority, verdict: judge(digest) };
+  });
 }

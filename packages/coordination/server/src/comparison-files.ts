@@ -1,7 +1,21 @@
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatZxid, type Logger, messageOf } from '@reeve/base';
-import type { Difference } from '@reeve/replica';
-import { DIVERGED_FILE, nodeEpochDisk } from '@reeve/storage';
+import type { DataOrigin, Difference } from '@reeve/replica';
+import { COPIED_FILE, DIVERGED_FILE, nodeEpochDisk } from '@reeve/storage';
+
+/** Whether this member's data is a leader's snapshot that no comparison has confirmed. */
+export function readIsCopy(dataDirectory: string): boolean {
+  return existsSync(join(dataDirectory, COPIED_FILE));
+}
+
+/** Stores where this member's data comes from. A copy is marked durably, before its snapshot is installed. */
+export function writeOrigin(dataDirectory: string, origin: DataOrigin): void {
+  const file = join(dataDirectory, COPIED_FILE);
+  if (origin === 'confirmed') return rmSync(file, { force: true });
+  nodeEpochDisk.write(file, '');
+  nodeEpochDisk.syncDirectory(dataDirectory);
+}
 
 /** Returns the zxid at which this member's data was found to differ, if it was. A torn file counts too. */
 export function readDivergence(dataDirectory: string): number | undefined {

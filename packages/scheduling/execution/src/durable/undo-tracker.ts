@@ -9,10 +9,9 @@ import {
 } from '@reeve/tasks/journal';
 import { type AttemptResult, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 
-interface AttemptEnd {
+interface AttemptEnd extends Pick<FinalFailure, 'isCancelled' | 'incompleteStep'> {
   /** Whether the result would end the task, by its retry policy. */
   readonly isFinal: boolean;
-  readonly isCancelled: boolean;
   readonly now: number;
 }
 
@@ -45,14 +44,14 @@ export class UndoTracker {
     this.#entries.set(entry.name, isStepEntry(entry) ? withoutResult : entry);
   }
 
-  decide(result: AttemptResult, { isFinal, isCancelled, now }: AttemptEnd): TrackedResult {
+  decide(result: AttemptResult, { isFinal, now, ...facts }: AttemptEnd): TrackedResult {
     const entries = [...this.#entries.values()];
     const failure = result.kind === 'failed' ? result : undefined;
     const isUndoing = this.finalFailure !== undefined;
     if (isUndoing ? !isFinal && failure?.retry !== 'policy' : !isFinal) return { result };
     const decision = isUndoing
       ? continueUndo(entries, { error: failure?.error, now })
-      : failure && beginUndo(entries, { failure: { ...pickFailure(failure), isCancelled }, now });
+      : failure && beginUndo(entries, { failure: { ...pickFailure(failure), ...facts }, now });
     if (decision === undefined) return { result };
     const started = result.startedAt !== undefined && { startedAt: result.startedAt };
     if (decision.kind === 'resume')

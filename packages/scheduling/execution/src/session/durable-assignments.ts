@@ -130,7 +130,8 @@ export class DurableAssignments {
     if (server === undefined || server.undo.isEmpty || isAborted) return ended;
     const now = this.#options.clock.now();
     const isFinal = this.#isFinal(active, ended, now);
-    const { result, entry } = server.undo.decide(ended, { isFinal, isCancelled: cancellation !== undefined, now });
+    const facts = { isCancelled: cancellation !== undefined, incompleteStep: server.incompleteCleanUpStep };
+    const { result, entry } = server.undo.decide(ended, { isFinal, now, ...facts });
     if (entry === undefined) return result;
     const suspending = new AbortController();
     task.suspending = suspending;
@@ -180,13 +181,15 @@ export class DurableAssignments {
     const { cancellation, server } = task;
     // A record that claims keys which no master enforces would let an older debounced payload run after a newer one.
     const keepsKeys = this.#gate.masters.had('kept_keys') || (result.kind === 'failed' && result.wake !== undefined);
-    const hasFailedFirst = server?.undo.finalFailure?.isCancelled === false;
+    const failure = server?.undo.finalFailure;
+    const step = failure === undefined ? server?.incompleteCleanUpStep : failure.incompleteStep;
+    const hasFailedFirst = failure?.isCancelled === false;
     const mustCleanUp =
       cancellation !== undefined && cancellation.force !== true && !isWorkflow(active) && !hasFailedFirst;
     return {
       durable: keepsKeys ? toKind(active) : undefined,
       isCleaningUp: isCleaningUp(task),
-      cleanUp: mustCleanUp ? { step: server?.incompleteCleanUpStep } : undefined,
+      cleanUp: mustCleanUp ? { step } : undefined,
     };
   }
 

@@ -14,6 +14,8 @@ export interface FinalFailure {
   readonly holdKey?: string | undefined;
   /** Whether the task was cancelled by then. A later cancellation does not change its outcome. */
   readonly isCancelled: boolean;
+  /** The first step of its hand-written clean-up that had not succeeded. */
+  readonly incompleteStep?: Pick<JournalEntry, 'name' | 'error'> | undefined;
 }
 
 /** `resume`: record `entry`, and run the task again at `until`. */

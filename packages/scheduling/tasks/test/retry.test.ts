@@ -313,7 +313,7 @@ describe('completeAttempt() of a durable task', () => {
     ['deferral', { durable: 'handler', isCleaningUp: true }, keys.slice(1)],
     ['failure', { keptKeys: keys }, keys.slice(2)],
     ['deferral', {}, undefined],
-    ['failure', { keepOrder: true }, keys.slice(1)],
+    ['failure', { keepOrder: true }, keys.slice(1, 2)],
     ['deferral', { keepOrder: true, durable: 'handler' }, keys.slice(1)],
     ['suspension', { keepOrder: true, durable: 'workflow' }, keys],
   ] as const)('after a %s with %j keeps %j', (end, fields, keeps) => {

@@ -146,8 +146,9 @@ function isPredecessor(other: Subject, { task, from }: Subject): boolean {
   return unique !== undefined && !unique.while && other.task.spec.unique?.hash === unique.hash && other.from < from;
 }
 
-/** With `keepOrder`, no task with the same serial key starts between a task's first backoff or deferral and its end. */
-export function keepsOrder(subject: Subject, wait: Wait, evidence: Evidence): boolean {
+/** With `keepOrder`, no task with the same `serial` key starts between a task's first backoff or deferral and its end. */
+export function keepsOrder(subject: Subject, { wait, key }: { wait: Wait; key: string }, evidence: Evidence): boolean {
+  if (key.startsWith('debounce')) return false;
   const hasBackedOff = ({ cause, from }: Wait) => from <= wait.from && (cause === 'backoff' || cause === 'deferral');
   return Boolean(subject.args.keepOrder) && listWaits(subject, evidence).some(hasBackedOff);
 }
@@ -158,11 +159,13 @@ function keepsSerialPlace(
   window: Period,
 ): boolean {
   const keys = listSerialKeys(subject);
-  if (!listSerialKeys(other).some((key) => keys.includes(key))) return false;
+  const shared = listSerialKeys(other).filter((key) => keys.includes(key));
+  if (shared.length === 0) return false;
   const wait = listWaits(other, evidence).find(({ from, to }) => from <= window.from && window.to <= to);
-  if (wait === undefined || wait.cause === 'suspension' || keepsOrder(other, wait, evidence)) return true;
+  if (wait === undefined || wait.cause === 'suspension') return true;
+  if (shared.some((key) => keepsOrder(other, { wait, key }, evidence))) return true;
   // A durable task that has begun keeps its debounce key during a backoff, and all its serial keys during its clean-up.
-  const sharesDebounceKey = listSerialKeys(other).some((key) => key.startsWith('debounce') && keys.includes(key));
+  const sharesDebounceKey = shared.some((key) => key.startsWith('debounce'));
   const isKept = sharesDebounceKey || findCancellation(other, evidence).from <= wait.from;
   if (isKept && other.kind !== 'plain' && wait.cause !== 'first') return true;
   const isLater = other.run.start.position > subject.run.start.position && !other.run.isRetry && !subject.run.isRetry;

@@ -73,11 +73,16 @@ function* checkOverlap(subject: Subject, { subjects, processPauses }: Evidence):
 }
 
 /** While the blob store fails, a task whose handler has returned, or will not start, takes no room in its queue. */
-function mayAwaitStore({ assignments, passes }: Subject, atMs: number, { hasBlobStore, calm }: Evidence): boolean {
+function mayAwaitStore(subject: Subject, atMs: number, { hasBlobStore, calm }: Evidence): boolean {
+  const { assignments, passes, undoPasses } = subject;
   const assigned = assignments.find(({ from, to }) => from <= atMs && atMs < to);
   if (!hasBlobStore || assigned === undefined || calm.covers({ from: assigned.from, to: atMs })) return false;
-  return !passes.some(
-    ({ start, end }) => assigned.from <= start.atMs && start.atMs < assigned.to && timeOf(end) > atMs,
+  // An undo runs code too, and so does a step that its handler has not awaited.
+  return ![...passes, ...undoPasses].some(
+    ({ start, end, executions }) =>
+      assigned.from <= start.atMs &&
+      start.atMs < assigned.to &&
+      (timeOf(end) > atMs || executions.some((one) => Math.min(timeOf(one.end), timeOf(one.abort)) > atMs)),
   );
 }
 
@@ -119,7 +124,7 @@ function* checkSerialOrder(subject: Subject, own: Wait, evidence: Evidence): Gen
     const isCancelled = findCancellation(other, evidence).from <= atMs;
     if (wait === undefined || wait.cause === 'suspension')
       yield ['serial-overlap', `started while ${other.task.id} was ${wait ? 'suspended' : 'assigned'} with ${key}`];
-    else if (keepsOrder(other, wait, evidence))
+    else if (keepsOrder(other, { wait, key }, evidence))
       yield ['keep-order', `passed ${other.task.id}, which has keepOrder, during its ${wait.cause} with ${key}`];
     else if (isKeptDuring(wait, other, key))
       yield ['serial-overlap', `started while ${other.task.id} kept ${key} during its ${wait.cause}`];

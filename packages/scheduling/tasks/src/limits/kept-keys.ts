@@ -37,10 +37,14 @@ export function addOrderedKeys(
   kept: readonly string[],
   { keys = [], keepOrder }: Pick<KeyKeeper, 'keys' | 'keepOrder'>,
 ): readonly string[] {
-  return keepOrder === true ? keys.filter((key) => isSerialKey(key) || kept.includes(key)) : kept;
+  return keepOrder === true ? keys.filter((key) => isOrderedKey(key) || kept.includes(key)) : kept;
 }
 
-/** Whether `keepOrder` can apply. A debounce key does not count, because its tasks replace each other. */
 export function canKeepOrder({ keys }: Pick<KeyKeeper, 'keys'>): boolean {
-  return keys?.some((key) => isSerialKey(key) && !isDebounceLimitKey(key)) === true;
+  return keys?.some(isOrderedKey) === true;
+}
+
+/** Whether `keepOrder` applies to a key. A debounce key does not count, because its tasks replace each other. */
+function isOrderedKey(key: string): boolean {
+  return isSerialKey(key) && !isDebounceLimitKey(key);
 }

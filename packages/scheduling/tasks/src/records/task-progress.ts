@@ -1,3 +1,4 @@
+import { isDebounceLimitKey } from '../deduplication/debounce.ts';
 import type { Assignment, RetryRecord, WakeConditions } from './task.ts';
 
 /*
@@ -58,9 +59,9 @@ function decodeLastEnd({ attempts, suspended, lastError }: RetryRecord): Attempt
   return code === 'deferred' ? 'deferral' : 'failure';
 }
 
-/** Whether the task has waited for a retry or a deferral without its keys, so that later tasks may have passed it. */
+/** Whether a debounced task has waited for a retry or a deferral without its debounce key, so that a newer task may have passed it. */
 export function hasYielded({ failures, deferrals, keptKeys }: TaskProgress): boolean {
-  return failures + deferrals > 0 && keptKeys.length === 0;
+  return failures + deferrals > 0 && !keptKeys.some(isDebounceLimitKey);
 }
 
 /** The evidence that a task has begun. */

@@ -167,9 +167,9 @@ export abstract class HandlerProcess implements SupervisedRunner {
     const watch = this.#stepWatches.get(spec) ?? new StepWatch();
     this.#stepWatches.set(spec, watch);
     if (report.kind === 'step_limits') return watch.onLimits(report.limits, performance.now());
-    watch.onRequest(report.request.do);
+    watch.onRequest(report.request);
     serveRequest(report, { spec, requests: this.supervisor.host.requests }, (reply) => {
-      watch.onReply(report.request.do, reply, performance.now());
+      watch.onReply(report.request, reply, performance.now());
       this.process.reply(reply);
     });
   }

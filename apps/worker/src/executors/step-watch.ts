@@ -1,5 +1,11 @@
 import type { HandlerReply, StepLimits } from '@reeve/execution/runtime';
 import type { TaskError } from '@reeve/tasks';
+import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
+
+interface JournalRequest {
+  readonly do: string;
+  readonly entry?: { readonly name: string };
+}
 
 /** Beyond the grace periods, a runner may use this long to replay, and to record what has happened. */
 const REACTION_MS = 3_000;
@@ -19,13 +25,13 @@ export class StepWatch {
   #beganCancelled = false;
   #loadedMs: number | undefined;
 
-  /** When the attempt's timeout began. It is infinite while the journal loads. */
+  /** When the attempt's timeout began. It is infinite while the journal loads, and while the payload is recorded. */
   get loadedMs(): number | undefined {
     return this.#loadedMs;
   }
 
-  onRequest(request: string): void {
-    if (request === 'load') this.#loadedMs = Number.POSITIVE_INFINITY;
+  onRequest(request: JournalRequest): void {
+    if (precedesHandler(request)) this.#loadedMs = Number.POSITIVE_INFINITY;
   }
 
   onLimits({ timeoutInMs = Number.POSITIVE_INFINITY, isExempt }: StepLimits, nowMs: number): void {
@@ -34,14 +40,13 @@ export class StepWatch {
     this.#isExempt = isExempt;
   }
 
-  /** @param request the kind of journal request that `reply` answers */
-  onReply(request: string, reply: HandlerReply, nowMs: number): void {
-    if (request === 'load') this.#loadedMs = nowMs;
+  onReply(request: JournalRequest, reply: HandlerReply, nowMs: number): void {
+    if (precedesHandler(request)) this.#loadedMs = nowMs;
     if (reply.kind !== 'journal' || reply.answer.kind !== 'done') return;
     const { value } = reply.answer;
     const beganCancelled = typeof value === 'object' && 'isCancelled' in value && value.isCancelled;
     this.#beganCancelled ||= beganCancelled;
-    if (beganCancelled || request === 'await_cancel') this.#cancelledMs = nowMs;
+    if (beganCancelled || request.do === 'await_cancel') this.#cancelledMs = nowMs;
   }
 
   /** Returns why the process has to be killed. The runner gets one grace period for the step, and one to report. */
@@ -54,4 +59,8 @@ export class StepWatch {
     if (this.#dueMs + REACTION_MS >= cutoffMs) return undefined;
     return { code: 'timed_out', message: 'A step exceeded its timeout, and blocked its process' };
   }
+}
+
+function precedesHandler(request: JournalRequest): boolean {
+  return request.do === 'load' || request.entry?.name === PAYLOAD_ENTRY;
 }

@@ -2,7 +2,14 @@ import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WaitTerms, WakeConditions } from '@reeve/tasks';
-import type { CleanUpStep, Journal, JournalAuthor, LoadedJournal, WaitConditions } from '../durable/journal.ts';
+import {
+  type CleanUpStep,
+  type Journal,
+  type JournalAuthor,
+  type LoadedJournal,
+  StoreOutageError,
+  type WaitConditions,
+} from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from './durable-messages.ts';
 
@@ -89,6 +96,11 @@ export class DurableClient implements Journal {
       throw misuse(
         answer.code,
         'entry' in request ? `Step ${quoteValue(request.entry.name)}: ${answer.message}` : answer.message,
+      );
+    if (answer.kind === 'suspend' && request.do === 'record')
+      throw new StoreOutageError(
+        { code: 'blob_store_unavailable', until: answer.until },
+        'The blob store is unavailable',
       );
     if (answer.kind === 'suspend') this.suspend({ until: answer.until });
     // A rejection would run the handler's catch blocks, although the task continues elsewhere.

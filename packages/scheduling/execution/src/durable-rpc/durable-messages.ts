@@ -26,7 +26,7 @@ export interface LoadAnswer extends LoadedJournal {
 export type DurableAnswer =
   | { readonly kind: 'done'; readonly value?: number | LoadAnswer | JournalEntry | undefined }
   | { readonly kind: 'taken' }
-  /** The blob store is unavailable, so the journal cannot be loaded now. */
+  /** The blob store is unavailable, so the journal cannot be loaded now, or the payload recorded. */
   | { readonly kind: 'suspend'; readonly until: number }
   | { readonly kind: 'refused'; readonly code: 'step_limit' | 'blob_missing'; readonly message: string }
   | { readonly kind: 'unreadable'; readonly message: string };

@@ -10,6 +10,7 @@ import {
   type TaskId,
   type WaitTerms,
 } from '@reeve/tasks';
+import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
 import { LazyAbort } from '../attempt/lazy-abort.ts';
 import type { CleanUpStep, JournalAuthor, WaitConditions } from '../durable/journal.ts';
 import { UndoTracker } from '../durable/undo-tracker.ts';
@@ -20,7 +21,7 @@ import type { WakeWaiter } from './wake-waiter.ts';
 
 const DONE: DurableAnswer = { kind: 'done' };
 const TAKEN: DurableAnswer = { kind: 'taken' };
-/** How long a task is suspended if it cannot download its journal. */
+/** How long a task is suspended if it cannot download its journal, or upload the record of its payload. */
 const OUTAGE_DELAY_MS = 3_000;
 
 export interface DurableServerOptions {
@@ -104,11 +105,13 @@ export class DurableServer {
   }
 
   #record(entry: JournalEntry): Promise<DurableAnswer> {
-    const { store, values } = this.#options;
+    const { store, values, holdsSlot, clock } = this.#options;
     this.#logRetry(entry);
     let stored = this.#delayed === undefined && values.isInline(entry) ? entry : undefined;
+    const onError = ignoreCodes(...(holdsSlot && entry.name === PAYLOAD_ENTRY ? ['blob_store_unavailable'] : []));
     const write = async (): Promise<DurableAnswer> => {
-      stored ??= await values.store(entry, this.#closed.signal);
+      stored ??= await values.store(entry, this.#closed.signal).catch(onError);
+      if (stored === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };
       if ((await store.record(values.admit(stored))) === 'taken') return TAKEN;
       this.undo.observe(stored);
       return DONE;

@@ -10,7 +10,7 @@ import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from 
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED, type WaitRequest } from './durable-waits.ts';
-import type { Journal, LoadedJournal } from './journal.ts';
+import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
 import { resolvePayload } from './recorded-payload.ts';
@@ -51,7 +51,7 @@ export class DurableAttempt {
   readonly #journal: Journal;
   readonly #loaded: LoadedJournal;
   readonly #entries: JournalEntries;
-  readonly #timeoutAt: number | undefined;
+  #timeoutAt: number | undefined;
   readonly #hooks: ReplayHooks | undefined;
   #suspension: WakeConditions | undefined;
   #replay: Replay | undefined;
@@ -108,12 +108,35 @@ export class DurableAttempt {
     else if (this.#verdict !== undefined) throw this.#verdict;
   }
 
-  /** Returns the payload with which the task began. Only the first attempt calls `parse`. @throws AttemptError */
-  resolvePayload(schema: Schema | undefined, parse: () => Promise<unknown>): Promise<unknown> {
+  /**
+   * Returns the payload with which the task began, or undefined if the attempt is suspended. Only the first attempt calls `parse`.
+   * @throws AttemptError
+   */
+  async resolvePayload(schema: Schema | undefined, parse: () => Promise<unknown>): Promise<unknown> {
     const { payload: input, message } = this.#attempt;
     const warn = (text: string) => this.#attempt.logger.warn(text);
-    const [journal, loaded] = [this.#journal, this.#loaded];
-    return resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, warn });
+    const journal = { now: () => this.#journal.now(), record: (entry: JournalEntry) => this.#recordPayload(entry) };
+    const loaded = this.#loaded;
+    try {
+      return await resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, warn });
+    } catch (error) {
+      if (!(error instanceof StoreOutageError)) throw error;
+      this.#suspension = { until: error.facts.until };
+      return undefined;
+    }
+  }
+
+  /** The handler has not started, so a slow write does not count towards its timeout. */
+  async #recordPayload(entry: JournalEntry): Promise<void> {
+    const [attempt, journal] = [this.#attempt, this.#journal];
+    const remainingMs = this.#timeoutAt && Math.max(0, this.#timeoutAt - journal.now());
+    attempt.stopTimeout();
+    try {
+      await withCallLimits(() => journal.record(entry), { signal: attempt.signal });
+    } finally {
+      attempt.startTimeout(remainingMs);
+      if (remainingMs !== undefined) this.#timeoutAt = journal.now() + remainingMs;
+    }
   }
 
   /** Runs the handler from the top. Resolves to undefined if it was suspended. */

@@ -1,3 +1,4 @@
+import { CodedError } from '@reeve/base';
 import type { JournalEntry, RetryPolicy, WaitTerms, WakeConditions } from '@reeve/tasks';
 
 /** The state of a durable task at the start of an attempt. */
@@ -22,6 +23,9 @@ export interface WaitConditions extends WakeConditions {
   readonly answerTo?: string;
 }
 
+/** The payload of a task cannot be recorded before `until`. The task has not begun, so it waits without a slot. */
+export class StoreOutageError extends CodedError<{ readonly code: 'blob_store_unavailable'; readonly until: number }> {}
+
 export type CleanUpStep = Pick<JournalEntry, 'name' | 'state' | 'error'>;
 
 /**
@@ -43,7 +47,7 @@ export interface Journal {
    * task's waits then outlast the cancellation, and its final error names a step that has not succeeded.
    */
   reportCleanUp?(step?: CleanUpStep): Promise<void>;
-  /** Creates or replaces the entry with this name, in one fenced write. */
+  /** Creates or replaces the entry with this name, in one fenced write. @throws StoreOutageError only for the payload */
   record(entry: JournalEntry): Promise<void>;
   /**
    * Decides a signal wait, if it can be decided now: consumes its answer, or the oldest matching signal that was sent before

@@ -97,6 +97,7 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
   const durable = await durableModule.DurableAttempt.load(attempt, handler);
   const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, attempt.context, async () => {
     const payload = await durable.resolvePayload(handler.payload, () => parsePayload(handler, attempt.payload));
+    if (durable.isSuspended) return undefined;
     const value = await durable.replay(() => handler.run(payload, attempt.context));
     return durable.isSuspended ? undefined : parseResult(handler, value);
   });

@@ -212,10 +212,14 @@ export class RunningAttempt {
   }
 
   /** Enforces the timeout of handlers in all executors. Killing a handler that ignores it is up to the executor. */
-  startTimeout(): void {
+  startTimeout(remainingMs = this.message.timeoutMs): void {
     const { timeoutMs } = this.message;
     if (timeoutMs > 0 && !this.ended)
-      this.#timeoutTimer = setTimeout(() => this.#timeOut(timeoutError(timeoutMs)), timeoutMs);
+      this.#timeoutTimer = setTimeout(() => this.#timeOut(timeoutError(timeoutMs)), remainingMs);
+  }
+
+  stopTimeout(): void {
+    clearTimeout(this.#timeoutTimer);
   }
 
   /** Sets the pass that is running, if any. */

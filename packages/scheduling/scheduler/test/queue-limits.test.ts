@@ -42,6 +42,21 @@ describe('a queue concurrency limit', () => {
     expect(tree.plan(NOW)).toEqual({});
   });
 
+  test('counts a task that is assigned again while the record of its worker still lists it as waiting for the store', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 10 });
+    tree.state.limitQueues(only(1));
+    tree.submit(idOf(1));
+    expect(tree.plan(NOW)).toEqual({ w: [idOf(1)] });
+    tree.assign(idOf(1), 'w');
+    tree.worker('w', { slots: 10, awaitingStore: [idOf(1)] });
+    tree.deleted(tree.layout.assignment('w', idOf(1)));
+    expect(tree.plan(NOW)).toEqual({ w: [idOf(1)] });
+    tree.assign(idOf(1), 'w');
+    tree.submit(idOf(2));
+    expect(tree.plan(NOW)).toEqual({});
+  });
+
   test('leaves the workers available to other queues', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 3, queues: ['default', 'mail'] });

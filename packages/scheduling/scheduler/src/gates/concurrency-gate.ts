@@ -35,8 +35,8 @@ export class ConcurrencyGate implements Gate {
   readonly #reading = new Set<TaskView>();
   /** Those of both sets that are waiting, and so count towards no queue. */
   readonly #unknownWaiting = new Set<TaskView>();
-  /** By worker: its tasks that only wait for the blob store. They hold their keys, and no room in their queues. */
-  readonly #awaitingStore = new Map<string, ReadonlySet<TaskId>>();
+  /** The tasks that only wait for the blob store, with their workers. They hold their keys, and no room in their queues. */
+  readonly #awaitingStore = new Map<TaskId, string>();
 
   constructor(options: ConcurrencyGateOptions) {
     this.#options = options;
@@ -71,9 +71,9 @@ export class ConcurrencyGate implements Gate {
 
   /** Replaces the tasks of a worker that wait for the blob store. */
   setAwaitingStore(workerId: string, taskIds: readonly TaskId[] = NONE): void {
-    const before = this.#awaitingStore.get(workerId) ?? NONE;
-    if (taskIds.length === 0) this.#awaitingStore.delete(workerId);
-    else this.#awaitingStore.set(workerId, new Set(taskIds));
+    const before = [...this.#awaitingStore].flatMap(([taskId, owner]) => (owner === workerId ? [taskId] : []));
+    for (const taskId of before) this.#awaitingStore.delete(taskId);
+    for (const taskId of taskIds) this.#awaitingStore.set(taskId, workerId);
     for (const taskId of [...before, ...taskIds]) {
       const view = this.#options.findView(taskId);
       if (view !== undefined) this.update(view);
@@ -83,6 +83,8 @@ export class ConcurrencyGate implements Gate {
   /** Updates the counts after a task or its reservation changed. */
   update(view: TaskView): void {
     if (!this.isCounting) return;
+    // A task that was handed back may be assigned again, and start, before its worker has updated its record.
+    if (view.phase !== 'assigned' && this.#awaitingStore.size > 0) this.#awaitingStore.delete(view.taskId);
     const task = view.pending;
     const isTaken = view.phase === 'assigned' || task?.stage === 'reserved';
     const mayKeepKeys = this.#hasSeenKeys && view.retried && view.phase === 'waiting';
@@ -90,7 +92,7 @@ export class ConcurrencyGate implements Gate {
     if (task?.requirements !== undefined) {
       const kept = task.keptKeys.length > 0 ? task.keptKeys : undefined;
       if (!isTaken) return this.#count(view, kept);
-      const awaitsStore = view.workerId !== undefined && this.#awaitingStore.get(view.workerId)?.has(view.taskId);
+      const awaitsStore = view.workerId !== undefined && this.#awaitingStore.get(view.taskId) === view.workerId;
       return this.#count(view, awaitsStore ? task.keys : listNames(task.requirements, task.keys));
     }
     // A task whose spec is read again keeps its counts meanwhile.

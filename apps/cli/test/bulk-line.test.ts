@@ -22,7 +22,7 @@ describe('parseBulkLine()', () => {
       { handler: 'h', unique: { key: '42', forMs: 300_000, scope: 'all' } },
     ],
     ['{"handler":"h","once":true}', { handler: 'h', repeat: 'once' }],
-    ['{"handler":"h","once":false}', { handler: 'h' }],
+    ['{"handler":"h","once":false}', { handler: 'h', repeat: 'repeatable' }],
   ])('parses %s', (text, task) => {
     expect(parseBulkLine(text, place)).toEqual(task);
   });

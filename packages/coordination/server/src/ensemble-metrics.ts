@@ -1,4 +1,6 @@
+import { isDisputed } from '@reeve/replica';
 import { counterOf, epochOf, type LearnerStatus, type MemberId, type Timing, type ZabStatus } from '@reeve/zab';
+import type { CoordinatorFacts } from './coordinator-facts.ts';
 import { counter, gauge, type MonitorValue, text } from './monitor-value.ts';
 
 /** The metrics of an ensemble member, with ZooKeeper's names where they exist. Empty for a standalone server. */
@@ -6,6 +8,20 @@ export function ensembleMetrics(zab: ZabStatus, id: MemberId | undefined): Monit
   if (id === undefined) return [];
   const own = gauge('reeve_coordinator_member_id', id, 'Id of this member (myid)');
   return [own, ...membership(zab), ...activity(zab), ...(zab.role === 'leading' ? leading(zab) : [])];
+}
+
+/** The results of checksums and comparisons. Empty for a standalone server. */
+export function integrityMetrics({ config, status: { zab, comparison }, invalidFrames }: CoordinatorFacts): MonitorValue[] {
+  if (config.ensemble === undefined) return [];
+  return [
+    gauge(
+      'reeve_coordinator_data_mismatch',
+      zab.obstacle?.code === 'diverged' || isDisputed(comparison.result) ? 1 : 0,
+      "1 on a member whose data differs from the majority's, and on a leader whose members differ without a majority",
+    ),
+    counter('reeve_coordinator_digests', comparison.digests, 'Digests of its data that this member has computed'),
+    counter('reeve_coordinator_invalid_frames', invalidFrames, 'Corrupt or malformed frames from other members'),
+  ];
 }
 
 function membership(zab: ZabStatus): MonitorValue[] {

@@ -1,7 +1,6 @@
-import { isDisputed } from '@reeve/replica';
 import type { CoordinatorFacts } from './coordinator-facts.ts';
 import type { Distribution } from './distribution.ts';
-import { ensembleMetrics } from './ensemble-metrics.ts';
+import { ensembleMetrics, integrityMetrics } from './ensemble-metrics.ts';
 import { counter, gauge, type MonitorValue, text } from './monitor-value.ts';
 import { descriptors } from './process-facts.ts';
 import { VERSION } from './version.ts';
@@ -14,7 +13,7 @@ export async function monitorValues(facts: CoordinatorFacts): Promise<readonly M
   return [
     ...state(facts),
     ...ensembleMetrics(facts.status.zab, facts.config.ensemble?.id),
-    ...integrity(facts),
+    ...integrityMetrics(facts),
     ...capacity(facts),
     ...clients(facts),
     ...(await resources()),
@@ -42,19 +41,6 @@ function state({ status, backlogBytes, uptimeMs }: CoordinatorFacts): MonitorVal
       status.mode === 'read-only' || status.mode === 'looking' ? 1 : 0,
       '1 while the coordinator rejects writes because it has no quorum or its disk has failed',
     ),
-  ];
-}
-
-function integrity({ config, status: { zab, comparison }, invalidFrames }: CoordinatorFacts): MonitorValue[] {
-  if (config.ensemble === undefined) return [];
-  return [
-    gauge(
-      'reeve_coordinator_data_mismatch',
-      zab.obstacle?.code === 'diverged' || isDisputed(comparison.result) ? 1 : 0,
-      "1 on a member whose data differs from the majority's, and on a leader whose members differ without a majority",
-    ),
-    counter('reeve_coordinator_digests', comparison.digests, 'Digests of its data that this member has computed'),
-    counter('reeve_coordinator_invalid_frames', invalidFrames, 'Corrupt or malformed frames from other members'),
   ];
 }
 

@@ -93,7 +93,7 @@ class StoredWorkflow {
       return { kind: 'done', value: { entries: [...this.entries.values()], run: 0, retry, now, isCancelled: false } };
     }
     if (request.do === 'record') this.entries.set(request.entry.name, request.entry);
-    if (request.do === 'receive') return { kind: 'done', value: this.#receive(request.entry) };
+    if (request.do === 'receive') return { kind: 'done', value: this.#receive(request.entry, request.terms?.otherwise) };
     if (request.do === 'await_cancel') return never();
     if (request.do === 'stop_wait') this.#waits.get(request.id)?.();
     if (request.do === 'wait') {
@@ -106,7 +106,8 @@ class StoredWorkflow {
     return { kind: 'done' };
   }
 
-  #receive(entry: JournalEntry): JournalEntry | undefined {
+  #receive(entry: JournalEntry, otherwise: JournalEntry | undefined): JournalEntry | undefined {
+    if (otherwise !== undefined) return this.entries.set(entry.name, otherwise).get(entry.name);
     const signal = this.signals.shift();
     if (signal === undefined && this.now < (entry.wakeAt ?? Number.POSITIVE_INFINITY)) return undefined;
     const decided = { ...entry, state: 'succeeded', ...(signal && { signal }), finishedAt: this.now } as const;

@@ -156,6 +156,29 @@ test('a step that awaits another step is recorded, although the handler has thro
   expect(states(ended)).toEqual(['slow succeeded', 'dependent succeeded']);
 });
 
+test('a handler that has thrown gets no further outcome while its last step finishes', async () => {
+  const goOn = jest.fn();
+  const ended = await run(async ({ step }) => {
+    void step('slow', nextTurn).then(goOn);
+    void step('slower', () => nextTurn().then(nextTurn).then(nextTurn));
+    throw new Error('bug');
+  });
+  await nextTurn();
+  expect(states(ended)).toEqual(['slow succeeded', 'slower succeeded']);
+  expect(goOn).not.toHaveBeenCalled();
+});
+
+test('a cancellation does not wait for another call of a handler that has returned', async () => {
+  const flow: Flow = async ({ step }) => {
+    void step('backs off', fail, { retries: 1, backoff: '1d' }).catch(noop);
+    await step('quick', noop);
+  };
+  expect(await run(flow, { cancelAfter: 60_000, graceMs: 5_000 })).toMatchObject({
+    outcome: 'cancelled',
+    elapsedMs: 60_000,
+  });
+});
+
 test('a draining worker records the running step, and leaves the next one to another attempt', async () => {
   const taskId = newTaskId() as TaskId;
   const childAnswers = new ChildAnswers({}, taskId);

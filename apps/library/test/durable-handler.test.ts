@@ -10,10 +10,12 @@ import {
   handler,
   handlersOf,
   type Middleware,
+  newTaskId,
   RetryAfter,
   type Schema,
   StepFailedError,
 } from '@reeve/sdk';
+import { ChildAnswers } from '../src/testing/child-answers.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
 const HOUR = 3_600_000;
@@ -211,6 +213,35 @@ describe('a replay', () => {
     expect((await run(flow, { steps: late })).result).toBe('1d');
   });
 
+  test('prefers a child that finished before an overdue sleep ended', async () => {
+    const flow: Flow = async ({ submit, sleep }) => {
+      const child = await submit('render', null, { childKey: 'render' });
+      return Promise.race([child.result(), sleep('patience', '1d')]);
+    };
+    // Virtual time begins at the latest start of an entry, while the mock finishes in real time.
+    const times = { startedAt: Date.now() + 3 * DAY, wakeAt: Date.now() + DAY };
+    const steps = [{ name: 'patience', kind: 'sleep', state: 'pending', ...times }] as const;
+    const children = {
+      render: () =>
+        nextTurn()
+          .then(nextTurn)
+          .then(() => 'rendered'),
+    };
+    expect((await run(flow, { steps, children })).result).toBe('rendered');
+  });
+
+  test('does not repeat a submit that has joined another task, whose key may be free by then', async () => {
+    const joined = { kind: 'done', value: { taskId: newTaskId(), how: 'joined' } } as const;
+    const answer = jest.spyOn(ChildAnswers.prototype, 'answer').mockResolvedValue(joined);
+    const ended = await run(async ({ submit, sleep }) => {
+      const { taskId } = await submit('report', null, { childKey: 'report', unique: 'daily' });
+      return sleep('later', '1d').then(() => taskId);
+    });
+    const requests = answer.mock.calls.map(([request]) => request.do);
+    answer.mockRestore();
+    expect([ended.result, ended.attempts, requests]).toEqual([joined.value.taskId, 2, ['submit']]);
+  });
+
   test('orders the entries of version 1.1 by their times', async () => {
     const done = (name: string, finishedAt: number) =>
       ({ name, kind: 'step', state: 'succeeded', value: name, startedAt: 1, finishedAt }) as const;
@@ -406,6 +437,7 @@ describe('misuse fails the task at once and names the step', () => {
     ['a sleep of two years', 'step_limit', ({ sleep }) => sleep('x', '730d')],
     ['a sleep without a duration', 'step_invalid', ({ sleep }) => sleep('x', undefined as never)],
     ['an invalid duration', 'step_invalid', ({ sleep }) => sleep('x', '3 moons')],
+    ['a wait for no signal', 'step_invalid', ({ waitForSignal }) => waitForSignal('x', { signals: [] })],
     ['a time without a zone', 'step_invalid', ({ sleepUntil }) => sleepUntil('x', '2030-01-31 09:00')],
     ['a time in seconds', 'step_invalid', ({ sleepUntil }) => sleepUntil('x', 1_900_000_000)],
     ['an invalid Date', 'step_invalid', ({ sleepUntil }) => sleepUntil('x', new Date(Number.NaN))],

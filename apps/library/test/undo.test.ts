@@ -288,6 +288,11 @@ describe('a hand-written clean-up', () => {
     expect(cleanUpOf(await run(guarded(createService(), { check: failOnce() })))).toEqual(['release']);
   });
 
+  test('is named after an error outside steps that the catch block wraps', async () => {
+    const wrap = (cause: unknown) => new Error('booking failed', { cause });
+    expect(cleanUpOf(await run(guarded(createService(), { check: failOnce(), wrap })))).toEqual(['release']);
+  });
+
   test.each<[string, (error: unknown) => unknown]>([
     ['rethrown', (error) => error],
     ['the cause of another', (cause) => new Error('booking failed', { cause })],
@@ -474,4 +479,17 @@ test.each([
   expect((await run(flow(names, 3), { steps })).attempts).toBe(4);
   expect(pause).toHaveBeenCalledTimes(1);
   pause.mockRestore();
+});
+
+test("a later attempt asks for a child's result again if its failure has ended the attempt before", async () => {
+  const flow: Flow = async ({ submit }) => (await submit('flaky', null, { childKey: 'flaky' })).result();
+  const first = await run(flow, { children: { flaky: () => Promise.reject(new Error('no')) } });
+  const second = await run(flow, { steps: listAllEntries(first.steps), children: { flaky: () => 'ok' } });
+  expect([first.outcome, second.result]).toEqual(['failed', 'ok']);
+});
+
+test('a failed step without a clean-up leaves no record for a retry to heed', async () => {
+  const { act } = createService('charge');
+  const ended = await run(({ step }) => step('reserve', act('reserve')).then(() => step('charge', act('charge'))));
+  expect(listAllEntries(ended.steps).map(({ name }) => name)).toEqual(['reserve', 'charge']);
 });

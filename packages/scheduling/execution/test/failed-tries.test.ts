@@ -80,3 +80,10 @@ describe('addFailedTry()', () => {
     expect(measureJson(failedTries)).toBeLessThanOrEqual(1024);
   });
 });
+
+test('toFailedTry() keeps the beginning of a long stack', () => {
+  const stack = 'Error: refused'.padEnd(100_000, '\n    at call (/app/model.js:1:1)');
+  const failed = toFailedTry(errorWith({}), { attempt: 1, startedAt: 0, finishedAt: 0, stack });
+  expect(failed.stack).toMatch(/^Error: refused\n {4}at call/);
+  expect(measureJson(failed)).toBeLessThan(10_000);
+});

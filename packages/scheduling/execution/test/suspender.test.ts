@@ -1,13 +1,15 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { newTaskId, type TaskId, type WakeConditions } from '@reeve/tasks';
-import { Suspender, type Wait } from '../src/durable/suspender.ts';
+import { Suspender, type SuspenderOptions, type Wait } from '../src/durable/suspender.ts';
 
 const ids = Array.from({ length: 1_500 }, (_, index) => newTaskId(index + 1, new Uint8Array(16)));
 const [first, second, third] = ids as [TaskId, TaskId, TaskId];
 
+type Setting = Pick<SuspenderOptions, 'onIdle'> & { readonly work?: Promise<void> };
+
 /** Starts the waits at time 0, and reports the time and the conditions of the suspension. */
-async function suspend(waits: readonly Wait[], work?: Promise<void>) {
+async function suspend(waits: readonly Wait[], { work, ...options }: Setting = {}) {
   let now = 0;
   let suspension: { at: number; conditions: WakeConditions } | undefined;
   const wait = async ({ until = 0 }: WakeConditions, signal?: AbortSignal) => {
@@ -15,6 +17,7 @@ async function suspend(waits: readonly Wait[], work?: Promise<void>) {
     if (signal?.aborted !== true) now = Math.max(now, until);
   };
   const suspender = new Suspender({
+    ...options,
     journal: { now: () => now, wait },
     onSuspend: (conditions) => {
       suspension = { at: now, conditions };
@@ -38,8 +41,17 @@ describe('Suspender', () => {
     });
   });
 
+  test.each([
+    ['frees the slot at once for a long timer', { until: 9_000 }, 1],
+    ['keeps the slot while a signal may arrive', { signals: ['a'] }, 0],
+  ])('%s', async (_, wait, calls) => {
+    const onIdle = jest.fn(() => () => {});
+    await suspend([wait], { onIdle });
+    expect(onIdle).toHaveBeenCalledTimes(calls);
+  });
+
   test('does not suspend during work', async () => {
-    expect(await suspend([{ until: 9_000 }], deferred().promise)).toBeUndefined();
+    expect(await suspend([{ until: 9_000 }], { work: deferred().promise })).toBeUndefined();
   });
 
   test('lists the last 1,000 tasks of a group', async () => {

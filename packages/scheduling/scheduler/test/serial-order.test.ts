@@ -31,6 +31,14 @@ describe('tasks of a serial key', () => {
     expect(drain(tree)).toEqual([3, 1, 2].map(idOf));
   });
 
+  test('keep their order when an assignment is rejected, which delays other tasks', () => {
+    const tree = withWorker();
+    for (const n of [1, 2]) tree.submit(idOf(n), { keys });
+    expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
+    tree.state.release(idOf(1), { code: 'no_node', part: 0 }, 50);
+    expect(drain(tree)).toEqual([1, 2].map(idOf));
+  });
+
   test('let a task pass that has kept another of their keys', () => {
     const tree = withWorker();
     const both = [...keys, 'serial:debounce/b'];

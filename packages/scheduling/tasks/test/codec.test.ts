@@ -192,3 +192,9 @@ test('decodeProgress() keeps the report of each task', () => {
   const tasks = { [idOf(1)]: { fraction: 0.5, note: 'half', at: 7 } };
   expect(decodeProgress(bytes({ v: 1, tasks }))).toEqual({ tasks });
 });
+
+test('encodeSpec() gives a payload in a blob version 3, so that an earlier release does not run the task without it', () => {
+  const payloadBlob = { id: idOf(1), bytes: 1_000_000, sha256: '0'.repeat(64), preview: '"x' };
+  const spec = specOf({ work: { kind: 'handler', handler: 'echo', payload: null, payloadBlob } });
+  expect(JSON.parse(encodeSpec(spec).toString())).toMatchObject({ v: 3 });
+});

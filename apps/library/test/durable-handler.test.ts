@@ -221,13 +221,11 @@ describe('a replay', () => {
     // Virtual time begins at the latest start of an entry, while the mock finishes in real time.
     const times = { startedAt: Date.now() + 3 * DAY, wakeAt: Date.now() + DAY };
     const steps = [{ name: 'patience', kind: 'sleep', state: 'pending', ...times }] as const;
-    const children = {
-      render: () =>
-        nextTurn()
-          .then(nextTurn)
-          .then(() => 'rendered'),
+    const render = async () => {
+      for (let turns = 0; turns < 20; turns += 1) await nextTurn();
+      return 'rendered';
     };
-    expect((await run(flow, { steps, children })).result).toBe('rendered');
+    expect((await run(flow, { steps, children: { render } })).result).toBe('rendered');
   });
 
   test('does not repeat a submit that has joined another task, whose key may be free by then', async () => {

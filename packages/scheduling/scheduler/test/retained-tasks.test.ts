@@ -5,8 +5,8 @@ import { type RetainedTask, RetainedTasks } from '../src/retention/retained-task
 import { FakeTree } from './fake-tree.ts';
 
 test.each([
-  { count: 5, bytes: Infinity },
-  { count: Infinity, bytes: 50 },
+  { count: 4, bytes: Infinity },
+  { count: Infinity, bytes: 40 },
 ])('the descendants of a task count towards the limits %j only while it is in the list', (size) => {
   const tree = new FakeTree();
   const retained = new RetainedTasks();

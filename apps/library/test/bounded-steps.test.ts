@@ -168,6 +168,16 @@ test('a handler that has thrown gets no further outcome while its last step fini
   expect(goOn).not.toHaveBeenCalled();
 });
 
+test('a replay aborts context.signal again for a handler that awaited it before any call', async () => {
+  const release = ({ attempt }: StepContext) => (attempt === 1 ? fail() : 'released');
+  const flow: Flow = (context) =>
+    obeySignal(context).finally(() =>
+      context.step('release', release, { retries: 1, backoff: '1h', cancellable: false }),
+    );
+  const ended = await run(flow, { cancelAfter: 1 });
+  expect([ended.outcome, ended.attempts, states(ended)]).toEqual(['cancelled', 2, ['release succeeded']]);
+});
+
 test('a cancellation does not wait for another call of a handler that has returned', async () => {
   const flow: Flow = async ({ step }) => {
     void step('backs off', fail, { retries: 1, backoff: '1d' }).catch(noop);

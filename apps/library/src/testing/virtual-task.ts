@@ -85,6 +85,8 @@ export class VirtualTask implements ReplayHooks {
       this.#outside?.close();
       this.#running = 0;
       this.#outside = new OutsideWork(() => this.#time.tick());
+      // A handler may await `context.signal` before its first call, so nothing else would start the clock.
+      this.#time.tick();
       return this.#outside.run(run);
     },
     runStep: ({ name, ended }, run) => {

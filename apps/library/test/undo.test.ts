@@ -393,6 +393,19 @@ describe('a manual retry', () => {
     expect(service.effects).toEqual(['invoice', 'ship']);
   });
 
+  test('runs a caught step again if the handler throws once more, although it has passed a new wait', async () => {
+    const service = createService('quote');
+    const flow: Flow = async ({ step, sleep }) => {
+      const quote = await step('quote', service.act('quote')).catch(() => undefined);
+      await step('log', service.act('log'));
+      if (service.down.length === 0) await sleep('pause', 0);
+      if (quote === undefined) throw new Error('no quote');
+    };
+    const first = await run(flow);
+    service.down = [];
+    expect((await retry(flow, first)).outcome).toBe('succeeded');
+  });
+
   test('runs every failed step of context.all() again', async () => {
     const service = createService('a2', 'b');
     const flow: Flow = ({ all, step }) => {

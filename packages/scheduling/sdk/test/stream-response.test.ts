@@ -17,7 +17,12 @@ const countWatches = async () => Number(/^zk_watch_count\s+(\d+)/m.exec(await fo
 test.each(['cancel', 'abort'])('streamResponse() sends heartbeats, and removes its watch on %s', async (how) => {
   const task = await reeve.submit('idle');
   // The connection keeps a bounded number of status watches for later callers.
-  await task.finished({ timeoutMs: 1 }).catch(() => {});
+  const idle = await countWatches();
+  const watched = new AbortController();
+  const waiting = task.finished({ signal: watched.signal }).catch(() => {});
+  await eventuallyPasses(async () => expect(await countWatches()).toBeGreaterThan(idle));
+  watched.abort();
+  await waiting;
   await task.describe();
   const before = await countWatches();
   const timers = jest.spyOn(globalThis, 'setTimeout');

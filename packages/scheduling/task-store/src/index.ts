@@ -23,7 +23,7 @@ export * from './namespace-store.ts';
 export { OnceStore } from './once-store.ts';
 export { readOpenWaits } from './open-waits.ts';
 export * from './primary-store.ts';
-export { readJournal } from './read-journal.ts';
+export { readJournal, readJournalZnodes } from './read-journal.ts';
 export { existAll, readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
 export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './read-sizes.ts';
 export { RerunStore } from './rerun-store.ts';

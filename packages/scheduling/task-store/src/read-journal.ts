@@ -23,6 +23,7 @@ export interface EntryZnode {
   readonly path: string;
   readonly version: number;
   readonly czxid: number;
+  readonly mzxid: number;
 }
 
 interface Target {
@@ -57,8 +58,9 @@ export async function readJournalZnodes(
   const znodes = (await readAll(client, paths, options)).flatMap((result, at): EntryZnode[] => {
     const found = toRecordResult('step', result, decodeStep);
     if (found.kind === 'unreadable') throw found.error;
-    if (found.kind !== 'found') return [];
-    return [{ entry: found.value, path: paths[at] as string, version: found.version, czxid: found.czxid }];
+    if (found.kind !== 'found' || !('stat' in result)) return [];
+    const { version, czxid, mzxid } = result.stat;
+    return [{ entry: found.value, path: paths[at] as string, version, czxid, mzxid }];
   });
   return { record: record.value, znodes: znodes.sort((a, b) => a.czxid - b.czxid) };
 }

@@ -24,6 +24,7 @@ import { ChildOutcomes, type Fetched } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
 import { CANCELLATION_NOTICE_MS } from './durable-waits.ts';
 import { misuse } from './misuse-error.ts';
+import { RedoneSteps } from './redone-steps.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
@@ -66,6 +67,7 @@ interface StatusRequest {
 export class DurableChildren {
   readonly #parent: Parent;
   readonly #keys = new Set<string>();
+  readonly #redoneSteps: RedoneSteps;
 
   constructor(options: DurableChildrenOptions) {
     const { replay } = options;
@@ -76,6 +78,7 @@ export class DurableChildren {
     );
     const waits = new ChildWaits(replay, options.submitter);
     this.#parent = { ...options, outcomes: new ChildOutcomes(replay), waits, hasOverdueWait };
+    this.#redoneSteps = new RedoneSteps(replay, options.submitter);
   }
 
   get outcomes(): ChildOutcomes {
@@ -119,6 +122,7 @@ export class DurableChildren {
       value = await this.#findSubmitted(key, error);
     }
     if (value.how === 'joined') await recordValue(replay, { name, state: 'succeeded', value });
+    else if (this.#redoneSteps.hasAny) await this.#redoneSteps.checkChild(value.taskId, key, submission.payload);
     return { value };
   }
 

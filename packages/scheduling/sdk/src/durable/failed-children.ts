@@ -6,6 +6,7 @@ import {
   isRetriedSince,
   readAll,
   readJournal,
+  readJournalZnodes,
   runNumber,
   TaskStore,
   TaskStoreError,
@@ -25,9 +26,11 @@ import {
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
+import { listUndoneSteps } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { listTaskIds } from '../query/task-records.ts';
+import { ReeveError } from '../reeve-error.ts';
 import { ChildListings } from './child-listings.ts';
 
 const POLLING: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
@@ -84,6 +87,32 @@ export class FailedChildren {
       return this.#dropSettled(parent, await this.#findStopped(parent, options), options);
     await this.#awaitDescendants(parent, options);
     return [];
+  }
+
+  /**
+   * Children are retried before their parent, and keep their payload. One that followed a step would run while that step is
+   * still undone, for example to print a ticket for a released seat.
+   *
+   * @throws ReeveError `task_not_resumable`
+   */
+  async refuseUndoneWork(taskId: TaskId, children: readonly FailedChild[], options: CallOptions): Promise<void> {
+    if (children.length === 0) return;
+    const journal = await this.#connection.run(
+      (client, request) => readJournalZnodes(client, { layout: this.#layout, taskId }, request).catch(ignoreUnreadable),
+      options,
+    );
+    const znodes = journal?.znodes ?? [];
+    const undone = listUndoneSteps(znodes.map(({ entry }) => entry));
+    for (const { entry, mzxid } of znodes.filter(
+      ({ entry }) => entry.state === 'succeeded' && undone.has(entry.name),
+    )) {
+      const child = children.find(({ isResumed, submission }) => !isResumed && submission.zxid > mzxid);
+      if (child === undefined) continue;
+      throw new ReeveError(
+        { code: 'task_not_resumable', taskId },
+        `Task ${taskId} cannot resume, because its child ${child.taskId} would build on the step ${JSON.stringify(entry.name)}, which was undone. To start over, retry the task with \`fresh\` (--fresh). If the child does not need that step, retry the child first.`,
+      );
+    }
   }
 
   /** Leaves out the children whose failure the handler has caught and built on. Its replay keeps that branch. */

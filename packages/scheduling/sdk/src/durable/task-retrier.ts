@@ -65,14 +65,19 @@ export class TaskRetrier {
     { fresh, ...options }: Omit<RetryRequest, 'retried'>,
   ): Promise<readonly (readonly FailedChild[])[]> {
     const generations: FailedChild[][] = [];
-    for (let found = [await this.#children.find(root, options)]; ; ) {
+    const find = async (parent: FinishedParent) => {
+      const children = await this.#children.find(parent, options);
+      if (!fresh) await this.#children.refuseUndoneWork(parent.taskId, children, options);
+      return children;
+    };
+    for (let found = [await find(root)]; ; ) {
       const children = found.flat().filter(({ isResumed }) => fresh || !isResumed);
       if (children.length === 0) return generations;
       generations.push(children);
       found = [];
       await eachLimited(children, RETRIES_IN_FLIGHT, async ({ taskId, run }) => {
         const parent = await this.#children.readParent(taskId, options).catch(ignoreChanged);
-        if (parent?.run === run) found.push(await this.#children.find(parent, options));
+        if (parent?.run === run) found.push(await find(parent));
         if (!fresh) await this.#requireResumable(taskId, options);
       });
     }

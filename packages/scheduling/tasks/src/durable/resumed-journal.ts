@@ -24,10 +24,12 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const repeatsWork = undone.size > 0 || entries.some((entry) => isFailure(entry) && !caught.has(entry.order));
   // A retry that repeats nothing else first tries to get further with the caught failures as they are.
   if (end?.isCauseUnknown === true && repeatsWork) caught.clear();
+  const undoneSteps = entries.filter(({ name }) => undone.has(name));
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     if (name === EARLIER_RUNS_ENTRY || parseUndoName(name) !== undefined) return [];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
+    if (isTimer(entry) && undoneSteps.some((step) => hasOvertaken(step, entry))) return [];
     if (state !== 'failed' || caught.has(order)) return [entry];
     // A step that was interrupted may have had its effect, and is undone if the retry ends before it has run again.
     if (entry.undoable === true) return [{ ...toReopened(entry, generation), undoable: true }];
@@ -35,6 +37,16 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   });
   const doubtful = end?.isCauseUnknown === true && !repeatsWork ? end.caught : [];
   return [...resumed, ...describeEarlierRuns(entries, { resumed, doubtful })];
+}
+
+function isTimer({ kind, state, wakeAt }: JournalEntry): boolean {
+  return kind === 'sleep' || (kind === 'signal' && state === 'pending' && wakeAt !== undefined);
+}
+
+/** Whether the step ended while the timer ran. If that was a race, the step's next run would lose it to the expired timer. */
+function hasOvertaken({ order, startedAt, finishedAt = startedAt }: JournalEntry, timer: JournalEntry): boolean {
+  if (order === undefined || (timer.state === 'succeeded' && (timer.order ?? 0) < order)) return false;
+  return timer.startedAt < finishedAt || timer.startedAt <= startedAt;
 }
 
 function describeEarlierRuns(

@@ -213,7 +213,9 @@ describe('the undo of a step', () => {
     };
     const verify = () => {
       const once = service.effects.filter((_, at) => service.keys.indexOf(service.keys[at] as string) === at);
-      expect(once.map((effect) => effect.replace(/\(.*/, ''))).toEqual([...BOOKED, 'refund', 'release']);
+      // The step that fails is undone too if the crash has hidden how one of its tries ended.
+      const certain = once.filter((effect) => effect !== 'recall(undefined)');
+      expect(certain.map((effect) => effect.replace(/\(.*/, ''))).toEqual([...BOOKED, 'refund', 'release']);
     };
     const ended = await run((context) => book(service)(context), { crashTest: { setup, verify } });
     expect(ended.crashes).toBe(22);

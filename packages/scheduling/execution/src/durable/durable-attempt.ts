@@ -19,6 +19,7 @@ import { RetryGuard } from './retry-guard.ts';
 import { findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.ts';
 import { StepExecution } from './step-execution.ts';
 import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
+import { describeUnreachedWork } from './unreached-work.ts';
 import { Interest, WaitPromise, watchRaces } from './wait-promise.ts';
 
 const RESOLVED = Promise.resolve();
@@ -295,8 +296,10 @@ function createPace(journal: Journal): Pace {
 }
 
 /** Says so if the clean-up has ended with an error of its own. */
-function toCancelledError(end: ReplayEnd, { interruption }: Replay): AttemptError {
-  const { code, message } = abortError('cancelled');
+function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
+  const { interruption } = replay;
+  const { code, message: cancelled } = abortError('cancelled');
+  const message = cancelled + describeUnreachedWork(replay);
   const error = 'error' in end && interruption.delivered.aborted ? end.error : undefined;
   if (!(error instanceof StepFailedError || error instanceof MisuseError)) {
     const thrown =

@@ -13,10 +13,10 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
 import { checkName, type StepPolicy, toStepPolicy, toStoredResult } from './arguments.ts';
 import type { Call } from './call.ts';
-import { isInterrupted } from './durable-waits.ts';
+import { dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
-import type { Turn } from './outcome-order.ts';
+import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
 import { isSpentCleanUp, pickUndoable } from './run-end.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
@@ -63,6 +63,8 @@ interface Thrown {
   readonly step: Step;
   /** When the try began. */
   readonly triedAt: number;
+  /** The step's entry before the try marked it as `undoable`. */
+  readonly before: JournalEntry;
 }
 
 /** Implements `context.step()`. */
@@ -84,6 +86,8 @@ export class DurableSteps {
     replay.claim(name);
     const first = this.#open(call, request);
     if (typeof request.options?.undo === 'function') this.#undoable.set(name, request.options);
+    const isUnfinishedWork = call.isCancellable && (first.state === 'pending' || isInterrupted(first));
+    if (isUnfinishedWork && replay.gate?.skipsStep !== undefined && (await replay.gate.skipsStep())) return undefined;
     const step = first.state === 'pending' ? this.#toStep(call, request) : undefined;
     // The worker has to know the step before it runs, because it may crash the process.
     if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
@@ -92,7 +96,7 @@ export class DurableSteps {
     const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
     if (!call.isCancellable) void this.#reportCleanUp(entry);
     if (entry.state === 'pending' || isInterrupted(entry)) return replay.interruption.hold(call, entry);
-    await (turn?.wait() ?? replay.order.replay(entry));
+    await (turn?.wait() ?? this.#replayOutcome(entry));
     if (entry.state === 'succeeded') return entry.value;
     throw toStepFailedError(entry);
   }
@@ -128,6 +132,15 @@ export class DurableSteps {
     if (recorded === undefined) return fresh;
     if (isSpentCleanUp(replay, recorded)) return toReopened(fresh, (recorded.generation ?? 0) + 1);
     return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
+  }
+
+  /** Resolves at the turn of a recorded outcome. If a deployment has given the step an `undo`, that is recorded first. */
+  #replayOutcome(entry: JournalEntry): Promise<void> {
+    const { entries, order, suspender } = this.#replay;
+    if (entry.state !== 'succeeded' || entry.undoable === true || !this.hasUndo(entry.name)) return order.replay(entry);
+    const turn = order.claim(entry.order ?? UNNUMBERED, entry.finishedAt);
+    const write = suspender.work(() => entries.record({ ...entry, undoable: true }));
+    return dropOnError(turn, write).then(turn.wait);
   }
 
   async #reportCleanUp({ name, state, error }: JournalEntry): Promise<void> {
@@ -169,14 +182,20 @@ export class DurableSteps {
     return tried;
   }
 
-  /** A step with an `undo` is recorded before its first try, so that it is undone even if its worker dies. */
+  /**
+   * A step with an `undo` is marked as `undoable` before each try, so that it is undone even if its worker dies. A try that
+   * throws takes back only its own mark: an earlier one may have been cut off after its effect.
+   */
   async #advance(step: Step, entry: JournalEntry): Promise<Tried> {
-    if (!step.isUndoable || entry.undoable === true) return this.#try(step, entry);
-    return { entry: await this.#replay.entries.record({ ...entry, undoable: true }) };
+    if (!step.isUndoable || entry.undoable === true) return this.#try(step, entry, entry);
+    const replay = this.#replay;
+    const marked = await replay.entries.record({ ...entry, undoable: true });
+    const isStopped = replay.over.aborted || replay.isHandingOver || (step.isCancellable && replay.isCancelled);
+    return isStopped ? { entry: await replay.entries.record(entry) } : this.#try(step, marked, entry);
   }
 
   /** Executes the step once, and records the outcome. Returns `entry` itself if the execution was interrupted. */
-  async #try(step: Step, entry: JournalEntry): Promise<Tried> {
+  async #try(step: Step, entry: JournalEntry, before: JournalEntry): Promise<Tried> {
     const replay = this.#replay;
     const { journal, host } = replay;
     const { name, failures, failedTries } = entry;
@@ -205,10 +224,10 @@ export class DurableSteps {
     if (step.isCancellable && replay.isCancelled) return { entry };
     const { stopError } = execution;
     if (stopError?.code === 'timed_out')
-      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, triedAt });
+      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, triedAt, before });
     // A streaming client returns its partial output when its signal fires, which looks like a complete result.
     if (stopError !== undefined || end.kind === 'abandoned') return { entry };
-    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, triedAt });
+    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, triedAt, before });
     const value = toStoredResult(name, end.value);
     const optional = {
       ...(value !== undefined && { value }),
@@ -254,7 +273,7 @@ export class DurableSteps {
     );
   }
 
-  async #recordFailure(entry: JournalEntry, { thrown, step, triedAt }: Thrown): Promise<Tried> {
+  async #recordFailure(entry: JournalEntry, { thrown, step, triedAt, before }: Thrown): Promise<Tried> {
     const replay = this.#replay;
     const { policy } = step;
     const failure = toHandlerFailure(thrown);
@@ -266,7 +285,7 @@ export class DurableSteps {
       if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
       replay.fail(thrown);
-      return { entry };
+      return { entry: before === entry ? entry : await replay.entries.record(before) };
     }
     const now = replay.journal.now();
     const failures = (entry.failures ?? 0) + 1;
@@ -275,13 +294,12 @@ export class DurableSteps {
     const latest = toFailedTry(thrown, { attempt: failures, startedAt: triedAt, finishedAt: now, ...trace });
     const error = { code: 'step_failed', message, ...trace, cause: latest.error };
     const failedTries = addFailedTry(entry, latest, replay.entries.all);
-    const tried = { ...toIdentity(entry), error, failures, failedTries };
+    const isCutOff = latest.error.code === 'timed_out';
+    const tried = { ...toIdentity(entry), ...pickUndoable(isCutOff ? entry : before), error, failures, failedTries };
     if (failure.retry === 'never' || failures >= policy.attemptsMax) {
       const errorProperties = readErrorProperties(thrown);
       return this.#recordFinal({
         ...tried,
-        // A step that threw has had no effect. One that was cut off may have.
-        ...(failedTries.some((one) => one.error.code === 'timed_out') && pickUndoable(entry)),
         state: 'failed',
         ...(errorProperties && { errorProperties }),
         finishedAt: now,
@@ -290,7 +308,7 @@ export class DurableSteps {
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
     if (failure.holdKey !== undefined) replay.fail(new AttemptError(toDeferral(failure)));
-    return { entry: await replay.entries.record({ ...tried, ...pickUndoable(entry), state: 'pending', wakeAt }) };
+    return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
 }
 

@@ -213,7 +213,7 @@ function place(entry: JournalEntry, turn: Turn | undefined): JournalEntry {
 }
 
 /** A write that exceeds a limit interrupts the handler, which must not wait for this turn. */
-function dropOnError<T>(turn: Turn | undefined, write: Promise<T>): Promise<T> {
+export function dropOnError<T>(turn: Turn | undefined, write: Promise<T>): Promise<T> {
   return write.catch((error: unknown) => {
     turn?.drop();
     throw error;

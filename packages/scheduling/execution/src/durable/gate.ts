@@ -8,6 +8,8 @@ export interface Gate {
   readonly isOpen: boolean;
   /** Resolves when the call may go on. Never settles if the pass ends instead. */
   enter(): Promise<void>;
+  /** Resolves to true if a step without an outcome has to return `undefined`, so that the replay gets past it. */
+  skipsStep?(): Promise<boolean>;
 }
 
 /** The members of `Replay` that a gate uses. */

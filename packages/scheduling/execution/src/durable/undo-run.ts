@@ -4,11 +4,11 @@
  */
 import { messageOf } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
-import { isLastUndoAttempt, listStepsToUndo, parseUndoName } from '@reeve/tasks/journal';
+import { INTERRUPTION_ENTRY, isLastUndoAttempt, listStepsToUndo, parseUndoName } from '@reeve/tasks/journal';
 import { failed } from '../attempt/attempt-result.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
+import { ClosedGate } from './closed-gate.ts';
 import type { DurableSteps } from './durable-steps.ts';
-import { awaitReplayed, type Gate } from './gate.ts';
 import type { Journal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import type { Replay, ReplayEnd, ReplayOptions } from './replay.ts';
@@ -34,14 +34,17 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   const isUndo = ({ name }: JournalEntry) => parseUndoName(name) !== undefined;
   const targets = listStepsToUndo(entries);
   const readOnly = toUncancelled(journal, { record: async () => {}, receive: async () => undefined });
+  const interruptedAt = entries.find(({ name }) => name === INTERRUPTION_ENTRY)?.order ?? Number.POSITIVE_INFINITY;
+  const work = targets.filter(({ order = 0 }) => order < interruptedAt);
   const isComplete = () => targets.every(({ name }) => first.steps.hasUndo(name));
+  const isPastWork = () => work.every(({ name }) => first.replay.hasClaimed(name));
   const first: OpenedPass = openPass({
     journal: readOnly,
     entries: new JournalEntries(
       readOnly,
       entries.filter((entry) => !isUndo(entry)),
     ),
-    createGate: (replay) => new ClosedGate(replay, isComplete),
+    createGate: (replay) => new ClosedGate(replay, { isComplete, isPastWork }),
   });
   const replayed = await first.run(handler);
   if (first.replay.isHandingOver) return { kind: 'suspended', conditions: { until: journal.now() } };
@@ -64,28 +67,6 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     }
   });
   return end.kind === 'returned' && missing !== -1 ? { kind: 'failed', error: toUnreachedError(replayed) } : end;
-}
-
-/** Lets nothing new happen, and ends the pass when the replay has got as far as it can. */
-class ClosedGate implements Gate {
-  readonly isOpen = false;
-  readonly #replay: Replay;
-  readonly #isComplete: () => boolean;
-  #isEntered = false;
-
-  constructor(replay: Replay, isComplete: () => boolean) {
-    this.#replay = replay;
-    this.#isComplete = isComplete;
-    // An `undo` function may use a variable that is assigned from a recorded result, so those are delivered first.
-    void replay.order.until(() => replay.order.isCaughtUp && isComplete()).then(() => replay.stop());
-  }
-
-  enter(): Promise<void> {
-    if (!this.#isEntered) void awaitReplayed(this.#replay, this.#isComplete).then(() => this.#replay.stop());
-    this.#isEntered = true;
-    this.#replay.order.notify();
-    return new Promise(() => {});
-  }
 }
 
 /** A cancellation neither interrupts an undo, nor the replay of a handler that did not receive it. */

@@ -48,7 +48,8 @@ export function listUndoneSteps(entries: readonly JournalEntry[]): ReadonlySet<s
 /** The steps whose undo has not ended, in the order in which to undo them: the interrupted ones, and then the latest. */
 export function listStepsToUndo(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const ended = new Set(entries.filter(({ state }) => state !== 'pending').map(({ name }) => name));
-  const toPlace = ({ order = Number.MAX_SAFE_INTEGER }: JournalEntry) => order;
+  // Results that an earlier release recorded without a number precede all others.
+  const toPlace = ({ order, state }: JournalEntry) => order ?? (state === 'succeeded' ? 0 : Number.MAX_SAFE_INTEGER);
   return entries
     .filter(({ name, undoable }) => undoable === true && !ended.has(toUndoName(name)))
     .sort((a, b) => toPlace(a) - toPlace(b) || a.startedAt - b.startedAt)

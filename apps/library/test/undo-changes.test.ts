@@ -1,0 +1,149 @@
+import { describe, expect, test } from '@jest/globals';
+import { type DurableHandlerContext, durableHandler, type JournalEntry, RetryAfter } from '@reeve/sdk';
+import { toResumedJournal } from '@reeve/tasks/journal';
+import { listAllEntries } from '../src/testing/run-durable.ts';
+import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+
+type Flow = (context: DurableHandlerContext) => Promise<unknown>;
+
+function run(flow: Flow, options?: RunDurableOptions): Promise<DurableRun> {
+  return runHandler(durableHandler({ run: (_: null, context) => flow(context) }), null, { graceMs: 10, ...options });
+}
+
+/** Runs `before` until it waits, and cancels the task once `after` is deployed. */
+async function cancelAfterDeployment(before: Flow, after: Flow): Promise<DurableRun> {
+  return run(after, { steps: (await run(before)).steps, signal: AbortSignal.abort() });
+}
+
+function createLog() {
+  const effects: string[] = [];
+  const act = (name: string) => () => {
+    effects.push(name);
+    return name.toUpperCase();
+  };
+  const undo = (name: string) => ({ undo: (result: unknown) => void effects.push(`${name}(${result})`) });
+  return { effects, act, undo };
+}
+
+describe('a cancellation after a deployment', () => {
+  test('undoes the steps behind new ones, and runs none of those', async () => {
+    const { effects, act, undo } = createLog();
+    const flow =
+      (isNew: boolean): Flow =>
+      async ({ step, waitForSignal }) => {
+        if (isNew) await step('audit', act('audit'), undo('retract'));
+        await step('reserve', act('reserve'), undo('release'));
+        if (isNew) await step('check', act('check'));
+        await step('charge', act('charge'), undo('refund'));
+        await waitForSignal('go');
+      };
+    const { outcome, error } = await cancelAfterDeployment(flow(false), flow(true));
+    expect([outcome, effects]).toEqual(['cancelled', ['reserve', 'charge', 'refund(CHARGE)', 'release(RESERVE)']]);
+    expect(error?.message).not.toContain('did not complete');
+  });
+
+  test('names a step to undo that an endless loop of new steps has replaced', async () => {
+    const { effects, act, undo } = createLog();
+    const { error } = await cancelAfterDeployment(
+      ({ step, waitForSignal }) => step('reserve', act('reserve'), undo('release')).then(() => waitForSignal('go')),
+      async ({ step }) => {
+        for (let turn = 0; ; turn += 1) await step(`poll ${turn}`, act('poll'));
+      },
+    );
+    expect(effects).toEqual(['reserve']);
+    expect(error?.message).toContain('the undo of step "reserve" did not complete');
+  });
+
+  test.each<[string, { cancellable: boolean } | undefined, string[], RegExp]>([
+    ['names the try block that a new step hides', { cancellable: true }, [], /"reserve" \(and 1 more\), so any catch/],
+    ['cleans up behind a new step that is not cancellable', { cancellable: false }, ['audit', 'release'], /cancelled$/],
+    ['cleans up if the code is unchanged', undefined, ['release'], /cancelled$/],
+  ])('%s', async (_, added, expected, message) => {
+    const { effects, act } = createLog();
+    const flow =
+      (options: typeof added): Flow =>
+      async ({ step, waitForSignal }) => {
+        if (options !== undefined) await step('audit', act('audit'), options);
+        try {
+          await step('reserve', act('reserve'));
+          await waitForSignal('go');
+        } finally {
+          await step('release', act('release'));
+        }
+      };
+    const { error } = await cancelAfterDeployment(flow(undefined), flow(added));
+    expect(effects).toEqual(['reserve', ...expected]);
+    expect(error?.message).toMatch(message);
+  });
+});
+
+test.each<[string, RunDurableOptions]>([
+  ['fails', { signals: [{ name: 'go' }] }],
+  ['is cancelled', { signal: AbortSignal.abort() }],
+])('an undo that is added to a recorded step runs when the task %s', async (_, options) => {
+  const { effects, act, undo } = createLog();
+  const flow =
+    (isNew: boolean): Flow =>
+    async ({ step, waitForSignal }) => {
+      await step('reserve', act('reserve'), isNew ? undo('release') : {});
+      await step('charge', act('charge'), undo('refund'));
+      await waitForSignal('go');
+      throw new Error('no');
+    };
+  await run(flow(true), { ...options, steps: (await run(flow(false))).steps });
+  expect(effects).toEqual(['reserve', 'charge', 'refund(CHARGE)', 'release(RESERVE)']);
+});
+
+describe('a step whose last try throws', () => {
+  const lost: JournalEntry = { name: 'charge', kind: 'step', state: 'pending', undoable: true, startedAt: 0 };
+
+  test.each<[string, JournalEntry[], Error, string[]]>([
+    ['is undone if an earlier one lost its worker', [lost], new Error('busy'), ['refund(undefined)']],
+    ['is not undone if an earlier one threw', [], new Error('busy'), []],
+    ['is not undone if an earlier one was deferred', [], new RetryAfter('1h'), []],
+  ])('%s', async (_, steps, first, expected) => {
+    const { effects, undo } = createLog();
+    const errors = [first];
+    const charge = () => Promise.reject(errors.pop() ?? new Error('declined'));
+    const options = { ...undo('refund'), retries: 1, backoff: '1h' } as const;
+    const { error } = await run(({ step }) => step('charge', charge, options), { steps });
+    expect([error?.code, effects]).toEqual(['step_failed', expected]);
+  });
+});
+
+describe('the retry of an undone step', () => {
+  test.each<[string, Flow, Flow]>([
+    ['a sleep that was still running', ({ sleep }) => sleep('patience', '1m'), async () => {}],
+    ['a sleep that ended later', ({ sleep }) => sleep('patience', '1m'), ({ sleep }) => sleep('rest', '1h')],
+    ['the timeout of a signal wait', ({ waitForSignal }) => waitForSignal('stop', { timeout: '1m' }), async () => {}],
+  ])('wins its race against %s again', async (_, timer, next) => {
+    let isBroken = true;
+    const flow: Flow = async (context) => {
+      const reserving = context.step('reserve', () => 'seat', { undo: () => {} });
+      const winner = await Promise.race([reserving, timer(context).then(() => 'timeout')]);
+      await next(context);
+      if (isBroken) throw new Error('no');
+      return winner;
+    };
+    const yesterday = (time: number) => time - 86_400_000;
+    const steps = toResumedJournal(listAllEntries((await run(flow)).steps)).map((entry) =>
+      entry.wakeAt === undefined ? entry : { ...entry, wakeAt: yesterday(entry.wakeAt) },
+    );
+    isBroken = false;
+    expect((await run(flow, { steps })).result).toBe('seat');
+  });
+
+  test('keeps the timers that ended before the step, or began after it', () => {
+    const ended = (name: string, order: number, startedAt: number, finishedAt: number): JournalEntry => {
+      return { name, kind: 'sleep', state: 'succeeded', order, startedAt, finishedAt };
+    };
+    const resumed = toResumedJournal([
+      ended('winner', 1, 0, 5),
+      { ...ended('reserve', 2, 0, 10), kind: 'step', undoable: true },
+      ended('loser', 3, 1, 20),
+      ended('later', 4, 10, 30),
+      { ...ended('reeve:undo reserve', 1, 40, 50), kind: 'step', undoes: 'reserve' },
+    ]);
+    expect(resumed.map(({ name }) => name)).toEqual(['winner', 'reserve', 'later']);
+  });
+});

@@ -30,13 +30,13 @@ const gone = (id: number) => memberView(`m${id}:1`, undefined, undefined);
 test('ensembleView() tells a member that catches up from one without a leader, and reports a mismatch', () => {
   const down = 'This ZooKeeper instance is not currently serving requests\n';
   const answers = [
-    'Mode: leader\nMismatch: the data of members 1, 2 differs at zxid 0x5\n',
+    'Mode: leader\nMismatch: members 1, 2 do not all have the same data at zxid 0x5\n',
     `${down}Synchronizing: with member 1\n`,
     down,
   ];
   const { members } = ensembleView(answers.map((srvr, id) => memberView(`host${id}:2181`, srvr, undefined)));
   expect(members.map(({ problem }) => problem)).toEqual([
-    'reports that the data of members 1, 2 differs at zxid 0x5',
+    'reports that members 1, 2 do not all have the same data at zxid 0x5',
     'is catching up',
     'has no leader',
   ]);

@@ -33,8 +33,14 @@ const OBSTACLE_PROBLEMS: Readonly<Record<string, string>> = {
   leader_lacks_writes: 'has writes that the leader lacks',
   awaiting_members: 'waits for an absent member',
   majority_lost: 'waits for a restore',
+  disputed: "has stopped: its data differs from the leader's, and there is no majority",
   diverged: 'has stopped: its data differs from the majority',
 };
+
+/** Whether a member has stopped serving because its data differs from that of others. */
+export function hasStoppedOverData({ obstacle }: Pick<MemberView, 'obstacle'>): boolean {
+  return obstacle?.code === 'diverged' || obstacle?.code === 'disputed';
+}
 
 /** Combines the members' own reports. */
 export function ensembleView(members: readonly MemberView[]): EnsembleView {

@@ -152,8 +152,8 @@ export class LearnerService implements ClientService {
         return this.#moved(this.#parts.sessions.get(message.session));
       case 'compare':
         return this.#parts.comparisons.digestRequested(this.#parts.leader, message);
-      case 'confirmed':
-        return this.#parts.comparisons.setOrigin('confirmed');
+      case 'judged':
+        return this.#parts.comparisons.judged(message);
       case 'diverged':
         return this.#parts.comparisons.diverged(message.zxid);
       default:

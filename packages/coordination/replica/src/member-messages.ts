@@ -63,8 +63,8 @@ const comparable = record({});
 /** The leader requests the digest of the tree at `zxid`. */
 const compare = record({ round: long, zxid: long });
 const digest = record({ round: long, digest: ustring, isCopy: bool });
-/** The learner's copy of a snapshot has the majority's digest. */
-const confirmed = record({});
+/** The learner has the majority's digest, or else one that differs from another without a majority. */
+const judged = record({ isConfirmed: bool });
 /** The learner's digest at `zxid` differs from the majority's. */
 const diverged = record({ zxid: long });
 
@@ -85,7 +85,7 @@ const records = {
   compare,
   digest,
   diverged,
-  confirmed,
+  judged,
 } as const;
 type Kind = keyof typeof records;
 const kinds = Object.keys(records) as readonly Kind[];

@@ -2,6 +2,7 @@ import type { ClassifyWrite, WriteRules } from '@reeve/tree';
 import type { SessionId } from '@reeve/wire';
 import type { ZabOptions } from '@reeve/zab';
 import type { ParseServerSpec } from './membership-text.ts';
+import type { Standing } from './outbox.ts';
 import type { SaslOptions } from './sasl-exchange.ts';
 
 /** The options of a replica. A replica has no clock, randomness or cryptography of its own. */
@@ -21,8 +22,8 @@ export interface ReplicaOptions extends WriteRules {
   readonly zab: ZabOptions;
   /** The zxid at which this member has diverged before. With it, the member stays out of the ensemble. */
   readonly divergedZxid?: number | undefined;
-  /** Whether the last stored `Outbox.origin` is `copied`. */
-  readonly isCopy?: boolean;
+  /** The last stored `Outbox.standing`. Default: `trusted`. */
+  readonly standing?: Standing;
   /** Parses the server specifications in a membership. */
   readonly readPlace: ParseServerSpec;
   /** Derives a session's 16-byte password. Deterministic for a given id and secret. */

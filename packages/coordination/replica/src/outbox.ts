@@ -25,8 +25,11 @@ export type Difference =
   | { readonly kind: 'diverged'; readonly zxid: number }
   | { readonly kind: 'disputed'; readonly result: ComparisonResult };
 
-/** `copied`: the data is a leader's snapshot. `confirmed`: a comparison has since found it to be right. */
-export type DataOrigin = 'copied' | 'confirmed';
+/**
+ * What is known about a member's data. `copied`: it is a leader's snapshot. `disputed`: it has differed from another
+ * member's without a majority for either. `trusted`: neither, or a comparison has since found it to be right.
+ */
+export type Standing = 'trusted' | 'copied' | 'disputed';
 
 /** Limits on the writers that are kept for the next turn. */
 const KEPT_REPLY_BYTES_MAX = 64 * 1024;
@@ -35,7 +38,7 @@ const KEPT_WRITERS_MAX = 1024;
 /**
  * The effects of one turn's steps. The server performs them once per event loop turn, in field order:
  *
- * 1. `secret`, `membership`, `origin` and `differences`, if any, are written to disk before anything else.
+ * 1. `secret`, `membership`, `standing` and `differences`, if any, are written to disk before anything else.
  * 2. `zab` is performed in its own order. All `entries` go to the storage with one fsync, then `persisted` is stepped.
  * 3. `replies` go to their sockets, one write each. A write is only acknowledged once a quorum has it on disk.
  * 4. `closing` connections are closed after their last bytes.
@@ -45,8 +48,8 @@ export class Outbox {
   secret: Buffer | undefined;
   /** The new membership. It must take effect before messages go to other members. */
   membership: Membership | undefined;
-  /** The new origin of this member's data, for `ReplicaOptions.isCopy` at the next start. */
-  origin: DataOrigin | undefined;
+  /** The new standing of this member's data, for `ReplicaOptions.standing` at the next start. */
+  standing: Standing | undefined;
   /** The differences between the replicas that a comparison has found. */
   readonly differences: Difference[] = [];
   readonly zab = new MemberOutbox();
@@ -88,7 +91,7 @@ export class Outbox {
   clear(): void {
     this.secret = undefined;
     this.membership = undefined;
-    this.origin = undefined;
+    this.standing = undefined;
     this.differences.length = 0;
     this.zab.clear();
     for (const writer of this.replies.values()) this.#keep(writer);

@@ -115,7 +115,7 @@ export class Replica {
     });
     const shared = { options, context, sessionPassword, sessions, connections, proposals, proposer, closer, syncs };
     const { id } = options.zab;
-    this.#comparisons = new Comparisons({ id, tree, zab, outbox, isCopy: options.isCopy ?? false });
+    this.#comparisons = new Comparisons({ id, tree, zab, outbox, standing: options.standing ?? 'trusted' });
     this.#learners = new LearnerRequests({ ...shared, id, zab, pressure, comparisons: this.#comparisons });
     this.#leaderService = new LeaderService({
       ...shared,
@@ -226,10 +226,10 @@ export class Replica {
     return this.#outstanding() > this.#options.writesMax || this.#frames.waitingBytes > WAITING_BYTES_MAX;
   }
 
-  /** Whether the member leads or follows. Only then is its state complete enough for a snapshot. */
+  /** Whether the member leads or follows, and its data is not disputed. Only then is it fit for a snapshot. */
   get isSettled(): boolean {
     const { service } = this.#frames;
-    return service !== undefined && !(service instanceof ReadOnly);
+    return service !== undefined && !(service instanceof ReadOnly) && !this.#comparisons.isDisputed;
   }
 
   /** The memory that the znodes take, and the value at which the smallest member starts to refuse writes. */
@@ -413,8 +413,7 @@ export class Replica {
     this.#disconnectAll();
     this.#frames.service = undefined;
     this.#lookingSinceMs = Number.POSITIVE_INFINITY;
-    this.#comparisons.setOrigin('copied');
-    this.#recovery.begin();
+    if (this.#comparisons.acceptSnapshot()) this.#recovery.begin();
   }
 
   /** Disconnects all clients on a role change. They reconnect here or elsewhere. */

@@ -98,6 +98,29 @@ describe('the comparison of replicas', () => {
     expect(verdicts(ensemble)).toEqual(['disputed', 'disputed', 'disputed']);
   });
 
+  test('keeps disputed members from taking snapshots until they agree again', () => {
+    const { ensemble, damage } = start();
+    const [damaged, down] = ensemble.followers as [TestMember, TestMember];
+    const areSettled = () => [ensemble.leader, damaged].map(({ replica }) => replica.isSettled);
+    ensemble.kill(down);
+    damage(damaged);
+    ensemble.pass(ROUND_MS);
+    expect(areSettled()).toEqual([false, false]);
+    damage(damaged, 'intact');
+    ensemble.pass(ROUND_MS);
+    expect(areSettled()).toEqual([true, true]);
+  });
+
+  test("stops a disputed member instead of overwriting it with the leader's snapshot", () => {
+    const { ensemble } = start();
+    const [behind] = ensemble.followers as [TestMember];
+    ensemble.kill(behind);
+    ensemble.replace(behind, { standing: 'disputed' });
+    ensemble.pass(5_000);
+    expect(standing(behind)).toBe('disputed');
+    expect(behind.replica.status().lastZxid).toBe(0);
+  });
+
   test('counts a copy again once a comparison has confirmed it', () => {
     const { ensemble, damage } = start();
     const [damaged, late] = ensemble.followers as [TestMember, TestMember];

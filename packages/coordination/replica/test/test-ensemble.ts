@@ -36,16 +36,16 @@ export class TestEnsemble {
   readonly members: readonly TestMember[];
   readonly #clients = new Map<TestClient, { readonly member: TestMember; readonly arrivals: Arrival[] }>();
   readonly closed = new Set<TestClient>();
-  readonly #create: (id: MemberId) => Replica;
+  readonly #create: (id: MemberId, own?: Partial<ReplicaOptions>) => Replica;
   #numbers = 0;
 
   constructor(size: number, options: Partial<ReplicaOptions> = {}, zabOptions: Partial<ZabOptions> = {}) {
     const members = Array.from({ length: size }, (_, at) => ({ id: at + 1, role: 'participant', place: '' }) as const);
-    this.#create = (id) => {
+    this.#create = (id, more) => {
       const firstSessionId = `0${id}00000000000001` as SessionId;
       const zab = { ...ZAB_DEFAULTS, ...zabOptions, id, membership: { version: 0, members }, epochs: undefined };
       const own = { reconfiguration: 'offered', readPlace, firstSessionId, zab } as const;
-      return new Replica({ ...testOptions, ...own, ...options });
+      return new Replica({ ...testOptions, ...own, ...options, ...more });
     };
     this.members = members.map(({ id }) => {
       const replica = this.#create(id);
@@ -119,8 +119,8 @@ export class TestEnsemble {
   }
 
   /** Starts a killed member again with an empty disk. */
-  replace(member: TestMember): void {
-    Object.assign(member, { replica: this.#create(member.id), log: [], dialling: undefined, phase: 'up' });
+  replace(member: TestMember, own: Partial<ReplicaOptions> = {}): void {
+    Object.assign(member, { replica: this.#create(member.id, own), log: [], dialling: undefined, phase: 'up' });
     member.replica.start(this.now);
   }
 

@@ -1,19 +1,21 @@
-import { existsSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatZxid, type Logger, messageOf } from '@reeve/base';
-import type { DataOrigin, Difference } from '@reeve/replica';
-import { COPIED_FILE, DIVERGED_FILE, nodeEpochDisk } from '@reeve/storage';
+import type { Difference, Standing } from '@reeve/replica';
+import { DIVERGED_FILE, nodeEpochDisk, UNCONFIRMED_FILE } from '@reeve/storage';
 
-/** Whether this member's data is a leader's snapshot that no comparison has confirmed. */
-export function readIsCopy(dataDirectory: string): boolean {
-  return existsSync(join(dataDirectory, COPIED_FILE));
+/** Reads the stored standing. A torn file counts as `copied`, whose digest does not vote. */
+export function readStanding(dataDirectory: string): Standing {
+  const text = nodeEpochDisk.read(join(dataDirectory, UNCONFIRMED_FILE));
+  if (text === undefined) return 'trusted';
+  return text.trim() === 'disputed' ? 'disputed' : 'copied';
 }
 
-/** Stores where this member's data comes from. A copy is marked durably, before its snapshot is installed. */
-export function writeOrigin(dataDirectory: string, origin: DataOrigin): void {
-  const file = join(dataDirectory, COPIED_FILE);
-  if (origin === 'confirmed') return rmSync(file, { force: true });
-  nodeEpochDisk.write(file, '');
+/** Stores the standing. That of a copy is durable before its snapshot is installed. */
+export function writeStanding(dataDirectory: string, standing: Standing): void {
+  const file = join(dataDirectory, UNCONFIRMED_FILE);
+  if (standing === 'trusted') return rmSync(file, { force: true });
+  nodeEpochDisk.write(file, `${standing}\n`);
   nodeEpochDisk.syncDirectory(dataDirectory);
 }
 

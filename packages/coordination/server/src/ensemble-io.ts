@@ -11,7 +11,7 @@ import {
   type ZabNote,
   type ZabOutbox,
 } from '@reeve/zab';
-import { reportDifference, writeOrigin } from './comparison-files.ts';
+import { reportDifference, writeStanding } from './comparison-files.ts';
 import { LineageWriter } from './lineage-file.ts';
 import { sameMembers, writeDynamicConfig } from './peers/dynamic-config.ts';
 import type { EnsembleConfig } from './peers/ensemble-config.ts';
@@ -93,12 +93,12 @@ export class EnsembleIo {
    * Persists the state that must be durable before any other part of the outbox takes effect. If that fails, it returns
    * `false` and restarts the member, and the rest of the outbox must be discarded.
    */
-  persist({ membership, secret, origin, differences, zab }: Outbox): boolean {
+  persist({ membership, secret, standing, differences, zab }: Outbox): boolean {
     for (const difference of differences) reportDifference(difference, this.#dataDirectory, this.#logger);
     try {
       if (membership !== undefined) this.#reconfigured(membership);
       if (secret !== undefined) replaceSessionSecret(this.#dataDirectory, secret);
-      if (origin !== undefined) writeOrigin(this.#dataDirectory, origin);
+      if (standing !== undefined) writeStanding(this.#dataDirectory, standing);
       if (zab.epochs !== undefined) writeEpochs(this.#dataDirectory, zab.epochs);
     } catch (error) {
       const facts = { reason: messageOf(error), dataDirectory: this.#dataDirectory };

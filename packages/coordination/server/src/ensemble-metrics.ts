@@ -11,13 +11,17 @@ export function ensembleMetrics(zab: ZabStatus, id: MemberId | undefined): Monit
 }
 
 /** The results of checksums and comparisons. Empty for a standalone server. */
-export function integrityMetrics({ config, status: { zab, comparison }, invalidFrames }: CoordinatorFacts): MonitorValue[] {
+export function integrityMetrics({
+  config,
+  status: { zab, comparison },
+  invalidFrames,
+}: CoordinatorFacts): MonitorValue[] {
   if (config.ensemble === undefined) return [];
   return [
     gauge(
       'reeve_coordinator_data_mismatch',
-      zab.obstacle?.code === 'diverged' || isDisputed(comparison.result) ? 1 : 0,
-      "1 on a member whose data differs from the majority's, and on a leader whose members differ without a majority",
+      zab.obstacle?.code === 'diverged' || zab.obstacle?.code === 'disputed' || isDisputed(comparison.result) ? 1 : 0,
+      '1 on a member that has stopped because its data differs, and on a leader whose members differ without a majority',
     ),
     counter('reeve_coordinator_digests', comparison.digests, 'Digests of its data that this member has computed'),
     counter('reeve_coordinator_invalid_frames', invalidFrames, 'Corrupt or malformed frames from other members'),

@@ -221,7 +221,7 @@ function formatSynchronization(report: CoordinatorReport): string {
 function formatDispute({ comparison: { result } }: CoordinatorReport): string {
   if (result === undefined || !isDisputed(result)) return '';
   const ids = result.members.filter(({ verdict }) => verdict === 'disputed').map(({ id }) => id);
-  return `Mismatch: the data of members ${ids.join(', ')} differs at zxid ${formatZxid(result.zxid)}\n`;
+  return `Mismatch: members ${ids.join(', ')} do not all have the same data at zxid ${formatZxid(result.zxid)}\n`;
 }
 
 /**

@@ -14,7 +14,7 @@ import {
 import { epochOf, type Membership, ZAB_DEFAULTS, type ZabOptions } from '@reeve/zab';
 import { type AuditRecord, auditRecord } from './audit-record.ts';
 import { openClientListeners } from './client-listeners.ts';
-import { readDivergence, readIsCopy } from './comparison-files.ts';
+import { readDivergence, readStanding } from './comparison-files.ts';
 import type { CoordinatorConfig } from './config.ts';
 import { readLineage } from './lineage-file.ts';
 import type { Ports } from './listener.ts';
@@ -125,7 +125,7 @@ async function replicaOptions(config: CoordinatorConfig, logger: Logger): Promis
     containerCheckIntervalMs: config.reapIntervalMs,
     zab: zabOptions(config, logger),
     divergedZxid: config.ensemble === undefined ? undefined : readDivergence(config.dataDirectory),
-    isCopy: readIsCopy(config.dataDirectory),
+    standing: readStanding(config.dataDirectory),
     readPlace,
     leaderServes: config.ensemble?.leaderServes ?? 'clients',
     readOnlyMode: config.ensemble?.readOnlyMode ?? 'disabled',

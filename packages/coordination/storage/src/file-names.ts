@@ -13,8 +13,8 @@ export const ZXID_FLOOR_FILE = 'zxid.floor';
 /** Exists once the data of an ensemble member has differed from the majority's. The member then refuses to join. */
 export const DIVERGED_FILE = 'diverged';
 
-/** Exists from when an ensemble member receives a leader's snapshot until a comparison has confirmed its data. */
-export const COPIED_FILE = 'copied';
+/** Says that an ensemble member's data is `copied` or `disputed`, until a comparison has confirmed it. */
+export const UNCONFIRMED_FILE = 'unconfirmed';
 
 /** Records how far the log of an ensemble member is committed, and in which epochs. */
 export const LINEAGE_FILE = 'lineage';

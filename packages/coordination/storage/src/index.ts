@@ -4,11 +4,11 @@ export { type DirectoryLock, lockDirectory } from './directory-lock.ts';
 export { type Disk, type DiskFile, nodeDisk, type OpenMode, unsyncedDisk } from './disk.ts';
 export { type EpochDisk, type Epochs, nodeEpochDisk, readEpochs, writeEpochs } from './epochs.ts';
 export {
-  COPIED_FILE,
   DIVERGED_FILE,
   EPOCHS_FILE,
   LINEAGE_FILE,
   SESSION_SECRET_FILE,
+  UNCONFIRMED_FILE,
   UNFINISHED_RESTORE_FILE,
   ZXID_FLOOR_FILE,
 } from './file-names.ts';

@@ -16,7 +16,7 @@ export {
   writeSnapshotEnd,
 } from './message.ts';
 export type { Notification, Vote } from './notification.ts';
-export { diverged, type Obstacle } from './obstacle.ts';
+export { disputed, diverged, type Obstacle } from './obstacle.ts';
 export { ZAB_DEFAULTS, type ZabOptions } from './options.ts';
 export type { Epochs, OutgoingSnapshot, ZabNote, ZabOutbox } from './outbox.ts';
 export type { LearnerStatus, Timing, ZabStatus, ZabTally } from './status.ts';

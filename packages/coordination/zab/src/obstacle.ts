@@ -3,7 +3,13 @@ import type { MemberId } from './membership.ts';
 
 /** Why a member does not serve although it reaches other members. It lasts until an operator acts. */
 export interface Obstacle {
-  readonly code: 'other_cluster' | 'leader_lacks_writes' | 'awaiting_members' | 'majority_lost' | 'diverged';
+  readonly code:
+    | 'other_cluster'
+    | 'leader_lacks_writes'
+    | 'awaiting_members'
+    | 'majority_lost'
+    | 'diverged'
+    | 'disputed';
   /** One line that says what happened and what to do. */
   readonly message: string;
 }
@@ -42,6 +48,13 @@ export function diverged(zxid: number): Obstacle {
   const what = `this member's data differed from that of the majority at zxid ${formatZxid(zxid)}`;
   const fix = 'Move its data directory aside, check its memory and disk, and start it with an empty data directory';
   return { code: 'diverged', message: `${what}. Its files are unchanged. ${fix}` };
+}
+
+export function disputed(): Obstacle {
+  const what = "this member's data has differed from another's without a majority, so it refuses the leader's snapshot";
+  const fix =
+    'It may be the only intact replica. Find out which is right, as the runbook describes, before you discard it';
+  return { code: 'disputed', message: `${what}. Its files are unchanged. ${fix}` };
 }
 
 function formatMembers(ids: readonly MemberId[]): string {

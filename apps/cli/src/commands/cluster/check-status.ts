@@ -1,5 +1,5 @@
 import { codeOf, messageOf } from '@reeve/base';
-import { type EnsembleView, queryEnsemble } from '@reeve/console/ensemble';
+import { type EnsembleView, hasStoppedOverData, queryEnsemble } from '@reeve/console/ensemble';
 import type { Overview, Reeve } from '@reeve/sdk';
 import type { HistoryState } from '@reeve/task-store';
 import type { PrimaryFailure } from '@reeve/tasks';
@@ -117,8 +117,7 @@ function listHistoryProblems({ servers, problem }: Pick<HistoryState, 'servers' 
 
 function listCriticalCoordinators(ensemble: EnsembleView | undefined): readonly string[] {
   const critical = (ensemble?.members ?? []).filter(
-    ({ pressure, obstacle, mismatch }) =>
-      pressure?.level === 'critical' || obstacle?.code === 'diverged' || mismatch !== undefined,
+    (member) => member.pressure?.level === 'critical' || hasStoppedOverData(member) || member.mismatch !== undefined,
   );
   return critical.map(({ address, problem }) => `coordinator ${address} ${problem}`);
 }

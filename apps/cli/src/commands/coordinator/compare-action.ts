@@ -1,7 +1,7 @@
 import { formatZxid } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
 import { type Comparison, compareReplicas } from '@reeve/console/compare-replicas';
-import { type EnsembleView, parseAddresses, queryEnsemble } from '@reeve/console/ensemble';
+import { type EnsembleView, hasStoppedOverData, parseAddresses, queryEnsemble } from '@reeve/console/ensemble';
 import { CliError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -61,9 +61,9 @@ async function compare({ settings }: Context, signal: AbortSignal): Promise<Comp
 }
 
 export function toComparisonView(comparison: Comparison, { members }: Pick<EnsembleView, 'members'>): ComparisonView {
-  const stopped = members.flatMap(({ address, obstacle }) =>
-    obstacle?.code === 'diverged' ? { address, message: obstacle.message } : [],
-  );
+  const stopped = members
+    .filter(hasStoppedOverData)
+    .map(({ address, obstacle }) => ({ address, message: obstacle?.message ?? '' }));
   const verdicts = new Set(comparison.members.map(({ verdict }) => verdict));
   const isDifferent = stopped.length > 0 || verdicts.has('differs') || verdicts.has('disputed');
   const otherwise = verdicts.has('absent') ? 'incomplete' : 'same';

@@ -1,7 +1,7 @@
 import type { Tree } from '@reeve/tree';
-import { diverged, type MemberId, REVISIONS, type Zab } from '@reeve/zab';
+import { disputed, diverged, type MemberId, REVISIONS, type Zab } from '@reeve/zab';
 import { type MemberMessage, sendMemberMessage } from '../member-messages.ts';
-import type { DataOrigin, Outbox } from '../outbox.ts';
+import type { Outbox, Standing } from '../outbox.ts';
 import { OwnDigest } from './own-digest.ts';
 import { judgeDigests, type MemberDigest, type MemberVerdict } from './verdict.ts';
 
@@ -40,8 +40,7 @@ export interface ComparisonsOptions {
   readonly tree: Tree;
   readonly zab: Zab;
   readonly outbox: Outbox;
-  /** Whether the data on disk is an unconfirmed copy. */
-  readonly isCopy: boolean;
+  readonly standing: Standing;
 }
 
 type MessageOfKind<K extends MemberMessage['kind']> = Extract<MemberMessage, { kind: K }>;
@@ -65,16 +64,21 @@ export class Comparisons {
   /** When the next round is due. Undefined unless this member leads. */
   #dueMs: number | undefined;
   #hasDiverged = false;
-  #isCopy: boolean;
+  #standing: Standing;
 
   constructor(options: ComparisonsOptions) {
     this.#options = options;
     this.#own = new OwnDigest(options.tree);
-    this.#isCopy = options.isCopy;
+    this.#standing = options.standing;
   }
 
   get hasDiverged(): boolean {
     return this.#hasDiverged;
+  }
+
+  /** While it is disputed, the member takes no snapshot: its memory may be damaged and its files intact. */
+  get isDisputed(): boolean {
+    return this.#standing === 'disputed';
   }
 
   get status(): ComparisonStatus {
@@ -105,10 +109,21 @@ export class Comparisons {
     this.#dueMs = undefined;
   }
 
-  /** Records that a leader's snapshot replaces this member's data, or that a comparison has confirmed such a copy. */
-  setOrigin(origin: DataOrigin): void {
-    this.#isCopy = origin === 'copied';
-    this.#options.outbox.origin = origin;
+  /**
+   * Decides whether a leader's snapshot may replace this member's data. Disputed data may be the last intact replica,
+   * so the member leaves instead. The others have committed writes without it, so they keep their quorum.
+   */
+  acceptSnapshot(): boolean {
+    if (this.isDisputed) {
+      this.#hasDiverged = true;
+      this.#options.zab.withdraw(disputed());
+    } else this.#setStanding('copied');
+    return !this.isDisputed;
+  }
+
+  judged({ isConfirmed }: { readonly isConfirmed: boolean }): void {
+    if (isConfirmed) this.#setStanding('trusted');
+    else if (this.#standing === 'trusted') this.#setStanding('disputed');
   }
 
   /** Makes a leader begin a round as soon as the current one has ended. */
@@ -182,7 +197,7 @@ export class Comparisons {
   #compute(zxid: number, then: (digest: MemberDigest) => void): void {
     const done = (digest: string): void => {
       this.#digests += 1;
-      then({ digest, isCopy: this.#isCopy });
+      then({ digest, isCopy: this.#standing === 'copied' });
     };
     this.#own.request({ zxid, done });
   }
@@ -194,14 +209,19 @@ export class Comparisons {
     if (isWaiting && this.#nowMs < deadlineMs) return;
     const result = { round, zxid, members: judgeDigests(digests, zab.membership) };
     if (isDisputed(result) && !isDisputed(this.#result)) outbox.differences.push({ kind: 'disputed', result });
-    for (const { id: member, isCopy } of result.members) {
-      if (isCopy || digests.get(member)?.isCopy !== true) continue;
-      if (member === id) this.setOrigin('confirmed');
-      else if (this.#learners.has(member)) this.#send(member, { kind: 'confirmed' });
+    for (const { id: member, isConfirmed, verdict } of result.members) {
+      if (!isConfirmed && verdict !== 'disputed') continue;
+      if (member === id) this.judged({ isConfirmed });
+      else if (this.#learners.has(member)) this.#send(member, { kind: 'judged', isConfirmed });
     }
     this.#result = result;
     this.#round = undefined;
     if (this.#learners.size > 0) this.#dueMs = Math.min(this.#dueMs ?? 0, this.#nowMs + PAUSE_MS);
+  }
+
+  #setStanding(standing: Standing): void {
+    if (standing !== this.#standing) this.#options.outbox.standing = standing;
+    this.#standing = standing;
   }
 
   #send(to: MemberId, message: MemberMessage): void {

@@ -16,6 +16,8 @@ export interface MemberVerdict {
   readonly digest: string | undefined;
   /** Whether it is a copy that this comparison has not confirmed either. */
   readonly isCopy: boolean;
+  /** Whether a majority, or every voting member, has its digest. */
+  readonly isConfirmed: boolean;
   /**
    * `differs`: a majority of the voting members has another digest. `disputed`: the digests differ, and none has such a
    * majority. `absent`: the member gave none, because it is down, catching up or of an older release.
@@ -37,6 +39,7 @@ export function judgeDigests(given: ReadonlyMap<MemberId, MemberDigest>, { membe
   };
   return [...new Set([...members.map(({ id }) => id), ...given.keys()])].map((id) => {
     const { digest, isCopy = false } = given.get(id) ?? {};
-    return { id, digest, isCopy: isCopy && digest !== majority, verdict: judge(digest) };
+    const isConfirmed = digest !== undefined && digest === majority;
+    return { id, digest, isCopy: isCopy && !isConfirmed, isConfirmed, verdict: judge(digest) };
   });
 }

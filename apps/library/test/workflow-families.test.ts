@@ -164,7 +164,7 @@ test('the task of a step cannot be retried until its workflow has finished', asy
   expect(await reeve.tasks.retry({ state: 'failed' })).toMatchObject({ done: 0, skipped: 1 });
   await run.sendSignal('go');
   await run.finished();
-  expect(await retryAll()).toEqual([undefined, undefined]);
+  expect(await retryAll()).toMatchObject([{ cleanUps: [] }, { cleanUps: [] }]);
 });
 
 describe('the retry of a workflow from a step', () => {

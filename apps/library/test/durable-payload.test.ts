@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableContext, durableHandler, type Schema } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
+import { z } from 'zod';
 import { runWorker } from '../src/index.ts';
 import { runHandler, startReeve } from '../src/testing.ts';
 
@@ -135,4 +136,17 @@ test('a deployment or a retry changes no payload, and a fresh retry validates it
   await Promise.all([tasks[0]?.retry({ fresh: true }), invalid.retry()]);
   for (const task of [tasks[0], invalid]) expect((await task?.finished())?.error?.code).toBe('payload_invalid');
   await next.drain();
+});
+
+test('a task without a recorded payload keeps its defaults and conversions if a check refuses it by now', async () => {
+  const payload = z.object({
+    at: z.coerce.date().refine((at) => at.getTime() > 5),
+    ref: z.string().default('none'),
+    cents: z.number().transform((amount) => amount * 100),
+    added: z.string(),
+  });
+  const { steps } = await runHandler(durableHandler({ run: (_: null, { step }) => step('begin', () => 1) }), null);
+  const run = async ({ at, ...rest }: z.output<typeof payload>) => ({ ...rest, at: at.getTime() });
+  const ended = await runHandler(durableHandler({ payload, run }), { at: 1, cents: 5 } as never, { steps: [...steps] });
+  expect(ended.result).toEqual({ at: 1, ref: 'none', cents: 500 });
 });

@@ -7,11 +7,14 @@ import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
 import type { Journal, LoadedJournal } from './journal.ts';
 import { MisuseError } from './misuse-error.ts';
 import { build, needsSchema, type Recipe, toRecipe } from './payload-recipe.ts';
+import { applyAcceptedParts } from './refused-payload.ts';
 
 /** The recipe of a long list repeats itself, and would otherwise need the blob store where the payload does not. */
 const COMPRESS_FROM_LENGTH = 2_048;
 const FROM_SCHEMA: Recipe = ['opaque'];
 const REFUSED = 'The schema refuses the payload of a task that has begun. The task continues with the recorded data.';
+const PARTLY_REFUSED =
+  'The schema refuses the payload of a task that has begun. The task continues with the refused fields as they were submitted.';
 const TOO_LARGE =
   "The schema's changes to the payload are too large to record, so each replay runs the schema again. Generate no values in it, or enable the blob store.";
 
@@ -39,13 +42,21 @@ export async function resolvePayload(request: PayloadRequest): Promise<unknown> 
   const hasBegun = loaded.entries.length > 0 || (loaded.hasSchema === undefined && attempt > 1);
   // A schema may change its input in place.
   const original = copy(input);
-  const payload = await (hasBegun ? restore(FROM_SCHEMA, request) : request.parse());
+  const payload = await (hasBegun ? reconstruct(request) : request.parse());
   await record(describe(payload, original), request).catch((error: unknown) => {
     if (!(error instanceof MisuseError)) throw error;
     request.warn(TOO_LARGE);
     return record(FROM_SCHEMA, request);
   });
   return payload;
+}
+
+async function reconstruct({ input, schema, warn }: PayloadRequest): Promise<unknown> {
+  if (schema === undefined) return input;
+  const checked = await checkStored(schema, copy(input)).catch(() => undefined);
+  if (checked?.ok === true) return checked.value;
+  warn(PARTLY_REFUSED);
+  return applyAcceptedParts(schema, input);
 }
 
 async function restore(recipe: Recipe, { input, schema, warn }: PayloadRequest): Promise<unknown> {

@@ -1,0 +1,32 @@
+import type { Schema } from '@reeve/sdk/handlers';
+import { checkStored } from '@reeve/sdk/in-handler';
+
+/** Standard Schema has no access to the parts of a schema. These are the members that Zod and Valibot have for it. */
+interface Parts {
+  readonly shape?: Readonly<Record<string, Schema>>;
+  readonly entries?: Readonly<Record<string, Schema>>;
+  readonly def?: { readonly checks?: readonly unknown[] };
+  readonly clone?: (definition: object) => Schema;
+}
+
+/**
+ * Applies as much of a schema as still accepts the input, for a task that began without a record of its payload. A date that
+ * has passed since then must not cost the other fields their defaults and conversions. What is refused stays as submitted.
+ */
+export async function applyAcceptedParts(schema: Schema, input: unknown): Promise<unknown> {
+  const { shape, entries, def, clone } = schema as Parts;
+  const check = (part: Schema) => checkStored(part, structuredClone(input)).catch(() => undefined);
+  const checked = await check(schema);
+  if (checked?.ok === true) return checked.value;
+  const fields = Object.entries(shape ?? entries ?? {}).filter(([, field]) => field?.['~standard'] !== undefined);
+  if (fields.length === 0 || typeof input !== 'object' || input === null || Array.isArray(input)) {
+    const unchecked = def?.checks && clone && (await check(clone.call(schema, { ...def, checks: [] })));
+    return unchecked?.ok === true ? unchecked.value : input;
+  }
+  const output: Record<string, unknown> = { ...input };
+  for (const [key, field] of fields) {
+    const value = await applyAcceptedParts(field, output[key]);
+    if (value !== undefined) output[key] = value;
+  }
+  return output;
+}

@@ -92,7 +92,10 @@ export class Interpreter {
       case 'finally':
         return this.#runInOrder(inner.slice(0, 1)).then(
           () => this.#runInOrder(inner.slice(1)),
-          (error: unknown) => this.#handle(error, inner.slice(1)).then(() => Promise.reject(error)),
+          async (error: unknown) => {
+            await this.#handle(error, inner.slice(1));
+            throw error;
+          },
         );
       case 'fork':
         for (const branch of inner) this.#run({ ...branch, isForked: true }).catch(() => {});

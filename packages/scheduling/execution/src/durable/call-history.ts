@@ -1,9 +1,13 @@
 import { types } from 'node:util';
 import type { TaskId } from '@reeve/tasks';
+import type { GuardedChild } from '@reeve/tasks/journal';
+import { type CallPlace, captureTrace, findPlace, type Trace } from './call-place.ts';
 import { type CallSite, isBetween, isRepeatOf, isSameSite, parseCallSite } from './call-site.ts';
 
 /** A parent may have tens of thousands of calls about children. Only the first ones keep their stack trace. */
 const TRACED_CALLS_MAX = 2_000;
+/** Reaches a `catch` block through several layers of helpers. */
+const PLACE_FRAMES_MAX = 40;
 const CAUSES_MAX = 1_000;
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
 const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 'RangeError', 'SyntaxError']);
@@ -11,12 +15,15 @@ const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 
 /** A call of the context, as the handler saw it. Times count the starts and ends of calls. */
 export interface PastCall {
   readonly step: string | undefined;
-  readonly isSubmit: boolean;
+  /** The key, if the call is a submit. */
+  readonly child: string | undefined;
   /** The call whose outcome the handler was reacting to. */
   readonly trigger: PastCall | undefined;
   readonly startedAt: number;
   /** Its stack is formatted only if the handler throws. */
   readonly trace: Error | undefined;
+  /** A longer trace of a step or submit. */
+  readonly placeTrace: Trace | undefined;
   endedAt?: number;
   /** The errors that its rejection stands for. */
   errors?: readonly unknown[];
@@ -33,6 +40,11 @@ export interface ChildFailure {
 export interface StepRoles {
   readonly cleanUp: readonly string[];
   readonly suspected: readonly string[];
+  /** The steps that may have been a clean-up, which an automatic retry has to reach. */
+  readonly guarded: readonly string[];
+  /** The keys of the children that were submitted as a clean-up. */
+  readonly cleanUpChildren: readonly string[];
+  readonly guardedChild: GuardedChild | undefined;
   /** The failed steps that the handler has caught, and then had further effects. */
   readonly caught: readonly string[];
   /** The same for children. Empty if the cause is unknown, because a retry has to decide about them before it begins. */
@@ -48,7 +60,7 @@ interface Ending {
   readonly hasEffect: (step: string) => boolean;
 }
 
-/** Follows the calls of one pass, to tell afterwards which steps were a clean-up. JavaScript does not reveal a `catch` block. */
+/** Follows the calls of one pass, to tell afterwards which steps were a clean-up. */
 export class CallHistory {
   /** The steps, the submits and the failed calls. */
   readonly #calls = new Set<PastCall>();
@@ -56,6 +68,8 @@ export class CallHistory {
   /** With the time at which the handler received each. */
   readonly #childFailures = new Map<ChildFailure, number>();
   readonly #sites = new Map<PastCall, CallSite>();
+  readonly #places = new Map<PastCall, CallPlace>();
+  readonly #children: string[] = [];
   #time = 0;
   #begun = 0;
   #latest: PastCall | undefined;
@@ -72,12 +86,32 @@ export class CallHistory {
     return this.#failures.flatMap(({ step }) => step ?? []);
   }
 
-  begin({ step, isSubmit = false }: { readonly step?: string; readonly isSubmit?: boolean } = {}): PastCall {
+  /** The keys of the children that the handler has submitted, in order. */
+  get children(): readonly string[] {
+    return this.#children;
+  }
+
+  /** Whether the handler has received the failure of a child after the outcome with this number. */
+  hasChildFailureAfter(order: number): boolean {
+    return [...this.#childFailures.keys()].some((failure) => failure.order > order);
+  }
+
+  findPlace(call: PastCall): CallPlace {
+    const place = this.#places.get(call) ?? (call.placeTrace === undefined ? 'unknown' : findPlace(call.placeTrace));
+    this.#places.set(call, place);
+    return place;
+  }
+
+  /** A member of the context has to call it directly, because `findPlace` skips a fixed number of frames. */
+  begin({ step, child }: { readonly step?: string; readonly child?: string } = {}): PastCall {
     this.#time += 1;
     this.#begun += 1;
     const trace = step !== undefined || this.#begun <= TRACED_CALLS_MAX ? new Error() : undefined;
-    const call = { step, isSubmit, trigger: this.#latest, startedAt: this.#time, trace };
-    if (step !== undefined || isSubmit) this.#calls.add(call);
+    const isWork = step !== undefined || child !== undefined;
+    const placeTrace = isWork && trace !== undefined ? captureTrace(PLACE_FRAMES_MAX) : undefined;
+    const call = { step, child, trigger: this.#latest, startedAt: this.#time, trace, placeTrace };
+    if (isWork) this.#calls.add(call);
+    if (child !== undefined) this.#children.push(child);
     return call;
   }
 
@@ -105,12 +139,19 @@ export class CallHistory {
     const isOwnError = thrown !== undefined && fatal.length === 0;
     const cleanUp = isOwnError ? this.#findAfterThrow(thrown.error) : this.#findReactions(fatal);
     const isCauseUnknown = isOwnError && !BUG_NAMES.has(read(thrown.error, 'name'));
-    const suspected = isCauseUnknown && cleanUp.length === 0 ? this.#findReactions(this.#failures.slice(-1)) : [];
+    const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
+    const closing = thrown === undefined ? [] : this.#findClosing(fatalAt);
+    const guessed = isCauseUnknown && cleanUp.length === 0 ? this.#findReactions(this.#failures.slice(-1)) : [];
+    const mayBeCleanUp = (call: PastCall) => call.step !== undefined && this.findPlace(call) !== 'plain';
+    const suspected = new Set([...guessed.filter(mayBeCleanUp), ...(isOwnError ? closing : [])]);
+    const guarded = new Set([...cleanUp, ...(thrown === undefined ? [] : [...this.#calls].filter(mayBeCleanUp))]);
+    const key = closing.find((call) => call.child !== undefined && this.findPlace(call) === 'block')?.child;
     const excluded = new Set(cleanUp);
     const effects = [...this.#calls].filter(
-      (call) => !excluded.has(call) && (call.step === undefined ? call.isSubmit && !call.errors : hasEffect(call.step)),
+      (call) =>
+        !excluded.has(call) &&
+        (call.step === undefined ? call.child !== undefined && !call.errors : hasEffect(call.step)),
     );
-    const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
     const lastEffectAt = effects.reduce(
       (last, { startedAt }) => (startedAt < fatalAt ? Math.max(last, startedAt) : last),
       0,
@@ -119,11 +160,22 @@ export class CallHistory {
     const children = isCauseUnknown ? [] : [...this.#childFailures].filter(([, at]) => at < lastEffectAt);
     return {
       cleanUp: toNames(cleanUp),
-      suspected: toNames(suspected),
+      suspected: toNames([...suspected].filter((call) => !excluded.has(call))),
+      guarded: toNames([...guarded]),
+      cleanUpChildren: closing.flatMap(({ child }) => child ?? []),
+      guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
       caught: toNames(caught),
       caughtChildren: children.map(([failure]) => failure),
       isCauseUnknown,
     };
+  }
+
+  /** The steps and submits in `catch` and `finally` blocks that began after `fatalAt`, or that no other work has followed. */
+  #findClosing(fatalAt: number): readonly PastCall[] {
+    const work = [...this.#calls].filter(({ step, child }) => (step ?? child) !== undefined);
+    const isInBlock = (call: PastCall) => ['block', 'callback'].includes(this.findPlace(call));
+    const from = Math.min(fatalAt, work.findLast((call) => !isInBlock(call))?.startedAt ?? 0);
+    return work.filter((call) => call.startedAt > from && isInBlock(call));
   }
 
   /** The failed calls that `error` reports, oldest first. */

@@ -3,7 +3,7 @@
  * next turn of a loop, or show that a step ran while an error was on its way out.
  */
 
-interface Frame {
+export interface Frame {
   readonly file: string;
   readonly line: number;
   readonly column: number;

@@ -7,6 +7,7 @@ import { withCallLimits } from '../handler/call-limits.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
+import { enterHandler } from './call-place.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED, type WaitRequest } from './durable-waits.ts';
@@ -216,7 +217,7 @@ export class DurableAttempt {
       Object.assign(attempt.context, createMembers(replay, { steps, openChildren }));
       this.#replay = replay;
       attempt.setPass(replay);
-      const end = await replay.run(handler);
+      const end = await replay.run(() => enterHandler(handler));
       attempt.setPass(undefined);
       return end;
     };
@@ -257,15 +258,17 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
     return signal && { name: signal.name, payload: signal.payload };
   };
   const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
-    step: (name, run, options) =>
-      replay.expose(
-        replay.track('work', (call) => steps.run(call, { name, run, options })),
-        history.begin({ step: name }),
-      ),
-    submit: (handler, payload, options) =>
+    step: (name, run, options) => {
+      const past = history.begin({ step: name });
+      return replay.expose(
+        replay.track('work', (call) => steps.run(call, { name, run, options, past })),
+        past,
+      );
+    },
+    submit: (handler, payload, options: { readonly childKey: string } | undefined) =>
       replay.expose(
         replay.track('work', (call) => openChildren().submit(call, { handler, payload, options })),
-        history.begin({ isSubmit: true }),
+        history.begin({ child: String(options?.childKey) }),
       ),
     all: (items) => {
       const past = history.begin();

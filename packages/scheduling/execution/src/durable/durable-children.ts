@@ -333,7 +333,7 @@ function readStatuses(
 async function admitSubmit(replay: Replay): Promise<void> {
   const { order, gate } = replay;
   await order.until(() => order.isCaughtUp);
-  if (replay.openCalls > 1 || !order.isNextFree) await gate?.enter();
+  if (replay.openCalls > 1 || !order.isNextFree || gate?.hasDiverged === true) await gate?.enter();
 }
 
 /** Runs a short request to the worker, during which the task is not suspended. */

@@ -13,6 +13,7 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
 import { checkName, type StepPolicy, toStepPolicy, toStoredResult } from './arguments.ts';
 import type { Call } from './call.ts';
+import type { PastCall } from './call-history.ts';
 import { dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
@@ -35,6 +36,7 @@ interface StepRequest {
   readonly name: string;
   readonly run: (step: StepContext) => unknown;
   readonly options: StepOptions | undefined;
+  readonly past: PastCall;
 }
 
 interface Step {
@@ -124,13 +126,13 @@ export class DurableSteps {
   }
 
   /** Returns the entry that the step begins with. @throws MisuseError */
-  #open(call: Call, { name, options }: StepRequest): JournalEntry {
+  #open(call: Call, { name, options, past }: StepRequest): JournalEntry {
     const replay = this.#replay;
     const purpose = !call.isCancellable ? 'clean-up' : options?.cancellable === false ? 'protected' : 'work';
     const recorded = replay.entries.open(name, 'step', purpose);
     const fresh = { name, kind: 'step', state: 'pending', startedAt: replay.journal.now() } as const;
     if (recorded === undefined) return fresh;
-    if (isSpentCleanUp(replay, recorded)) return toReopened(fresh, (recorded.generation ?? 0) + 1);
+    if (isSpentCleanUp(replay, recorded, past)) return toReopened(fresh, (recorded.generation ?? 0) + 1);
     return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
   }
 

@@ -6,6 +6,8 @@ import type { Suspender } from './suspender.ts';
 /** Holds back what a pass does beyond its journal: a step that has to run, an open wait, or a new child. */
 export interface Gate {
   readonly isOpen: boolean;
+  /** Whether a submit has taken the place of another one, which the numbers of the outcomes do not show. */
+  readonly hasDiverged?: boolean;
   /** Resolves when the call may go on. Never settles if the pass ends instead. */
   enter(): Promise<void>;
   /** Resolves to true if a step without an outcome has to return `undefined`, so that the replay gets past it. */

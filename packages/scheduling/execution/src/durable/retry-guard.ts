@@ -1,5 +1,5 @@
 import { quoteValue } from '@reeve/sdk/in-handler';
-import { findRunEnd, isHandlerStep, type RunEnd } from '@reeve/tasks/journal';
+import { findRunEnd, isHandlerStep, type RunEnd, toChildLabel } from '@reeve/tasks/journal';
 import { awaitReplayed, type Gate } from './gate.ts';
 import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
@@ -9,7 +9,7 @@ const NAMES_MAX = 5;
 
 /**
  * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
- * has thrown must reach all the steps of the failed attempt before it does anything new.
+ * has thrown must reach what may have been a clean-up before it does anything new.
  */
 export class RetryGuard implements Gate {
   isOpen = false;
@@ -17,15 +17,28 @@ export class RetryGuard implements Gate {
   readonly #end: RunEnd;
   #checked: Promise<void> | undefined;
 
-  /** Returns undefined unless the handler threw in an earlier attempt. */
+  /** Returns undefined unless the handler threw in an earlier attempt, after something that may have been a clean-up. */
   static create(replay: Replay): RetryGuard | undefined {
     const end = findRunEnd(replay.entries.all);
-    return end?.guardsRetry === true ? new RetryGuard(replay, end) : undefined;
+    const isNeeded = end !== undefined && (end.guarded.length > 0 || end.guardedChild !== undefined);
+    return isNeeded ? new RetryGuard(replay, end) : undefined;
   }
 
   private constructor(replay: Replay, end: RunEnd) {
     this.#replay = replay;
     this.#end = end;
+  }
+
+  get hasDiverged(): boolean {
+    return (
+      this.#listMissingChildren().length > 0 &&
+      this.#replay.history.children.length > (this.#end.guardedChild?.index ?? 0)
+    );
+  }
+
+  #listMissingChildren(): readonly string[] {
+    const key = this.#end.guardedChild?.key;
+    return key === undefined || this.#replay.history.children.includes(key) ? [] : [key];
   }
 
   enter(): Promise<void> {
@@ -35,10 +48,15 @@ export class RetryGuard implements Gate {
 
   async #check(): Promise<void> {
     const replay = this.#replay;
-    const orders = new Set<number | undefined>(this.#end.reached);
+    const orders = new Set<number | undefined>(this.#end.guarded);
     const steps = replay.entries.all.filter((entry) => isHandlerStep(entry) && orders.has(entry.order));
-    await awaitReplayed(replay, () => steps.every(({ name }) => replay.hasClaimed(name)));
-    const leftBehind = steps.filter(({ name }) => !replay.hasClaimed(name));
+    const listMissingSteps = () => steps.filter(({ name }) => !replay.hasClaimed(name));
+    const listMissing = () => [
+      ...listMissingSteps().map(({ name }) => name),
+      ...this.#listMissingChildren().map(toChildLabel),
+    ];
+    await awaitReplayed(replay, () => listMissing().length === 0);
+    const leftBehind = listMissing();
     if (leftBehind.length === 0) {
       // Later replays may run changed code, which is free to leave steps out.
       await replay.suspender.work(() => writeRunEnd(replay, EMPTY_RUN_END));
@@ -46,9 +64,9 @@ export class RetryGuard implements Gate {
       return;
     }
     const known = new Set(this.#end.cleanUp);
-    const suspected = leftBehind.flatMap(({ order = 0 }) => (known.has(order) ? [] : order));
+    const suspected = listMissingSteps().flatMap(({ order = 0 }) => (known.has(order) ? [] : order));
     await replay.suspender.work(() => writeRunEnd(replay, { ...this.#end, suspected }));
-    replay.fail(misuse('clean_up_skipped', describe(leftBehind.map(({ name }) => name))));
+    replay.fail(misuse('clean_up_skipped', describe(leftBehind)));
     return new Promise(() => {});
   }
 }

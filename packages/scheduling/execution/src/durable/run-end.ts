@@ -10,11 +10,12 @@ import {
   type RunEnd,
   toReopened,
 } from '@reeve/tasks/journal';
-import type { StepRoles } from './call-history.ts';
+import type { PastCall, StepRoles } from './call-history.ts';
 import type { Replay, ReplayEnd } from './replay.ts';
 
 /** Keeps the entry well below the size limit. */
 const SETTLED_CHILDREN_MAX = 2_000;
+const CLEAN_UP_CHILDREN_MAX = 20;
 
 export const EMPTY_RUN_END: RunEnd = {
   cleanUp: [],
@@ -23,7 +24,8 @@ export const EMPTY_RUN_END: RunEnd = {
   caught: [],
   settledChildren: [],
   isCauseUnknown: false,
-  guardsRetry: false,
+  guarded: [],
+  cleanUpChildren: [],
 };
 
 export function findStepRoles(replay: Replay, end: ReplayEnd): StepRoles {
@@ -59,15 +61,26 @@ export async function recordRunEnd(
     cleanUp: merge('cleanUp'),
     suspected: merge('suspected'),
     caught: [...merge('caught'), ...children.map(({ order }) => order)],
+    guarded: [...new Set([...previous.guarded, ...toOrders(mayBeRetried ? roles.guarded : [])])],
+    cleanUpChildren: [
+      ...previous.cleanUpChildren.filter((key) => !history.children.includes(key)),
+      ...roles.cleanUpChildren,
+    ].slice(0, CLEAN_UP_CHILDREN_MAX),
   };
   const allReached = [...new Set([...previous.reached, ...reached])];
-  const guardsRetry = (mayBeRetried || previous.guardsRetry) && allReached.length > 0;
+  const guardedChild = previous.guardedChild ?? (mayBeRetried ? roles.guardedChild : undefined);
   const isNeeded =
-    guardsRetry ||
+    guardedChild !== undefined ||
     guessCleanUp(entries.all).length > 0 ||
     earlierRuns !== undefined ||
     Object.values(lists).some(({ length }) => length > 0);
-  const end = { ...lists, settledChildren, reached: allReached, isCauseUnknown: roles.isCauseUnknown, guardsRetry };
+  const end = {
+    ...lists,
+    settledChildren,
+    reached: allReached,
+    isCauseUnknown: roles.isCauseUnknown,
+    ...(guardedChild && { guardedChild }),
+  };
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
 }
 
@@ -93,13 +106,21 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay): 
 
 /**
  * Whether a step cleaned up after an earlier run, and has to do so again. A replay reaches any other step before it gets a
- * later outcome, such as a step of a parallel branch that merely ran at the same time.
+ * later outcome, such as a step of a parallel branch that merely ran at the same time. Having followed a failure is not
+ * enough: a handler may collect an error, charge a card, and throw the error afterwards.
  */
-export function isSpentCleanUp({ earlierRuns, order, history, interruption }: Replay, entry: JournalEntry): boolean {
+export function isSpentCleanUp(replay: Replay, entry: JournalEntry, call: PastCall): boolean {
+  const { earlierRuns, order, history, interruption, entries } = replay;
   if (earlierRuns === undefined || entry.order === undefined || order.lastDelivered < entry.order) return false;
-  if (earlierRuns.cleanUp.includes(entry.order)) return true;
-  if (!earlierRuns.suspected.includes(entry.order)) return false;
-  return interruption.delivered.aborted || history.failedSteps.some((name) => !earlierRuns.failed.includes(name));
+  if (![...earlierRuns.cleanUp, ...earlierRuns.suspected].includes(entry.order)) return false;
+  const place = history.findPlace(call);
+  if (place === 'plain') return false;
+  const { lastOrder, failed } = earlierRuns;
+  const failures = history.failedSteps.filter((name) => (entries.find(name)?.order ?? 0) > lastOrder);
+  if (interruption.delivered.aborted || failures.some((name) => !failed.includes(name))) return true;
+  if (earlierRuns.cleanUp.includes(entry.order))
+    return place !== 'unknown' || failures.length > 0 || history.hasChildFailureAfter(lastOrder);
+  return false;
 }
 
 export function pickUndoable({ undoable }: JournalEntry): Pick<JournalEntry, 'undoable'> {

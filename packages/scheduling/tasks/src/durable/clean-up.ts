@@ -30,8 +30,18 @@ export interface RunEnd extends CleanUpSteps {
   readonly settledChildren: readonly TaskId[];
   /** Whether the handler threw an error of its own, which one of `caught` may have caused. */
   readonly isCauseUnknown: boolean;
-  /** Whether the next attempt has to reach the same steps before it does anything new. */
-  readonly guardsRetry: boolean;
+  /** The steps that the next attempt has to reach before it does anything new. */
+  readonly guarded: readonly number[];
+  readonly guardedChild?: GuardedChild;
+  /** The keys of the children that a `catch` or `finally` block has submitted. */
+  readonly cleanUpChildren: readonly string[];
+}
+
+/** The first child of a clean-up, which the next attempt has to reach too. */
+export interface GuardedChild {
+  readonly key: string;
+  /** The number of submits before it. */
+  readonly index: number;
 }
 
 /** What a manual retry has inherited. */
@@ -102,7 +112,13 @@ export function findCleanUpEntries(
 
 /** The names of the clean-up steps of a finished task, for display. Its retry is safe if there are none. */
 export function findCleanUpSteps(entries: readonly JournalEntry[]): readonly string[] {
-  return findCleanUpEntries(entries, guessCleanUp(entries)).map(({ name }) => toStepLabel(name));
+  const steps = findCleanUpEntries(entries, guessCleanUp(entries)).map(({ name }) => toStepLabel(name));
+  return [...steps, ...(findRunEnd(entries)?.cleanUpChildren ?? []).map(toChildLabel)];
+}
+
+/** How a child appears among the names of steps. */
+export function toChildLabel(key: string): string {
+  return `child ${key}`;
 }
 
 /** Whether the entry is a step that is not an undo. Undos are numbered apart from the handler's own outcomes. */

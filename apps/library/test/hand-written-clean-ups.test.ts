@@ -1,0 +1,159 @@
+import { describe, expect, test } from '@jest/globals';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
+import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
+import { listAllEntries } from '../src/testing/run-durable.ts';
+import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+
+type Act = (name: string) => () => void;
+type Flow = (context: DurableHandlerContext, act: Act) => Promise<unknown>;
+
+const TASK_ID = '0190a1b2-c3d4-7e5f-8a6b-7c8d9e0f1a2b';
+
+/** A task whose `act(name)` fails as often as `failures` lists the name. */
+function createTask(flow: Flow, ...failures: string[]) {
+  const effects: string[] = [];
+  const act: Act = (name) => () => {
+    if (failures.includes(name)) throw new Error(`${failures.splice(failures.indexOf(name), 1)} is down`);
+    effects.push(name);
+  };
+  const context = { taskId: TASK_ID } as NonNullable<RunDurableOptions['context']>;
+  const handler = durableHandler({ run: (_: null, given) => flow(given, act) });
+  const run = (options?: RunDurableOptions) => runHandler(handler, null, { graceMs: 10, context, ...options });
+  const retry = ({ steps }: DurableRun, options?: RunDurableOptions) =>
+    run({ ...options, steps: toResumedJournal(listAllEntries(steps)) });
+  return { effects, run, retry };
+}
+
+const cleanUpOf = ({ steps }: DurableRun) => findCleanUpSteps(listAllEntries(steps));
+
+describe('a step outside catch and finally blocks', () => {
+  test.each<[string, Flow]>([
+    [
+      'Promise.allSettled()',
+      async ({ step }, act) => {
+        const results = await Promise.allSettled(['a', 'b'].map((name) => step(name, act(name))));
+        await step('charge', act('charge'));
+        for (const result of results) if (result.status === 'rejected') throw result.reason;
+      },
+    ],
+    [
+      'a list',
+      async ({ step }, act) => {
+        const errors: unknown[] = [];
+        await step('a', act('a'));
+        try {
+          await step('b', act('b'));
+        } catch (error) {
+          errors.push(error);
+        }
+        await step('charge', act('charge'));
+        if (errors.length > 0) throw errors[0];
+      },
+    ],
+  ])('runs once in all retries if it follows an error that is collected in %s', async (_, flow) => {
+    const { run, retry, effects } = createTask(flow, 'b', 'b');
+    expect((await retry(await retry(await run()))).outcome).toBe('succeeded');
+    expect(effects).toEqual(['a', 'charge', 'b']);
+  });
+
+  test('is not repeated by a retry that succeeds, even if its source cannot be read', async () => {
+    const flow = new Function(`return async ({ step }, act) => {
+      const [result] = await Promise.allSettled([step('mail', act('mail'))]);
+      await step('charge', act('charge'));
+      if (result.reason) throw result.reason;
+    }`)() as Flow;
+    const { run, retry, effects } = createTask(flow, 'mail');
+    await retry(await run());
+    expect(effects).toEqual(['charge', 'mail']);
+  });
+
+  test('is not named because it follows an optional step', async () => {
+    const flow: Flow = async ({ step }, act) => {
+      await step('cache', act('cache')).catch(() => null);
+      await step('charge', act('charge'));
+      throw new Error('bug');
+    };
+    expect(cleanUpOf(await createTask(flow, 'cache').run())).toEqual([]);
+  });
+
+  test('does not fail an automatic retry whose code has gained an earlier step', async () => {
+    const flow: Flow = async ({ step, attempt }, act) => {
+      if (attempt > 1) await step('audit', act('audit'));
+      await step('reserve', act('reserve'));
+      await step('confirm', act('confirm'));
+      if (attempt === 1) throw new Error('bug');
+      await step('charge', act('charge'));
+    };
+    const { run, effects } = createTask(flow);
+    expect((await run({ retries: 1 })).outcome).toBe('succeeded');
+    expect(effects).toEqual(['reserve', 'confirm', 'audit', 'charge']);
+  });
+});
+
+describe('a clean-up after an error outside steps', () => {
+  const release: Flow = ({ step }, act) => step('release', act('release'));
+  const check = (act: Act) => new Promise(queueMicrotask as (resolve: () => void) => void).then(act('check'));
+
+  test.each<[string, (error: unknown) => unknown]>([
+    ['comes from a callback', (error) => error],
+    ['is replaced by another', () => new Error('booking failed')],
+  ])('is named, and runs again after a new failure, if the error %s', async (_, wrap) => {
+    const flow: Flow = async (context, act) => {
+      try {
+        await context.step('reserve', act('reserve'));
+        await check(act);
+        await context.step('charge', act('charge'));
+      } catch (error) {
+        await release(context, act);
+        throw wrap(error);
+      }
+    };
+    const { run, retry, effects } = createTask(flow, 'check', 'charge');
+    const first = await run();
+    expect(cleanUpOf(first)).toEqual(['release']);
+    await retry(first);
+    expect(effects.filter((effect) => effect !== 'check')).toEqual(['reserve', 'release', 'release']);
+  });
+
+  test('fails an automatic retry if it is passed to catch() by name', async () => {
+    const flow: Flow = ({ step }, act) => {
+      async function cleanUp(): Promise<never> {
+        await step('release', act('release'));
+        throw new Error('booking failed');
+      }
+      return step('reserve', act('reserve')).then(act('check')).catch(cleanUp);
+    };
+    expect((await createTask(flow, 'check').run({ retries: 1 })).error?.code).toBe('clean_up_skipped');
+  });
+});
+
+describe('a clean-up that is a child task', () => {
+  const book =
+    (charge: Flow): Flow =>
+    async (context, act) => {
+      try {
+        await context.step('reserve', act('reserve'));
+        await context.submit('mail', null, { childKey: 'mail' });
+        act('check')();
+        await charge(context, act);
+      } catch (error) {
+        await context.submit('release', null, { childKey: 'release' });
+        throw error;
+      }
+    };
+  const inStep: Flow = ({ step }, act) => step('charge', act('charge'));
+
+  test('is named', async () => {
+    expect(cleanUpOf(await createTask(book(inStep), 'charge').run())).toEqual(['child release']);
+  });
+
+  test.each<[string, Flow]>([
+    ['a step', inStep],
+    ['another child', ({ submit }) => submit('charge', null, { childKey: 'charge' })],
+  ])('fails an automatic retry that would go on with %s', async (_, charge) => {
+    const { run, effects } = createTask(book(charge), 'check', 'check');
+    const ended = await run({ retries: 5 });
+    expect(ended).toMatchObject({ attempts: 3, error: { code: 'clean_up_skipped' } });
+    expect([effects, ended.children.length, cleanUpOf(ended)]).toEqual([['reserve', 'check'], 2, ['child release']]);
+  });
+});

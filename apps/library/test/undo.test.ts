@@ -1,4 +1,5 @@
 import { describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk';
 import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
@@ -181,6 +182,22 @@ describe('the undo of a step', () => {
     });
     expect(effects).toEqual(['reserve', 'charge', 'release(reserve 1)']);
     expect(ended.error?.message).toMatch(/^no; the undo of step "charge" did not complete: a replay/);
+  });
+
+  test('does not let a replay that is still outside steps repeat the next step', async () => {
+    const { act, effects } = createService();
+    const undoing = deferred<void>();
+    const undo = () => {
+      undoing.resolve();
+      return new Promise(setImmediate);
+    };
+    await run(async (context) => {
+      await context.step('reserve', act('reserve'), { undo });
+      if (effects.includes('notify')) await undoing.promise;
+      await context.step('notify', act('notify'));
+      throw new Error('no');
+    });
+    expect(effects).toEqual(['reserve', 'notify']);
   });
 
   test('cannot contain a step', async () => {

@@ -214,7 +214,9 @@ export class DurableAttempt {
       return this.#children;
     };
     const run = async (handler: () => unknown) => {
-      Object.assign(attempt.context, createMembers(replay, { steps, openChildren }));
+      // The replayed handler may still be awaiting something outside steps, and must not make its next call among the undos.
+      if (options.undoesFor === undefined)
+        Object.assign(attempt.context, createMembers(replay, { steps, openChildren }));
       this.#replay = replay;
       attempt.setPass(replay);
       const end = await replay.run(() => enterHandler(handler));

@@ -92,7 +92,7 @@ describe('a step outside catch and finally blocks', () => {
 
 describe('a clean-up after an error outside steps', () => {
   const release: Flow = ({ step }, act) => step('release', act('release'));
-  const check = (act: Act) => new Promise(queueMicrotask as (resolve: () => void) => void).then(act('check'));
+  const check = (act: Act) => new Promise<void>((resolve) => queueMicrotask(resolve)).then(act('check'));
 
   test.each<[string, (error: unknown) => unknown]>([
     ['comes from a callback', (error) => error],

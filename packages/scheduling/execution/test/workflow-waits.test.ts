@@ -93,7 +93,8 @@ class StoredWorkflow {
       return { kind: 'done', value: { entries: [...this.entries.values()], run: 0, retry, now, isCancelled: false } };
     }
     if (request.do === 'record') this.entries.set(request.entry.name, request.entry);
-    if (request.do === 'receive') return { kind: 'done', value: this.#receive(request.entry, request.terms?.otherwise) };
+    if (request.do === 'receive')
+      return { kind: 'done', value: this.#receive(request.entry, request.terms?.otherwise) };
     if (request.do === 'await_cancel') return never();
     if (request.do === 'stop_wait') this.#waits.get(request.id)?.();
     if (request.do === 'wait') {

@@ -43,7 +43,7 @@ export interface MemberView {
   readonly obstacle?: { readonly code: string; readonly message: string } | undefined;
   /** Present while it receives the leader's history. */
   readonly isSynchronizing?: true;
-  /** Present for a leader whose members have different data, while no majority shows which is right. */
+  /** Present if members have different data, while no majority shows which is right. */
   readonly mismatch?: string;
   /** Present for a leader that allows `mntr`. */
   readonly leading: LeaderView | undefined;

@@ -2,7 +2,7 @@ import type { QuotaExcess } from '@reeve/tree';
 import { type SessionId, Writer } from '@reeve/wire';
 import type { Entry, Membership } from '@reeve/zab';
 import type { AuditNote } from './audit.ts';
-import type { ComparisonResult } from './comparison/comparisons.ts';
+import type { ComparisonResult } from './comparison/verdict.ts';
 import type { ConnectionId } from './event.ts';
 import { MemberOutbox } from './member-outbox.ts';
 

@@ -75,7 +75,7 @@ describe('the comparison of replicas', () => {
     expect(verdicts(ensemble)?.sort()).toEqual(['absent', 'agrees', 'agrees']);
   });
 
-  test('stops no member without a majority, and reports that once', () => {
+  test('stops no member without a majority, reports that once, and reloads each once', () => {
     const { ensemble, damage } = start();
     const [damaged, down] = ensemble.followers as [TestMember, TestMember];
     ensemble.kill(down);
@@ -84,6 +84,8 @@ describe('the comparison of replicas', () => {
     expect(standing(damaged)).toBe('follower');
     expect(verdicts(ensemble)?.sort()).toEqual(['absent', 'disputed', 'disputed']);
     expect(ensemble.leader.differences).toMatchObject([{ kind: 'disputed' }]);
+    expect([ensemble.leader.restarts, damaged.restarts]).toEqual([1, 1]);
+    expect(damaged.replica.status().comparison.isDisputed).toBe(true);
   });
 
   test("does not let a copy of a damaged leader's snapshot outvote the intact member", () => {

@@ -22,6 +22,8 @@ export interface TestMember {
   readonly id: MemberId;
   replica: Replica;
   log: Entry[];
+  /** How often it has asked to be restarted from its disk. */
+  restarts: number;
   readonly differences: Outbox['differences'];
   dialling: MemberId | undefined;
   readonly links: Map<LinkId, { readonly member: TestMember; readonly link: LinkId }>;
@@ -49,7 +51,7 @@ export class TestEnsemble {
     };
     this.members = members.map(({ id }) => {
       const replica = this.#create(id);
-      return { id, replica, log: [], differences: [], dialling: undefined, links: new Map(), phase: 'up' };
+      return { id, replica, log: [], differences: [], restarts: 0, dialling: undefined, links: new Map(), phase: 'up' };
     });
     for (const { replica } of this.members) replica.start(this.now);
     this.rest();
@@ -159,6 +161,7 @@ export class TestEnsemble {
     const { dial, truncate, install } = zab;
     const closing = [...zab.closing];
     this.#deliver(member);
+    if (zab.restart !== undefined) member.restarts += 1;
     member.differences.push(...outbox.differences);
     outbox.clear();
     if (dial !== undefined) member.dialling = dial.leader;

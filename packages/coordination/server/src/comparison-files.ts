@@ -32,7 +32,7 @@ export function reportDifference(difference: Difference, dataDirectory: string, 
   const digests = Object.fromEntries(members.map(({ id, digest }) => [id, digest]));
   logger.error(
     { event: 'replicas_disagree', zxid: formatZxid(zxid), digests },
-    'the data of the members differs, and no majority shows which is right; all of them keep serving',
+    'the data of the members differs, and no majority shows which is right; each loads its files again',
   );
 }
 

@@ -20,8 +20,8 @@ export function integrityMetrics({
   return [
     gauge(
       'reeve_coordinator_data_mismatch',
-      zab.obstacle?.code === 'diverged' || zab.obstacle?.code === 'disputed' || isDisputed(comparison.result) ? 1 : 0,
-      '1 on a member that has stopped because its data differs, and on a leader whose members differ without a majority',
+      zab.obstacle?.code === 'diverged' || comparison.isDisputed || isDisputed(comparison.result) ? 1 : 0,
+      '1 while the data of this member differs from the majority, or is disputed between members without one',
     ),
     counter('reeve_coordinator_digests', comparison.digests, 'Digests of its data that this member has computed'),
     counter('reeve_coordinator_invalid_frames', invalidFrames, 'Corrupt or malformed frames from other members'),

@@ -218,8 +218,13 @@ function formatSynchronization(report: CoordinatorReport): string {
   return isLearning ? `Synchronizing: with member ${leader.id}\n` : '';
 }
 
-function formatDispute({ comparison: { result } }: CoordinatorReport): string {
-  if (result === undefined || !isDisputed(result)) return '';
+function formatDispute({ comparison }: CoordinatorReport): string {
+  const { result } = comparison;
+  if (result === undefined || !isDisputed(result)) {
+    return comparison.isDisputed
+      ? 'Mismatch: its data has differed from that of another member, and no majority has confirmed it\n'
+      : '';
+  }
   const ids = result.members.filter(({ verdict }) => verdict === 'disputed').map(({ id }) => id);
   return `Mismatch: members ${ids.join(', ')} do not all have the same data at zxid ${formatZxid(result.zxid)}\n`;
 }

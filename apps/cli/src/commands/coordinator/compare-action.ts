@@ -8,11 +8,14 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import type { Output } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
-import type { RawCompare } from './compare-command.ts';
 
 const TIMEOUT_MS = 600_000;
 /** A leader that differs resigns during the comparison. This is how long the others get to elect a new one. */
 const ELECTION = { polls: 20, pollMs: 500 } as const;
+
+export interface RawCompare {
+  readonly timeout?: number;
+}
 
 type ComparedMember = Comparison['members'][number];
 
@@ -65,7 +68,8 @@ export function toComparisonView(comparison: Comparison, { members }: Pick<Ensem
     .filter(hasStoppedOverData)
     .map(({ address, obstacle }) => ({ address, message: obstacle?.message ?? '' }));
   const verdicts = new Set(comparison.members.map(({ verdict }) => verdict));
-  const isDifferent = stopped.length > 0 || verdicts.has('differs') || verdicts.has('disputed');
+  const isDisputed = members.some(({ mismatch }) => mismatch !== undefined) && verdicts.has('absent');
+  const isDifferent = stopped.length > 0 || isDisputed || verdicts.has('differs') || verdicts.has('disputed');
   const otherwise = verdicts.has('absent') ? 'incomplete' : 'same';
   return { status: isDifferent ? 'different' : otherwise, ...comparison, stopped };
 }
@@ -75,7 +79,7 @@ function formatComparison(view: ComparisonView, output: Pick<Output, 'colors' | 
   const at = `at zxid ${formatZxid(view.zxid)}`;
   const summaries = {
     same: `${colors.green('same')}: all ${view.members.length} members have the same data ${at}`,
-    different: `${colors.red('different')}: the members do not have the same data`,
+    different: `${colors.red('different')}: the members do not have the same data, or did not when all were last compared`,
     incomplete: `${colors.yellow('incomplete')}: not every member could be compared ${at}`,
   };
   const columns = [

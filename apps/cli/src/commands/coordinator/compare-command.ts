@@ -2,10 +2,7 @@ import type { Command } from 'commander';
 import { duration } from '../../input/duration.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-
-export interface RawCompare {
-  readonly timeout?: number;
-}
+import type { RawCompare } from './compare-action.ts';
 
 export function addCoordinatorCompare(coordinator: Command, act: Act): void {
   const command = coordinator

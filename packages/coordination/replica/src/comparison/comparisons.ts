@@ -3,19 +3,12 @@ import { disputed, diverged, type MemberId, REVISIONS, type Zab } from '@reeve/z
 import { type MemberMessage, sendMemberMessage } from '../member-messages.ts';
 import type { Outbox, Standing } from '../outbox.ts';
 import { OwnDigest } from './own-digest.ts';
-import { judgeDigests, type MemberDigest, type MemberVerdict } from './verdict.ts';
+import { type ComparisonResult, judgeDigests, type MemberDigest } from './verdict.ts';
 
 /** The pause between two rounds. */
 const PAUSE_MS = 10_000;
 /** How long the leader waits for the other digests after it has its own. */
 const WAIT_MS_MAX = 15_000;
-
-/** The outcome of one round. */
-export interface ComparisonResult {
-  readonly round: number;
-  readonly zxid: number;
-  readonly members: readonly MemberVerdict[];
-}
 
 /** What a member knows about the agreement of the replicas. */
 export interface ComparisonStatus {
@@ -23,6 +16,8 @@ export interface ComparisonStatus {
   readonly rounds: number;
   /** The latest result, while this member leads. */
   readonly result: ComparisonResult | undefined;
+  /** Whether this member's data has differed from another's, and no majority has confirmed it since. */
+  readonly isDisputed: boolean;
   /** The number of digests that this member has computed, in any role. */
   readonly digests: number;
 }
@@ -82,7 +77,7 @@ export class Comparisons {
   }
 
   get status(): ComparisonStatus {
-    return { rounds: this.#rounds, result: this.#result, digests: this.#digests };
+    return { rounds: this.#rounds, result: this.#result, isDisputed: this.isDisputed, digests: this.#digests };
   }
 
   linkOpened(peer: MemberId, revision: number = REVISIONS.original): void {
@@ -121,9 +116,15 @@ export class Comparisons {
     return !this.isDisputed;
   }
 
+  /**
+   * A member whose data becomes disputed loads its files again, once. That repairs damaged memory before a snapshot can
+   * spread it, and otherwise leaves the files as a true record of what the member serves.
+   */
   judged({ isConfirmed }: { readonly isConfirmed: boolean }): void {
-    if (isConfirmed) this.#setStanding('trusted');
-    else if (this.#standing === 'trusted') this.#setStanding('disputed');
+    if (isConfirmed) return this.#setStanding('trusted');
+    if (this.#standing !== 'trusted') return;
+    this.#setStanding('disputed');
+    this.#options.outbox.zab.restart = 'needed';
   }
 
   /** Makes a leader begin a round as soon as the current one has ended. */

@@ -25,6 +25,13 @@ export interface MemberVerdict {
   readonly verdict: 'agrees' | 'differs' | 'disputed' | 'absent';
 }
 
+/** The outcome of one round. */
+export interface ComparisonResult {
+  readonly round: number;
+  readonly zxid: number;
+  readonly members: readonly MemberVerdict[];
+}
+
 /** Judges the digests that members have computed at one zxid. */
 export function judgeDigests(given: ReadonlyMap<MemberId, MemberDigest>, { members }: Membership): MemberVerdict[] {
   const votes = members.filter(({ role }) => role === 'participant').map(({ id }) => given.get(id));

@@ -76,6 +76,11 @@ test('an erasure that has waited for history spares a task that finished after i
   await finish(client, layout, runs);
   await holds(3);
   await history.stop();
+  // As in a real deletion. Otherwise a history that had not yet saved its cursor would archive the tasks again.
+  for (const { taskId } of runs) {
+    await client.delete(layout.status(taskId));
+    await client.delete(layout.task(taskId));
+  }
   const finishedUntil = runs[0]?.status.finishedAt;
   await store.requestErasure({ taskIds: [idOf(1), idOf(2)], finishedUntil });
   await store.requestErasure({ taskIds: [idOf(3)] });

@@ -27,7 +27,7 @@ export interface ComparisonView extends Comparison {
 }
 
 const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
-  agrees: 'agrees',
+  agrees: 'agrees with the other members that were compared',
   differs: 'differs from the majority, and has stopped serving',
   disputed: 'differs from another member, and there is no majority',
   absent: 'not compared: it is stopped, behind or of an older version',
@@ -92,7 +92,7 @@ function formatComparison(view: ComparisonView, output: Pick<Output, 'colors' | 
 }
 
 function describeVerdict({ verdict, isCopy }: ComparedMember): string {
-  return verdict === 'disputed' && isCopy ? "has copied a leader's data, and so does not count" : VERDICTS[verdict];
+  return verdict !== 'differs' && isCopy ? "has copied a leader's data, and so does not count" : VERDICTS[verdict];
 }
 
 function noLeader(): CliError {

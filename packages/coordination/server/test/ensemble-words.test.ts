@@ -4,7 +4,8 @@ import { eventually, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import type { ZabStatus } from '@reeve/zab';
 import { coordinatorConfig } from '../src/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
-import { ensembleMetrics } from '../src/ensemble-metrics.ts';
+import type { CoordinatorFacts } from '../src/coordinator-facts.ts';
+import { ensembleMetrics, integrityMetrics } from '../src/ensemble-metrics.ts';
 import { monitorLines } from '../src/monitor-value.ts';
 import { membershipOf, wholeConfig } from './test-peer.ts';
 
@@ -118,7 +119,8 @@ describe('ensemble metrics', () => {
     const [members = ''] = (page.split('## Members of an ensemble')[1] ?? '').split('\n## ');
     const rows = members.matchAll(/^\| (`.*?) \|/gm);
     const explained = [...rows].flatMap(([, names]) => names?.match(/[a-z_]+/g) ?? []);
-    const told = ensembleMetrics(leading, 1).filter(({ kind }) => kind !== 'text');
+    const facts = { config: { ensemble: {} }, status: { zab: leading, comparison: {} } } as unknown as CoordinatorFacts;
+    const told = [...ensembleMetrics(leading, 1), ...integrityMetrics(facts)].filter(({ kind }) => kind !== 'text');
     expect(explained.sort()).toEqual(told.map(({ name }) => name).sort());
   });
 

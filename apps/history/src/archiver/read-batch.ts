@@ -56,9 +56,9 @@ export async function readBatch(source: BatchSource, pending: readonly PendingRu
   await eachLimited(chunk(pending, TASKS_PER_READ), READS_IN_FLIGHT, async (some) => {
     if (bytes > BYTES_MAX) return;
     const paths = some.flatMap(({ taskId }) => [layout.task(taskId), layout.status(taskId)]);
-    const results = await readAll(client, paths);
+    const results = await readAll(client, paths, { bytesMax: BYTES_MAX / READS_IN_FLIGHT });
     for (const [at, result] of results.entries()) bytes += requireReadable(result, paths[at]);
-    for (const [at, entry] of some.entries()) {
+    for (const [at, entry] of some.slice(0, results.length / 2).entries()) {
       const [task, status] = [results[2 * at], results[2 * at + 1]];
       if ((isDenied(task) || isDenied(status)) && source.now - entry.at < DENIED_MS_MAX) {
         batch.deferred += 1;

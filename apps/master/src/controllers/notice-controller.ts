@@ -1,6 +1,6 @@
-import { type Clock, chunk } from '@reeve/base';
+import type { Clock } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
-import { type PrimaryStore, readAll, TaskStore } from '@reeve/task-store';
+import { countTasksPerRead, type PrimaryStore, readAll, TaskStore } from '@reeve/task-store';
 import {
   buckets,
   buildCompletionNotice,
@@ -76,7 +76,9 @@ export class NoticeController implements Controller {
   #notifyInTurn(choose: () => readonly TaskId[]): Promise<void> {
     this.#latest = (this.#latest ?? this.#load()).then(async () => {
       const names = choose().flatMap((taskId) => [...(this.#due.get(taskId) ?? [])]);
-      for (const some of chunk(names, COMPLETIONS_MAX)) await this.#notify(some);
+      const { client, layout } = this.#options;
+      while (names.length > 0)
+        await this.#notify(names.splice(0, Math.min(COMPLETIONS_MAX, countTasksPerRead(client, layout.statuses))));
     });
     return this.#latest;
   }
@@ -141,7 +143,7 @@ export class NoticeController implements Controller {
       names.map((name) => layout.notice(name as TaskId)),
     );
     // In this order, an unchanged version of the spec proves that the status belongs to the same run.
-    const specs = await tasks.readSpecs(taskIds);
+    const specs = await tasks.readSpecOutlines(taskIds);
     const statuses = await tasks.readStatuses(taskIds);
     return marks.map(({ name, taskId, hash }, at) => {
       const url = urls[at];

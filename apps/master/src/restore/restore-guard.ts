@@ -1,7 +1,7 @@
 import { type Clock, chunk, type Logger } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { ClusterState, Decision } from '@reeve/scheduler';
-import { type PrimaryStore, readAll } from '@reeve/task-store';
+import { type PrimaryStore, readAll, readOutlines } from '@reeve/task-store';
 import {
   decodeHistoryRecord,
   encodeHistoryRecord,
@@ -179,7 +179,7 @@ export class RestoreGuard {
   /** Omits tasks that are deleted or unreadable. */
   async #read(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, StoredTask>> {
     const { client, layout } = this.#options;
-    const results = await readAll(
+    const results = await readOutlines(
       client,
       taskIds.map((taskId) => layout.task(taskId)),
     );

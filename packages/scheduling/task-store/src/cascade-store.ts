@@ -11,7 +11,8 @@ import {
 } from '@reeve/tasks';
 import { planCancelRequest, toCancellation } from './cancel-requests.ts';
 import type { PrimaryStore } from './primary-store.ts';
-import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { readOutlines } from './read-pages.ts';
+import { toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 
 /** A task that has a cancellation request, or has finished as cancelled. */
@@ -56,7 +57,7 @@ export class CascadeStore {
 
   async readParents(taskIds: readonly TaskId[]): Promise<ReadParents> {
     const layout = this.#layout;
-    const results = await readAll(
+    const results = await readOutlines(
       this.#client,
       taskIds.flatMap((id) => [layout.cancel(id), layout.status(id)]),
     );
@@ -81,7 +82,7 @@ export class CascadeStore {
   /** Returns the links of those finished tasks through which a cascade passes. */
   async readLinks(taskIds: readonly TaskId[]): Promise<readonly FinishedLink[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    const tasks = await readAll(this.#client, paths);
+    const tasks = await readOutlines(this.#client, paths);
     return taskIds.flatMap((taskId, at) => {
       const spec = toSpecResult(tasks[at]);
       if (spec.kind !== 'found' || spec.value.parent === undefined || spec.value.attached === false) return [];
@@ -92,7 +93,7 @@ export class CascadeStore {
   /** Requests the cancellation of children, which inherit `by`, `force` and `cascade`. */
   async cancelChildren(children: readonly ReachedChild[]): Promise<CascadeResult> {
     const layout = this.#layout;
-    const results = await readAll(
+    const results = await readOutlines(
       this.#client,
       children.flatMap(({ taskId }) => [layout.task(taskId), layout.cancel(taskId)]),
     );

@@ -1,6 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { isWorkflow, type Layout, type RecordResult, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { readAll, toSpecResult } from './read-records.ts';
+import { readOutlines } from './read-pages.ts';
+import { toSpecResult } from './read-records.ts';
 
 /** Deleting and resubmitting ids can form a cycle. */
 const DEPTH_MAX = 100;
@@ -23,7 +24,7 @@ export async function findCleanUpTasks(
   for (let depth = 0; links.length > 0 && depth < DEPTH_MAX; depth += 1) {
     const parents = [...new Set(links.map(({ parent }) => parent))];
     const paths = parents.flatMap((taskId) => [layout.task(taskId), layout.cancel(taskId)]);
-    const results = await readAll(client, paths, options);
+    const results = await readOutlines(client, paths, options);
     const parentSpecs = parents.map((_, at) => toSpecResult(results[2 * at]));
     links = links.flatMap(({ taskId, parent, czxid, isDetached }) => {
       const at = parents.indexOf(parent);

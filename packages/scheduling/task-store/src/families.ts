@@ -4,6 +4,7 @@ import { addPlainFolders } from './initialise.ts';
 import { JoinStore } from './join-store.ts';
 import { toMarkerFolders } from './markers.ts';
 import { OnceStore } from './once-store.ts';
+import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { findActiveReaders, findOuter, isReplayed } from './readers.ts';
 import type { TaskRun } from './run-guard.ts';
@@ -148,7 +149,7 @@ export async function planIncompleteMarks(
       ? []
       : [{ taskId, spec, parent: spec.parent, czxid: znode.stat.czxid }],
   );
-  const records = await readAll(
+  const records = await readOutlines(
     client,
     children.flatMap(({ taskId }) => [layout.status(taskId), layout.stepsOf(taskId)]),
     options,
@@ -199,7 +200,7 @@ class IncompleteMarks {
   async #read(taskId: TaskId): Promise<readonly ReadResult[]> {
     const { client, layout } = this.#target;
     const paths = [layout.task(taskId), layout.stepsOf(taskId), layout.status(taskId), layout.incomplete(taskId)];
-    const records = this.#records.get(taskId) ?? (await readAll(client, paths, this.#options));
+    const records = this.#records.get(taskId) ?? (await readOutlines(client, paths, this.#options));
     this.#records.set(taskId, records);
     return records;
   }

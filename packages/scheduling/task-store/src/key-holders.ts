@@ -15,7 +15,8 @@ import {
 } from '@reeve/tasks';
 import { hasPassed } from './coordinator-time.ts';
 import type { MultiWrite } from './multi-write.ts';
-import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
+import { readOutlines } from './read-pages.ts';
+import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
 
 interface KeysToRead {
   readonly layout: Layout;
@@ -76,7 +77,7 @@ async function findOverdue(
     ({ record, state }) =>
       record.hasDeadline && !state.isCancelled && (state.task === 'waiting' || state.task === 'started'),
   );
-  const specs = await readAll(
+  const specs = await readOutlines(
     client,
     timed.map(({ record }) => layout.task(record.taskId)),
     options,
@@ -129,7 +130,7 @@ async function readStates(
   const throttled = [...finished].filter(({ record }) => record.takenUntil !== undefined);
   const [hasSpec, statuses] = await Promise.all([
     existAll(client, pathsOf(unfinished, 'task'), options).then((all) => byKey(unfinished, all)),
-    readAll(client, pathsOf(throttled, 'status'), options).then((all) => byKey(throttled, all)),
+    readOutlines(client, pathsOf(throttled, 'status'), options).then((all) => byKey(throttled, all)),
   ]);
   // The marker is written before the task is deleted, so it is read last.
   const deleted = keys.filter(

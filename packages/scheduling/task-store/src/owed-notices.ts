@@ -1,6 +1,15 @@
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
-import { buildCompletionNotice, decodeStatus, findValue, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
-import { existAll, readAll, toRecordResult } from './read-records.ts';
+import {
+  buildCompletionNotice,
+  decodeStatus,
+  findValue,
+  type Layout,
+  type NewTask,
+  newTaskParts,
+  type TaskId,
+} from '@reeve/tasks';
+import { readPages } from './read-pages.ts';
+import { existAll, toRecordResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
 
 /**
@@ -18,12 +27,15 @@ export async function planOwedNotices(
   const isMarked = await existAll(client, markers, options);
   const marked = tasks.filter((_, at) => isMarked[at]);
   const paths = marked.map(({ taskId }) => layout.status(taskId));
-  const statuses = await readAll(client, paths, options);
-  const owed = marked.flatMap((task, at) => {
-    const status = findValue(toRecordResult('status', statuses[at], decodeStatus));
-    const notice = status && buildCompletionNotice(task, { status, now: Date.now() });
-    return notice === undefined ? [] : [{ taskId: task.taskId, notice }];
-  });
+  const owed: { readonly taskId: TaskId; readonly notice: NewTask }[] = [];
+  for await (const { start, results } of readPages(client, paths, options)) {
+    for (const [at, result] of results.entries()) {
+      const task = marked[start + at] as NewTask;
+      const status = findValue(toRecordResult('status', result, decodeStatus));
+      const notice = status && buildCompletionNotice(task, { status, now: Date.now() });
+      if (notice !== undefined) owed.push({ taskId: task.taskId, notice });
+    }
+  }
   // A submit that joined the task with the same URL has the same notification.
   const noticePaths = owed.map(({ notice }) => layout.task(notice.taskId));
   const exists = await existAll(client, noticePaths, options);

@@ -34,6 +34,7 @@ import { appendGap, toArchivedZxid } from './history-store.ts';
 import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
+import { readOutlines } from './read-pages.ts';
 import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { SignalStore } from './signal-store.ts';
 import type { SpecCache } from './spec-cache.ts';
@@ -266,9 +267,10 @@ export class PrimaryStore {
     return this.write({ items: tasks, toParts });
   }
 
+  /** Reads specs without their large payloads. */
   async readSpecs(taskIds: readonly TaskId[]): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    return (await readAll(this.#client, paths)).map(toSpecResult);
+    return (await readOutlines(this.#client, paths)).map(toSpecResult);
   }
 
   /** Returns the tasks that have joined each of these by its deduplication key. */
@@ -387,12 +389,12 @@ export class PrimaryStore {
     );
   }
 
-  /** Reads the statuses of tasks, including their parents. */
+  /** Reads the statuses of tasks, including their parents, but without large results. */
   async readStatuses(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
   ): Promise<readonly RecordResult<TaskStatus>[]> {
-    const read = (paths: readonly string[]) => readAll(this.#client, paths, options);
+    const read = (paths: readonly string[]) => readOutlines(this.#client, paths, options);
     const found = await read(taskIds.map((taskId) => this.#layout.status(taskId)));
     const statuses = found.map((result) => toRecordResult('status', result, decodeStatus));
     const parentUnknown = taskIds.filter((_, i) => mayHideParent(statuses[i]));

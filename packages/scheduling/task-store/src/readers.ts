@@ -2,7 +2,8 @@
 
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import { decodeStatus, isWorkflow, type Layout, type TaskId, type TaskSpec, taskIdTime } from '@reeve/tasks';
-import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { readOutlines } from './read-pages.ts';
+import { toRecordResult, toSpecResult } from './read-records.ts';
 
 interface Target {
   readonly client: Coordination;
@@ -42,13 +43,13 @@ export async function findActiveReaders(
   const distinct = [...new Set(readers)];
   if (distinct.length === 0) return active;
   const statuses = distinct.map((taskId) => layout.status(taskId));
-  const unsuccessful = (await readAll(client, statuses, options)).flatMap((end, at) => {
+  const unsuccessful = (await readOutlines(client, statuses, options)).flatMap((end, at) => {
     const status = toRecordResult('status', end, decodeStatus);
     if (status.kind === 'found' && status.value.outcome === 'succeeded') return [];
     return [{ taskId: distinct[at] as TaskId, isFinished: end.ok }];
   });
   const paths = unsuccessful.flatMap(({ taskId }) => [layout.task(taskId), layout.stepsOf(taskId)]);
-  const records = await readAll(client, paths, options);
+  const records = await readOutlines(client, paths, options);
   const failed: { readonly taskId: TaskId; readonly spec: TaskSpec; readonly outer: TaskId }[] = [];
   for (const [at, { taskId, isFinished }] of unsuccessful.entries()) {
     const spec = toSpecResult(records[2 * at]);

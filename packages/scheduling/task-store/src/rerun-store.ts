@@ -1,7 +1,8 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { decodeStatus, type Layout, type TaskId } from '@reeve/tasks';
 import { addMarkers, listMarkedIds } from './markers.ts';
-import { existAll, readAll, toRecordResult } from './read-records.ts';
+import { readOutlines } from './read-pages.ts';
+import { existAll, toRecordResult } from './read-records.ts';
 
 const MARKER_PREFIX = '~rerun-';
 /** A task with this many reruns counts as replaced, whatever their outcomes. */
@@ -47,7 +48,7 @@ export class RerunStore {
     const marked = await this.#listReruns(taskIds, options);
     const reruns = [...marked.values()].flat();
     const paths = reruns.map((taskId) => this.#layout.status(taskId));
-    const statuses = await readAll(this.#client, paths, options);
+    const statuses = await readOutlines(this.#client, paths, options);
     const cancelled = new Set(
       reruns.filter((_, at) => {
         const status = toRecordResult('status', statuses[at], decodeStatus);

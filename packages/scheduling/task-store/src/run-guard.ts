@@ -1,6 +1,7 @@
-import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import { decodeRetried, findValue, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { writeMulti } from './multi-write.ts';
+import { PAGE_BYTES, readOutlines } from './read-pages.ts';
 import { readAll, toSpecResult } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
@@ -61,6 +62,11 @@ export interface RunWrite {
 }
 
 export interface RunChange {
+  /**
+   * Set if `plan` writes no spec. It then gets all tasks at once, without their large payloads. Otherwise it gets them in
+   * pages of bounded size.
+   */
+  readonly reads?: 'outlines';
   /** Returns the writes for the tasks that the change applies to. */
   plan(runs: readonly TaskRun[]): Promise<readonly RunWrite[]>;
   /** Whether a write of unknown outcome must not be repeated, given the task then and now (undefined: deleted). */
@@ -81,10 +87,15 @@ export async function changeRuns(
   // A lagging server would hide acknowledged writes, including the caller's own write in doubt.
   await client.sync(layout.root, request);
   let open = [...new Set(taskIds)].filter((taskId) => !guard.applied.has(taskId));
-  for (let conflicts = 0; open[0] !== undefined; conflicts += 1) {
-    if (conflicts === CONFLICTS_MAX) throw new TaskStoreError({ code: 'task_contended', taskId: open[0] });
-    const runs = await readRuns({ client, layout }, open, request);
-    for (const taskId of open) {
+  const conflicts = new Map<TaskId, number>();
+  while (open.length > 0) {
+    const paths = open.map((taskId) => layout.task(taskId));
+    const results = await (change.reads === 'outlines'
+      ? readOutlines(client, paths, request)
+      : readAll(client, paths, { ...request, bytesMax: PAGE_BYTES }));
+    const page = open.slice(0, results.length);
+    const runs = toRuns(page, results);
+    for (const taskId of page) {
       const before = guard.inDoubt.get(taskId);
       if (before !== undefined && change.isDone(before, runs.get(taskId))) guard.applied.add(taskId);
     }
@@ -95,18 +106,17 @@ export async function changeRuns(
       guard.inDoubt.delete(run.taskId);
       if (refusals[at] === undefined) guard.applied.add(run.taskId);
     }
-    open = writes.map(({ run }) => run.taskId).filter((taskId) => !guard.applied.has(taskId));
+    const refused = writes.map(({ run }) => run.taskId).filter((taskId) => !guard.applied.has(taskId));
+    for (const taskId of refused) {
+      conflicts.set(taskId, (conflicts.get(taskId) ?? 0) + 1);
+      if (conflicts.get(taskId) === CONFLICTS_MAX) throw new TaskStoreError({ code: 'task_contended', taskId });
+    }
+    open = [...refused, ...open.slice(page.length)];
   }
   return taskIds.filter((taskId) => guard.applied.has(taskId));
 }
 
-async function readRuns(
-  { client, layout }: Target,
-  taskIds: readonly TaskId[],
-  request: RequestOptions,
-): Promise<ReadonlyMap<TaskId, TaskRun>> {
-  const paths = taskIds.map((taskId) => layout.task(taskId));
-  const results = await readAll(client, paths, request);
+function toRuns(taskIds: readonly TaskId[], results: readonly ReadResult[]): ReadonlyMap<TaskId, TaskRun> {
   const runs = new Map<TaskId, TaskRun>();
   for (const [at, taskId] of taskIds.entries()) {
     const result = results[at];

@@ -33,6 +33,7 @@ import { planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
 import { planOwedNotices } from './owed-notices.ts';
+import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
   changeRuns,
@@ -121,7 +122,7 @@ export class TaskChangesStore {
         return [{ run, parts: [check, ...planCancelRequest(layout.cancel(taskId), request, requests[at])] }];
       });
     };
-    const changed = await this.#change(taskIds, { plan, isDone: isRunOver }, options);
+    const changed = await this.#change(taskIds, { reads: 'outlines', plan, isDone: isRunOver }, options);
     // The plan skips finished tasks, but a request with a lost reply may be what finished them.
     return [...new Set([...changed, ...(options.guard?.inDoubt.keys() ?? [])])];
   }
@@ -254,7 +255,7 @@ export class TaskChangesStore {
       for (const run of runs) if (!removable.has(run)) needed.push(run.taskId);
       return [];
     };
-    await this.#change(taskIds, { plan, isDone: isRunOver }, options);
+    await this.#change(taskIds, { reads: 'outlines', plan, isDone: isRunOver }, options);
     return needed;
   }
 
@@ -273,7 +274,7 @@ export class TaskChangesStore {
           await markOnceAncestors({ client: this.#client, layout: this.#layout }, descendants, request);
         return this.#planRemove(eldest, options);
       };
-      for (const taskId of await this.#change(left, { plan, isDone }, request)) removed.add(taskId);
+      for (const taskId of await this.#change(left, { reads: 'outlines', plan, isDone }, request)) removed.add(taskId);
       left = later;
     }
     return taskIds.filter((taskId) => removed.has(taskId));
@@ -315,7 +316,7 @@ export class TaskChangesStore {
   ): Promise<readonly TaskRun[]> {
     if (finishedUntil === undefined) return runs;
     const paths = runs.map(({ taskId }) => this.#layout.status(taskId));
-    const results = await readAll(this.#client, paths, options);
+    const results = await readOutlines(this.#client, paths, options);
     return runs.filter((_, at) => {
       const status = toRecordResult('status', results[at], decodeStatus);
       return status.kind === 'found' ? status.value.finishedAt <= finishedUntil : status.kind === 'unreadable';

@@ -28,6 +28,7 @@ import {
 } from '@reeve/tasks';
 import { findBatched } from './batch-store.ts';
 import { writeMulti } from './multi-write.ts';
+import { readOutlines } from './read-pages.ts';
 import { readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
 import { specBytes } from './spec-bytes.ts';
 import { StreamStore } from './stream-store.ts';
@@ -159,6 +160,26 @@ export class TaskStore {
   async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => toSpecResult(result));
+  }
+
+  /** Like `readSpecs`, without large payloads; see `readOutlines`. */
+  async readSpecOutlines(
+    taskIds: readonly TaskId[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<TaskSpec>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
+    return (await readOutlines(this.#client, paths, options)).map((result) => toSpecResult(result));
+  }
+
+  /** Like `readStatuses`, without large results. */
+  async readStatusOutlines(
+    taskIds: readonly TaskId[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<TaskStatus>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.status(taskId));
+    return (await readOutlines(this.#client, paths, options)).map((result) =>
+      toRecordResult('status', result, decodeStatus),
+    );
   }
 
   /** Reads the final status of each task. It is missing while the task is unfinished. */

@@ -19,6 +19,7 @@ import {
 } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { toMarkerFolders } from './markers.ts';
+import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
 
 const ANCESTORS_MAX = 100;
@@ -133,7 +134,7 @@ export class WaitChecker {
 
   async #readUnfinished(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, Unfinished>> {
     const pathsOf = (kind: 'task' | 'status') => taskIds.map((taskId) => this.#layout[kind](taskId));
-    const specs = (await readAll(this.#client, pathsOf('task'), this.#request)).map(toSpecResult);
+    const specs = (await readOutlines(this.#client, pathsOf('task'), this.#request)).map(toSpecResult);
     const isFinished = await existAll(this.#client, pathsOf('status'), this.#request);
     const unfinished = new Map<TaskId, Unfinished>();
     for (const [at, taskId] of taskIds.entries()) {

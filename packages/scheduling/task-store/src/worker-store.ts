@@ -33,6 +33,7 @@ import { CompletionError, provesGone, writeCompletions } from './completion-stor
 import { writeHolds } from './hold-store.ts';
 import { failedMultiPart, writeMulti, writeOne } from './multi-write.ts';
 import { OnceStore } from './once-store.ts';
+import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toCarriedResults, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 import { markSuperseded } from './superseded-tasks.ts';
@@ -416,7 +417,7 @@ export class WorkerStore {
     const outcomes = attempts.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]);
     const exists = await existAll(this.#client, outcomes, options);
     const unfinished = attempts.filter((_, at) => exists[2 * at] !== true && exists[2 * at + 1] !== true);
-    const specs = await readAll(
+    const specs = await readOutlines(
       this.#client,
       unfinished.map(({ taskId }) => layout.task(taskId)),
       options,

@@ -42,7 +42,7 @@ export async function readEndedTasks(
 ): Promise<ScheduleContext['ended']> {
   const taskIds = all.filter((taskId) => !isUnfinished(taskId));
   if (taskIds.length === 0) return new Map();
-  const statuses = await new TaskStore(client, layout).readStatuses(taskIds);
+  const statuses = await new TaskStore(client, layout).readStatusOutlines(taskIds);
   return new Map(
     statuses.flatMap((status, at) => (status.kind === 'found' ? [[taskIds[at] as TaskId, status.value] as const] : [])),
   );

@@ -1,4 +1,4 @@
-import { isQueuedAfter, readAll, toSpecResult } from '@reeve/task-store';
+import { isQueuedAfter, readOutlines, toSpecResult } from '@reeve/task-store';
 import { findValue, type RecordResult, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
@@ -10,14 +10,14 @@ export interface TaskIdSequence {
   slice(start: number, end: number): readonly TaskId[];
 }
 
-/** Returns the specs of the tasks, except those that were submitted or retried after `queuedUntil`. */
+/** Returns the tasks' specs without large payloads, except those that were submitted or retried after `queuedUntil`. */
 export async function readQueued(
   { connection, layout }: ReeveSession,
   taskIds: readonly TaskId[],
   { queuedUntil, signal }: { readonly queuedUntil?: number | undefined; readonly signal: AbortSignal },
 ): Promise<ReadonlyMap<TaskId, RecordResult<TaskSpec>>> {
   const paths = taskIds.map((taskId) => layout.task(taskId));
-  const results = await connection.run((client, request) => readAll(client, paths, request), { signal });
+  const results = await connection.run((client, request) => readOutlines(client, paths, request), { signal });
   const specs = new Map<TaskId, RecordResult<TaskSpec>>();
   for (const [at, znode] of results.entries()) {
     const spec = toSpecResult(znode);

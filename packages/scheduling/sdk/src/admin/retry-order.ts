@@ -1,5 +1,5 @@
 import { chunk } from '@reeve/base';
-import { readAll, readKeys, toSpecResult } from '@reeve/task-store';
+import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
 import { decodeRetried, isDebounced, isSerialKey, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
@@ -70,7 +70,7 @@ export class RetryOrder implements TaskIdSequence {
 
   async #readSpecs({ connection, layout }: ReeveSession, taskIds: readonly TaskId[], signal: AbortSignal) {
     const paths = taskIds.map((taskId) => layout.task(taskId));
-    const znodes = await connection.run((client, request) => readAll(client, paths, request), { signal });
+    const znodes = await connection.run((client, request) => readOutlines(client, paths, request), { signal });
     for (const [at, znode] of znodes.entries()) {
       const spec = toSpecResult(znode);
       if (spec.kind !== 'found' || !('data' in znode)) continue;

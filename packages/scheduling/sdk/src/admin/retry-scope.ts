@@ -1,7 +1,7 @@
 import { chunk, eachLimited } from '@reeve/base';
 import type { Znode } from '@reeve/client';
 import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
-import { existAll, OnceStore, RerunStore, readAll } from '@reeve/task-store';
+import { existAll, OnceStore, RerunStore, readOutlines } from '@reeve/task-store';
 import {
   decodeRetried,
   decodeSpec,
@@ -262,7 +262,7 @@ export class RetryScope {
     for (let unread = [...new Set(taskIds)]; unread.length > 0; ) {
       for (const some of chunk(unread, READ_MAX)) {
         const paths = some.map((taskId) => layout.task(taskId));
-        const results = await connection.run((client, request) => readAll(client, paths, request), { signal });
+        const results = await connection.run((client, request) => readOutlines(client, paths, request), { signal });
         for (const [at, result] of results.entries()) {
           this.#members.set(some[at] as TaskId, 'data' in result ? await toMember(result) : undefined);
         }

@@ -1,5 +1,5 @@
 import { eachLimited } from '@reeve/base';
-import { existAll, isRetriedSince, readAll, TaskChangesStore, TaskStore, toSpecResult } from '@reeve/task-store';
+import { existAll, isRetriedSince, readOutlines, TaskChangesStore, TaskStore, toSpecResult } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
@@ -65,7 +65,7 @@ export class TaskDeleter {
     return connection.run(async (client, request) => {
       const [, statuses, isDurable] = await Promise.all([
         client.sync(layout.root, request),
-        new TaskStore(client, layout).readStatuses(taskIds, request),
+        new TaskStore(client, layout).readStatusOutlines(taskIds, request),
         existAll(client, journals, request),
       ]);
       return taskIds.flatMap((taskId, at) => {
@@ -86,7 +86,7 @@ export class TaskDeleter {
       const ends = candidates.flatMap((taskId) => [layout.cancel(taskId), layout.status(taskId)]);
       const exists = await existAll(client, ends, request);
       const open = candidates.filter((_, at) => !exists[2 * at] && !exists[2 * at + 1]).map((id) => layout.task(id));
-      return (await readAll(client, open, request)).some((task) => {
+      return (await readOutlines(client, open, request)).some((task) => {
         const spec = toSpecResult(task);
         if (spec.kind !== 'found' || spec.value.parent !== parent.taskId) return false;
         return (parent.isCascading || spec.value.attached === true) && !isRetriedSince(task, parent.finishedZxid);

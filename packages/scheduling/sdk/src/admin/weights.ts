@@ -90,7 +90,7 @@ export class TenantWeights {
         this.#read(client, request),
         scanAssignments(client, { layout, request }),
       ]);
-      const found = await new TaskStore(client, layout).readSpecs(
+      const found = await new TaskStore(client, layout).readSpecOutlines(
         [...assigned.keys()].slice(0, RUNNING_READ_MAX),
         request,
       );

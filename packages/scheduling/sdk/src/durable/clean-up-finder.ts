@@ -154,7 +154,7 @@ export class CleanUpFinder {
   async #readChildren(taskIds: readonly TaskId[], options: CallOptions): Promise<void> {
     const [specs, statuses] = await this.#connection.run((client, request) => {
       const store = new TaskStore(client, this.#layout);
-      return Promise.all([store.readSpecs(taskIds, request), store.readStatuses(taskIds, request)]);
+      return Promise.all([store.readSpecOutlines(taskIds, request), store.readStatusOutlines(taskIds, request)]);
     }, options);
     for (const [at, taskId] of taskIds.entries())
       this.#children.set(taskId, toChild(taskId, specs[at], findValue(statuses[at])));

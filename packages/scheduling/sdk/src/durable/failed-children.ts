@@ -4,9 +4,9 @@ import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
   existAll,
   isRetriedSince,
-  readAll,
   readJournal,
   readJournalZnodes,
+  readOutlines,
   runNumber,
   TaskStore,
   TaskStoreError,
@@ -145,12 +145,12 @@ export class FailedChildren {
     );
     await this.#awaitStopped(parent, candidates, options);
     return this.#connection.run(async (client, request) => {
-      const statuses = await new TaskStore(client, layout).readStatuses(candidates, request);
+      const statuses = await new TaskStore(client, layout).readStatusOutlines(candidates, request);
       const failed = candidates.filter(
         (_, at) => statuses[at]?.kind === 'found' && !isSettledChild(statuses[at].value),
       );
       const paths = failed.map((taskId) => layout.task(taskId));
-      const tasks = await readAll(client, paths, request);
+      const tasks = await readOutlines(client, paths, request);
       return failed.flatMap((taskId, at) => toFailedChild(parent, taskId, tasks[at]) ?? []);
     }, options);
   }
@@ -166,7 +166,7 @@ export class FailedChildren {
         const statuses = [parent.taskId, ...stopping].map((taskId) => layout.status(taskId));
         const [isParentFinished, ...isFinished] = await existAll(client, statuses, call.request);
         const unfinished = stopping.filter((_, at) => !isFinished[at]);
-        const tasks = await readAll(
+        const tasks = await readOutlines(
           client,
           unfinished.map((taskId) => layout.task(taskId)),
           call.request,

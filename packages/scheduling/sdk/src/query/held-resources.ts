@@ -20,7 +20,7 @@ export async function readHeldResources(
   const held = new Map(offering.map(({ workerId }): [string, Resources[]] => [workerId, []]));
   const assigned = [...(await scanAssignments(client, scan))].filter(([, workerId]) => held.has(workerId));
   const running = assigned.slice(0, RUNNING_READ_MAX);
-  const found = await new TaskStore(client, scan.layout).readSpecs(
+  const found = await new TaskStore(client, scan.layout).readSpecOutlines(
     running.map(([taskId]) => taskId),
     scan.request,
   );

@@ -18,6 +18,7 @@ interface ToRead {
   readonly taskIds: readonly TaskId[];
   readonly open: ReadonlySet<TaskId>;
   readonly request: RequestOptions;
+  readonly keepsRecords?: boolean;
 }
 
 /** Indexed tasks, and the ids of the specs that were read. */
@@ -91,7 +92,7 @@ export class MatchingTasks {
   }
 
   /** Like `read`, within a running operation. */
-  async readBatch(client: Coordination, { taskIds, open, request }: ToRead): Promise<Batch> {
+  async readBatch(client: Coordination, { taskIds, open, request, keepsRecords }: ToRead): Promise<Batch> {
     await this.#loadReleases(client, request);
     const { layout } = this.#session;
     const index = new TaskIndex();
@@ -103,7 +104,7 @@ export class MatchingTasks {
     }
     const running = this.#wants.open ? await this.readRunning(client, request) : new Map<TaskId, string>();
     const unread = index.takeUnread(taskIds.length);
-    const records = await readUnread(client, { index, unread, layout, request });
+    const records = await readUnread(client, { index, unread, layout, request, keepsRecords });
     for (const taskId of taskIds) {
       const workerId = running.get(taskId);
       if (workerId !== undefined && index.stateOf(taskId) === 'waiting') index.assigned(taskId, { workerId }, 0);

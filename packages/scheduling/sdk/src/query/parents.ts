@@ -34,6 +34,6 @@ export async function readPossibleChildren(
     }
   }
   const first = found.toSorted().slice(0, INSPECTED_MAX);
-  const specs = await new TaskStore(client, scan.layout).readSpecs(first, scan.request);
+  const specs = await new TaskStore(client, scan.layout).readSpecOutlines(first, scan.request);
   return specs.flatMap((spec) => (spec.kind === 'found' ? [spec.value] : []));
 }

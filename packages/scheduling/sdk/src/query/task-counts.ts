@@ -70,15 +70,15 @@ async function countSample(client: Coordination, scan: ScanOptions): Promise<Cou
   const queues: QueueTallies = new Map();
   const add = (spec: { readonly queue: string } | undefined, state: CountedState, tasks: number) =>
     addToTallies(queues, { queue: spec?.queue ?? UNKNOWN_QUEUE, state }, tasks);
-  for (const spec of await store.readSpecs([...running.keys()], request)) add(findValue(spec), 'running', 1);
+  for (const spec of await store.readSpecOutlines([...running.keys()], request)) add(findValue(spec), 'running', 1);
   for await (const bucket of scanBuckets(client, scan, [...new Set([...open.names, ...ended.names])])) {
     const idle = bucket.asked.filter((taskId) => !running.has(taskId));
     const waiting = open.names.has(bucket.name) ? idle.filter((taskId) => !bucket.finished.has(taskId)) : [];
     const finished = ended.names.has(bucket.name) ? idle.filter((taskId) => bucket.finished.has(taskId)) : [];
     const [specs, retries, statuses] = await Promise.all([
-      store.readSpecs([...waiting, ...finished], request).then((all) => all.map(findValue)),
+      store.readSpecOutlines([...waiting, ...finished], request).then((all) => all.map(findValue)),
       store.readRetries(waiting, request),
-      store.readStatuses(finished, request),
+      store.readStatusOutlines(finished, request),
     ]);
     for (const [at, retry] of retries.map(findValue).entries())
       add(specs[at], classifyWaiting({ spec: specs[at], retry }, Date.now()).state, open.factor);

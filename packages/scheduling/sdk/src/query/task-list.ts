@@ -1,5 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { IndexFilter } from '@reeve/task-index';
+import { countTasksPerRead } from '@reeve/task-store';
 import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
@@ -59,7 +60,7 @@ export interface TaskPage {
 const SCANNED_MAX = 10_000;
 export const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 1_000;
-/** The number of tasks per read. */
+/** The most tasks per read. */
 const READ_BATCH = 200;
 
 /** A request for one page. */
@@ -84,8 +85,14 @@ export class TaskLister {
     const limit = checkedLimit(this.#query.limit ?? LIMIT_DEFAULT);
     const taskIds = await this.#newestIds(client, request);
     const tasks: TaskSummary[] = [];
-    for (let start = 0; start < taskIds.length; start += READ_BATCH) {
-      for (const task of await this.#readMatches(client, taskIds.slice(start, start + READ_BATCH), request)) {
+    const { layout } = this.#session;
+    for (let start = 0; start < taskIds.length; ) {
+      const some = taskIds.slice(
+        start,
+        start + Math.min(READ_BATCH, countTasksPerRead(client, layout.tasks, layout.statuses)),
+      );
+      start += some.length;
+      for (const task of await this.#readMatches(client, some, request)) {
         if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
         tasks.push(task);
       }
@@ -106,7 +113,12 @@ export class TaskLister {
   }
 
   async #readMatches(client: Coordination, taskIds: readonly TaskId[], request: RequestOptions) {
-    const { index, ...read } = await this.#matching.readBatch(client, { taskIds, open: new Set(), request });
+    const { index, ...read } = await this.#matching.readBatch(client, {
+      taskIds,
+      open: new Set(),
+      request,
+      keepsRecords: true,
+    });
     const matches = new Set(index.ids(this.#query.filter));
     return taskIds.flatMap((taskId): readonly TaskSummary[] => {
       const task = matches.has(taskId) ? index.get(taskId) : undefined;

@@ -12,13 +12,13 @@ export async function readRetries(
   return toFoundById(taskIds, await new TaskStore(client, layout).readRetries(taskIds, request));
 }
 
-/** Reads the specs of those of the tasks that have a readable one. */
+/** Reads the specs of those of the tasks that have a readable one, without large payloads. */
 export async function readSpecs(
   client: Coordination,
   { layout, request }: ScanOptions,
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, TaskSpec>> {
-  return toFoundById(taskIds, await new TaskStore(client, layout).readSpecs(taskIds, request));
+  return toFoundById(taskIds, await new TaskStore(client, layout).readSpecOutlines(taskIds, request));
 }
 
 function toFoundById<T>(taskIds: readonly TaskId[], results: readonly RecordResult<T>[]): ReadonlyMap<TaskId, T> {

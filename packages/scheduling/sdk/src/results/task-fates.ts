@@ -27,7 +27,7 @@ export async function readTaskFates(
   if (taskIds.length === 0) return new Map();
   // Read the assignments first: a task that finishes afterwards has a status by the next read.
   const running = await scanAssignments(client, scan);
-  const statuses = await new TaskStore(client, scan.layout).readStatuses(taskIds, scan.request);
+  const statuses = await new TaskStore(client, scan.layout).readStatusOutlines(taskIds, scan.request);
   const fates = statuses.flatMap((status, at): readonly TaskFate[] => {
     if (status.kind !== 'found') return [];
     const { outcome, finishedAt, error } = status.value;
@@ -43,7 +43,7 @@ async function readUnfinishedFates(
   scan: ScanOptions,
   { unfinished, running }: { readonly unfinished: readonly TaskId[]; readonly running: Running },
 ): Promise<readonly TaskFate[]> {
-  const specs = await new TaskStore(client, scan.layout).readSpecs(unfinished, scan.request);
+  const specs = await new TaskStore(client, scan.layout).readSpecOutlines(unfinished, scan.request);
   const fates: TaskFate[] = [];
   const waiting: Waiting[] = [];
   for (const [at, taskId] of unfinished.entries()) {

@@ -125,7 +125,7 @@ async function addTasks(
     request,
   );
   const found = candidates.filter((_, index) => exists[index] === true);
-  const statuses = await new TaskStore(client, layout).readStatuses(
+  const statuses = await new TaskStore(client, layout).readStatusOutlines(
     found.map(({ taskId }) => taskId),
     request,
   );

@@ -1,6 +1,13 @@
 import { BoundedQueue, deferred } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import { readAll, readBatchAt, StreamStore, TaskStore } from '@reeve/task-store';
+import {
+  countTasksPerRead,
+  readAll,
+  readBatchAt,
+  StreamStore,
+  TASKS_PER_FIRST_READ,
+  TaskStore,
+} from '@reeve/task-store';
 import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
@@ -55,6 +62,8 @@ export class ChangeFeed {
   readonly #progress: ProgressReader | undefined;
   readonly #unread = new BoundedQueue<Unread>(UNREAD_MAX);
   /** The pending calls of `flush`, each with the number of changes that precede it. */
+  /** The most changes per batch that need a record, which follows the size of recent results. */
+  #readsMax = TASKS_PER_FIRST_READ;
   readonly #flushes: { readonly after: number; readonly resolve: () => void }[] = [];
   #received = 0;
   #overflow = false;
@@ -164,9 +173,11 @@ export class ChangeFeed {
 
   #take(): readonly Unread[] {
     const taken: Unread[] = [];
+    let reads = 0;
     for (let change = this.#unread.take(); change !== undefined; change = this.#unread.take()) {
       taken.push(change);
-      if (taken.length === BATCH_MAX) break;
+      if (change.kind === 'finished' || change.kind === 'published') reads += 1;
+      if (taken.length === BATCH_MAX || reads === this.#readsMax) break;
     }
     return taken;
   }
@@ -250,9 +261,11 @@ export class ChangeFeed {
   async #readStatuses(taskIds: readonly TaskId[], call: Call): Promise<ReadonlyMap<TaskId, TaskStatus>> {
     const found = new Map<TaskId, TaskStatus>();
     if (taskIds.length === 0) return found;
-    const readings = await this.#connection.repeat(call, (client) =>
-      new TaskStore(client, this.#layout).readStatuses(taskIds, call.request),
-    );
+    const readings = await this.#connection.repeat(call, async (client) => {
+      const statuses = await new TaskStore(client, this.#layout).readStatuses(taskIds, call.request);
+      this.#readsMax = countTasksPerRead(client, this.#layout.statuses);
+      return statuses;
+    });
     for (const [at, reading] of readings.entries()) {
       if (reading.kind === 'found') found.set(taskIds[at] as TaskId, reading.value);
     }

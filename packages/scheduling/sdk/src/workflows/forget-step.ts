@@ -73,7 +73,7 @@ async function markChildrenReplaced(
   const candidates = [...all].filter((taskId) => times.has(taskIdTime(taskId)));
   for (const taskIds of chunk(candidates, PAGE_SIZE)) {
     await connection.run(async (client, request) => {
-      const specs = await new TaskStore(client, layout).readSpecs(taskIds, request);
+      const specs = await new TaskStore(client, layout).readSpecOutlines(taskIds, request);
       const reruns = taskIds.flatMap((original, at) => {
         const parent = findValue(specs[at])?.parent;
         return parent !== undefined && deleted.has(parent) ? [{ taskId: parent, original }] : [];

@@ -10,7 +10,8 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import { readJournal } from '../read-journal.ts';
-import { readAll, toRecordResult, toSpecResult, unwrapRecord } from '../read-records.ts';
+import { readOutlines } from '../read-pages.ts';
+import { toRecordResult, toSpecResult, unwrapRecord } from '../read-records.ts';
 import { SignalStore } from '../signal-store.ts';
 
 /** Returns all references of each task that is in the tree. `unreadable`: the task may refer to any blob. */
@@ -27,7 +28,7 @@ export async function readBlobReferences(
     layout.stepsOf(id),
   ]);
   await client.sync(layout.root);
-  const results = await readAll(client, paths);
+  const results = await readOutlines(client, paths);
   const found = new Map<TaskId, readonly BlobReference[] | 'unreadable'>();
   for (const [at, taskId] of taskIds.entries()) {
     const [task, status, checkpoint, ...folders] = results.slice(5 * at, 5 * at + 5);

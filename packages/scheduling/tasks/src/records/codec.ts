@@ -3,7 +3,7 @@ import type { Stat, Znode } from '@reeve/client';
 import { compile, type ZodError, type ZodType } from 'zod';
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
 import { isQueueName } from '../names/queue-name.ts';
-import { findEntryBlob } from './blobs.ts';
+import { findEntryBlob, withInput } from './blobs.ts';
 import { toSpecVersion } from './features.ts';
 import { optionalSpecFields, schemas } from './schemas.ts';
 import {
@@ -49,6 +49,9 @@ const VERSIONS_MAX: { readonly [Name in RecordName]?: number } = {
  * Encoding a much deeper record would overflow the stack.
  */
 const LEVELS_READ_MAX = 3_000;
+
+/** `dropValues` keeps this many characters of a shell command. */
+const SHELL_START_MAX = 1_024;
 
 export interface RecordFacts {
   /**
@@ -143,6 +146,31 @@ export type SpecChange =
 export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer {
   const { moved, ...raw } = open('spec', data);
   return encode({ ...raw, ...change, moved: (isCount(moved) ? moved : 0) + 1 });
+}
+
+/**
+ * Removes the result from an encoded status, or the payload or arguments from an encoded spec. The definition of a workflow
+ * and references to blobs stay. Returns undefined for any other data.
+ */
+export function dropValues(data: Uint8Array): Buffer | undefined {
+  try {
+    const raw = open('spec', data) as Raw & { readonly v: number };
+    if ('outcome' in raw) return toBytes({ ...raw, result: undefined });
+    return 'work' in raw ? toBytes({ ...raw, work: dropInput(toSpec({ ...raw }).work) }) : undefined;
+  } catch (error) {
+    if (error instanceof RecordError) return undefined;
+    throw error;
+  }
+}
+
+function dropInput(work: Work): Work {
+  if (work.kind === 'handler') return withInput(work, null, work.payloadBlob);
+  const { argv, shell } = work;
+  return {
+    kind: 'command',
+    argv: argv.slice(0, 1),
+    ...(shell !== undefined && { shell: shell.slice(0, SHELL_START_MAX) }),
+  };
 }
 
 /** Returns the first problem that a reader would find in a spec, or `undefined` if it is valid. */

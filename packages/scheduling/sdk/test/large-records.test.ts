@@ -1,0 +1,79 @@
+import { expect, jest, test } from '@jest/globals';
+import { readOutlines, readPages, TaskChangesStore, TaskStore } from '@reeve/task-store';
+import { findValue, type TaskId, toRequirements } from '@reeve/tasks';
+import { idOf, specOf } from '../../tasks/test/fixtures.ts';
+import { Stage } from './stage.ts';
+
+const MIB = 1024 * 1024;
+const LARGE = 'x'.repeat(200_000);
+const WORK = { kind: 'handler', handler: 'resize', payload: LARGE } as const;
+
+/** 10 MB of waiting tasks. */
+async function submitLarge() {
+  const stage = await Stage.open();
+  const store = new TaskStore(stage.client, stage.layout);
+  const taskIds = Array.from({ length: 50 }, (_, at) => idOf(at + 1));
+  await store.submit(taskIds.map((taskId) => ({ taskId, spec: specOf({ work: WORK, tags: { id: taskId } }) })));
+  return { stage, store, taskIds, paths: taskIds.map((taskId) => stage.layout.task(taskId)) };
+}
+
+test('readPages() and readOutlines() hold a bounded part of large tasks', async () => {
+  const { stage, store, taskIds, paths } = await submitLarge();
+  let next = 0;
+  for await (const { start, results } of readPages(stage.client, paths)) {
+    expect(start).toBe(next);
+    expect(results.length * LARGE.length).toBeLessThan(5 * MIB);
+    next += results.length;
+  }
+  expect(next).toBe(paths.length);
+  const buffers = (await readOutlines(stage.client, paths)).map((one) =>
+    'data' in one ? one.data?.buffer : undefined,
+  );
+  expect([...new Set(buffers)].reduce((sum, buffer) => sum + (buffer?.byteLength ?? MIB), 0)).toBeLessThan(MIB / 2);
+  expect((await store.readSpecOutlines(taskIds)).map(findValue)).toEqual(
+    taskIds.map((id) => specOf({ work: { ...WORK, payload: null }, tags: { id } })),
+  );
+});
+
+test('an outline keeps the definition of a workflow, the name of a program and the outcome of a task', async () => {
+  const stage = await Stage.open();
+  const store = new TaskStore(stage.client, stage.layout);
+  const workflow = { name: 'nap', steps: { rest: { sleep: 1_000 } } };
+  const specs = [
+    specOf({ work: { kind: 'handler', handler: 'workflow:nap', payload: { workflow, input: LARGE } } }),
+    specOf({ work: { kind: 'command', argv: ['echo', LARGE] } }),
+  ];
+  const taskIds = [idOf(1), idOf(2)];
+  await store.submit(specs.map((spec, at) => ({ taskId: taskIds[at] as TaskId, spec })));
+  await stage.finish([idOf(1)], { result: LARGE });
+  const outlines = (await store.readSpecOutlines(taskIds)).flatMap((spec) => findValue(spec) ?? []);
+  expect(outlines.map(({ work }) => work)).toEqual([
+    { kind: 'handler', handler: 'workflow:nap', payload: { workflow, input: null } },
+    { kind: 'command', argv: ['echo'] },
+  ]);
+  expect(outlines.map(toRequirements)).toEqual(specs.map(toRequirements));
+  expect((await store.readStatusOutlines(taskIds)).map(findValue)).toEqual([
+    { outcome: 'succeeded', attempts: 1, finishedAt: 2_000, startedAt: 1_000 },
+    undefined,
+  ]);
+});
+
+test('move() rewrites large tasks one page at a time, with their payloads', async () => {
+  const { stage, store, taskIds } = await submitLarge();
+  const [reads, writes] = [jest.spyOn(stage.client, 'multiRead'), jest.spyOn(stage.client, 'multi')];
+  expect(await new TaskChangesStore(stage.client, stage.layout).move(taskIds, 'bulk')).toEqual(taskIds);
+  const lastPath = stage.layout.task(taskIds.at(-1) as TaskId);
+  const lastRead = reads.mock.calls.findLastIndex(([parts]) => parts.some(({ path }) => path === lastPath));
+  expect(writes.mock.invocationCallOrder[0]).toBeLessThan(reads.mock.invocationCallOrder[lastRead] as number);
+  for (const spec of await store.readSpecs(taskIds))
+    expect(findValue(spec)).toMatchObject({ queue: 'bulk', work: WORK });
+});
+
+test('list() returns large tasks whole, and remove() deletes them', async () => {
+  const { stage, store, taskIds } = await submitLarge();
+  await stage.finish(taskIds);
+  const { tasks } = await (await stage.reeve()).list({ text: 'xxx' });
+  expect(tasks.map(({ spec }) => spec?.work)).toEqual(taskIds.map(() => WORK));
+  expect(await new TaskChangesStore(stage.client, stage.layout).remove(taskIds)).toEqual(taskIds);
+  expect((await store.readSpecs(taskIds)).filter(({ kind }) => kind !== 'missing')).toEqual([]);
+});

@@ -1,9 +1,10 @@
 import { nearest } from '@reeve/base';
-import { commandField, findTarget, listPaths, listStepPaths, viewFrom } from './dependencies.ts';
+import { listComparisons, listOperands } from './condition.ts';
+import { commandField, findTarget, listPaths, listStepPaths, listTaskValues, viewFrom } from './dependencies.ts';
 import { isReference, pathRoot, referencesItem } from './reference.ts';
 import { quote, suggest } from './schema.ts';
 import { isCommandStep, isFanOutTask, STATUS_FIELDS } from './step-outcome.ts';
-import { isConcat, isDynamic, listDynamicFields, mapDynamicFields, splitPayload } from './task-template.ts';
+import { isConcat, isDynamic, mapDynamicFields } from './task-template.ts';
 import { isWaitStep, SIGNAL_FIELDS } from './wait-step.ts';
 import { type AnyStep, invalidWorkflow, isRecord, type Step, type Workflow } from './workflow.ts';
 
@@ -16,8 +17,7 @@ export function checkReferences(workflow: Workflow): void {
   const roots = new Set(['input', 'item', 'steps', 'schedule', ...Object.keys(workflow.steps)]);
   for (const [name, step] of Object.entries(workflow.steps)) {
     const subject = `Step ${name}`;
-    const { task = {}, when, each } = step;
-    checkSyntax([splitPayload(task).payload, listDynamicFields(task), when?.value, when?.equals, each], subject, roots);
+    checkSyntax([listTaskValues(step), listOperands(step.when)], subject, roots);
     checkBarePaths(step, subject, workflow);
     checkItemUse(step, subject, workflow);
     if (!isWaitStep(step)) {
@@ -64,7 +64,8 @@ function isSimilarToFrom(key: string): boolean {
 
 /** A path without `{ $from: … }` is a plain string. */
 function checkBarePaths({ when, each }: AnyStep, subject: string, { steps }: Workflow): void {
-  for (const [field, value] of Object.entries({ 'when.value': when?.value, each })) {
+  const tested = listComparisons(when).map(({ value }) => ['when.value', value] as const);
+  for (const [field, value] of [...tested, ['each', each] as const]) {
     if (typeof value !== 'string' || /\s/.test(value)) continue;
     const root = pathRoot(value);
     if (!Object.hasOwn(steps, root) && !/^(input|item)$/.test(root) && !/^(steps|schedule)\./.test(value)) continue;
@@ -78,7 +79,8 @@ function checkBarePaths({ when, each }: AnyStep, subject: string, { steps }: Wor
 }
 
 function checkItemUse(step: AnyStep, subject: string, { steps }: Workflow): void {
-  if (referencesItem(step.each)) throw invalidWorkflow(`${subject} cannot reference "item" in "each".`);
+  const field = (['each', 'parallel'] as const).find((key) => referencesItem(step[key]));
+  if (field !== undefined) throw invalidWorkflow(`${subject} cannot reference "item" in "${field}".`);
   const { each } = step.undoes === undefined ? step : (steps[step.undoes] as AnyStep);
   if (each === undefined && listStepPaths(step).some((path) => pathRoot(path) === 'item'))
     throw invalidWorkflow(`${subject} references "item", which requires "each".`);
@@ -94,7 +96,7 @@ function checkTaskFields({ task }: Step, subject: string): void {
     if (!isDynamic(value) && listPaths(value).length === 0) continue;
     if (field === 'shell') throw shellInjection(subject);
     throw invalidWorkflow(
-      `${subject} has a reference in "${field}". A reference can be in the payload, or be cwd, fairnessKey, the unique key or one entry of argv, env, keys or tags.`,
+      `${subject} has a reference in "${field}". A reference can be in the payload, or be cwd, fairnessKey, the unique key or one entry of argv, env, keys, tags or on.`,
     );
   }
 }

@@ -5,6 +5,9 @@ import { invalidWorkflow, isRecord, type Step, type StepName, type Workflow } fr
 
 const MISPLACED_KEYS = {
   after: 'Undo steps run after all other steps, in reverse order.',
+  afterAny: 'Undo steps run after all other steps, in reverse order.',
+  allowFailure: 'An undo step runs only in a workflow that has failed or was cancelled already.',
+  fallbackFor: 'An undo step runs when the workflow fails or is cancelled.',
   run: 'An undo step runs when the workflow fails or is cancelled.',
   each: 'An undo step runs once for each item of the step that it undoes.',
   failuresMax: 'An undo step runs all its items, and fails if one of them does.',

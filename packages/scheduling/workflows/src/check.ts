@@ -1,3 +1,4 @@
+import { checkBranching, checkVersion } from './check-branching.ts';
 import { checkReferences } from './check-references.ts';
 import { checkUndoSteps } from './check-undo-steps.ts';
 import { isItemCondition } from './condition.ts';
@@ -10,6 +11,7 @@ import { listDynamicFields, normalizeTask, splitPayload } from './task-template.
 import { isWaitStep } from './wait-step.ts';
 import {
   type AnyStep,
+  hasBranching,
   invalidWorkflow,
   isCleanupStep,
   NAME,
@@ -29,7 +31,7 @@ export function checkRun(payload: unknown): WorkflowRun {
 }
 
 /**
- * Validates a workflow and its nested workflows for submission. Sets `version` where it is needed.
+ * Validates a workflow and its nested workflows for submission. Sets `version: 2` where it is needed, which changes no rule.
  *
  * @throws WorkflowError
  */
@@ -40,8 +42,7 @@ export function checkWorkflow(value: unknown): Workflow {
   checkDeadSteps(parsed);
   const steps = Object.entries(parsed.steps).map(([name, step]) => [name, normalizeStep(name, step)] as const);
   const workflow = { ...parsed, steps: Object.fromEntries(steps) };
-  if (needsVersion3(workflow)) return { ...workflow, version: 3 };
-  return needsVersion2(workflow) ? { ...workflow, version: 2 } : workflow;
+  return !hasBranching(workflow) && needsVersion2(workflow) ? { ...workflow, version: 2 } : workflow;
 }
 
 function normalizeStep(name: StepName, step: AnyStep): AnyStep {
@@ -57,14 +58,6 @@ function normalizeStep(name: StepName, step: AnyStep): AnyStep {
   }
 }
 
-/** Takes a workflow whose nested workflows have their versions. An older worker must not start the outer one either. */
-function needsVersion3({ steps }: Workflow): boolean {
-  return Object.values(steps).some(
-    ({ undoes, task = {} }) =>
-      undoes !== undefined || (splitPayload(task).nested as Workflow | undefined)?.version === 3,
-  );
-}
-
 /** Task options that a worker of version 1 would drop when it submits the step. */
 const NEWER_OPTIONS = ['startWithin', 'startWithinMs', 'deadline', 'deadlineMs', 'needs', 'retain'];
 
@@ -76,10 +69,11 @@ function needsVersion2({ steps, result }: Workflow): boolean {
     [...findReferences(value)].some((one) => listPaths(one.default).length > 0);
   const usesVersion2 = (step: AnyStep) => {
     if (isWaitStep(step)) return true;
-    const { task, when, each, output, run } = step;
+    const { task, when, each, output, run, undoes } = step;
     const { payload, nested = {} } = splitPayload(task);
     return (
       output !== undefined ||
+      undoes !== undefined ||
       task.runAt !== undefined ||
       task.debounce !== undefined ||
       isFanOutTask(step) ||
@@ -100,10 +94,12 @@ function checkDefinition(workflow: Workflow): void {
   if (steps.length === 0) throw invalidWorkflow('A workflow requires at least one step.');
   if (steps.length > STEPS_MAX)
     throw invalidWorkflow(`The workflow has ${steps.length} steps; the limit is ${STEPS_MAX}.`);
+  checkVersion(workflow);
   checkUndoSteps(workflow);
   for (const [name, step] of steps) checkStep(name, step);
   checkReferences(workflow);
   checkDependencies(workflow);
+  checkBranching(workflow);
 }
 
 function checkStep(name: StepName, step: AnyStep): void {

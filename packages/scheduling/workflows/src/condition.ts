@@ -10,13 +10,48 @@ import {
 } from './reference.ts';
 import type { Condition } from './workflow.ts';
 
-/** Whether a condition filters the items of a fan-out, instead of skipping the whole step. */
-export function isItemCondition({ value, equals }: Condition): boolean {
-  return referencesItem([value, equals]);
+/** Lists the comparisons within a condition. */
+export function listComparisons(condition: Condition | undefined): readonly Condition[] {
+  if (condition === undefined) return [];
+  const { not, all, any } = condition;
+  return (not === undefined ? (all ?? any) : [not])?.flatMap(listComparisons) ?? [condition];
 }
 
-/** Evaluates a condition. A missing path is an error unless the condition tests `exists`. @throws StepError */
+/** Lists the values within a condition that may be references. */
+export function listOperands(condition: Condition | undefined): readonly unknown[] {
+  return listComparisons(condition).flatMap(({ value, equals }) => [value, equals]);
+}
+
+/** Whether a condition filters the items of a fan-out, instead of skipping the whole step. */
+export function isItemCondition(condition: Condition): boolean {
+  return referencesItem(listOperands(condition));
+}
+
+/**
+ * Evaluates a condition from left to right, until its value is known. A missing path is an error unless its comparison
+ * tests `exists`.
+ *
+ * @throws StepError
+ */
 export function isConditionMet(condition: Condition, scope: Scope): boolean {
+  const { not, all, any } = condition;
+  const isMet = (part: Condition) => isConditionMet(part, scope);
+  if (not !== undefined) return !isMet(not);
+  return all?.every(isMet) ?? any?.some(isMet) ?? compare(condition, scope);
+}
+
+/** Whether no values can meet both conditions. It may miss that for conditions of different forms. */
+export function areExclusive(a: Condition, b: Condition): boolean {
+  if (isDeepEqual(a.not, b) || isDeepEqual(a, b.not)) return true;
+  if (a.value === undefined || !isDeepEqual(a.value, b.value)) return false;
+  const isLiteral = (value: unknown) => value !== undefined && typeof value !== 'object';
+  const [left, right] = [a.equals, b.equals].map((value) => trimFinalNewline(String(value)));
+  if (isLiteral(a.equals) && isLiteral(b.equals) && left !== right && toNumber(left) !== toNumber(right)) return true;
+  const isAbove = ({ above }: Condition, { below }: Condition) => above !== undefined && above >= (below ?? Number.NaN);
+  return isAbove(a, b) || isAbove(b, a) || (a.exists !== undefined && b.exists === !a.exists);
+}
+
+function compare(condition: Condition, scope: Scope): boolean {
   const { equals, above, below, exists } = condition;
   const value = resolveOperand(condition, scope) ?? null;
   if (exists !== undefined && exists !== (value !== null)) return false;
@@ -51,7 +86,7 @@ function matches(value: unknown, expected: unknown): boolean {
 }
 
 /** Commands print strings, so the output "0.00" counts as a number. */
-function toNumber(value: unknown): unknown {
+export function toNumber(value: unknown): unknown {
   return typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
 }
 

@@ -1,7 +1,8 @@
+import { listOperands } from './condition.ts';
 import { findReferences } from './reference.ts';
 import { isCommandStep } from './step-outcome.ts';
 import { listDynamicFields, splitPayload } from './task-template.ts';
-import type { AnyStep, Step, StepName, Workflow } from './workflow.ts';
+import type { AnyStep, SignalStep, SleepStep, Step, StepName, Workflow } from './workflow.ts';
 
 export type OutputStream = 'stdout' | 'stderr';
 
@@ -29,10 +30,17 @@ export function listPaths(value: unknown): readonly string[] {
   return [...findReferences(value)].map(({ $from }) => $from);
 }
 
+/** Lists the values of a step that may have references, apart from those of `when` and `envFrom`. */
+export function listTaskValues(step: AnyStep): readonly unknown[] {
+  const { task = {}, each, parallel } = step;
+  const wait = (step as SleepStep).sleep ?? (step as SignalStep).timeout;
+  return [splitPayload(task).payload, listDynamicFields(task), each, parallel, wait];
+}
+
 /** Lists the paths that a step references. */
-export function listStepPaths({ task = {}, when, each, envFrom = {} }: AnyStep): readonly string[] {
-  const values = [splitPayload(task).payload, listDynamicFields(task), when?.value, when?.equals, each];
-  return [...listPaths(values), ...Object.values(envFrom)];
+export function listStepPaths(step: AnyStep): readonly string[] {
+  const [payload, fields, ...settings] = listTaskValues(step);
+  return [...listPaths([payload, fields, listOperands(step.when), settings]), ...Object.values(step.envFrom ?? {})];
 }
 
 /** Returns undefined for a path that does not point at a step. The step that it names may not exist. */
@@ -64,11 +72,12 @@ export function withDefaultPayload(step: Step): Step {
   return { ...step, task: { ...task, payload: { $from: undoes } } };
 }
 
-/** A step depends on the steps in its `after` or `undoes`, and on those that it references. */
+/** A step depends on the steps in its `after`, `afterAny`, `fallbackFor` or `undoes`, and on those that it references. */
 export function findDependencies(workflow: Workflow): Dependencies {
   const entries = Object.entries(workflow.steps).map(([name, step]) => {
     const referenced = listStepPaths(step).flatMap((path) => findTarget(path, workflow)?.step ?? []);
-    return [name, [...new Set([step.after ?? step.undoes ?? [], referenced].flat())]] as const;
+    const { after = [], afterAny = [], fallbackFor = [], undoes = [] } = step;
+    return [name, [...new Set([undoes, fallbackFor, after, afterAny, referenced].flat())]] as const;
   });
   return new Map(entries);
 }

@@ -20,11 +20,12 @@ export function parseFanOutRun(kind: FanOutKind, payload: unknown): FanOutRun {
   const step = workflow.steps[kind];
   if (step?.task === undefined || Object.keys(workflow.steps).length > 1 || isWorkflow({ work: step.task }))
     throw invalidWorkflow(`It must have one step, "${kind}", that runs a handler or a command.`);
+  const { parallel } = step;
+  if (typeof parallel === 'object') throw invalidWorkflow('"parallel" must be a number.');
   const task = 'handler' in step.task ? { ...step.task, payload: input } : step.task;
-  if (kind === 'hosts')
-    return { workflow, resumes, task, shards: undefined, parallel: step.parallel ?? FAN_OUT_ITEMS_MAX };
+  if (kind === 'hosts') return { workflow, resumes, task, shards: undefined, parallel: parallel ?? FAN_OUT_ITEMS_MAX };
   const shards = isRecord(step.each) ? step.each.$shards : undefined;
   if (typeof shards !== 'number' || !Number.isInteger(shards) || shards < 1 || shards > FAN_OUT_ITEMS_MAX)
     throw invalidWorkflow(`"each" must give 1 to ${FAN_OUT_ITEMS_MAX} shards, such as { "$shards": 64 }.`);
-  return { workflow, resumes, task, shards, parallel: step.parallel ?? PARALLEL_DEFAULT };
+  return { workflow, resumes, task, shards, parallel: parallel ?? PARALLEL_DEFAULT };
 }

@@ -1,8 +1,8 @@
 export * from './check.ts';
 export * from './condition.ts';
-export { listStoppedSteps } from './dead-steps.ts';
 export * from './dependencies.ts';
 export * from './fan-out-run.ts';
+export { listHints } from './hints.ts';
 export * from './items.ts';
 export * from './outline.ts';
 export * from './passed-clean-ups.ts';
@@ -10,6 +10,8 @@ export * from './reference.ts';
 export { buildRerunTest } from './reruns.ts';
 export { parseRun } from './schema.ts';
 export * from './step-outcome.ts';
+export { describeSkip, type Skip, StepRules } from './step-rules.ts';
+export { resolveParallel, resolveWaitMs } from './step-settings.ts';
 export * from './step-task.ts';
 export * from './task-template.ts';
 export * from './undo.ts';

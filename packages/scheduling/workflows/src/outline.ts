@@ -1,12 +1,12 @@
 import type { JournalEntry, Outcome, Tags, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
 import { isItemCondition } from './condition.ts';
-import { findDependencies, sortTopologically } from './dependencies.ts';
+import { sortTopologically } from './dependencies.ts';
 import { failuresAllowed } from './items.ts';
-import { isUnsuccessful, SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
+import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
+import { describeSkip, type Skip, StepRules } from './step-rules.ts';
 import { chooseTagNames, readStepTags } from './step-task.ts';
 import { describeTimeout, hasPassed, isWaitStep, toStepName } from './wait-step.ts';
 import type { AnyStep, StepName, Workflow } from './workflow.ts';
-import { findSkipReason } from './workflow-state.ts';
 
 /** A child task of a workflow. */
 export interface ChildTask {
@@ -26,6 +26,12 @@ export interface StepSummary {
   readonly name: StepName;
   /** The steps that it depends on. */
   readonly after: readonly StepName[];
+  /** The steps in `after` of which one success is enough. */
+  readonly afterAny?: readonly StepName[];
+  /** For a fallback, the step that it replaces. */
+  readonly fallbackFor?: StepName;
+  /** Set if its failure does not fail the workflow, because it has `allowFailure` or a fallback. */
+  readonly mayFail?: true;
   /** For an undo step, the step that it undoes. */
   readonly undoes?: StepName;
   /** Set if its undo step has succeeded, so that a retry runs it again. */
@@ -70,6 +76,9 @@ interface Evidence {
   readonly step: AnyStep;
   readonly tasks: readonly ChildTask[];
   readonly upstream: readonly StepSummary[];
+  /** What the states of its dependencies imply, if they are final. */
+  readonly skip: Skip | undefined;
+  readonly mayFail: boolean;
   readonly status: OutlineOptions['status'];
   /** Whether a step that depends on this one has a task. */
   readonly hasMovedOn: boolean;
@@ -78,7 +87,8 @@ interface Evidence {
 /** Summarizes each step of a workflow, in dependency order. */
 export function summarizeSteps({ workflow, status, children, entries = [] }: OutlineOptions): readonly StepSummary[] {
   const tasksByStep = groupByStep(workflow, children);
-  const dependencies = findDependencies(workflow);
+  const rules = new StepRules(workflow);
+  const { dependencies } = rules;
   const waits = new Map(entries.map((entry) => [toStepName(entry), entry]));
   const movedOn = new Set([...tasksByStep.keys(), ...waits.keys()].flatMap((name) => dependencies.get(name) ?? []));
   const summaries = new Map<StepName, StepSummary>();
@@ -91,6 +101,8 @@ export function summarizeSteps({ workflow, status, children, entries = [] }: Out
       step: workflow.steps[name] as AnyStep,
       tasks,
       upstream,
+      skip: rules.findSkip(name, new Map(upstream.map((other) => [other.name, toOutcome(other)]))),
+      mayFail: rules.mayFail(name),
       status,
       hasMovedOn: movedOn.has(name),
     };
@@ -102,10 +114,13 @@ export function summarizeSteps({ workflow, status, children, entries = [] }: Out
       wait ??
       (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
     const times = verdict.state === wait?.state ? wait : {};
-    const { undoes } = evidence.step;
+    const { undoes, afterAny, fallbackFor } = evidence.step;
     summaries.set(name, {
       name,
       after,
+      ...(afterAny && { afterAny }),
+      ...(fallbackFor && { fallbackFor }),
+      ...(evidence.mayFail && { mayFail: true }),
       ...(undoes && { undoes }),
       ...summarizeTasks(tasks, verdict.state),
       ...times,
@@ -189,12 +204,13 @@ function hasFailed({ state }: ChildTask): boolean {
   return state !== 'succeeded' && state !== 'waiting' && state !== 'running';
 }
 
-function readRecord({ name, step, status, upstream }: Evidence): Verdict | undefined {
+function readRecord({ name, step, status, skip }: Evidence): Verdict | undefined {
   const records = status?.error?.steps ?? {};
   const { state = '', message } = (Object.hasOwn(records, name) ? records[name] : undefined) ?? {};
   if (state === 'succeeded' || state === 'failed') return { state, ...(message !== undefined && { message }) };
   if (step.undoes !== undefined && state === 'not_needed') return NOTHING_TO_UNDO;
-  return Object.hasOwn(SKIP_MESSAGES, state) ? skipped(state as SkipReason, upstream) : undefined;
+  if (!Object.hasOwn(SKIP_MESSAGES, state)) return undefined;
+  return skipped(skip?.why === state ? skip : { why: state as SkipReason, causes: [] });
 }
 
 /** An undo step of a finished workflow that has no record and no current task. */
@@ -209,16 +225,16 @@ function inferIdleUndo({ step, tasks, status, upstream }: Evidence): Verdict | u
 }
 
 /** A run that succeeded has skipped the steps for failures, although an earlier run may have left tasks of them. */
-function inferUnneeded({ step, status, upstream }: Evidence): Verdict | undefined {
-  const why = findSkipReason(step, upstream.map(toOutcome));
-  return status?.outcome === 'succeeded' && why === 'not_needed' ? skipped(why, upstream) : undefined;
+function inferUnneeded({ status, skip }: Evidence): Verdict | undefined {
+  const isUnneeded = skip?.why === 'not_needed' || skip?.why === 'upstream_skipped';
+  return status?.outcome === 'succeeded' && isUnneeded ? skipped(skip) : undefined;
 }
 
-function inferFromTasks({ step, tasks, status, hasMovedOn }: Evidence): Verdict {
+function inferFromTasks({ step, tasks, status, hasMovedOn, mayFail }: Evidence): Verdict {
   if (tasks.some(({ state }) => state === 'running')) return { state: 'running' };
   if (tasks.some(({ state }) => state === 'waiting')) return { state: 'waiting' };
   const failures = tasks.filter(hasFailed).length;
-  if (failures === 0 || status?.outcome === 'succeeded') return { state: 'succeeded' };
+  if (failures === 0 || (status?.outcome === 'succeeded' && !mayFail)) return { state: 'succeeded' };
   const isTolerated = failures <= (isWaitStep(step) ? 0 : failuresAllowed(step, tasks.length));
   // Until a dependent step starts, more items may follow.
   if (status === undefined && !hasMovedOn && (isTolerated || failures < tasks.length)) return { state: 'running' };
@@ -226,25 +242,23 @@ function inferFromTasks({ step, tasks, status, hasMovedOn }: Evidence): Verdict 
 }
 
 /** For runs without step records: those that succeeded, were lost, or ran on an older worker. */
-function inferWithoutTasks({ name, step, status, upstream }: Evidence): Verdict {
+function inferWithoutTasks({ name, step, status, skip }: Evidence): Verdict {
   if (status === undefined) return { state: 'open' };
   const { code, message = '' } = status.error ?? {};
   const [prefix = '', failed] = /^step ([\w-]+)(?:\[\d+\])?: /.exec(message) ?? [];
   if (code === 'step_failed' && failed === name) return { state: 'failed', message: message.slice(prefix.length) };
-  const why = findSkipReason(step, upstream.map(toOutcome));
-  if (why !== undefined) return skipped(why, upstream);
-  if (step.when !== undefined && !isItemCondition(step.when)) return skipped('condition', upstream);
+  if (skip !== undefined) return skipped(skip);
+  if (step.when !== undefined && !isItemCondition(step.when)) return skipped({ why: 'condition', causes: [] });
   // In a succeeded run nothing was stopped: the step had no items, or it joined a unique task.
-  return status.outcome === 'succeeded' ? { state: 'succeeded' } : skipped('stopped', upstream);
+  return status.outcome === 'succeeded' ? { state: 'succeeded' } : skipped({ why: 'stopped', causes: [] });
 }
 
-function skipped(why: SkipReason, upstream: readonly StepSummary[]): Verdict {
-  const cause = why === 'upstream_failed' ? upstream.find((other) => isUnsuccessful(toOutcome(other))) : undefined;
-  const message = cause === undefined ? SKIP_MESSAGES[why] : `it needs ${cause.name}, which has not succeeded`;
-  return { state: 'skipped', why, message };
+function skipped(skip: Skip): Verdict {
+  return { state: 'skipped', why: skip.why, message: describeSkip(skip) };
 }
 
-function toOutcome({ state, why, startedAt }: StepSummary): StepOutcome {
+function toOutcome({ state, why, startedAt, mayFail }: StepSummary): StepOutcome {
   if (why !== undefined) return { kind: 'skipped', why };
-  return state === 'succeeded' ? { kind: 'succeeded' } : { kind: 'failed', started: startedAt !== undefined };
+  if (state === 'succeeded') return { kind: 'succeeded' };
+  return { kind: 'failed', started: startedAt !== undefined, isAllowed: mayFail === true };
 }

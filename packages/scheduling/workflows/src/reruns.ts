@@ -1,5 +1,5 @@
 import type { Tags } from '@reeve/tasks';
-import { findDependencies } from './dependencies.ts';
+import { StepRules } from './step-rules.ts';
 import { chooseTagNames, readStepTags, type TagNames } from './step-task.ts';
 import { isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
@@ -9,13 +9,14 @@ import { isCleanupStep, type StepName, type Workflow } from './workflow.ts';
  */
 export function buildRerunTest(workflow: Workflow): (tags: Tags) => boolean {
   const { steps } = workflow;
-  const dependencies = [...findDependencies(workflow)];
+  const rules = new StepRules(workflow);
+  const dependencies = [...rules.dependencies];
   const listDependents = (name: StepName) =>
     dependencies.flatMap(([other, after]) => (after.includes(name) ? [other] : []));
   const names = new Set(
     Object.entries(steps).flatMap(([name, step]) => {
       if (isCleanupStep(step)) return [name];
-      return step.failuresMax ? listDependents(name) : [];
+      return step.failuresMax || rules.mayFail(name) ? listDependents(name) : [];
     }),
   );
   for (const name of names) for (const dependent of listDependents(name)) names.add(dependent);

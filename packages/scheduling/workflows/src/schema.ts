@@ -1,29 +1,46 @@
 import { nearest } from '@reeve/base';
-import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId, WAIT_MS_MAX } from '@reeve/tasks';
+import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
-import { toDurationMs } from './wait-step.ts';
-import { FORMAT_VERSION, invalidWorkflow, type Workflow, type WorkflowRun } from './workflow.ts';
+import { isReference } from './reference.ts';
+import { DURATION_RULE, toWaitMs } from './step-settings.ts';
+import {
+  type Condition,
+  FORMAT_VERSION,
+  invalidWorkflow,
+  type Reference,
+  type Workflow,
+  type WorkflowRun,
+} from './workflow.ts';
 
 const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output', 'undoes'] as const;
 const PERCENTAGE = /^(100|\d{1,2})%$/;
 const FAILURES_RULE = 'must be a number, or a percentage such as "5%"';
 
-const condition = z
-  .strictObject({
-    value: z.unknown(),
-    equals: z.unknown().optional(),
-    above: z.number().exactOptional(),
-    below: z.number().exactOptional(),
-    exists: z.boolean().exactOptional(),
-  })
-  .refine(
-    ({ value: _, ...comparisons }) => Object.values(comparisons).some((one) => one !== undefined),
-    'requires "equals", "above", "below" or "exists"',
-  );
-const duration = z.custom<number | string>((value) => {
-  const ms = toDurationMs(value as number | string);
-  return typeof ms === 'number' && Number.isInteger(ms) && ms >= 0 && ms <= WAIT_MS_MAX;
-}, 'must be a duration of at most one year, such as "30s", "1h30m" or "3d"');
+const OPERATORS = ['not', 'all', 'any'] as const;
+
+const conditions = z.lazy(() => z.array(condition, 'must be a list of conditions').min(1, 'requires a condition'));
+const conditionFields = z.strictObject({
+  value: z.unknown().optional(),
+  equals: z.unknown().optional(),
+  above: z.number().exactOptional(),
+  below: z.number().exactOptional(),
+  exists: z.boolean().exactOptional(),
+  not: z.lazy(() => condition).exactOptional(),
+  all: conditions.exactOptional(),
+  any: conditions.exactOptional(),
+});
+const condition: z.ZodType<Condition> = conditionFields.superRefine((given, context) => {
+  const message = findConditionProblem(given);
+  if (message !== undefined) context.addIssue({ code: 'custom', message });
+});
+const duration = z.custom<number | string | Reference>(
+  (value) => isReference(value) || toWaitMs(value) !== undefined,
+  `must be ${DURATION_RULE}`,
+);
+const parallel = z.custom<number | Reference>(
+  (value) => isReference(value) || (Number.isSafeInteger(value) && (value as number) >= 1),
+  'must be a whole number of at least 1',
+);
 const signals = z.custom<string | readonly string[]>((value) => {
   const names = [value].flat();
   return names.length > 0 && names.length <= SIGNALS_PENDING_MAX && names.every(isSignalName);
@@ -34,11 +51,14 @@ const step = z.strictObject({
   signal: signals.exactOptional(),
   timeout: duration.exactOptional(),
   after: z.union([z.string(), z.array(z.string())], 'must be a step name or a list of step names').exactOptional(),
+  afterAny: z.array(z.string(), 'must be a list of step names').min(1, 'requires a step name').exactOptional(),
+  allowFailure: z.boolean('must be true or false').exactOptional(),
+  fallbackFor: z.string('must be the name of one step').exactOptional(),
   run: z.enum(['succeeded', 'finished', 'failed', 'unsuccessful']).exactOptional(),
   undoes: z.string('must be the name of one step').exactOptional(),
   when: condition.exactOptional(),
   each: z.unknown().optional(),
-  parallel: z.int().min(1).exactOptional(),
+  parallel: parallel.exactOptional(),
   failuresMax: z.union([z.int().min(0), z.string().regex(PERCENTAGE, FAILURES_RULE)], FAILURES_RULE).exactOptional(),
   envFrom: z.record(z.string(), z.string('must be a path, such as "input.folder"')).exactOptional(),
   output: z.literal('json').exactOptional(),
@@ -56,8 +76,8 @@ const run = z.strictObject({
   resumes: z.array(runId).exactOptional(),
 });
 
-/** The valid keys at each depth of a workflow. */
-const KEYS_BY_DEPTH = [workflow.shape, {}, step.shape, condition.shape].map((shape) => Object.keys(shape));
+/** The valid keys at each depth of a workflow. Below the last, there are only more conditions. */
+const KEYS_BY_DEPTH = [workflow.shape, {}, step.shape, conditionFields.shape].map((shape) => Object.keys(shape));
 
 /** Checks only the shape of a workflow task's payload, so that every stored run can be displayed. @throws WorkflowError */
 export function parseRun(payload: unknown): WorkflowRun {
@@ -80,7 +100,20 @@ export function parseWorkflow(value: unknown): Workflow {
   const location = path.length === 0 ? 'the workflow' : path.join('.').slice(0, 200);
   if (issue?.code !== 'unrecognized_keys') throw invalidWorkflow(`Invalid value for ${location}: ${issue?.message}.`);
   const [key = ''] = issue.keys;
-  throw invalidWorkflow(`Unknown key ${quote(key)} in ${location}.${suggest(key, KEYS_BY_DEPTH[path.length] ?? [])}`);
+  throw invalidWorkflow(
+    `Unknown key ${quote(key)} in ${location}.${suggest(key, KEYS_BY_DEPTH[path.length] ?? KEYS_BY_DEPTH.at(-1) ?? [])}`,
+  );
+}
+
+function findConditionProblem(given: Condition): string | undefined {
+  const keys = Object.entries(given).flatMap(([key, value]) => (value === undefined ? [] : key));
+  const operator = OPERATORS.find((key) => keys.includes(key));
+  if (operator !== undefined) {
+    const other = keys.find((key) => key !== operator);
+    return other && `has both "${operator}" and "${other}"; write each as a condition of its own under "all"`;
+  }
+  if (!('value' in given)) return 'requires "value", "not", "all" or "any"';
+  return keys.some((key) => key !== 'value') ? undefined : 'requires "equals", "above", "below" or "exists"';
 }
 
 /** A step has a task, a sleep or a signal, and only the keys of that kind. */

@@ -4,14 +4,16 @@ import { type AnyStep, isRecord, type Step, StepError } from './workflow.ts';
 
 /**
  * Why a step was skipped. `condition`: its `when` was false. `not_needed`: it handles a failure that did not happen.
- * `upstream_failed`: a dependency did not succeed. `stopped`: another step failed, or the workflow was cancelled.
+ * `upstream_failed`: a dependency did not succeed. `upstream_skipped`: a step that it needs was skipped, or has failed
+ * without failing the workflow. `stopped`: another step failed, or the workflow was cancelled.
  */
-export type SkipReason = 'condition' | 'not_needed' | 'upstream_failed' | 'stopped';
+export type SkipReason = 'condition' | 'not_needed' | 'upstream_failed' | 'upstream_skipped' | 'stopped';
 
 export const SKIP_MESSAGES: Readonly<Record<SkipReason, string>> = {
   condition: 'its condition was not met',
   not_needed: 'no dependency started and failed',
   upstream_failed: 'a dependency did not succeed',
+  upstream_skipped: 'its branch was not taken',
   stopped: 'another step failed or the workflow was cancelled',
 };
 
@@ -29,6 +31,8 @@ export type StepOutcome =
       readonly kind: 'failed';
       /** Whether a task of the step began to run. If none did, there is nothing to undo. */
       readonly started: boolean;
+      /** Set if `allowFailure` or a fallback lets the workflow continue. Never for a step that the workflow has stopped. */
+      readonly isAllowed?: boolean;
       readonly diagnostics?: Diagnostics | undefined;
     }
   | { readonly kind: 'skipped'; readonly why: SkipReason };

@@ -39,7 +39,8 @@ export function mapDynamicFields(
     return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, one(member, `${field}.${key}`)]));
   };
   const mapped = { ...task };
-  for (const field of ['argv', 'env', 'keys', 'tags']) if (field in task) mapped[field] = members(task[field], field);
+  for (const field of ['argv', 'env', 'keys', 'tags', 'on'])
+    if (field in task) mapped[field] = members(task[field], field);
   for (const field of ['cwd', 'unique', 'fairnessKey']) if (field in task) mapped[field] = one(task[field], field);
   for (const field of KEY_OPTIONS) {
     const option = task[field];

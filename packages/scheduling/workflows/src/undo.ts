@@ -6,6 +6,7 @@ import { findDependencies, sortTopologically, withDefaultPayload } from './depen
 import type { Item } from './items.ts';
 import type { Scope } from './reference.ts';
 import { type StepOutcome, toDiagnostics, toStepResult } from './step-outcome.ts';
+import { resolveParallel } from './step-settings.ts';
 import { type Step, StepError, type StepName, type Workflow } from './workflow.ts';
 
 /** An undo step and the step that it undoes. */
@@ -54,6 +55,16 @@ export function listUndoPairs(workflow: Workflow): readonly UndoPair[] {
   return sortTopologically(findDependencies(workflow))
     .flatMap((name) => pairs.get(name) ?? [])
     .toReversed();
+}
+
+/** An undo is not given up for the sake of its `parallel`: if that cannot be resolved, the items are undone one at a time. */
+export function resolveUndoParallel({ step, undone }: UndoPair, scope: Scope): number {
+  try {
+    return resolveParallel(step.parallel === undefined ? undone : step, scope);
+  } catch (error) {
+    if (error instanceof StepError) return 1;
+    throw error;
+  }
 }
 
 export function findUndoState({ tasks, undos }: UndoHistory): UndoState {

@@ -1,6 +1,5 @@
-import { parseDurationMs } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
-import type { AnyStep, SignalStep, StepName, WaitStep } from './workflow.ts';
+import type { AnyStep, StepName, WaitStep } from './workflow.ts';
 
 /** The fields of a signal step's result. */
 export const SIGNAL_FIELDS = ['name', 'payload'];
@@ -12,15 +11,6 @@ export function isWaitStep(step: AnyStep): step is WaitStep {
 /** The signals that end the step. Undefined for a sleep. */
 export function listSignals({ signal }: WaitStep): readonly string[] | undefined {
   return signal === undefined ? undefined : [signal].flat();
-}
-
-/** The length of a sleep, or the timeout of a signal step. */
-export function findWaitMs(step: WaitStep): number | undefined {
-  return toDurationMs(step.sleep ?? (step as SignalStep).timeout);
-}
-
-export function toDurationMs(duration: number | string | undefined): number | undefined {
-  return typeof duration === 'string' ? parseDurationMs(duration) : duration;
 }
 
 /** The name of a wait step's journal entry. Each run has its own, because a retry may have to wait again. */

@@ -1,8 +1,9 @@
 import type { ScheduleTick } from '@reeve/tasks';
 import { isConditionMet, isItemCondition } from './condition.ts';
-import { type Dependencies, findDependencies } from './dependencies.ts';
+import type { Dependencies } from './dependencies.ts';
 import type { Scope } from './reference.ts';
-import { isUnsuccessful, type SkipReason, type StepOutcome } from './step-outcome.ts';
+import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
+import { StepRules } from './step-rules.ts';
 import { type AnyStep, isCleanupStep, StepError, type StepName, type Workflow, type WorkflowRun } from './workflow.ts';
 
 /** A step whose dependencies have all finished. */
@@ -11,7 +12,7 @@ export interface ReadyStep {
   readonly step: AnyStep;
   /** Set if the step is skipped. */
   readonly skip?: SkipReason | undefined;
-  /** Set if its condition cannot be evaluated. The step then fails without starting. */
+  /** Set if its condition cannot be evaluated, or it is a fallback that is needed and cannot run. The step then fails without starting. */
   readonly error?: StepError;
 }
 
@@ -19,6 +20,7 @@ export interface ReadyStep {
 export class WorkflowState {
   /** Without the undo steps, which never become ready. */
   readonly dependencies: Dependencies;
+  readonly rules: StepRules;
   readonly scope: Scope;
   readonly #workflow: Workflow;
   readonly #dependents = new Map<StepName, StepName[]>();
@@ -29,7 +31,8 @@ export class WorkflowState {
 
   constructor({ workflow, input }: WorkflowRun, tick?: ScheduleTick) {
     this.#workflow = workflow;
-    const all = [...findDependencies(workflow)];
+    this.rules = new StepRules(workflow);
+    const all = [...this.rules.dependencies];
     this.dependencies = new Map(all.filter(([name]) => workflow.steps[name]?.undoes === undefined));
     this.scope = { input, schedule: tick && toScheduleValue(tick), steps: this.#outcomes };
     for (const [name, dependencies] of this.dependencies) {
@@ -66,7 +69,8 @@ export class WorkflowState {
 
   finish(name: StepName, outcome: StepOutcome): void {
     this.#outcomes.set(name, outcome);
-    if (outcome.kind === 'failed' && this.#workflow.onFailure !== 'continue') this.#isHalted = true;
+    if (outcome.kind === 'failed' && !outcome.isAllowed && this.#workflow.onFailure !== 'continue')
+      this.#isHalted = true;
     for (const dependent of this.#dependents.get(name) ?? []) {
       const remaining = (this.#unfinishedDependencies.get(dependent) as number) - 1;
       this.#unfinishedDependencies.set(dependent, remaining);
@@ -85,30 +89,21 @@ export class WorkflowState {
     return decision.skip === undefined && this.#isHalted && !isCleanupStep(step) ? { skip: 'stopped' } : decision;
   }
 
-  #decideWithoutHalt(name: StepName, step: AnyStep): Pick<ReadyStep, 'skip' | 'error'> {
-    const outcomes = (this.dependencies.get(name) ?? []).map((other) => this.#outcomes.get(other) as StepOutcome);
-    const skip = findSkipReason(step, outcomes);
-    const { when } = step;
-    if (skip !== undefined || when === undefined || isItemCondition(when)) return { skip };
+  #decideWithoutHalt(name: StepName, { when, fallbackFor }: AnyStep): Pick<ReadyStep, 'skip' | 'error'> {
+    let skip = this.rules.findSkip(name, this.#outcomes)?.why;
     try {
-      return isConditionMet(when, this.scope) ? {} : { skip: 'condition' };
+      if (skip === undefined && when !== undefined && !isItemCondition(when) && !isConditionMet(when, this.scope))
+        skip = 'condition';
     } catch (error) {
       if (error instanceof StepError) return { error };
       throw error;
     }
+    const isNeeded = fallbackFor !== undefined && this.#outcomes.get(fallbackFor)?.kind === 'failed';
+    if (!isNeeded || skip === undefined || skip === 'upstream_failed') return { skip };
+    // Otherwise the workflow would succeed although neither step has done the work.
+    const message = `Step ${fallbackFor} failed, and its fallback cannot replace it: ${SKIP_MESSAGES[skip]}.`;
+    return { error: new StepError({ code: 'value_invalid' }, message) };
   }
-}
-
-/** Applies a step's `run` option to the outcomes of its dependencies. */
-export function findSkipReason(
-  { run = 'succeeded' }: AnyStep,
-  outcomes: readonly StepOutcome[],
-): SkipReason | undefined {
-  if (run === 'finished') return undefined;
-  if (run === 'failed') return outcomes.some((one) => one.kind === 'failed' && one.started) ? undefined : 'not_needed';
-  if (run === 'unsuccessful') return outcomes.some(isUnsuccessful) ? undefined : 'not_needed';
-  if (outcomes.some(isUnsuccessful)) return 'upstream_failed';
-  return outcomes.some((one) => one.kind === 'skipped' && one.why === 'not_needed') ? 'not_needed' : undefined;
 }
 
 function toScheduleValue({ name, at, previousAt }: ScheduleTick): Scope['schedule'] {

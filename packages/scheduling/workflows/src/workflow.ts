@@ -1,5 +1,5 @@
 import { CodedError } from '@reeve/base';
-import type { TaskId } from '@reeve/tasks';
+import { BRANCHING_VERSION, type TaskId } from '@reeve/tasks';
 
 /** The name by which other steps refer to a step. */
 export type StepName = string;
@@ -15,26 +15,38 @@ export interface Reference {
   readonly default?: unknown;
 }
 
-/** Decides whether a step or an item runs. Every comparison that is given must hold. */
+/** Decides whether a step or an item runs. It has a `value` with comparisons, which must all hold, or one of `not`, `all` and `any`. */
 export interface Condition {
   /** The value to test, usually a reference. */
-  readonly value: unknown;
+  readonly value?: unknown;
   readonly equals?: unknown;
   readonly above?: number;
   readonly below?: number;
   /** Whether the value must be present and not null. */
   readonly exists?: boolean;
+  /** Holds if this condition does not. Requires `version: 3`. */
+  readonly not?: Condition;
+  /** Holds if all these conditions do. Requires `version: 3`. */
+  readonly all?: readonly Condition[];
+  /** Holds if at least one of these conditions does. Requires `version: 3`. */
+  readonly any?: readonly Condition[];
 }
 
 /** One step of a workflow: a single task, or a fan-out with one task per item. */
 export interface Step {
   /**
-   * The task, with the options of `submit`. The payload may contain references. So may `argv`, `env`, `cwd`, `keys`, `tags`,
+   * The task, with the options of `submit`. The payload may contain references. So may `argv`, `env`, `cwd`, `keys`, `tags`, `on`,
    * `fairnessKey` and the `unique` or `debounce` key, where `{ $concat: ['customer:', { $from: 'item.id' }] }` joins several values into one string.
    */
   readonly task: Readonly<Record<string, unknown>>;
   /** Steps that must finish first. A step also waits for every step that it references. */
   readonly after?: StepName | readonly StepName[];
+  /** Joins branches: the step waits for all of these, and runs if at least one has succeeded. Requires `version: 3`. */
+  readonly afterAny?: readonly StepName[];
+  /** Lets the workflow continue and succeed if this step fails. Requires `version: 3`. */
+  readonly allowFailure?: boolean;
+  /** Runs this step only if the named step fails, which then does not fail the workflow. Requires `version: 3`. */
+  readonly fallbackFor?: StepName;
   /**
    * Which outcomes of its dependencies trigger the step. `succeeded` (default): none failed or was blocked by a failure.
    * `finished`: any outcome. `failed`: one started and then failed. `unsuccessful`: one failed, or was blocked by a failure
@@ -46,12 +58,15 @@ export interface Step {
    * and a retry then runs that step again. Its default payload is the result of that step, or null if there is none.
    */
   readonly undoes?: StepName;
-  /** Skips the step unless the condition holds; dependent steps still run. A condition on `item` filters the items of `each`. */
+  /**
+   * Skips the step unless the condition holds. With `version: 3`, the steps that need it are skipped too. A condition on `item`
+   * filters the items of `each`.
+   */
   readonly when?: Condition;
   /** Runs one task per element of a list, or per line of a string. */
   readonly each?: unknown;
   /** Maximum number of items that run concurrently. Default: 100. */
-  readonly parallel?: number;
+  readonly parallel?: number | Reference;
   /** Maximum number of items that may fail without failing the step: a count, or a percentage such as `5%`. */
   readonly failuresMax?: number | string;
   /** Environment variables of a command and the paths of their values: `{ FILE: 'item' }`. */
@@ -60,22 +75,25 @@ export interface Step {
   readonly output?: 'json';
 }
 
+/** The keys of every kind of step. */
+type FlowKey = 'after' | 'afterAny' | 'allowFailure' | 'fallbackFor' | 'run' | 'when';
+
 /** The keys that only a step with a task has. */
-type TaskKeys = Partial<Record<Exclude<keyof Step, 'after' | 'run' | 'when'>, undefined>>;
+type TaskKeys = Partial<Record<Exclude<keyof Step, FlowKey>, undefined>>;
 
 /** A step that waits for a fixed time, without occupying a worker. It has no result. */
-export interface SleepStep extends Pick<Step, 'after' | 'run' | 'when'>, Readonly<TaskKeys> {
+export interface SleepStep extends Pick<Step, FlowKey>, Readonly<TaskKeys> {
   /** Milliseconds, or a duration such as `'1d'`. At most one year. */
-  readonly sleep: number | string;
+  readonly sleep: number | string | Reference;
   readonly signal?: undefined;
 }
 
 /** A step that waits for a signal to the workflow's task. Its result is `{ name, payload }`. */
-export interface SignalStep extends Pick<Step, 'after' | 'run' | 'when'>, Readonly<TaskKeys> {
+export interface SignalStep extends Pick<Step, FlowKey>, Readonly<TaskKeys> {
   /** The name of the signal, or several names of which any one ends the wait. */
   readonly signal: string | readonly string[];
   /** The step fails after this long: milliseconds, or a duration such as `'3d'`. Default: no limit. */
-  readonly timeout?: number | string;
+  readonly timeout?: number | string | Reference;
   readonly sleep?: undefined;
 }
 
@@ -98,7 +116,10 @@ export interface Workflow {
   readonly onFailure?: 'stop' | 'cancel' | 'continue';
   /** The result of the workflow. It may contain references. */
   readonly result?: unknown;
-  /** The format version. It is set on submission, so that a worker rejects a workflow with features that it lacks. */
+  /**
+   * The format version. Set it to 3, in which a skip passes to later steps, and steps can join branches and have fallbacks.
+   * In versions 1 (default) and 2, the steps after a skipped one still run.
+   */
   readonly version?: number;
 }
 
@@ -132,6 +153,11 @@ export function invalidWorkflow(message: string): WorkflowError {
 /** Whether a step runs after failures, and so keeps running when the workflow stops or is cancelled. */
 export function isCleanupStep({ run = 'succeeded', undoes }: AnyStep): boolean {
   return run !== 'succeeded' || undoes !== undefined;
+}
+
+/** Whether the rules of version 3 apply. A nested workflow has a version of its own. */
+export function hasBranching({ version = 1 }: Workflow): boolean {
+  return version >= BRANCHING_VERSION;
 }
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {

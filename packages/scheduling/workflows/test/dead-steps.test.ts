@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { checkRun, checkWorkflow, listStoppedSteps, type Workflow } from '../src/index.ts';
+import { checkRun, checkWorkflow, listHints, type Workflow } from '../src/index.ts';
 
 const task = { handler: 'work' };
 const fallback = { primary: { task }, cache: { after: 'primary', run: 'failed', task } } as const;
@@ -19,13 +19,13 @@ test.each<Workflow['steps']>([
   { a: { after: 'primary', run: 'finished', task }, publish: { after: ['a', 'cache'], task } },
   { a: { task }, b: { after: ['a', 'primary'], run: 'failed', task }, publish: { after: ['a', 'b'], task } },
 ])('checkWorkflow() accepts a step that some outcome starts (%#)', (steps) => {
-  expect(listStoppedSteps(checkWorkflow(withSteps(steps)))).toEqual([]);
+  expect(listHints(checkWorkflow(withSteps(steps)))).toEqual([]);
 });
 
-test('listStoppedSteps() names an ordinary step that follows a failure which stops the workflow', () => {
+test('listHints() names an ordinary step that follows a failure which stops the workflow', () => {
   const workflow = { steps: { ...fallback, publish: { after: 'cache', task } } };
   const inner = { task: { handler: 'workflow:inner', payload: { workflow } } };
-  expect(listStoppedSteps({ steps: { inner } })).toEqual([
-    expect.stringMatching(/^Step inner: Step publish can never run/),
+  expect(listHints({ steps: { inner } })).toEqual([
+    { code: 'REEVE_STEP_NEVER_RUNS', message: expect.stringMatching(/^Step inner: Step publish can never run/) },
   ]);
 });

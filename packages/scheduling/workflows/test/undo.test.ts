@@ -30,9 +30,9 @@ describe('checkWorkflow() with undo steps', () => {
     expect(() => checkWorkflow({ steps: { a: { task }, u: undo }, result: { $from: 'u' } })).toThrow('undo step u');
   });
 
-  test('sets a version that earlier workers reject, also on the outer workflow', () => {
+  test('sets no version that changes the rules, also on the outer workflow', () => {
     const inner = { handler: 'workflow:inner', payload: { workflow: { steps: { a: { task }, u: undo } } } };
-    expect(checkWorkflow({ steps: { inner: { task: inner } } }).version).toBe(3);
+    expect(checkWorkflow({ steps: { inner: { task: inner } } }).version).toBe(2);
     expect(checkWorkflow({ steps: { a: { sleep: 1 } } }).version).toBe(2);
   });
 

@@ -13,7 +13,7 @@ describe('checkWorkflow()', () => {
   test.each<[object, string]>([
     [{ sleep: '3 moons' }, 'steps.a.sleep: must be a duration'],
     [{ sleep: '400d' }, 'at most one year'],
-    [{ sleep: { $from: 'input' } }, 'must be a duration'],
+    [{ sleep: { $from: 'input' } }, 'requires "version: 3"'],
     [{ signal: [] }, 'must be a signal name'],
     [{ signal: 'go on' }, 'must be a signal name'],
     [{ signal: 'go', sleep: '1s' }, 'both "sleep" and "signal"'],

@@ -558,11 +558,17 @@ const step = z
   .object({
     name: z.string(),
     after: z.array(z.string()).describe('The steps that this step depends on.'),
+    afterAny: z.array(z.string()).optional().describe('The steps in `after` of which one success is enough.'),
+    fallbackFor: z.string().optional().describe('For a fallback, the step that it replaces.'),
+    mayFail: z
+      .literal(true)
+      .optional()
+      .describe('It has `allowFailure` or a fallback, so its failure does not fail the workflow.'),
     undoes: z.string().optional().describe('For an undo step, the step that it undoes.'),
     undone: z.literal(true).optional().describe('Its undo step has succeeded, so a retry runs it again.'),
     state: z.enum(['open', 'waiting', 'running', 'succeeded', 'failed', 'skipped']),
     why: z
-      .enum(['condition', 'not_needed', 'upstream_failed', 'stopped'])
+      .enum(['condition', 'not_needed', 'upstream_failed', 'upstream_skipped', 'stopped'])
       .optional()
       .describe('Why the step was skipped.'),
     tasks: tasksByState.describe("Number of the step's tasks by state."),

@@ -3,7 +3,7 @@ import { digestValue, type Item, type StepName } from '@reeve/workflows';
 import type { RetryingRequester } from './retrying-requester.ts';
 import type { StepTasks } from './step-tasks.ts';
 
-/** What the runs of a workflow record about an `each` step. `sinceRun` is the earliest run whose tasks it may reuse. */
+/** What the runs of a workflow record about a step. `sinceRun` is the earliest run whose tasks it may reuse. */
 export class StepFacts {
   readonly #requester: RetryingRequester;
   readonly #tasks: StepTasks;
@@ -13,7 +13,7 @@ export class StepFacts {
     this.#tasks = tasks;
   }
 
-  /** Records that a step has succeeded although some of its items failed. */
+  /** Records that the workflow has continued although a step, or some of its items, failed. */
   markTolerated(step: StepName): Promise<void> {
     return this.#add(step, 'tolerated');
   }

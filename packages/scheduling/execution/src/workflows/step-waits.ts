@@ -1,5 +1,5 @@
 import type { JournalEntry, TaskId } from '@reeve/tasks';
-import { findWaitMs, hasPassed, listSignals, type StepName, type WaitStep, waitEntryName } from '@reeve/workflows';
+import { hasPassed, listSignals, type StepName, type WaitStep, waitEntryName } from '@reeve/workflows';
 import { DurableWaits, toInterrupted } from '../durable/durable-waits.ts';
 import type { Journal } from '../durable/journal.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
@@ -19,6 +19,10 @@ export interface StepWaitsOptions {
 interface StepWait {
   readonly name: StepName;
   readonly step: WaitStep;
+  /** The length of the sleep, or the timeout. */
+  readonly durationMs: number | undefined;
+  /** Whether a timeout in an earlier run stands. */
+  readonly keepsFailure: boolean;
   /** The earliest run whose wait may be reused. An approval in an older run was about other upstream results. */
   readonly sinceRun: number;
   /** Interrupts the wait. */
@@ -45,7 +49,7 @@ export class StepWaits {
   }
 
   /** Idempotent: a later attempt of the same run continues the same wait. */
-  async run({ name, step, sinceRun, stop }: StepWait): Promise<EndedWait> {
+  async run({ name, step, durationMs, keepsFailure, sinceRun, stop }: StepWait): Promise<EndedWait> {
     const { journal, suspender, tasks, redriven } = this.#options;
     this.#entries ??= suspender.work(async () => new JournalEntries(journal, (await journal.load()).entries));
     const entries = await this.#entries;
@@ -54,10 +58,10 @@ export class StepWaits {
       const entryName = waitEntryName(name, id.redriven);
       const found = run < 0 ? await this.#findInPredecessor(id.taskId, entryName) : entries.find(entryName);
       if (found === undefined) continue;
-      if (hasPassed(found)) return { entry: found, run };
+      if (hasPassed(found) || (keepsFailure && found.state === 'succeeded')) return { entry: found, run };
       break;
     }
-    const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs: findWaitMs(step) };
+    const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs };
     const entry = await new DurableWaits({ journal, entries, suspender }).run(request, stop);
     if (entry.state !== 'pending') return { entry, run: redriven };
     if (entries.find(entry.name) === undefined) return { entry: undefined, run: redriven };

@@ -7,8 +7,8 @@ import {
   type Item,
   listUndoPairs,
   mayHaveBegun,
-  PARALLEL_DEFAULT,
   type PastTask,
+  resolveUndoParallel,
   type Scope,
   StepError,
   type StepName,
@@ -95,14 +95,14 @@ export class UndoSteps {
   }
 
   async #undoItems(pair: UndoPair): Promise<readonly TaskUndo[]> {
-    const { name, step, undoneName, undone } = pair;
+    const { name, undoneName } = pair;
     const { facts, runs } = this.#options;
     const digests = await facts.listDigests(undoneName, runs.since(undoneName));
     const items = this.#findItems(pair);
     if (digests.some((digest) => items === undefined || digest !== digestValue(items)))
       return [failedToStart(name, `Cannot undo step ${undoneName}: its list has changed since it began.`)];
     const undos = await fanOut(items?.toReversed() ?? [], {
-      parallel: step.parallel ?? undone.parallel ?? PARALLEL_DEFAULT,
+      parallel: resolveUndoParallel(pair, this.#options.scope),
       mayStart: () => true,
       run: (item) => this.#catch(taskKey(name, item.index), () => this.#undoTask(pair, item)),
     });

@@ -15,7 +15,9 @@ import {
   listStepPaths,
   PARALLEL_DEFAULT,
   type ReadyStep,
+  resolveParallel,
   resolveResult,
+  resolveWaitMs,
   SKIP_MESSAGES,
   type Step,
   StepError,
@@ -92,7 +94,7 @@ export class WorkflowAttempt {
   readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
   readonly #errors = new Map<StepName, string>();
-  /** The steps that succeeded in an earlier run, although some of their items may have failed. */
+  /** The steps whose failures an earlier run has tolerated or allowed. */
   readonly #kept = new Set<StepName>();
   #resultCharacters = 0;
   #firstFailure: TaskFailure | undefined;
@@ -227,7 +229,7 @@ export class WorkflowAttempt {
 
   /** Also true if the step has its outcome without a new task, because later steps may then have started. */
   async #hasStarted(name: StepName, step: Step): Promise<boolean> {
-    if (this.#record.hasFailure(name)) return true;
+    if (this.#record.hasFailure(name) || (await this.#hasSettledFailure(name))) return true;
     if (step.each === undefined) return this.#exists(name, step, undefined);
     const items = orUndefined(() => selectItems(step, this.#state.scope));
     if (items === undefined) return false;
@@ -242,13 +244,20 @@ export class WorkflowAttempt {
       if (lacksResult(path, this.#state.scope))
         this.#options.log(`${name}: ${variable} is empty, because ${path} has no value`);
     }
+    if (await this.#hasSettledFailure(name)) this.#kept.add(name);
     const outcome = await this.#execute(ready);
+    for (const failed of this.#state.rules.listSettledFailures(name, outcome)) await this.#facts.markTolerated(failed);
     this.#progressNotes.delete(name);
     const { from = 0, to = 0 } = this.#spans.get(name) ?? {};
     const detail =
       outcome.kind === 'skipped' ? `: ${SKIP_MESSAGES[outcome.why]}` : ` after ${((to - from) / 1_000).toFixed(1)} s`;
     this.#options.log(`${name} ${outcome.kind}${detail}`);
     await this.#finish(name, outcome);
+  }
+
+  /** Whether an earlier run has continued past the failure of this step. */
+  async #hasSettledFailure(name: StepName): Promise<boolean> {
+    return this.#state.rules.mayFail(name) && this.#facts.wasTolerated(name, this.#runs.since(name));
   }
 
   async #execute({ name, step, error }: ReadyStep): Promise<StepOutcome> {
@@ -265,7 +274,9 @@ export class WorkflowAttempt {
   async #runWait(name: StepName, step: WaitStep): Promise<StepOutcome> {
     const stop = isCleanupStep(step) ? this.#options.signal : this.#halted.signal;
     try {
-      const { entry, run } = await this.#waits.run({ name, step, sinceRun: this.#runs.since(name), stop });
+      const durationMs = resolveWaitMs(step, this.#state.scope);
+      const reuse = { sinceRun: this.#runs.since(name), keepsFailure: this.#kept.has(name) };
+      const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop });
       if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
       this.#runs.count(name, run);
       this.#extendSpan(name, entry);
@@ -287,19 +298,22 @@ export class WorkflowAttempt {
 
   async #runFanOut(name: StepName, step: Step): Promise<StepOutcome> {
     let items: readonly Item[];
+    let parallel: number;
     try {
+      parallel = resolveParallel(step, this.#state.scope);
       items = await this.#selectItems(name, step);
     } catch (error) {
       this.#options.signal.throwIfAborted();
       return this.#failToStart(name, error);
     }
     const failuresMax = failuresAllowed(step, items.length);
-    const failsFast = this.#options.run.workflow.onFailure !== 'continue' && !isCleanupStep(step);
+    const mayFail = this.#state.rules.mayFail(name);
+    const failsFast = this.#options.run.workflow.onFailure !== 'continue' && !isCleanupStep(step) && !mayFail;
     if (await this.#hasSucceededBefore(name, step, items)) this.#kept.add(name);
     const failures: TaskFailure[] = [];
     let finished = 0;
     const outcomes = await fanOut(items, {
-      parallel: step.parallel ?? PARALLEL_DEFAULT,
+      parallel,
       mayStart: (item) => {
         const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
         if (!isStopped || this.#kept.has(name) || this.#record.findFailure(name, item.index)) return true;
@@ -308,7 +322,7 @@ export class WorkflowAttempt {
       run: async (item) => {
         const outcome = this.#recallFailure(name, item) ?? (await this.#runTask(name, step, item));
         if (outcome.kind === 'failed') failures.push(outcome);
-        if (failures.length > failuresMax) this.#applyFailurePolicy(failures[0]);
+        if (failures.length > failuresMax && !mayFail) this.#applyFailurePolicy(failures[0]);
         finished += 1;
         this.#reportProgress(name, `${name} ${finished} of ${items.length}`);
         return outcome;
@@ -317,8 +331,8 @@ export class WorkflowAttempt {
     const started = outcomes.some((outcome) => outcome.kind === 'succeeded' || outcome.started);
     const stopped = failures.filter(({ isStopped }) => isStopped).length;
     // The primary can stop an item before this worker learns of the workflow's cancellation.
-    if (failures.length > failuresMax || (stopped > 0 && !this.isHalted))
-      return { ...this.#failStep(name, failures), started };
+    const hasFailed = failures.length > failuresMax && (!mayFail || finished === items.length);
+    if (hasFailed || (stopped > 0 && !this.isHalted)) return { ...this.#failStep(name, failures), started };
     finished -= stopped;
     if (finished === items.length) {
       this.#logFailures(failures);
@@ -365,15 +379,18 @@ export class WorkflowAttempt {
     const key = taskKey(name, item?.index);
     const { scope } = this.#state;
     let task: FinishedTask;
+    let keepsFailure = false;
     try {
       const lookup = this.#undos.isUndoable(name)
         ? await this.#prepareRedo(name, step, item)
         : this.#toLookup(name, step, item);
+      // A task that was undone has to run again, whatever its outcome.
+      keepsFailure = this.#kept.has(name) && lookup.sinceRun <= this.#runs.since(name);
       task = await this.#tasks.run({
         ...lookup,
         mayHaveNewInput: this.#readsUndoable(name, step),
         mode: this.#chooseMode(step),
-        keepsFailure: this.#kept.has(name),
+        keepsFailure,
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
         build: () =>
           buildTask(step, { name, item, scope, tagNames: this.#tagNames, streams: this.#usage.streams.get(name) }),
@@ -382,7 +399,7 @@ export class WorkflowAttempt {
       this.#options.signal.throwIfAborted();
       const failure = failedToStart(key, describeThrown(error));
       // The failure of an earlier run is tolerated again, even after a halt.
-      if (this.#kept.has(name)) return failure;
+      if (keepsFailure) return failure;
       return this.#record.addFailure(name, { ...failure, isStopped: this.#isStopped(step) }, item?.index);
     }
     const { taskId, status, run, isJoined } = task;
@@ -477,11 +494,13 @@ export class WorkflowAttempt {
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
     const [first] = failures;
     // Its clean-up steps run again, as after a task that has failed again.
-    if (failures.some(({ taskId }) => taskId === undefined)) this.#runs.count(name, this.#options.owner.redriven);
+    if (!this.#kept.has(name) && failures.some(({ taskId }) => taskId === undefined))
+      this.#runs.count(name, this.#options.owner.redriven);
     this.#logFailures(failures);
     if (first !== undefined) this.#recordError(name, first.message);
-    this.#applyFailurePolicy(first);
-    return { kind: 'failed', started: first?.started === true, diagnostics: first?.diagnostics };
+    const isAllowed = this.#state.rules.mayFail(name) && !failures.some(({ isStopped }) => isStopped);
+    if (!isAllowed) this.#applyFailurePolicy(first);
+    return { kind: 'failed', started: first?.started === true, isAllowed, diagnostics: first?.diagnostics };
   }
 
   #logFailures(failures: readonly TaskFailure[]): void {

@@ -33,10 +33,10 @@ export async function checkedWorkflow(name: string, workflow: unknown): Promise<
     throw invalid(`Invalid workflow name ${JSON.stringify(name.slice(0, 200))}.`, `Use ${library.NAME_RULE}.`);
   try {
     if (fanOut !== undefined) return resolveSteps(library.parseFanOutRun(fanOut, { workflow }).workflow, library);
-    const checked = resolveSteps(library.checkWorkflow(await resolveStepHandlers(workflow, library)), library);
-    // Not an error, because such a workflow works until a step fails.
-    for (const problem of library.listStoppedSteps(checked))
-      warnOnce(`Workflow ${name}: ${problem}`, 'REEVE_STEP_NEVER_RUNS');
+    const given = await resolveStepHandlers(workflow, library);
+    const checked = resolveSteps(library.checkWorkflow(given), library);
+    for (const { message, code } of library.listHints(given as Workflow))
+      warnOnce(`Workflow ${name}: ${message}`, code);
     return checked;
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;

@@ -125,6 +125,7 @@ function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], no
 
 const FEATURE_NAMES = {
   blobs: 'large payloads',
+  branching: 'workflows of version 3',
   durable: 'sleep or signal steps',
   keep_order: 'steps or shards with keepOrder',
   shards: 'shards or broadcasts',

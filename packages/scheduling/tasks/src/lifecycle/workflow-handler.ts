@@ -92,6 +92,15 @@ export function hasUndoSteps(task: HandlerCall): boolean {
   return listSteps(task).some((step) => read(step, 'undoes') !== undefined || hasUndoSteps(read(step, 'task') ?? {}));
 }
 
+/** The first workflow format in which a skip passes to later steps. Release 1.2 stores other workflows as version 2. */
+export const BRANCHING_VERSION = 3;
+
+/** Whether this is a workflow of that format, or contains one at any depth. Workers of earlier releases reject those. */
+export function hasBranchingVersion(task: HandlerCall): boolean {
+  const version = isWorkflow({ work: task }) ? read(read(task.payload, 'workflow'), 'version') : undefined;
+  return version === BRANCHING_VERSION || listSteps(task).some((step) => hasBranchingVersion(read(step, 'task') ?? {}));
+}
+
 function listSteps(task: HandlerCall): readonly unknown[] {
   const steps = isWorkflow({ work: task }) ? read(read(task.payload, 'workflow'), 'steps') : undefined;
   return typeof steps === 'object' ? Object.values({ ...steps }) : [];

@@ -1,4 +1,10 @@
-import { classifyWork, hasOrderedSteps, hasUndoSteps, hasWaitSteps } from '../lifecycle/workflow-handler.ts';
+import {
+  classifyWork,
+  hasBranchingVersion,
+  hasOrderedSteps,
+  hasUndoSteps,
+  hasWaitSteps,
+} from '../lifecycle/workflow-handler.ts';
 import { findPayloadBlob } from '../records/blobs.ts';
 import { hasFeature } from '../records/features.ts';
 import { FALLBACK_HANDLER, RECORD_BYTES_MAX, type TaskSpec, type WorkerRecord } from '../records/task.ts';
@@ -21,10 +27,10 @@ export interface TaskRequirements extends WorkerDemands {
   /**
    * Set for work that workers of earlier releases cannot run. `shards`: a shard, or the workflow of shards or a broadcast.
    * `durable`: a workflow with sleep or signal steps. `blobs`: a payload in the blob store; it implies the other two.
-   * `keep_order`: a workflow that submits tasks with `keepOrder`. `undo_steps`: a workflow with undo steps. Each of these
-   * two implies all others.
+   * `keep_order`: a workflow that submits tasks with `keepOrder`. `undo_steps`: a workflow with undo steps. `branching`: a
+   * workflow of version 3. Each of these three implies all others.
    */
-  readonly feature?: 'blobs' | 'durable' | 'keep_order' | 'shards' | 'undo_steps';
+  readonly feature?: 'blobs' | 'branching' | 'durable' | 'keep_order' | 'shards' | 'undo_steps';
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
@@ -48,6 +54,7 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
 
 function findStepFeature(work: TaskSpec['work']): TaskRequirements['feature'] {
   if (work.kind !== 'handler') return undefined;
+  if (hasBranchingVersion(work)) return 'branching';
   if (hasUndoSteps(work)) return 'undo_steps';
   return hasOrderedSteps(work) ? 'keep_order' : undefined;
 }

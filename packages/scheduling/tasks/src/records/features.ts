@@ -6,6 +6,7 @@ import type { TaskSpec } from './task.ts';
 export type Feature =
   | 'answers'
   | 'blobs'
+  | 'branching'
   | 'counts'
   | 'deadlines'
   | 'durable'
@@ -41,6 +42,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
 export const WORKER_FEATURES: readonly Feature[] = [
   'answers',
   'blobs',
+  'branching',
   'durable',
   'keep_order',
   'shards',

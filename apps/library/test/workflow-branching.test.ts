@@ -1,0 +1,71 @@
+import { beforeAll, beforeEach, expect, test } from '@jest/globals';
+import type { Reeve, RetryWorkflowOptions, WorkflowDefinition } from '@reeve/sdk';
+import { atTestEnd } from '@reeve/testkit';
+import { startReeve } from '../src/testing.ts';
+
+const act = (name: string, value?: unknown) => ({ handler: 'act', payload: { name, value } });
+
+const ran: string[] = [];
+let broken: readonly string[] = [];
+let reeve: Reeve;
+
+function perform({ name, value }: { readonly name: string; readonly value?: unknown }): string {
+  const call = value === undefined ? name : `${name}(${value})`;
+  ran.push(call);
+  if (broken.includes(call)) throw new TypeError('broken');
+  return name;
+}
+
+beforeAll(async () => {
+  const started = await startReeve({ handlers: { act: perform }, onError: () => {} });
+  atTestEnd(() => started.stop());
+  ({ reeve } = started);
+});
+
+beforeEach(() => void ran.splice(0));
+
+/** Submits a workflow, and returns a function that runs it once more each time, with these calls failing. */
+function prepare(steps: WorkflowDefinition['steps'], input?: unknown) {
+  let taskId: string | undefined;
+  const run = async (failing: readonly string[], options?: RetryWorkflowOptions) => {
+    broken = failing;
+    if (taskId === undefined) ({ taskId } = await reeve.workflows.submit('branches', { version: 3, steps }, input));
+    else await reeve.workflows.retry(taskId, options);
+    const { outcome } = await reeve.task(taskId).finished();
+    return `${outcome}: ${ran.splice(0).join(' ')}`;
+  };
+  const readStates = async () =>
+    (await reeve.workflows.get(taskId as string)).steps.map(({ state, why }) => why ?? state).join(' ');
+  return { run, readStates };
+}
+
+test('a retry tries a step again until its fallback has succeeded, and then keeps its failure', async () => {
+  const { run, readStates } = prepare({
+    primary: { task: act('primary') },
+    cache: { fallbackFor: 'primary', task: act('cache') },
+    publish: { task: act('publish', { $from: 'primary', default: { $from: 'cache' } }) },
+    mail: { after: 'publish', task: act('mail') },
+  });
+  expect(await run(['primary', 'cache'])).toBe('failed: primary cache');
+  expect(await run(['primary', 'mail'])).toBe('failed: primary cache publish(cache) mail');
+  expect(await run([])).toBe('succeeded: mail');
+  expect(await readStates()).toBe('failed succeeded succeeded succeeded');
+  expect(await run([], { from: 'primary' })).toBe('succeeded: primary publish(primary) mail');
+  expect(await readStates()).toBe('succeeded not_needed succeeded succeeded');
+});
+
+test('a retry keeps the allowed failures of a fan-out and a wait, and repeats one that was undone', async () => {
+  const { run } = prepare(
+    {
+      warm: { each: [1, 2], parallel: { $from: 'input' }, allowFailure: true, task: act('warm', { $from: 'item' }) },
+      veto: { after: 'warm', signal: 'veto', timeout: { $from: 'input' }, allowFailure: true },
+      hold: { after: 'veto', allowFailure: true, task: act('hold') },
+      free: { undoes: 'hold', task: act('free') },
+      ship: { after: 'hold', task: act('ship') },
+      mail: { after: 'ship', task: act('mail') },
+    },
+    1,
+  );
+  expect(await run(['warm(1)', 'hold', 'mail'])).toBe('failed: warm(1) warm(2) hold ship mail free');
+  expect(await run([])).toBe('succeeded: hold mail');
+});

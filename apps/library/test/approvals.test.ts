@@ -17,6 +17,9 @@ const askTwice: Flow = async ({ waitForSignal }) => {
   return [first?.payload ?? null, second?.payload ?? null];
 };
 
+const ask = async ({ waitForSignal }: DurableHandlerContext, name: string) =>
+  (await waitForSignal(name, APPROVE))?.payload;
+
 describe('runHandler() with a signal for one wait', () => {
   test('delivers only the first of a double click', async () => {
     const click = { name: 'approve', wait: 'send draft' };
@@ -46,6 +49,28 @@ describe('a wait that has lost a race', () => {
       ({ waitForSignal, sleep }) =>
         Promise.race([waitForSignal('a', APPROVE).then(Boolean), (async () => sleep('s', '1h'))()]),
     ],
+    ['an async function', (context) => Promise.race([ask(context, 'a'), context.sleep('s', '1h')])],
+    [
+      'nested async functions that return the wait after a step',
+      ({ waitForSignal, sleep, step }) => {
+        const notify = async () => step('notify', () => 1).then(async () => waitForSignal('a', APPROVE));
+        return Promise.any([(async () => await notify())(), sleep('s', '1h')]);
+      },
+    ],
+    [
+      'an async function that begins the wait after its loss',
+      (context) => Promise.race([context.sleep('late', '80m').then(() => ask(context, 'a')), context.sleep('s', '1h')]),
+    ],
+    [
+      'Promise.all',
+      ({ waitForSignal, sleep }) =>
+        Promise.race([Promise.all([waitForSignal('a', APPROVE), waitForSignal('other')]), sleep('s', '1h')]),
+    ],
+    [
+      'a race inside a race',
+      ({ waitForSignal, sleep }) =>
+        Promise.race([Promise.race([waitForSignal('a', APPROVE), sleep('long', '9d')]), sleep('s', '1h')]),
+    ],
   ])('consumes nothing: %s', async (_, race) => {
     const flow: Flow = async (context) => {
       await race(context);
@@ -59,13 +84,54 @@ describe('a wait that has lost a race', () => {
     });
   });
 
-  test('leaves a signal to a later wait if an async function hides the race', async () => {
-    const flow: Flow = async ({ waitForSignal, sleep }) => {
-      const ask = async (name: string) => (await waitForSignal(name, APPROVE))?.payload;
-      await Promise.race([ask('a'), sleep('patience', '1h')]);
-      return ask('b');
+  test('leaves a signal to a later wait if its async function has been in several races', async () => {
+    const flow: Flow = async (context) => {
+      const first = ask(context, 'a');
+      for (const name of ['one', 'two']) await Promise.race([first, context.sleep(name, '30m')]);
+      return ask(context, 'b');
     };
     expect((await run(flow, { signals })).result).toBe('yes');
+  });
+
+  test.each<[string, Flow]>([
+    ['at once', async () => {}],
+    ['after a sleep', ({ sleep }) => sleep('between', '1d')],
+    ['after I/O outside steps', () => new Promise((resolve) => setTimeout(resolve, 5))],
+  ])('opens again when the handler awaits its async function %s', async (_, between) => {
+    const flow: Flow = async (context) => {
+      const approval = ask(context, 'a');
+      await Promise.race([approval, context.sleep('patience', '1h')]);
+      await between(context);
+      return approval;
+    };
+    expect((await run(flow, { signals })).result).toBe('yes');
+  });
+
+  test('is not confused with the wait of an async function that is in no race, or in an undecided one', async () => {
+    const flow: Flow = async (context) => {
+      const outside = ask(context, 'a');
+      const undecided = Promise.any([ask(context, 'b'), Promise.reject(new Error('no winner'))]);
+      await Promise.race([context.sleep('long', '9d').then(String), context.sleep('short', '1h')]);
+      await context.sleep('between', '1d');
+      return Promise.all([outside, undecided]);
+    };
+    const answers = ['a', 'b'].map((wait) => ({ name: 'approve', wait, payload: wait, after: '2h' }) as const);
+    expect((await run(flow, { signals: answers })).result).toEqual(['a', 'b']);
+  });
+
+  test.each([
+    [true, 1],
+    [false, 'not stopped'],
+  ])('with keepOpen: %s, a stop button that is pressed between two races gives %j', async (keepOpen, result) => {
+    const flow: Flow = async ({ waitForSignal, sleep, step }) => {
+      const stop = waitForSignal('stop', { keepOpen });
+      for (const turn of [0, 1, 2]) {
+        if (await Promise.race([stop, step(`work ${turn}`, () => {})])) return turn;
+        await sleep(`rest ${turn}`, '1h');
+      }
+      return 'not stopped';
+    };
+    expect((await run(flow, { signals: [{ name: 'stop', wait: 'stop', after: '30m' }] })).result).toBe(result);
   });
 
   test.each([undefined, 'approve'])('opens again when the handler races it again (wait: %s)', async (wait) => {
@@ -131,15 +197,18 @@ describe('sendSignal() with wait', () => {
   });
 
   test('finds a wait closed that has lost a race', async () => {
-    const race = toHandler(async ({ waitForSignal, step }) => {
-      await Promise.race([step('work', () => 1), waitForSignal('a', APPROVE)]);
-      return (await waitForSignal('b', APPROVE))?.payload;
+    const race = toHandler(async (context) => {
+      await Promise.race([context.step('work', () => 1), context.waitForSignal('a', APPROVE), ask(context, 'hidden')]);
+      return ask(context, 'b');
     });
     const { reeve, stop } = await startReeve({ handlers: { race } });
     atTestEnd(stop);
     const task = await reeve.submit('race');
     await reach(task, 'b');
-    expect(await answer(task, 'a')).toBe('wait_closed');
+    await expect(task.sendSignal('approve', 0, { wait: 'a' })).rejects.toMatchObject({
+      code: 'wait_closed',
+      message: expect.stringContaining('lost a race'),
+    });
     await task.sendSignal('approve', 1);
     expect(await task.result()).toBe(1);
   });

@@ -154,8 +154,10 @@ export class Interpreter {
     const sleeping = this.#call({ kind: 'sleep', ...place }, () =>
       until ? context.sleepUntil(name, wakeAt) : context.sleep(name, elapsed && isOver && isFirstRun ? -1 : ms),
     );
-    if (instruction.args.races)
-      Promise.race([sleeping, context.waitForSignal(toLoserName(name), { signals: SIGNAL_NAMES })]).catch(() => {});
+    const wait = () => context.waitForSignal(toLoserName(name), { signals: SIGNAL_NAMES });
+    const waitInFunction = async () => await wait();
+    const { races } = instruction.args;
+    if (races) Promise.race([sleeping, races === 2 ? waitInFunction() : wait()]).catch(() => {});
     return sleeping;
   }
 

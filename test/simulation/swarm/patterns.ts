@@ -64,8 +64,8 @@ const WAITS: readonly Pattern[] = [
       650 retry-task fresh={0|1}`,
   },
   {
-    plan: `0 submit durable=1 (sleep ms={20|300} races=1) {(step ms=900)|(sleep ms=2600)} (signal early=1 sendMs=600 waitMs=900)
-      0 submit durable=1 (sleep ms=2600 races=1) (signal early=1 sendMs={2590|2620|3300} waitMs=900)`,
+    plan: `0 submit durable=1 (sleep ms={20|300} races={1|2}) {(step ms=900)|(sleep ms=2600)} (signal early=1 sendMs=600 waitMs=900)
+      0 submit durable=1 (sleep ms=2600 races={1|2}) (signal early=1 sendMs={2590|2620|3300} waitMs=900)`,
   },
   {
     // The events race with the suspension.

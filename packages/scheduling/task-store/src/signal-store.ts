@@ -50,7 +50,7 @@ export type SendResult =
   | 'full'
   | 'audit_full'
   | 'fan_out'
-  | { readonly open: readonly OpenWait[] }
+  | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true }
   | { readonly oldProcess: string };
 
 /** The sender of a signal, for the audit log. */
@@ -187,7 +187,10 @@ export class SignalStore {
       to.run ??= run;
       const open = to.run === run ? listOpenWaits({ journal, spec, run, cancel, children, now: stat?.mtime ?? 0 }) : [];
       const target = open.find(({ wait }) => wait.name === to.wait && wait.signals.includes(signal.name));
-      if (target === undefined) return { open: open.map(({ wait }) => wait) };
+      if (target === undefined) {
+        const hasLostRace = journal?.znodes.some(({ entry }) => entry.name === to.wait && entry.closed);
+        return { open: open.map(({ wait }) => wait), ...(hasLostRace && { hasLostRace }) };
+      }
       // The worker records a timeout only when it runs, and the sender's own clock may be wrong.
       if (target.wait.timeoutAt !== undefined && hasClock !== true) {
         sending.hasClock = await this.#write(taskId, parts, options);

@@ -8,6 +8,7 @@ import { isSignalName, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, WAIT_MS_MAX } from
 import { RETRIES_MAX } from '@reeve/tasks/task';
 import type { WaitRequest } from './durable-waits.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
+import type { Interest } from './wait-promise.ts';
 
 const NAME_CHARACTERS_MAX = 200;
 
@@ -74,9 +75,10 @@ function roundTime(time: Date | number): Date | number {
   return typeof time === 'number' ? Math.ceil(time) : new Date(time.getTime());
 }
 
-export function toSignalRequest(name: string, options: SignalWaitOptions): WaitRequest {
-  checkOptions(name, options, ['signals', 'timeout']);
-  const { signals = [name], timeout } = options;
+export function toSignalRequest(name: string, options: SignalWaitOptions, interest: Interest): WaitRequest {
+  checkOptions(name, options, ['signals', 'timeout', 'keepOpen']);
+  const { signals = [name], timeout, keepOpen = false } = options;
+  if (typeof keepOpen !== 'boolean') throw invalid(name, `keepOpen ${describe(keepOpen)}`, 'Use true or false.');
   if (!Array.isArray(signals) || signals.length === 0 || signals.length > SIGNALS_PENDING_MAX) {
     const advice = `List 1 to ${SIGNALS_PENDING_MAX} names, as in { signals: ['approve', 'reject'] }.`;
     throw invalid(name, `signals ${describe(signals)}`, advice);
@@ -87,6 +89,7 @@ export function toSignalRequest(name: string, options: SignalWaitOptions): WaitR
   return {
     name,
     signals: [...signals],
+    interest: keepOpen ? undefined : interest,
     durationMs: timeout === undefined ? undefined : toWaitMs(name, 'timeout', timeout),
   };
 }

@@ -2,6 +2,7 @@
  * Compares places in a handler's code by their stack traces. The order of calls alone cannot tell a `finally` block from the
  * next turn of a loop, or show that a step ran while an error was on its way out.
  */
+import { RACE_FRAME_PREFIX } from './race-trace.ts';
 
 export interface Frame {
   readonly file: string;
@@ -21,7 +22,7 @@ export function parseCallSite(stack: unknown): CallSite {
   if (typeof stack !== 'string') return [];
   return stack.split('\n').flatMap((text) => {
     const [, async, file, line, column] = FRAME.exec(text.slice(0, FRAME_CHARACTERS_MAX)) ?? [];
-    if (file === undefined || file.startsWith('node:')) return [];
+    if (file === undefined || file.startsWith('node:') || file.startsWith(RACE_FRAME_PREFIX)) return [];
     return [{ file, line: Number(line), column: Number(column), isAsync: async !== undefined }];
   });
 }

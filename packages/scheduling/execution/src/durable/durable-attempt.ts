@@ -4,6 +4,7 @@ import { type FinalFailure, findFinalFailure } from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
+import { findCurrentAttempt } from '../handler/current-attempt.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
@@ -14,6 +15,7 @@ import { ABORTED, type WaitRequest } from './durable-waits.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
+import { type RaceListener, watchRaces } from './races.ts';
 import { resolvePayload } from './recorded-payload.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { RetryGuard } from './retry-guard.ts';
@@ -21,9 +23,12 @@ import { findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.t
 import { StepExecution } from './step-execution.ts';
 import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
 import { describeUnreachedWork } from './unreached-work.ts';
-import { Interest, WaitPromise, watchRaces } from './wait-promise.ts';
+import { Interest, WaitPromise } from './wait-promise.ts';
 
 const RESOLVED = Promise.resolve();
+
+/** The latest pass through the handler of each attempt. */
+const passes = new WeakMap<RunningAttempt, Replay>();
 
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
 type DurableMembers = Pick<DurableHandlerContext, 'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all'>;
@@ -76,7 +81,7 @@ export class DurableAttempt {
   }
 
   private constructor(attempt: RunningAttempt, { journal, loaded, hooks }: OpenedJournal) {
-    watchRaces();
+    watchRaces(findRaceListener);
     this.#hooks = hooks;
     const { timeoutMs } = attempt.message;
     this.#attempt = attempt;
@@ -218,6 +223,7 @@ export class DurableAttempt {
       if (options.undoesFor === undefined)
         Object.assign(attempt.context, createMembers(replay, { steps, openChildren }));
       this.#replay = replay;
+      passes.set(attempt, replay);
       attempt.setPass(replay);
       const end = await replay.run(() => enterHandler(handler));
       attempt.setPass(undefined);
@@ -225,6 +231,12 @@ export class DurableAttempt {
     };
     return { replay, steps, run };
   }
+}
+
+function findRaceListener(): RaceListener | undefined {
+  const attempt = findCurrentAttempt();
+  const replay = attempt && passes.get(attempt);
+  return replay === undefined || StepExecution.findCaller(replay) !== undefined ? undefined : replay.waits.losers;
 }
 
 interface Services {
@@ -252,9 +264,8 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
   };
   const waitForSignal = async (name: string, options: SignalWaitOptions, interest: Interest) => {
     const { signal } = await wait(name, "waitForSignal('approve', { timeout: '3d' })", (recorded) => {
-      if (recorded === undefined) return { ...toSignalRequest(name, options), interest };
-      if (recorded.state === 'pending')
-        return { ...toSignalRequest(name, { ...options, timeout: undefined }), interest };
+      if (recorded === undefined) return toSignalRequest(name, options, interest);
+      if (recorded.state === 'pending') return toSignalRequest(name, { ...options, timeout: undefined }, interest);
       return { name, signals: [], durationMs: undefined };
     });
     return signal && { name: signal.name, payload: signal.payload };

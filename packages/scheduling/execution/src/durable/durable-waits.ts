@@ -5,6 +5,7 @@ import { isOpenWait, toClosed } from '@reeve/tasks/waits';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
+import { LoserSearch } from './loser-search.ts';
 import type { OutcomeOrder, Turn } from './outcome-order.ts';
 import { type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
 import type { Suspender } from './suspender.ts';
@@ -33,7 +34,7 @@ export interface WaitRequest {
   readonly durationMs: number | undefined;
   /** The end of a new wait, instead of a duration. */
   readonly wakeAt?: number;
-  /** Tells when a signal wait has lost a race. */
+  /** Reports when a signal wait has lost a race. Absent if it stays open then. */
   readonly interest?: Interest | undefined;
 }
 
@@ -49,11 +50,13 @@ export interface DurableWaitsOptions {
 
 /** The sleeps and signal waits of durable handlers and workflows. */
 export class DurableWaits {
+  readonly losers: LoserSearch;
   readonly #options: DurableWaitsOptions;
   readonly #listeners = new SignalListeners();
 
   constructor(options: DurableWaitsOptions) {
     this.#options = options;
+    this.losers = new LoserSearch(options);
   }
 
   /**
@@ -80,10 +83,12 @@ export class DurableWaits {
     if (signals === undefined) return this.#sleep(entry, stop);
     const listener = { name, signals, since: order?.lastDelivered ?? 0, interest };
     this.#listeners.add(listener);
+    if (interest !== undefined) this.losers.interests.add(interest);
     try {
       return await this.#listen({ ...entry, signals }, listener, stop);
     } finally {
       this.#listeners.remove(listener);
+      if (interest !== undefined) this.losers.interests.delete(interest);
     }
   }
 
@@ -126,6 +131,7 @@ export class DurableWaits {
     while (!stop.aborted) {
       // An earlier outcome may win a race against this wait.
       await turn?.reach();
+      await this.losers.inspect(listener.interest);
       if (over?.aborted) return entry;
       const terms = this.#listeners.watch(listener);
       const decided = await this.#receive(entry, terms, turn);

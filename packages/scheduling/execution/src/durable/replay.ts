@@ -263,6 +263,7 @@ export class Replay {
     this.#openCalls -= 1;
     this.#hasRaced ||= this.#openCalls > 0;
     this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
+    this.waits.losers.schedule();
     this.order.notify();
   };
 

@@ -23,8 +23,8 @@ interface Watch {
 }
 
 /**
- * Shares signals among the waits of a pass. A wait that has lost a race takes none. A wait inside an `async` function cannot be
- * seen to lose, so a wait also leaves its signals to one that the handler has begun after a later outcome.
+ * Shares signals among the waits of a pass. A wait that has lost a race takes none. An `async` function that has been in several
+ * races cannot be seen to lose, so a wait also leaves its signals to one that the handler has begun after a later outcome.
  */
 export class SignalListeners {
   readonly #listeners = new Map<string, Listener>();

@@ -1,33 +1,71 @@
-/*
- * Finds the signal waits that have lost a race. JavaScript does not notify the losers of `Promise.race` and `Promise.any`, so
- * this file wraps both. A race without a signal wait is passed through unchanged.
- */
+import { leadsToEndedRace } from './race-trace.ts';
 import { WatchedPromise } from './rejections.ts';
+
+type Callback = (value: never) => unknown;
 
 /** Whether any code still needs the value of a promise. */
 export class Interest {
   /** Called when `isLost` has changed. */
   onChange: (() => void) | undefined;
   #source: Interest | undefined;
+  readonly #derived = new Set<Interest>();
   /** Undefined until the first subscription, because the handler may await a promise much later. */
   #subscribers: number | undefined;
+  /** What its source calls with the value. For `await` and `Promise.all`, it resolves a native promise. */
+  #callback: Callback | undefined;
+  #leadsToEndedRace = false;
 
-  /** Whether every subscriber is a race that has ended. A new subscriber makes it false again. */
+  /** Whether every subscriber leads to a race that has ended. A new subscriber makes it false again. */
   get isLost(): boolean {
-    return this.#subscribers === 0;
+    return this.#subscribers === undefined ? this.#leadsToEndedRace : this.#subscribers === 0;
+  }
+
+  /** Whether it has lost through a native promise, whose new subscribers only `inspect` notices. */
+  get hasLostIndirectly(): boolean {
+    return this.isLost && (this.#subscribers === undefined || [...this.#derived].some((one) => one.hasLostIndirectly));
   }
 
   /** Subscribes for as long as `derived` is not lost itself. */
-  addDerived(derived: Interest): void {
+  addDerived(derived: Interest, callback: Callback | null | undefined): void {
     derived.#source = this;
-    this.count(1);
+    derived.#callback = callback ?? undefined;
+    this.#derived.add(derived);
+    this.#count(1);
   }
 
-  count(change: 1 | -1): void {
+  /** Ends the subscription of a race. */
+  leave(): void {
+    this.#callback = undefined;
+    if (this.#source !== undefined) this.#source.#derived.delete(this);
+    this.#setVerdict({ isLost: true });
+  }
+
+  /** Updates `isLost` for the subscribers that are native promises. */
+  async inspect(): Promise<void> {
+    if (this.#subscribers !== undefined) await Promise.all(Array.from(this.#derived, (one) => one.inspect()));
+    else if (this.#callback !== undefined) {
+      const isLost = await leadsToEndedRace(this.#callback);
+      if (this.#callback !== undefined) this.#setVerdict({ isLost });
+    }
+  }
+
+  #setVerdict({ isLost }: { readonly isLost: boolean }): void {
+    this.#update(() => {
+      this.#leadsToEndedRace = isLost;
+    });
+  }
+
+  #count(change: 1 | -1): void {
+    this.#update(() => {
+      this.#subscribers = (this.#subscribers ?? 0) + change;
+    });
+  }
+
+  #update(change: () => void): void {
     const wasLost = this.isLost;
-    this.#subscribers = (this.#subscribers ?? 0) + change;
+    change();
     if (this.isLost === wasLost) return;
-    this.#source?.count(change);
+    if (this.#source !== undefined) this.#source.#count(wasLost ? 1 : -1);
     this.onChange?.();
   }
 }
@@ -46,42 +84,16 @@ export class WaitPromise<T> extends WatchedPromise<T> {
     onError?: ((error: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     const derived = super.then(onValue, onError) as WaitPromise<A | B>;
-    this.interest.addDerived(derived.interest);
+    this.interest.addDerived(derived.interest, onValue);
     return derived;
   }
 
-  /** Subscribes a race, which has to end that subscription when it settles. */
-  enterRace(): PromiseLike<T> {
-    this.interest.count(1);
-    // biome-ignore lint/suspicious/noThenProperty: it stands in for this promise.
-    return { then: (onValue, onError) => super.then(onValue, onError) };
+  /** Returns the promise that a race subscribes to. The race has to `leave` its subscription when it settles. */
+  enterRace(subscription: Interest): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.interest.addDerived(subscription, resolve);
+      // Any other member that is no native promise takes this turn too, so the order of settled members decides the race.
+      void Promise.resolve().then(() => void super.then(resolve, reject));
+    });
   }
-}
-
-type Race = (members: Iterable<unknown>) => Promise<unknown>;
-
-let isWatching = false;
-
-/** Call it before a durable handler runs. Idempotent. */
-export function watchRaces(): void {
-  if (isWatching) return;
-  isWatching = true;
-  for (const name of ['race', 'any'] as const) Reflect.set(Promise, name, new Proxy(Promise[name] as Race, { apply }));
-}
-
-function apply(race: Race, self: unknown, [members]: [Iterable<unknown>]): Promise<unknown> {
-  if (Array.isArray(members) && !members.some((member) => member instanceof WaitPromise))
-    return race.call(self, members);
-  const interests: Interest[] = [];
-  function* enter(): Generator<unknown> {
-    for (const member of members) {
-      if (member instanceof WaitPromise) interests.push(member.interest);
-      yield member instanceof WaitPromise ? member.enterRace() : member;
-    }
-  }
-  const settled = race.call(self, enter());
-  if (interests.length === 0) return settled;
-  return settled.finally(() => {
-    for (const interest of interests) interest.count(-1);
-  });
 }

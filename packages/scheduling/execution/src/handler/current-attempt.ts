@@ -2,8 +2,16 @@ import type { AsyncLocalStorage } from 'node:async_hooks';
 import { setCurrentTaskProvider, setWaitListener } from '@reeve/sdk/current-task';
 import type { RunningAttempt } from './running-attempt.ts';
 
+let tracked: AsyncLocalStorage<RunningAttempt> | undefined;
+
 /** Tells the SDK which task is current, and counts the waits of each attempt for other tasks. */
 export function trackCurrentAttempt(context: AsyncLocalStorage<RunningAttempt>): void {
+  tracked = context;
   setCurrentTaskProvider(() => context.getStore()?.taskId);
   setWaitListener(() => context.getStore()?.beginWait() ?? (() => {}));
+}
+
+/** The attempt whose code is calling. */
+export function findCurrentAttempt(): RunningAttempt | undefined {
+  return tracked?.getStore();
 }

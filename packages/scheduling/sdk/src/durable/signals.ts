@@ -5,7 +5,6 @@ import { readJournal, type SendResult, type SignalSender, SignalStore, TaskStore
 import {
   isSignalName,
   type Layout,
-  type OpenWait,
   type ReceivedSignal,
   SIGNAL_AUDIT_BACKLOG_MAX,
   SIGNAL_NAME_RULE,
@@ -86,13 +85,16 @@ export function toRefusal(
     const message = `Task ${taskId} has ${SIGNALS_PENDING_MAX} signals that it has not consumed, which is the limit.`;
     return new ReeveError({ code: 'signals_full', taskId, advice }, message);
   }
-  if ('open' in result) return toWaitError(result.open, signal);
+  if ('open' in result) return toWaitError(result, signal);
   const advice = 'Upgrade that process, or send the signal without naming a wait.';
   const message = `Cannot send a signal to one wait of task ${taskId}, because ${result.oldProcess} is older than version 1.3.`;
   return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
 }
 
-function toWaitError(open: readonly OpenWait[], { taskId, name, wait, status }: RefusedSignal): ReeveError {
+function toWaitError(
+  { open, hasLostRace }: Extract<SendResult, { open: unknown }>,
+  { taskId, name, wait, status }: RefusedSignal,
+): ReeveError {
   const subject = `The wait ${quoteValue(wait)} of task ${taskId}`;
   const accepted = open.find((one) => one.name === wait)?.signals;
   if (accepted !== undefined) {
@@ -103,6 +105,11 @@ function toWaitError(open: readonly OpenWait[], { taskId, name, wait, status }: 
   if (status !== undefined) {
     const message = `${subject} is closed, because the task has finished (${status.outcome}).`;
     return new ReeveError({ code: 'wait_closed', taskId, status }, message);
+  }
+  if (hasLostRace) {
+    const advice = 'To accept signals between two races, pass { keepOpen: true } to waitForSignal().';
+    const message = `${subject} is closed, because it has lost a race, or the handler does not await it.`;
+    return new ReeveError({ code: 'wait_closed', taskId, advice }, message);
   }
   const advice =
     open.length === 0 ? 'The task has no open wait.' : `The task waits at ${quoteSome(open.map((one) => one.name))}.`;

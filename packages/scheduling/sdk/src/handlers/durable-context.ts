@@ -45,6 +45,8 @@ export interface SignalWaitOptions<Name extends string = string> {
   readonly signals?: readonly Name[] | undefined;
   /** How long to wait, up to one year. Default: no limit. */
   readonly timeout?: Duration | undefined;
+  /** Keeps the wait open after it has lost a race, as a stop button in a loop needs. Default: false. */
+  readonly keepOpen?: boolean | undefined;
 }
 
 /** A signal that a durable handler has received. */

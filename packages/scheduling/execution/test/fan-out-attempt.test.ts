@@ -1,14 +1,23 @@
 import { describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
 import { childId } from '@reeve/sdk/child-tasks';
 import type { BroadcastHosts, ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { buildSpec } from '@reeve/sdk/requests';
-import { parseFanOutKind, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
+import { parseFanOutKind, type TaskId, type TaskStatus, toCascadeReason, type WakeConditions } from '@reeve/tasks';
 import { parseFanOutRun } from '@reeve/workflows';
+import { Suspender } from '../src/durable/suspender.ts';
 import { FanOutAttempt } from '../src/workflows/fan-out-attempt.ts';
 
 const WORKFLOW_ID = '01900000-0000-7000-8000-000000000000' as TaskId;
 type Submit = Extract<ChildRequest, { do: 'submit_step' }>;
 type Fate = Pick<TaskStatus, 'outcome' | 'result' | 'error' | 'cancellation'> | 'hangs';
+
+const journal = {
+  now: () => Date.now(),
+  wait: ({ until = 0 }: WakeConditions, signal?: AbortSignal) =>
+    sleep(Math.max(0, until - Date.now()), signal && { signal }).catch(() => {}),
+};
 
 /** A fake cluster that keeps its tasks and the checkpoint across attempts. */
 class Cluster {
@@ -24,7 +33,7 @@ class Cluster {
   freshRun: number | undefined;
   #retried: object | undefined;
 
-  start(request: object) {
+  start(request: object, suspender?: Suspender) {
     const { work } = JSON.parse(JSON.stringify(buildSpec(request as never, 0)));
     const controller = new AbortController();
     const attempt = new FanOutAttempt({
@@ -39,6 +48,8 @@ class Cluster {
         return 'saved';
       },
       resultBytesMax: 256 * 1024,
+      journal,
+      ...(suspender && { suspender }),
       signal: controller.signal,
     });
     return { attempt, result: attempt.run(), abort: () => controller.abort() };
@@ -224,6 +235,34 @@ test('FanOutAttempt cancels the part of a host that has left for longer than its
     cluster.hosts = { hosts: [], skipped: [] };
     await jest.advanceTimersByTimeAsync(10_000);
     expect(await result).toMatchObject({ error: { hosts: { a: { outcome: 'cancelled' } } } });
+  } finally {
+    jest.useRealTimers();
+  }
+});
+
+test('FanOutAttempt suspends a broadcast, and counts the absence of a host across its resumptions', async () => {
+  jest.useFakeTimers({ now: 0 });
+  try {
+    const cluster = Object.assign(new Cluster(), {
+      fate: () => 'hangs' as const,
+      hosts: { hosts: ['a'], skipped: [] },
+    });
+    const resume = async () => {
+      const suspension = deferred<WakeConditions>();
+      const suspender = new Suspender({ journal, onSuspend: suspension.resolve });
+      const { result, abort } = cluster.start({ handler: 'prune', eachHost: true }, suspender);
+      await jest.advanceTimersByTimeAsync(3_000);
+      return Promise.race([result, suspension.promise]).finally(abort);
+    };
+    let end = await resume();
+    expect(end).toMatchObject({ until: 75_000 });
+    cluster.hosts = { hosts: [], skipped: [] };
+    while ('until' in end && Date.now() < 600_000) {
+      jest.setSystemTime(end.until);
+      end = await resume();
+    }
+    expect(end).toMatchObject({ error: { hosts: { a: { outcome: 'cancelled' } } } });
+    expect(Date.now()).toBeGreaterThan(375_000);
   } finally {
     jest.useRealTimers();
   }

@@ -14,13 +14,14 @@ import type { SaveAnswer } from '../attempt/messages.ts';
 import { describeThrown } from '../attempt/task-error.ts';
 import { fanOut } from './fan-out.ts';
 import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
-import { watchHosts } from './host-watch.ts';
+import { type Absences, type HostWatchOptions, watchHosts } from './host-watch.ts';
 import { RetryingRequester } from './retrying-requester.ts';
 import { StepTasks } from './step-tasks.ts';
 import type { WorkflowAttemptOptions } from './workflow-attempt.ts';
 
 export interface FanOutAttemptOptions
   extends Pick<WorkflowAttemptOptions, 'owner' | 'ask' | 'log' | 'progress' | 'saved' | 'signal'>,
+    Pick<HostWatchOptions, 'journal'>,
     Partial<Pick<WorkflowAttemptOptions, 'suspender'>> {
   readonly run: FanOutRun;
   readonly save: (state: HostsCheckpoint) => Promise<SaveAnswer>;
@@ -30,6 +31,7 @@ export interface FanOutAttemptOptions
 /** Fixes the hosts of a broadcast, so that a later attempt sends nothing to hosts that have joined since. */
 interface HostsCheckpoint extends BroadcastHosts {
   readonly run: number;
+  readonly absences?: Absences;
 }
 
 /** The task of one shard or host. */
@@ -52,8 +54,8 @@ export class FanOutAttempt {
   readonly #step: string;
   readonly #requester: RetryingRequester;
   readonly #tasks: StepTasks;
-  /** The names of the parts that have been requested and are unfinished. */
-  readonly #busy = new Set<string>();
+  /** The names of the parts that this attempt has seen finish. */
+  readonly #finished = new Set<string>();
   #cancelCause: TaskError | undefined;
 
   constructor(options: FanOutAttemptOptions) {
@@ -81,7 +83,7 @@ export class FanOutAttempt {
   }
 
   async #broadcast(): Promise<AttemptResult> {
-    const { run, owner, saved, save } = this.#options;
+    const { run, owner, saved, save, journal, suspender } = this.#options;
     let list = saved as HostsCheckpoint | undefined;
     if (list?.run !== owner.redriven) {
       list = { ...(await this.#listHosts()), run: owner.redriven };
@@ -94,11 +96,18 @@ export class FanOutAttempt {
       return { name, task: { startWithinMs: HOST_START_WITHIN_MS, ...run.task, on } };
     });
     const finished = new AbortController();
+    const checkpoint = list;
     void watchHosts({
+      hosts: list.hosts,
+      absences: list.absences ?? [],
       absenceMsMax: typeof run.task.startWithinMs === 'number' ? run.task.startWithinMs : HOST_START_WITHIN_MS,
       listHosts: () => this.#listHosts(),
-      busy: this.#busy,
-      onGone: (name) => this.#tasks.abandon(this.#lookup({ name }), `host ${name} has left`),
+      save: (absences) => save({ ...checkpoint, absences }),
+      onGone: async (name) => {
+        if (!this.#finished.has(name)) await this.#tasks.abandon(this.#lookup({ name }), `host ${name} has left`);
+      },
+      journal,
+      suspender,
       signal: AbortSignal.any([this.#options.signal, finished.signal]),
     });
     const results = await this.#runParts(parts).finally(() => finished.abort());
@@ -116,15 +125,12 @@ export class FanOutAttempt {
     const resultBytesMax = Math.min(this.#options.resultBytesMax, needsResults ? VALUE_BYTES_MAX : RECORD_BYTES_MAX);
     const names = parts.map(({ name }) => name);
     const results = new FanOutResults({ names, isCommand: !('handler' in run.task), resultBytesMax, log });
-    let finished = 0;
     await fanOut(parts, {
       parallel: run.parallel,
       mayStart: (part) => this.#cancelCause === undefined || this.#tasks.exists(this.#lookup(part)),
       run: async (part) => {
-        this.#busy.add(part.name);
         results.add(part.name, await this.#runPart(part));
-        this.#busy.delete(part.name);
-        finished += 1;
+        const finished = this.#finished.add(part.name).size;
         progress({ fraction: finished / parts.length, note: `${finished} of ${parts.length} ${this.#step}` });
         return part;
       },

@@ -121,8 +121,6 @@ export class WorkflowExecutor implements Executor {
       const kind = findFanOutKind(work);
       const resultBytesMax = this.#resultBytesMax;
       const checkResult = (result: unknown) => this.#checkResult(result)?.error;
-      // A broadcast stays on its worker, which watches whether its hosts leave.
-      if (kind === 'hosts') suspender.stay();
       running.attempt =
         kind === undefined
           ? new WorkflowAttempt({ ...options, save, run: checkRun(payload), checkResult })

@@ -189,7 +189,10 @@ async function changeAll(
     }
   } catch (error) {
     progress.stop();
-    if (last.done > 0) output.note(outcomeText(what, last, upTo));
+    // The step that failed may have changed some of its tasks.
+    output.note(
+      last.done > 0 ? outcomeText(what, last, upTo) : `Once the cause is fixed, ${describeContinuation(upTo)}.`,
+    );
     throw error;
   } finally {
     progress.stop();

@@ -34,8 +34,9 @@ export class GeneratedHandlers {
   bind(process: SimProcess, { fallback }: Setup) {
     const run = (job: Job, context: object) => this.#run(process, job, context as Context);
     const validate = (job: unknown) => ({ value: { ...(job as Job), stamp: ++this.#stamps } });
-    const durable = durableHandler({ run, payload: { '~standard': { version: 1, vendor: 'swarm', validate } } });
-    const plainNames = { 'free-plain': run, 'metered-plain': run };
+    const payload = { '~standard': { version: 1, vendor: 'swarm', validate } } as const;
+    const durable = durableHandler({ run, payload });
+    const plainNames = { 'free-plain': run, 'metered-plain': handler({ run, payload }) };
     const durableNames = {
       'free-durable': process.name === 'w2' ? durable : durableHandler({ run }),
       'metered-durable': durable,

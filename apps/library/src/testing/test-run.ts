@@ -178,8 +178,8 @@ export class TestRun {
       child: (_, request) => this.#children.answer(request),
       // A durable handler gets its journal from `VirtualTask` instead.
       journal: async () => ({ kind: 'taken' }),
-      save: async (_, state) => {
-        this.#saved = { state };
+      save: async ({ checkpoint }, state) => {
+        this.#saved = { ...checkpoint, state };
         return 'saved';
       },
       output: (_, pieces) => {

@@ -2,8 +2,12 @@
 import { type Evidence, type Finding, listPassesOfWork, type Subject } from './subject.ts';
 
 export function* checkPayload(subject: Subject, evidence: Evidence): Generator<Finding> {
-  if (subject.kind !== 'durable') return;
-  const passes = listPassesOfWork(subject, evidence).filter(({ taskId }) => taskId === subject.task.id);
+  if (subject.kind === 'fan-out') return;
+  // A manual retry of a plain handler starts from the top, and a fallback handler has no schema.
+  const passes =
+    subject.kind === 'plain'
+      ? subject.passes.filter(({ stamp }) => stamp !== undefined)
+      : listPassesOfWork(subject, evidence).filter(({ taskId }) => taskId === subject.task.id);
   const stamps = new Set(passes.map(({ stamp }) => stamp));
   if (stamps.size > 1) yield ['payload-changed', `its passes saw the generated defaults ${[...stamps]}`];
   if (subject.run.status?.error?.code === 'payload_invalid' && passes.length > 0)

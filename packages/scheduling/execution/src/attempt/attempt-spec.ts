@@ -1,5 +1,5 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { BlobReference, Devices, TaskId, TaskSpec, Work } from '@reeve/tasks';
+import type { BlobReference, Devices, RecordedPayload, TaskId, TaskSpec, Work } from '@reeve/tasks';
 import type { StreamFailure, StreamWrite } from '@reeve/tasks/streams';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import type { OutputPiece, RunMessage, SaveAnswer } from './messages.ts';
@@ -37,7 +37,11 @@ export interface AttemptSpec {
   /** Number of manual retries after the task had finished. */
   readonly redriven: number;
   /** The latest state saved by this or an earlier attempt. */
-  readonly checkpoint?: { state: unknown; stateBlob?: BlobReference | undefined };
+  readonly checkpoint?: {
+    state: unknown;
+    stateBlob?: BlobReference | undefined;
+    payload?: RecordedPayload | undefined;
+  };
   /** When the worker received it and its values, by `performance.now()`. */
   queuedMs: number;
   /** Whether the task may have chunks that a new start makes void. */
@@ -84,6 +88,7 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     devices: spec.devices,
     trace,
     saved,
+    savedPayload: spec.checkpoint?.payload,
     tags,
     retriesLeft,
     deferrals: spec.deferrals,

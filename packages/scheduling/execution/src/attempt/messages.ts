@@ -1,5 +1,14 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { Devices, ReplayPosition, ScheduleTick, Shard, TaskId, TraceContext, Work } from '@reeve/tasks';
+import type {
+  Devices,
+  RecordedPayload,
+  ReplayPosition,
+  ScheduleTick,
+  Shard,
+  TaskId,
+  TraceContext,
+  Work,
+} from '@reeve/tasks';
 import type { StreamFailure, StreamWrite } from '@reeve/tasks/streams';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 
@@ -24,6 +33,8 @@ export interface RunMessage {
   readonly trace?: TraceContext | undefined;
   /** The latest checkpoint. */
   readonly saved?: unknown;
+  /** What the schema of a plain handler made of the payload in an earlier attempt. */
+  readonly savedPayload?: RecordedPayload | undefined;
   readonly tags?: Readonly<Record<string, string>> | undefined;
   /** Number of retries that the policy allows if this attempt fails. Undefined for an at-most-once task. */
   readonly retriesLeft?: number | undefined;
@@ -52,7 +63,12 @@ export type SaveAnswer = 'saved' | 'taken' | { readonly refused: string };
 
 /** A message from a running handler to its worker. `save`, `ask`, `flush` and `journal` get a reply. */
 export type HandlerMessage =
-  | { readonly kind: 'save'; readonly n: number; readonly state: unknown }
+  | {
+      readonly kind: 'save';
+      readonly n: number;
+      readonly state: unknown;
+      readonly payload?: RecordedPayload | undefined;
+    }
   /** A request about a child task. `call` numbers these requests within the attempt. */
   | { readonly kind: 'ask'; readonly n: number; readonly call: number; readonly request: ChildRequest }
   | { readonly kind: 'journal'; readonly n: number; readonly call: number; readonly request: DurableRequest }

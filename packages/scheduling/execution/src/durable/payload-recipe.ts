@@ -1,6 +1,8 @@
 /* Describes the output of a payload schema as JSON, by its differences from the input, and builds it again. */
 import { types } from 'node:util';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { unreachable } from '@reeve/base';
+import type { RecordedPayload } from '@reeve/tasks';
 
 type Property = readonly [key: string, value: Recipe];
 
@@ -29,7 +31,41 @@ const prototypes = new Map<string, object>();
 const SAME = 0;
 const OPAQUE = ['opaque'] as const;
 
-export function toRecipe(output: unknown, input: unknown, ancestors = new Set<unknown>()): Recipe {
+/** Leaves the whole payload to the schema. */
+export const FROM_SCHEMA: Recipe = OPAQUE;
+
+/** The recipe of a long list repeats itself, and would otherwise need the blob store where the payload does not. */
+const COMPRESS_FROM_LENGTH = 2_048;
+
+export function encodeRecipe(recipe: Recipe): RecordedPayload {
+  const json = JSON.stringify(recipe);
+  return json.length < COMPRESS_FROM_LENGTH ? { json } : { deflated: deflateRawSync(json).toString('base64') };
+}
+
+export function decodeRecipe({ json, deflated = '' }: RecordedPayload): Recipe {
+  return JSON.parse(json ?? inflateRawSync(Buffer.from(deflated, 'base64')).toString()) as Recipe;
+}
+
+export function describeOutput(output: unknown, input: unknown): Recipe {
+  try {
+    return toRecipe(output, input);
+  } catch {
+    // A getter has thrown.
+    return FROM_SCHEMA;
+  }
+}
+
+/** Whether the output has data that may differ in another run of the schema. Dropping keys and parsing dates adds none. */
+export function hasNewValues(recipe: Recipe, input: unknown): boolean {
+  if (recipe === SAME || recipe[0] === 'undefined' || recipe[0] === 'opaque') return false;
+  if (recipe[0] === 'date') return recipe[1] !== (typeof input === 'string' ? Date.parse(input) : input);
+  if (recipe[0] === 'object' || recipe[0] === 'instance')
+    return recipe[1].some(([key, one]) => hasNewValues(one, readMember(input, key)));
+  if (recipe[0] !== 'array' && recipe[0] !== 'set' && recipe[0] !== 'map') return true;
+  return recipe[1].some((one, at) => hasNewValues(one, readMember(input, at)));
+}
+
+function toRecipe(output: unknown, input: unknown, ancestors = new Set<unknown>()): Recipe {
   if (typeof output === 'function' || typeof output === 'symbol' || ancestors.has(output)) return OPAQUE;
   if (typeof output !== 'object' || output === null) return toPrimitiveRecipe(output, input);
   ancestors.add(output);

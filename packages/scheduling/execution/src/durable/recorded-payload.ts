@@ -1,17 +1,21 @@
 /* Gives a durable handler the payload with which its task began, whatever its schema would make of it today. */
-import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Schema } from '@reeve/sdk/handlers';
 import { checkStored } from '@reeve/sdk/in-handler';
-import type { JournalEntry } from '@reeve/tasks';
+import type { RecordedPayload } from '@reeve/tasks';
 import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
 import type { Journal, LoadedJournal } from './journal.ts';
 import { MisuseError } from './misuse-error.ts';
-import { build, needsSchema, type Recipe, toRecipe } from './payload-recipe.ts';
+import {
+  build,
+  decodeRecipe,
+  describeOutput,
+  encodeRecipe,
+  FROM_SCHEMA,
+  needsSchema,
+  type Recipe,
+} from './payload-recipe.ts';
 import { applyAcceptedParts } from './refused-payload.ts';
 
-/** The recipe of a long list repeats itself, and would otherwise need the blob store where the payload does not. */
-const COMPRESS_FROM_LENGTH = 2_048;
-const FROM_SCHEMA: Recipe = ['opaque'];
 const REFUSED = 'The schema refuses the payload of a task that has begun. The task continues with the recorded data.';
 const PARTLY_REFUSED =
   'The schema refuses the payload of a task that has begun. The task continues with the refused fields as they were submitted.';
@@ -35,7 +39,7 @@ export interface PayloadRequest {
 export async function resolvePayload(request: PayloadRequest): Promise<unknown> {
   const { input, schema, loaded, attempt } = request;
   const recorded = loaded.entries.find(({ name }) => name === PAYLOAD_ENTRY);
-  if (recorded !== undefined) return restore(decode(recorded), request);
+  if (recorded !== undefined) return restore(decodeRecipe(recorded.value as RecordedPayload), request);
   // A task that began without a schema needs no entry, which saves a write.
   if (!(loaded.hasSchema ?? schema !== undefined)) return input;
   // Version 1.2 recorded no payload, and a task that has only waited for its children has no entry either.
@@ -43,7 +47,7 @@ export async function resolvePayload(request: PayloadRequest): Promise<unknown> 
   // A schema may change its input in place.
   const original = copy(input);
   const payload = await (hasBegun ? reconstruct(request) : request.parse());
-  await record(describe(payload, original), request).catch((error: unknown) => {
+  await record(describeOutput(payload, original), request).catch((error: unknown) => {
     if (!(error instanceof MisuseError)) throw error;
     request.warn(TOO_LARGE);
     return record(FROM_SCHEMA, request);
@@ -66,32 +70,16 @@ async function restore(recipe: Recipe, { input, schema, warn }: PayloadRequest):
   return build(recipe, { input, output: checked?.ok === true ? checked.value : undefined });
 }
 
-function describe(payload: unknown, input: unknown): Recipe {
-  try {
-    return toRecipe(payload, input);
-  } catch {
-    // A getter has thrown.
-    return FROM_SCHEMA;
-  }
-}
-
 function record(recipe: Recipe, { journal }: PayloadRequest): Promise<void> {
-  const json = JSON.stringify(recipe);
-  const value = json.length < COMPRESS_FROM_LENGTH ? { json } : { deflated: deflateRawSync(json).toString('base64') };
   const now = journal.now();
   return journal.record({
     name: PAYLOAD_ENTRY,
     kind: 'step',
     state: 'succeeded',
-    value,
+    value: encodeRecipe(recipe),
     startedAt: now,
     finishedAt: now,
   });
-}
-
-function decode({ value }: JournalEntry): Recipe {
-  const { json, deflated = '' } = value as { readonly json?: string; readonly deflated?: string };
-  return JSON.parse(json ?? inflateRawSync(Buffer.from(deflated, 'base64')).toString()) as Recipe;
 }
 
 function copy(input: unknown): unknown {

@@ -11,6 +11,7 @@ import {
 } from '../attempt/attempt-result.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
 import { AttemptError } from './failed-attempt.ts';
+import { resolvePlainPayload } from './kept-payload.ts';
 import { runMiddleware } from './middleware.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 
@@ -89,7 +90,9 @@ function runPlain(handler: Handler, payload: unknown, attempt: RunningAttempt): 
 }
 
 async function runValidated(handler: Handler, payload: unknown, attempt: RunningAttempt): Promise<unknown> {
-  return parseResult(handler, await handler.run(await parsePayload(handler, payload), attempt.context));
+  const parse = () => parsePayload(handler, payload);
+  const input = await resolvePlainPayload(attempt, { schema: handler.payload, parse });
+  return parseResult(handler, await handler.run(input, attempt.context));
 }
 
 async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Promise<unknown> {

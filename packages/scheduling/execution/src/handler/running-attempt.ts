@@ -2,7 +2,7 @@ import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
 import { quoteValue, warnIfEmptied, warnOnce } from '@reeve/sdk/in-handler';
-import type { ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
+import type { RecordedPayload, ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,
@@ -28,6 +28,9 @@ import { createTaskLogger, type LogRecord } from './task-logger.ts';
 
 /** A durable handler has at least this long to record the steps that the timeout has cut off. */
 const RECORD_MS_MIN = 2_000;
+
+const LATE_SAVE =
+  'The handler saved a checkpoint after its signal had fired. If it may contain partial output, call signal.throwIfAborted() before save().';
 
 /** `blocked`: the attempt waits for another task. */
 export type WaitState = 'blocked' | 'resumed';
@@ -104,6 +107,9 @@ export class RunningAttempt {
   #result: AttemptResult | undefined;
   #continuation: WeakRef<object> | undefined;
   #waits = 0;
+  #hasSavedLate = false;
+  #buildPayloadRecord: (() => RecordedPayload) | undefined;
+  #payloadRecorded: Promise<void> | undefined;
 
   constructor(message: RunMessage, host: AttemptHost) {
     this.message = message;
@@ -141,7 +147,33 @@ export class RunningAttempt {
 
   save(state: unknown): Promise<void> {
     this.warnIfEmptied(state, 'state');
+    // No attempt follows a cancellation, and the save is refused after a lost session.
+    const code = this.#abortError?.code;
+    if ((code === 'worker_stopped' || code === 'timed_out') && !this.#hasSavedLate && !this.ended) {
+      this.#hasSavedLate = true;
+      this.logger.warn(LATE_SAVE);
+    }
     return this.#stateSaver.save(state);
+  }
+
+  /** Records the payload of a plain handler that has not started, so a slow write does not count towards its timeout. */
+  async recordPayload(record: RecordedPayload): Promise<void> {
+    const remainingMs = Math.max(0, this.message.timeoutMs - this.ranMs);
+    this.stopTimeout();
+    await this.#stateSaver.savePayload(record).finally(() => this.startTimeout(remainingMs));
+    if (this.#abortError !== undefined) throw new AttemptError(toFailure(this.#abortError));
+  }
+
+  /** Records the payload of a plain handler only if this attempt is aborted, or fails and may be retried. */
+  deferPayloadRecord(build: () => RecordedPayload): void {
+    this.#buildPayloadRecord = build;
+  }
+
+  #writeDeferredPayload(): void {
+    const record = this.#buildPayloadRecord?.();
+    this.#buildPayloadRecord = undefined;
+    // Without the record, the next attempt only validates the payload again.
+    if (record !== undefined) this.#payloadRecorded = this.#stateSaver.savePayload(record).catch(() => {});
   }
 
   progress(fraction: number, note?: string): void {
@@ -195,7 +227,7 @@ export class RunningAttempt {
   }
 
   get #stateSaver(): StateSaver {
-    this.#saver ??= new StateSaver(this.message.n, this.#send);
+    this.#saver ??= new StateSaver(this.message, this.#send);
     return this.#saver;
   }
 
@@ -258,8 +290,16 @@ export class RunningAttempt {
     this.complete(thrown instanceof AttemptError ? thrown.failure : toHandlerFailure(thrown));
   }
 
-  /** Ends the attempt with the handler's own result, once its streams are stored. */
+  /** Ends the attempt with the handler's own result, once its streams and the record of its payload are stored. */
   complete(result: AttemptResult): void {
+    if (result.kind === 'failed' && !this.ended && mayBeRetried(result, this.message)) this.#writeDeferredPayload();
+    const recorded = this.#payloadRecorded;
+    if (recorded !== undefined) {
+      this.#payloadRecorded = undefined;
+      this.#continuation = undefined;
+      this.stopTimeout();
+      return void recorded.then(() => this.complete(result));
+    }
     if (result.kind === 'succeeded') this.warnIfEmptied(result.result, 'result');
     if (this.streams === undefined || this.ended) return this.end(result);
     this.#continuation = undefined;
@@ -331,6 +371,7 @@ export class RunningAttempt {
   #abort(error: TaskError): void {
     if (this.ended || this.#abortError !== undefined) return;
     this.#abortError = error;
+    if (error.code !== 'cancelled') this.#writeDeferredPayload();
     this.onAbort?.(error);
     this.#controller.abort(toAbortReason(error));
     // Reported at once, because a handler that ignores its timeout is killed together with its process.
@@ -343,6 +384,10 @@ export class RunningAttempt {
     if (this.ended || level === 'trace' || level === 'debug') return;
     this.output.write('log', `${JSON.stringify({ level, msg: message, ...fields })}\n`);
   }
+}
+
+function mayBeRetried({ retry }: Failure, { retriesLeft = 0 }: RunMessage): boolean {
+  return retry === 'later' || (retry !== 'never' && retriesLeft > 0);
 }
 
 /** The distinct names of the handlers that these attempts run. */

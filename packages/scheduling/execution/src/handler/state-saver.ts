@@ -1,7 +1,8 @@
 import { CodedError } from '@reeve/base';
+import type { RecordedPayload } from '@reeve/tasks';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { encodeValue } from '../attempt/attempt-result.ts';
-import type { HandlerMessage, SaveAnswer } from '../attempt/messages.ts';
+import type { HandlerMessage, RunMessage, SaveAnswer } from '../attempt/messages.ts';
 
 interface SaveFacts {
   /** `state_invalid`: not JSON-serializable, or too large. `attempt_over`: the attempt no longer owns the task. */
@@ -27,10 +28,14 @@ export class StateSaver {
   readonly #send: (message: HandlerMessage) => void;
   #current: PendingSave | undefined;
   #next: PendingSave | undefined;
+  /** The last state that was written. */
+  #saved: unknown;
+  #payload: RecordedPayload | undefined;
   #isClosed = false;
 
-  constructor(n: number, send: (message: HandlerMessage) => void) {
+  constructor({ n, saved }: Pick<RunMessage, 'n' | 'saved'>, send: (message: HandlerMessage) => void) {
     this.#n = n;
+    this.#saved = saved;
     this.#send = send;
   }
 
@@ -41,7 +46,17 @@ export class StateSaver {
       return Promise.reject(new SaveError({ code: 'state_invalid' }, encoded.error.message));
     }
     // A copy, because the handler may mutate its object.
-    const state: unknown = JSON.parse(encoded.json ?? 'null');
+    return this.#enqueue(JSON.parse(encoded.json ?? 'null'));
+  }
+
+  /** Adds the record of the payload to the checkpoint, and keeps its state. */
+  savePayload(payload: RecordedPayload): Promise<void> {
+    this.#payload = payload;
+    const pending = this.#next ?? this.#current;
+    return this.#enqueue(pending === undefined ? this.#saved : pending.state);
+  }
+
+  #enqueue(state: unknown): Promise<void> {
     const saved = new Promise<void>((resolve, reject) => {
       if (this.#isClosed) return reject(attemptOver());
       const caller = { resolve, reject };
@@ -55,6 +70,7 @@ export class StateSaver {
 
   onReply(answer: SaveAnswer): void {
     if (answer === 'taken') return this.close();
+    if (answer === 'saved') this.#saved = this.#current?.state;
     for (const { resolve, reject } of this.#current?.callers ?? []) {
       if (answer === 'saved') resolve();
       else reject(new SaveError({ code: 'state_invalid' }, answer.refused));
@@ -76,7 +92,7 @@ export class StateSaver {
 
   #write(saving: PendingSave): void {
     this.#current = saving;
-    this.#send({ kind: 'save', n: this.#n, state: saving.state });
+    this.#send({ kind: 'save', n: this.#n, state: saving.state, payload: this.#payload });
   }
 }
 

@@ -19,6 +19,7 @@ export function serveRequest(
   else if (message.kind === 'flush')
     void requests.flush(spec).then((failure) => reply({ kind: 'flushed', n, failure }));
   else if (message.kind === 'save') {
+    if (spec.checkpoint !== undefined) spec.checkpoint.payload ??= message.payload;
     void requests.save(spec, message.state).then((answer) => reply({ kind: 'saved', n, answer }));
   } else if (message.kind === 'journal') {
     const { call, request } = message;

@@ -139,7 +139,7 @@ function toAttemptSpec(
     retriesLeft: retriesLeft(assignment, retry),
     deferrals: progress?.deferrals || undefined,
     redriven: runNumber(spec.version, spec.value),
-    checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob },
+    checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob, payload: checkpoint?.payload },
     hasStreams,
     hasJournal,
     queuedMs,

@@ -61,11 +61,12 @@ export class AttemptValues {
 
   /** Returns a small record at once, so that it is written before the attempt's next write. @throws BlobError */
   toCheckpoint(spec: AttemptSpec, state: unknown): CheckpointRecord | Promise<CheckpointRecord> {
-    const { taskId, attempt } = spec;
+    const { taskId, attempt, checkpoint } = spec;
+    const record = { state, attempt, ...(checkpoint?.payload && { payload: checkpoint.payload }) };
     // A workflow bounds its own checkpoint.
-    if (isWorkflow(spec) || this.#blobs.isInline(state, CHECKPOINT_BYTES_MAX)) return { state, attempt };
+    if (isWorkflow(spec) || this.#blobs.isInline(state, CHECKPOINT_BYTES_MAX)) return record;
     return this.#blobs
       .store(state, { taskId, what: 'state', inlineMax: CHECKPOINT_BYTES_MAX })
-      .then((stateBlob) => (stateBlob === undefined ? { state, attempt } : { state: null, stateBlob, attempt }));
+      .then((stateBlob) => (stateBlob === undefined ? record : { ...record, state: null, stateBlob }));
   }
 }

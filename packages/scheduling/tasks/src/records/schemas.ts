@@ -326,7 +326,12 @@ const unique = z.object({
   since: z.number().exactOptional(),
 });
 
-const checkpoint = z.object({ state: z.unknown(), stateBlob: blob, attempt: count });
+const checkpoint = z.object({
+  state: z.unknown().exactOptional(),
+  stateBlob: blob,
+  attempt: count,
+  payload: z.object({ json: z.string().exactOptional(), deflated: z.string().exactOptional() }).exactOptional(),
+});
 
 const journal = z.object({
   submittedAt: z.number(),

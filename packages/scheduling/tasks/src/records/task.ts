@@ -467,11 +467,21 @@ export function toWorkerOrigin({ host, labels }: Pick<WorkerRecord, 'host' | 'la
 
 /** The state saved for a task's next attempt, stored in the znode `checkpoints/<bucket>/<taskId>` until it finishes. */
 export interface CheckpointRecord {
-  readonly state: unknown;
+  /** Absent if the record has only `payload`. */
+  readonly state?: unknown;
   /** Replaces a large state, which is then null. */
   readonly stateBlob?: BlobReference;
   /** The attempt that saved it. */
   readonly attempt: number;
+  /** Present if the schema of a plain handler has accepted the payload. */
+  readonly payload?: RecordedPayload;
+}
+
+/** How to build the output of a payload schema from the submitted payload. It has one of the two fields. */
+export interface RecordedPayload {
+  readonly json?: string;
+  /** The JSON, compressed with raw deflate, in base64. */
+  readonly deflated?: string;
 }
 
 /** A signal as a wait receives it. */

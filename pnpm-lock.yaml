@@ -48,6 +48,9 @@ importers:
       '@swc/jest':
         specifier: 0.2.39
         version: 0.2.39(@swc/core@1.16.22)
+      acorn:
+        specifier: 8.16.0
+        version: 8.16.0
       ajv:
         specifier: 8.20.0
         version: 8.20.0
@@ -781,6 +784,9 @@ importers:
       '@reeve/workflows':
         specifier: workspace:*
         version: link:../workflows
+      acorn:
+        specifier: 8.16.0
+        version: 8.16.0
       prom-client:
         specifier: 15.1.3
         version: 15.1.3

@@ -3,7 +3,6 @@ import './runtime/globals.ts';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { messageOf } from '@reeve/base';
-import { loadSource } from '@reeve/execution/call-place';
 import { ALL_PAIRS } from './checkers/swarm/coverage.ts';
 import { formatPlan, isKeyOf, type Plan, parsePlan } from './plan.ts';
 import { generatePlan, PROFILES, profileOfSeed, storyProfileOfSeed } from './profiles.ts';
@@ -109,9 +108,6 @@ async function shrinkToFile(
 }
 
 async function main(options: Options): Promise<number> {
-  // Workers look up the `catch` blocks of durable handlers, which are part of this bundle.
-  if (loadSource(import.meta.url) === undefined)
-    throw new SimulationError('simulator_failed', 'Cannot match the brackets in the source of the simulator.');
   const total = { runs: 0, failed: 0, tasks: 0, virtualMs: 0 };
   const unreached = new Set(ALL_PAIRS);
   for (const job of listJobs(options)) {

@@ -114,7 +114,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'clean-up-only-once': {
     bug: 'a manual retry skips the clean-up that an earlier run has recorded',
-    patches: [{ find: 'if (earlierRuns.cleanUp.includes(entry.order))', replace: 'if (false)' }],
+    patches: [{ find: 'if (!this.#named.has(order) || !this.#isReacting)', replace: 'if (true)' }],
     rules: ['clean-up-skipped'],
     plan: 'compensation.plan',
   },

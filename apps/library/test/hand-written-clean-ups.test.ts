@@ -1,4 +1,5 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
@@ -56,15 +57,44 @@ describe('a step outside catch and finally blocks', () => {
     expect(effects).toEqual(['a', 'charge', 'b']);
   });
 
-  test('is not repeated by a retry that succeeds, even if its source cannot be read', async () => {
+  test('is named, and never repeated, if the inspector is not available', async () => {
+    const denied = jest.spyOn(process, 'getBuiltinModule').mockImplementationOnce(() => {
+      throw new Error('Access to this API has been restricted');
+    });
     const flow = new Function(`return async ({ step }, act) => {
       const [result] = await Promise.allSettled([step('mail', act('mail'))]);
       await step('charge', act('charge'));
       if (result.reason) throw result.reason;
     }`)() as Flow;
-    const { run, retry, effects } = createTask(flow, 'mail');
-    await retry(await run());
-    expect(effects).toEqual(['charge', 'mail']);
+    const { run, retry, effects } = createTask(flow, 'mail', 'mail');
+    const first = await run();
+    denied.mockRestore();
+    await retry(await retry(first));
+    expect([cleanUpOf(first), effects]).toEqual([['charge'], ['charge', 'mail']]);
+  });
+
+  test('is not repeated if the finally block of a queue has started it', async () => {
+    const flow: Flow = async ({ step }, act) => {
+      const names = ['a', 'b', 'c'];
+      const errors: unknown[] = [];
+      const done = deferred<void>();
+      const runNext = async () => {
+        const name = names.shift();
+        if (name === undefined) return done.resolve();
+        try {
+          await step(name, act(name));
+        } catch (error) {
+          errors.push(error);
+        } finally {
+          void runNext();
+        }
+      };
+      await Promise.all([runNext(), done.promise]);
+      if (errors.length > 0) throw errors[0];
+    };
+    const { run, retry, effects } = createTask(flow, 'a', 'a');
+    await retry(await retry(await run()));
+    expect(effects).toEqual(['b', 'c', 'a']);
   });
 
   test('is not named because it follows an optional step', async () => {
@@ -87,6 +117,53 @@ describe('a step outside catch and finally blocks', () => {
     const { run, effects } = createTask(flow);
     expect((await run({ retries: 1 })).outcome).toBe('succeeded');
     expect(effects).toEqual(['reserve', 'confirm', 'audit', 'charge']);
+  });
+});
+
+describe('a manual retry', () => {
+  test('repeats only the finally block of the item that it runs again', async () => {
+    const flow: Flow = async ({ step }, act) => {
+      const errors: unknown[] = [];
+      for (const item of [1, 2, 3]) {
+        try {
+          await step(`send ${item}`, act(`send ${item}`));
+        } catch (error) {
+          errors.push(error);
+        } finally {
+          await step(`unlock ${item}`, act(`unlock ${item}`));
+        }
+      }
+      if (errors.length > 0) throw new AggregateError(errors);
+    };
+    const { run, retry, effects } = createTask(flow, 'send 1');
+    const first = await run();
+    effects.length = 0;
+    await retry(first);
+    expect(effects).toEqual(['send 1', 'unlock 1']);
+  });
+
+  test('does not repeat a fallback if its step fails again', async () => {
+    const flow: Flow = async ({ step }, act) => {
+      await step('card', act('card')).catch(() => step('invoice', act('invoice')));
+      throw new Error('no address');
+    };
+    const { run, retry, effects } = createTask(flow, 'card', 'card');
+    await retry(await run());
+    expect(effects).toEqual(['invoice']);
+  });
+
+  test('repeats all steps of a function that a callback calls, if the same step fails again', async () => {
+    const flow: Flow = ({ step }, act) => {
+      const reverse = async () => {
+        await step('release', act('release'));
+        await step('refund', act('refund'));
+        throw new Error('booking failed');
+      };
+      return step('ship', act('ship')).catch(() => reverse());
+    };
+    const { run, retry, effects } = createTask(flow, 'ship', 'ship');
+    await retry(await run());
+    expect(effects).toEqual(['release', 'refund', 'release', 'refund']);
   });
 });
 
@@ -142,6 +219,17 @@ describe('a clean-up that is a child task', () => {
       }
     };
   const inStep: Flow = ({ step }, act) => step('charge', act('charge'));
+
+  test('is submitted as a new task by each run that needs it', async () => {
+    const { run, retry } = createTask(book(inStep), 'charge', 'charge', 'charge');
+    const first = await run();
+    const second = await retry(first);
+    const third = await retry(second);
+    const listIds = (handler: string) =>
+      [first, second, third].flatMap(({ children }) => children.filter((child) => child.handler === handler));
+    expect(['mail', 'release'].map((name) => new Set(listIds(name).map(({ taskId }) => taskId)).size)).toEqual([1, 3]);
+    expect(cleanUpOf(third)).toEqual(['child release']);
+  });
 
   test('is named', async () => {
     expect(cleanUpOf(await createTask(book(inStep), 'charge').run())).toEqual(['child release']);

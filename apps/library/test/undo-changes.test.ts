@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, type JournalEntry, RetryAfter } from '@reeve/sdk';
-import { toResumedJournal } from '@reeve/tasks/journal';
+import { describeKeptSteps, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -40,6 +40,19 @@ describe('a cancellation after a deployment', () => {
     const { outcome, error } = await cancelAfterDeployment(flow(false), flow(true));
     expect([outcome, effects]).toEqual(['cancelled', ['reserve', 'charge', 'refund(CHARGE)', 'release(RESERVE)']]);
     expect(error?.message).not.toContain('did not complete');
+  });
+
+  test.each<[string, Flow]>([
+    ['sleep', ({ sleep }) => sleep('pause', '1h')],
+    ['signal wait', async ({ waitForSignal }) => (await waitForSignal('approve'))?.payload],
+  ])('undoes the steps behind a new %s', async (_, added) => {
+    const { effects, act, undo } = createLog();
+    const before: Flow = async ({ step, waitForSignal }) => {
+      await step('reserve', act('reserve'), undo('release'));
+      await waitForSignal('go');
+    };
+    await cancelAfterDeployment(before, (context) => added(context).then(() => before(context)));
+    expect(effects).toEqual(['reserve', 'release(RESERVE)']);
   });
 
   test('names a step to undo that an endless loop of new steps has replaced', async () => {
@@ -131,6 +144,20 @@ describe('the retry of an undone step', () => {
     );
     isBroken = false;
     expect((await run(flow, { steps })).result).toBe('seat');
+  });
+
+  test('warns of the later steps that keep their results', async () => {
+    const { act, undo } = createLog();
+    const flow: Flow = async ({ step }) => {
+      await step('quote', act('quote'));
+      await step('reserve', act('reserve'), undo('release'));
+      await step('print', act('print'));
+      await step('charge', act('charge'), undo('refund'));
+      throw new Error('no');
+    };
+    const steps = toResumedJournal(listAllEntries((await run(flow)).steps));
+    expect(describeKeptSteps(steps)).toMatch(/"reserve" was undone.*later steps: "print"\. .*--fresh/);
+    expect(JSON.stringify((await run(flow, { steps })).log)).toContain('was undone');
   });
 
   test('keeps the timers that ended before the step, or began after it', () => {

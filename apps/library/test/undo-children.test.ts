@@ -23,6 +23,7 @@ const book = durableHandler({
       return `seat ${seats}`;
     };
     const seat = await step('reserve', reserve, { undo: (old) => ran.push(`release ${old}`) });
+    if (plan === 'constant') await step('label', () => seat);
     const ticket = await (early ?? (await print(plan === 'seat' ? seat : 'any'))).result();
     if (broken === 'end') throw new Error('no');
     return [seat, ticket];
@@ -73,7 +74,8 @@ test.each<[string, Plan, typeof broken]>([
   ['a succeeded child whose payload is the same', 'constant', 'end'],
 ])('a retry resumes with %s', async (_, plan, fault) => {
   const task = await failOnce(plan, fault);
-  await task.retry();
+  const { warning = '' } = await task.retry();
+  expect(warning.includes('later steps: "label"')).toBe(plan === 'constant');
   expect(await task.result()).toEqual(['seat 2', 'any']);
   ran.length = 0;
 });

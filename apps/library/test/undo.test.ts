@@ -340,6 +340,17 @@ describe('a hand-written clean-up', () => {
     expect(service.effects).toEqual(['release', 'reserve', 'release']);
   });
 
+  test('fails an automatic retry if a worker of version 1.2 has recorded it', async () => {
+    const service = createService();
+    const flow = guarded(service, { check: failOnce() });
+    const steps = [...(await run(flow)).steps];
+    // The first attempt times out, and so fails without a record too.
+    const resume: Flow = (context) => (context.attempt === 1 ? hang(context) : flow(context));
+    const ended = await run(resume, { steps, retries: 1, timeoutMs: 100 });
+    expect([ended.error?.code, cleanUpOf(ended)]).toEqual(['clean_up_skipped', ['release']]);
+    expect(service.effects).toEqual(['reserve', 'release']);
+  });
+
   test('in a finally block runs again when the retry succeeds', async () => {
     const service = createService('lock');
     const flow: Flow = ({ step }) =>

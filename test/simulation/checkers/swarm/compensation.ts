@@ -9,6 +9,7 @@ const listExecutions = (passes: readonly Pass[]) => passes.flatMap(({ executions
 /** Code outside steps runs in every pass. */
 const listUndos = (passes: readonly Pass[]) => listExecutions(passes).filter(({ step }) => step !== undefined);
 const listCalls = (passes: readonly Pass[]) => passes.flatMap(({ calls }) => calls);
+const isWork = ({ kind }: ContextCall) => kind === 'step' || kind === 'result';
 const hasSucceeded = ({ kind, end, error }: ContextCall) => kind === 'step' && end !== undefined && !error;
 
 export function* checkCompensation(subject: Subject, evidence: Evidence): Generator<Finding> {
@@ -36,7 +37,7 @@ function isUndoneIn(run: Subject, name: string): boolean {
 
 /** The handler called the step because of an error, in a run that did not succeed. */
 function isCleanUpIn(run: Subject, name: string): boolean {
-  const calls = listCalls(run.passes).filter((call) => call.name === name && call.kind === 'step');
+  const calls = listCalls(run.passes).filter((call) => call.name === name && isWork(call));
   return run.run.status?.outcome !== 'succeeded' && calls.some((call) => call.isCleanUp || call.handles !== undefined);
 }
 
@@ -141,9 +142,12 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
   if (last === undefined || final?.error === undefined || !evidence.calm.covers(last)) return;
   if (findForcedMs(last, evidence) < NEVER) return;
   const isReaction = ({ handles }: ContextCall) => handles !== undefined && isDeepStrictEqual(handles, final.error);
-  const spent = final.calls.filter((call) => hasSucceeded(call) && isReaction(call) && call.handles?.code !== 'own');
+  // A child with a deduplication key may join the earlier one.
+  const isDone = ({ kind, end, error, instruction: { args } }: ContextCall) =>
+    end !== undefined && !error && (kind === 'step' || (kind === 'result' && !args.unique && !args.debounceMs));
+  const spent = final.calls.filter((call) => isDone(call) && isReaction(call) && call.handles?.code !== 'own');
   for (const pass of subject.passes) {
-    for (const call of pass.calls.filter((one) => hasSucceeded(one) && one.handles !== undefined)) {
+    for (const call of pass.calls.filter((one) => isDone(one) && one.handles !== undefined)) {
       const isNewError = call.handles?.code === 'aborted' || own.some(({ value }) => value === call.handles?.cause);
       if (isNewError && spent.some(({ name, value }) => name === call.name && value === call.value))
         yield ['clean-up-skipped', `the clean-up step ${call.name} did not run again`];

@@ -1,13 +1,10 @@
 import { types } from 'node:util';
 import type { TaskId } from '@reeve/tasks';
 import type { GuardedChild } from '@reeve/tasks/journal';
-import { type CallPlace, captureTrace, findPlace, type Trace } from './call-place.ts';
-import { type CallSite, isBetween, isRepeatOf, isSameSite, parseCallSite } from './call-site.ts';
+import { type CallPlace, captureTrace, findPlace } from './call-place.ts';
 
-/** A parent may have tens of thousands of calls about children. Only the first ones keep their stack trace. */
-const TRACED_CALLS_MAX = 2_000;
-/** Reaches a `catch` block through several layers of helpers. */
-const PLACE_FRAMES_MAX = 40;
+/** A parent may have tens of thousands of children. Only the first submits keep their stack trace. */
+const TRACED_SUBMITS_MAX = 2_000;
 const CAUSES_MAX = 1_000;
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
 const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 'RangeError', 'SyntaxError']);
@@ -17,13 +14,11 @@ export interface PastCall {
   readonly step: string | undefined;
   /** The key, if the call is a submit. */
   readonly child: string | undefined;
-  /** The call whose outcome the handler was reacting to. */
-  readonly trigger: PastCall | undefined;
   readonly startedAt: number;
-  /** Its stack is formatted only if the handler throws. */
+  /** The last call whose failure the handler had received by then. */
+  readonly lastFailure: PastCall | undefined;
+  /** Only steps and submits have one. */
   readonly trace: Error | undefined;
-  /** A longer trace of a step or submit. */
-  readonly placeTrace: Trace | undefined;
   endedAt?: number;
   /** The errors that its rejection stands for. */
   errors?: readonly unknown[];
@@ -38,9 +33,11 @@ export interface ChildFailure {
 
 /** The roles of a pass's steps in its end, by name. */
 export interface StepRoles {
+  /** The steps that a `catch` or `finally` block has called in reaction to the failure that the handler threw. */
   readonly cleanUp: readonly string[];
+  /** The other steps that may have been a clean-up. */
   readonly suspected: readonly string[];
-  /** The steps that may have been a clean-up, which an automatic retry has to reach. */
+  /** The steps of all `catch` and `finally` blocks, which an automatic retry has to reach. */
   readonly guarded: readonly string[];
   /** The keys of the children that were submitted as a clean-up. */
   readonly cleanUpChildren: readonly string[];
@@ -56,6 +53,7 @@ export interface StepRoles {
 interface Ending {
   /** Absent unless the handler threw. */
   readonly thrown: { readonly error: unknown } | undefined;
+  readonly mayBeRetried: boolean;
   /** Whether the step has an effect that outlasts the task's failure. */
   readonly hasEffect: (step: string) => boolean;
 }
@@ -67,23 +65,13 @@ export class CallHistory {
   readonly #failures: PastCall[] = [];
   /** With the time at which the handler received each. */
   readonly #childFailures = new Map<ChildFailure, number>();
-  readonly #sites = new Map<PastCall, CallSite>();
   readonly #places = new Map<PastCall, CallPlace>();
   readonly #children: string[] = [];
   #time = 0;
-  #begun = 0;
-  #latest: PastCall | undefined;
-  /** The last call that ended before the handler did. */
-  #final: PastCall | undefined;
 
   /** The steps that the handler has called. */
   get steps(): readonly string[] {
     return [...this.#calls].flatMap(({ step }) => step ?? []);
-  }
-
-  /** The steps whose failure the handler has received. */
-  get failedSteps(): readonly string[] {
-    return this.#failures.flatMap(({ step }) => step ?? []);
   }
 
   /** The keys of the children that the handler has submitted, in order. */
@@ -91,13 +79,9 @@ export class CallHistory {
     return this.#children;
   }
 
-  /** Whether the handler has received the failure of a child after the outcome with this number. */
-  hasChildFailureAfter(order: number): boolean {
-    return [...this.#childFailures.keys()].some((failure) => failure.order > order);
-  }
-
   findPlace(call: PastCall): CallPlace {
-    const place = this.#places.get(call) ?? (call.placeTrace === undefined ? 'unknown' : findPlace(call.placeTrace));
+    if (call.trace === undefined) return call.child === undefined ? 'plain' : 'unknown';
+    const place = this.#places.get(call) ?? findPlace(call.trace);
     this.#places.set(call, place);
     return place;
   }
@@ -105,13 +89,11 @@ export class CallHistory {
   /** A member of the context has to call it directly, because `findPlace` skips a fixed number of frames. */
   begin({ step, child }: { readonly step?: string; readonly child?: string } = {}): PastCall {
     this.#time += 1;
-    this.#begun += 1;
-    const trace = step !== undefined || this.#begun <= TRACED_CALLS_MAX ? new Error() : undefined;
-    const isWork = step !== undefined || child !== undefined;
-    const placeTrace = isWork && trace !== undefined ? captureTrace(PLACE_FRAMES_MAX) : undefined;
-    const call = { step, child, trigger: this.#latest, startedAt: this.#time, trace, placeTrace };
-    if (isWork) this.#calls.add(call);
     if (child !== undefined) this.#children.push(child);
+    const isTraced = step !== undefined || (child !== undefined && this.#children.length <= TRACED_SUBMITS_MAX);
+    const trace = isTraced ? captureTrace() : undefined;
+    const call = { step, child, startedAt: this.#time, lastFailure: this.#failures.at(-1), trace };
+    if (isWork(call)) this.#calls.add(call);
     return call;
   }
 
@@ -119,7 +101,6 @@ export class CallHistory {
   end(call: PastCall, rejection?: { readonly error: unknown }): void {
     this.#time += 1;
     call.endedAt = this.#time;
-    this.#latest = call;
     if (rejection === undefined) return;
     call.errors = [rejection.error, ...(call.errors ?? [])];
     this.#calls.add(call);
@@ -130,27 +111,17 @@ export class CallHistory {
     this.#childFailures.set(failure, this.#time);
   }
 
-  endHandler(): void {
-    this.#final = this.#latest;
-  }
-
-  findRoles({ thrown, hasEffect }: Ending): StepRoles {
+  findRoles({ thrown, mayBeRetried, hasEffect }: Ending): StepRoles {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
-    const isOwnError = thrown !== undefined && fatal.length === 0;
-    const cleanUp = isOwnError ? this.#findAfterThrow(thrown.error) : this.#findReactions(fatal);
-    const isCauseUnknown = isOwnError && !BUG_NAMES.has(read(thrown.error, 'name'));
+    const isCauseUnknown = thrown !== undefined && fatal.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
     const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
-    const closing = thrown === undefined ? [] : this.#findClosing(fatalAt);
-    const guessed = isCauseUnknown && cleanUp.length === 0 ? this.#findReactions(this.#failures.slice(-1)) : [];
-    const mayBeCleanUp = (call: PastCall) => call.step !== undefined && this.findPlace(call) !== 'plain';
-    const suspected = new Set([...guessed.filter(mayBeCleanUp), ...(isOwnError ? closing : [])]);
-    const guarded = new Set([...cleanUp, ...(thrown === undefined ? [] : [...this.#calls].filter(mayBeCleanUp))]);
-    const key = closing.find((call) => call.child !== undefined && this.findPlace(call) === 'block')?.child;
-    const excluded = new Set(cleanUp);
-    const effects = [...this.#calls].filter(
-      (call) =>
-        !excluded.has(call) &&
-        (call.step === undefined ? call.child !== undefined && !call.errors : hasEffect(call.step)),
+    const named = thrown === undefined ? [] : this.#findCleanUp(fatal[0]?.endedAt);
+    const isFatal = new Set<PastCall | undefined>(fatal);
+    const isCertain = (call: PastCall) => this.#isInBlock(call) && isFatal.has(call.lastFailure);
+    const guarded = mayBeRetried ? [...this.#calls].filter((call) => call.step && this.#isInBlock(call)) : [];
+    const key = named.find((call) => mayBeRetried && call.child !== undefined && this.#isInBlock(call))?.child;
+    const effects = [...this.#calls].filter(({ step, child, errors }) =>
+      step === undefined ? child !== undefined && !errors : hasEffect(step),
     );
     const lastEffectAt = effects.reduce(
       (last, { startedAt }) => (startedAt < fatalAt ? Math.max(last, startedAt) : last),
@@ -159,10 +130,10 @@ export class CallHistory {
     const caught = this.#failures.filter(({ endedAt = 0 }) => endedAt < lastEffectAt);
     const children = isCauseUnknown ? [] : [...this.#childFailures].filter(([, at]) => at < lastEffectAt);
     return {
-      cleanUp: toNames(cleanUp),
-      suspected: toNames([...suspected].filter((call) => !excluded.has(call))),
-      guarded: toNames([...guarded]),
-      cleanUpChildren: closing.flatMap(({ child }) => child ?? []),
+      cleanUp: toNames(named.filter(isCertain)),
+      suspected: toNames(named.filter((call) => !isCertain(call))),
+      guarded: toNames(guarded),
+      cleanUpChildren: named.flatMap(({ child }) => child ?? []),
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
       caught: toNames(caught),
       caughtChildren: children.map(([failure]) => failure),
@@ -170,12 +141,30 @@ export class CallHistory {
     };
   }
 
-  /** The steps and submits in `catch` and `finally` blocks that began after `fatalAt`, or that no other work has followed. */
-  #findClosing(fatalAt: number): readonly PastCall[] {
-    const work = [...this.#calls].filter(({ step, child }) => (step ?? child) !== undefined);
-    const isInBlock = (call: PastCall) => ['block', 'callback'].includes(this.findPlace(call));
-    const from = Math.min(fatalAt, work.findLast((call) => !isInBlock(call))?.startedAt ?? 0);
-    return work.filter((call) => call.startedAt > from && isInBlock(call));
+  /**
+   * The steps and submits of `catch` and `finally` blocks that follow the fatal failure, or the last call outside such blocks.
+   * A call whose place is unknown counts if it follows a failure, or else if it is the last one.
+   *
+   * @param fatalAt when the handler received the failure that it threw. Undefined if it threw an error of its own.
+   */
+  #findCleanUp(fatalAt: number | undefined): readonly PastCall[] {
+    const calls = [...this.#calls].sort((a, b) => a.startedAt - b.startedAt);
+    const plainAt = calls.findLast((call) => this.findPlace(call) === 'plain')?.startedAt ?? 0;
+    const failedAt = fatalAt ?? this.#failures.at(-1)?.endedAt;
+    return calls.filter((call) => {
+      const { startedAt } = call;
+      if (startedAt > (fatalAt ?? Number.POSITIVE_INFINITY)) return this.findPlace(call) !== 'plain';
+      if (startedAt <= plainAt) return false;
+      const place = this.findPlace(call);
+      if (place === 'unknown') return failedAt === undefined ? call === calls.at(-1) : startedAt > failedAt;
+      // A `catch` block that does not throw, and in which the fatal failure occurred, is a fallback.
+      return place === 'clean-up' || fatalAt === undefined;
+    });
+  }
+
+  #isInBlock(call: PastCall): boolean {
+    const place = this.findPlace(call);
+    return place === 'clean-up' || place === 'catch';
   }
 
   /** The failed calls that `error` reports, oldest first. */
@@ -186,67 +175,10 @@ export class CallHistory {
     }
     return this.#failures.filter(({ errors: [own] = [] }) => causes.has(own) || causes.has(toCause(own)));
   }
+}
 
-  /** The steps that follow from these failures, oldest first. */
-  #findReactions(failures: readonly PastCall[]): readonly PastCall[] {
-    const [first] = failures;
-    if (first === undefined) return [];
-    const origins = new Map<PastCall | undefined, PastCall | undefined>(failures.map((call) => [call, call]));
-    const findOrigin = ({ trigger }: PastCall) => {
-      const unknown: PastCall[] = [];
-      let call = trigger;
-      for (; call !== undefined && !origins.has(call); call = call.trigger) unknown.push(call);
-      for (const passed of unknown) origins.set(passed, origins.get(call));
-      return origins.get(call);
-    };
-    const path = new Set(this.#listPathToEnd());
-    // After `Promise.allSettled`, the handler reacts to the branch that ended last, which need not be the failed one.
-    const isJoined = ![...path].some((call) => failures.includes(call));
-    const reactions = [...this.#calls, ...path].filter(
-      (call) => findOrigin(call) !== undefined || (isJoined && path.has(call) && call.startedAt > (first.endedAt ?? 0)),
-    );
-    // A loop that collects errors comes back to the call that failed. A short trace that fits other calls too shows nothing.
-    const isRepeat = (call: PastCall) => isRepeatOf(this.#toSite(call), this.#toSite(findOrigin(call) ?? first));
-    const others = reactions.filter((call) => call.trace !== undefined && !isRepeat(call));
-    const repeats = reactions.filter(
-      (call) => isRepeat(call) && !others.some((other) => this.#isSameSite(call, other)),
-    );
-    const resumedAt = repeats.reduce((latest, { startedAt }) => Math.max(latest, startedAt), 0);
-    const inLoop = [...this.#calls].filter(({ step, startedAt }) => step !== undefined && startedAt <= resumedAt);
-    return [...new Set(reactions)].filter(
-      (call) =>
-        call.step !== undefined && call.startedAt > resumedAt && !inLoop.some((other) => this.#isSameSite(call, other)),
-    );
-  }
-
-  /** The last steps of a handler that threw an error from further up in its code. A loop gets there too. */
-  #findAfterThrow(error: unknown): readonly PastCall[] {
-    const origins = [...listCauses(error)].map((cause) => parseCallSite(read(cause, 'stack')));
-    const steps = this.#listPathToEnd().filter(({ step }) => step !== undefined);
-    const follows = (later: PastCall, earlier: PastCall) =>
-      origins.some((origin) => isBetween(origin, { earlier: this.#toSite(earlier), later: this.#toSite(later) }));
-    const first = steps.at(-1);
-    const count = steps.findIndex((call) => call === first || !follows(call, first as PastCall));
-    const later = steps.slice(0, Math.max(0, count));
-    return later.filter((call) => !steps.some((other) => other !== call && this.#isSameSite(call, other)));
-  }
-
-  /** The calls that led to the handler's end, latest first. */
-  #listPathToEnd(): readonly PastCall[] {
-    const path: PastCall[] = [];
-    for (let call = this.#final; call !== undefined; call = call.trigger) path.push(call);
-    return path;
-  }
-
-  #isSameSite(one: PastCall, other: PastCall): boolean {
-    return isSameSite(this.#toSite(one), this.#toSite(other));
-  }
-
-  #toSite(call: PastCall): CallSite {
-    const site = this.#sites.get(call) ?? parseCallSite(call.trace?.stack);
-    this.#sites.set(call, site);
-    return site;
-  }
+function isWork({ step, child }: PastCall): boolean {
+  return step !== undefined || child !== undefined;
 }
 
 function toNames(calls: readonly PastCall[]): readonly string[] {

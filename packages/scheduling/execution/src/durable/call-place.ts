@@ -1,106 +1,140 @@
 /**
- * Tells from a stack trace and its source files whether a call is part of a `catch` or `finally` block. The order of calls
- * cannot: a handler that collects an error, charges and then throws it makes the same calls as one that cleans up.
+ * Tells whether a call comes from a `catch` or `finally` block, by looking up its stack in the code that is running. The order
+ * of calls cannot: a handler that collects an error, charges and then throws it makes the same calls as one that cleans up.
  */
-import { readFileSync, statSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { type Frame, parseCallSite } from './call-site.ts';
-import { type CatchBlock, type CatchBlocks, findCatchBlocks } from './catch-blocks.ts';
+import { type Outline, outlineFunction, outlineScript, PARSED_CHARACTERS_MAX } from './catch-blocks.ts';
+import { RACE_FRAME_PREFIX } from './race-trace.ts';
+import { readScripts, type ScriptSource } from './script-source.ts';
 
-/** `plain`: in no such block. `unknown`: the source cannot be read, or the trace may lack a caller. */
-export type CallPlace = CatchBlock['kind'] | 'plain' | 'unknown';
+/**
+ * `clean-up`: in a `finally` block, or in a `catch` block that throws afterwards. `catch`: in another `catch` block, such as
+ * a fallback. `plain`: in neither.
+ */
+export type CallPlace = 'clean-up' | 'catch' | 'unknown' | 'plain';
 
-/** The stack trace of a step or submit. */
-export interface Trace {
-  readonly error: Error;
-  readonly framesMax: number;
+/** The methods of V8's call sites. Their positions are those of the running code, whatever its source map says. */
+interface Frame {
+  getFileName(): string | null | undefined;
+  getScriptHash(): string;
+  getPosition(): number;
+  getLineNumber(): number | null;
+  getColumnNumber(): number;
+  getEnclosingLineNumber(): number;
+  getEnclosingColumnNumber(): number;
+  isAsync(): boolean;
 }
 
-export interface Source extends CatchBlocks {
-  readonly lineStarts: readonly number[];
-  /** The lines that may call a step or submit. Code that was compiled without a source map reports other ones. */
-  readonly callLines: ReadonlySet<number>;
+interface Script {
+  /** Kept only for a large script, whose functions are parsed one by one. */
+  readonly text?: string;
+  /** By the line and column of the function, or under '' for the whole script. */
+  readonly outlines: Map<string, Outline | undefined>;
 }
 
-const SOURCE_BYTES_MAX = 16 * 1024 * 1024;
-const SOURCES_MAX = 200;
+/** The first of these that a frame has is the place of the call. */
+const PLACES: readonly CallPlace[] = ['clean-up', 'catch', 'unknown'];
+const FRAMES_MAX = 40;
 /** Those of `captureTrace`, `CallHistory.begin` and the member of the context. */
 const OWN_FRAMES = 3;
+const SCRIPTS_MAX = 200;
+const KEPT_CHARACTERS_MAX = 64 * 1024 * 1024;
 
-const sources = new Map<string, Source | undefined>();
-let entryTrace: Trace | undefined;
+const scripts = new Map<string, Script>();
+let entry: Frame | undefined;
 
-/** Marks where a handler's own frames end. Its name would not do, because source maps change names. @param run calls the handler */
-export function enterHandler(run: () => unknown): unknown {
-  entryTrace ??= captureTrace(2);
-  return run();
+/** Its frame marks where those of the handler end. @param run calls the handler */
+export async function enterHandler(run: () => unknown): Promise<unknown> {
+  entry ??= toFrames(captureTrace())[1];
+  return await run();
 }
 
-/** The stack is formatted only if `findPlace` needs it. */
-export function captureTrace(framesMax: number): Trace {
+/** V8 only records the frames. It builds their objects when `findPlace` asks for them. */
+export function captureTrace(): Error {
   const usual = Error.stackTraceLimit;
-  Reflect.set(Error, 'stackTraceLimit', framesMax);
-  const trace = { error: new Error(), framesMax: Error.stackTraceLimit };
+  Reflect.set(Error, 'stackTraceLimit', FRAMES_MAX);
+  const trace = new Error();
   Reflect.set(Error, 'stackTraceLimit', usual);
   return trace;
 }
 
-export function findPlace({ error: { stack }, framesMax }: Trace): CallPlace {
-  const all = parseCallSite(stack).slice(OWN_FRAMES);
-  const [, marker] = parseCallSite(entryTrace?.error.stack);
-  const entry = all.findIndex(({ file, line }) => file === marker?.file && line === marker.line + 1);
-  const frames = entry === -1 ? all : all.slice(0, entry - 1);
-  const [caller] = frames;
-  if (caller === undefined || loadSource(caller.file)?.callLines.has(caller.line) !== true) return 'unknown';
-  const places = frames.map((frame) => findPlaceOfFrame(frame, { isOnlyFrame: frames.length === 1 }));
-  const isComplete = entry !== -1 || String(stack).split('\n').length <= framesMax;
-  const found = (['block', 'callback', 'unknown'] as const).find((place) => places.includes(place));
-  return found ?? (isComplete ? 'plain' : 'unknown');
+export function findPlace(trace: Error): CallPlace {
+  const all = toFrames(trace);
+  const end = all.findIndex(isEntry);
+  // Until the handler's first `await`, the stack also has the function that `enterHandler` was given.
+  const own = all.slice(OWN_FRAMES, end === -1 ? undefined : end - (all[end]?.isAsync() ? 0 : 1));
+  const frames = own.filter((frame) => frame.getLineNumber() !== null && !isInternal(frame));
+  loadScripts(frames);
+  const places = frames.map((frame, depth) => findPlaceOfFrame(frame, { isCaller: depth === 0 }));
+  // A queue such as p-limit cuts a stack off. Only the whole script then shows whether its callback stands in a block.
+  const isLarge = (frame: Frame) => scripts.get(frame.getScriptHash())?.text !== undefined;
+  const mayLackBlock = frames.length === 0 || (end === -1 && (all.length >= FRAMES_MAX || frames.some(isLarge)));
+  return PLACES.find((place) => places.includes(place)) ?? (mayLackBlock ? 'unknown' : 'plain');
 }
 
-function findPlaceOfFrame(frame: Frame, { isOnlyFrame }: { readonly isOnlyFrame: boolean }): CallPlace {
-  const source = loadSource(frame.file);
-  const lineStart = source?.lineStarts[frame.line - 1];
-  if (source === undefined || lineStart === undefined) return 'unknown';
-  const at = lineStart + frame.column - 1;
-  const candidates = source.blocks.filter(({ statement, end }) => statement <= at && at < end);
-  const enclosing = candidates.find(({ start }) => start <= at);
-  if (enclosing !== undefined) return enclosing.kind;
-  if (source.namedCallbacks.some(({ start, end }) => start <= at && at < end)) return 'unknown';
-  // In `await book().catch(() => cleanUp())`, the second step of `cleanUp` has no frame of the callback.
-  const mayAwaitCallback = frame.isAsync && candidates.some(({ kind }) => kind === 'callback');
-  return mayAwaitCallback || (source.hidesCleanUp && !isOnlyFrame) ? 'unknown' : 'plain';
+/** Returns none if the application has frozen `Error`. */
+function toFrames(trace: Error): readonly Frame[] {
+  const usual = Error.prepareStackTrace;
+  Reflect.set(Error, 'prepareStackTrace', (_: Error, frames: readonly Frame[]) => frames);
+  const frames: unknown = trace.stack;
+  Reflect.set(Error, 'prepareStackTrace', usual);
+  return Array.isArray(frames) && typeof frames[0]?.getScriptHash === 'function' ? frames : [];
 }
 
-/** Reads each file once. A simulation calls it in advance, because its processes may do no I/O. */
-export function loadSource(file: string): Source | undefined {
-  if (sources.has(file)) return sources.get(file);
-  if (sources.size >= SOURCES_MAX) sources.clear();
-  const text = readText(file);
-  const found = text === undefined ? undefined : findCatchBlocks(text);
-  sources.set(file, found && { ...found, ...indexLines(text as string) });
-  return sources.get(file);
+/** Whether it belongs to Node.js, or is one that Reeve adds to a race. */
+function isInternal(frame: Frame): boolean {
+  const file = frame.getFileName() ?? '';
+  return file.startsWith('node:') || file.startsWith(RACE_FRAME_PREFIX);
 }
 
-function indexLines(text: string): Pick<Source, 'lineStarts' | 'callLines'> {
-  const lineStarts: number[] = [];
-  const callLines = new Set<number>();
-  let start = 0;
-  for (const line of text.split('\n')) {
-    lineStarts.push(start);
-    start += line.length + 1;
-    if (/step|submit/i.test(line)) callLines.add(lineStarts.length);
-  }
-  return { lineStarts, callLines };
+function isEntry(frame: Frame): boolean {
+  return (
+    frame.getEnclosingLineNumber() === entry?.getEnclosingLineNumber() &&
+    frame.getEnclosingColumnNumber() === entry.getEnclosingColumnNumber() &&
+    frame.getScriptHash() === entry.getScriptHash()
+  );
 }
 
-function readText(file: string): string | undefined {
-  try {
-    const path = file.startsWith('file:') ? fileURLToPath(file) : file;
-    const stats = statSync(path);
-    return stats.isFile() && stats.size <= SOURCE_BYTES_MAX ? readFileSync(path, 'utf8') : undefined;
-  } catch {
-    // Evaluated code has no file, and a source map may name one that is not deployed.
-    return undefined;
-  }
+function findPlaceOfFrame(frame: Frame, { isCaller }: { readonly isCaller: boolean }): CallPlace {
+  const outline = findOutline(frame);
+  if (outline === undefined) return 'unknown';
+  const at = frame.getPosition();
+  const blocks = outline.blocks.filter(({ start, end }) => start <= at && at < end);
+  // The `finally` block of a queue starts the next job without waiting for it. That job is no clean-up.
+  const waiting = blocks.filter(({ awaitsUntil }) => isCaller || at < awaitsUntil);
+  if (waiting.length > 0) return waiting.some(({ throwsUntil }) => at < throwsUntil) ? 'clean-up' : 'catch';
+  const isAmbiguous = frame.isAsync() && outline.ambiguousAwaits.some(({ start, end }) => start <= at && at < end);
+  return blocks.length > 0 || isAmbiguous ? 'unknown' : 'plain';
+}
+
+function findOutline(frame: Frame): Outline | undefined {
+  const { text, outlines } = scripts.get(frame.getScriptHash()) as Script;
+  if (text === undefined) return outlines.get('');
+  const key = `${frame.getEnclosingLineNumber()}:${frame.getEnclosingColumnNumber()}`;
+  if (!outlines.has(key)) outlines.set(key, outlineFunction(text, findFunctionStart(text, frame)));
+  return outlines.get(key);
+}
+
+/** V8 reports only the line and column of a function, so this counts lines back from the call. */
+function findFunctionStart(text: string, frame: Frame): number {
+  let lineStart = frame.getPosition() - frame.getColumnNumber() + 1;
+  for (let line = frame.getLineNumber() ?? 0; line > frame.getEnclosingLineNumber(); line -= 1)
+    lineStart = text.lastIndexOf('\n', lineStart - 2) + 1;
+  return lineStart + frame.getEnclosingColumnNumber() - 1;
+}
+
+/** Reads each script once, also if that fails. */
+function loadScripts(frames: readonly Frame[]): void {
+  const hashes = frames.map((frame) => frame.getScriptHash());
+  if (hashes.every((hash) => scripts.has(hash))) return;
+  const kept = [...scripts.values()].reduce((sum, { text = '' }) => sum + text.length, 0);
+  if (scripts.size >= SCRIPTS_MAX || kept > KEPT_CHARACTERS_MAX) scripts.clear();
+  const missing = new Set(hashes.filter((hash) => !scripts.has(hash)));
+  const sources = readScripts(missing);
+  for (const hash of missing) scripts.set(hash, toScript(sources.get(hash)));
+}
+
+function toScript(source: ScriptSource | undefined): Script {
+  if (source !== undefined && source.text.length > PARSED_CHARACTERS_MAX)
+    return { text: source.text, outlines: new Map() };
+  return { outlines: new Map([['', source && outlineScript(source)]]) };
 }

@@ -1,113 +1,194 @@
-/** Finds the `catch` and `finally` blocks in JavaScript or TypeScript source. It matches brackets, and parses nothing else. */
+/** Finds the code that handles errors in a script: `catch` and `finally` blocks, and the callbacks that stand for them. */
+import { type AnyNode, type Options, Parser } from 'acorn';
+import type { ScriptSource } from './script-source.ts';
 
 interface Range {
   readonly start: number;
   readonly end: number;
 }
 
-interface Definition extends Range {
-  readonly name: string;
-}
-
 export interface CatchBlock extends Range {
-  /** `block`: part of a `try` statement. `callback`: an argument of `.catch()` or `.finally()`, or the second of `.then()`. */
-  readonly kind: 'block' | 'callback';
-  /** The offset of the statement that contains it, or an earlier one. */
-  readonly statement: number;
+  /** An error can leave the block after each call before this offset: it is a `finally` block, or a `throw` follows. */
+  readonly throwsUntil: number;
+  /** The block can wait for each call before this offset: an `await` or `return` follows. */
+  readonly awaitsUntil: number;
 }
 
-export interface CatchBlocks {
+export interface Outline {
   readonly blocks: readonly CatchBlock[];
-  /** The definitions of the names that are passed as callbacks, as in `.catch(release)`. */
-  readonly namedCallbacks: readonly Range[];
-  /** Whether the source uses `.then(onValue, onError)` or `await using`, whose clean-up can leave no frame in a stack trace. */
-  readonly hidesCleanUp: boolean;
+  /** Expressions such as `await book().catch(() => cleanUp())`. Once `cleanUp` has resumed, its stack lacks the callback. */
+  readonly ambiguousAwaits: readonly Range[];
 }
 
-interface Bracket {
-  readonly closer: string;
-  readonly isTemplate: boolean;
-  readonly isThen: boolean;
-  kind: CatchBlock['kind'] | undefined;
-  start: number;
-  statement: number;
-  /** The definition that has begun directly inside it. */
-  definition?: Omit<Definition, 'end'> | undefined;
+type Kind = 'catch' | 'finally';
+
+interface Callback {
+  readonly node: AnyNode;
+  readonly kind: Kind;
 }
 
-const COMMENT_OR_STRING = /\/\/.*|\/\*[\s\S]*?\*\/|'(?:[^'\\\n]|\\[\s\S])*'|"(?:[^"\\\n]|\\[\s\S])*"/;
-const OPENER = /\.(?:catch|finally|then)\(|\b(?:catch\s*(?:\([^()]*\)\s*)?|finally\s*)\{/;
-const DEFINITION = /\b(?:function|const|let|var)\s+([\w$]+)/;
-const TOKEN = new RegExp(
-  `${COMMENT_OR_STRING.source}|${OPENER.source}|${DEFINITION.source}|\\bawait using\\b|,(?!\\s*\\))|[(){}\`/;]`,
-  'g',
-);
-const TEMPLATE_TEXT = /(?:[^`\\$]+|\\[\s\S]|\$(?!\{))*(`|\$\{|\\?$)/y;
-const REGEXP = /(?<=(?:[(,=:[!&|?{};]|=>|\breturn)\s*)\/(?:[^/\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\//y;
-const NAME = /^\s*(?:[\w$]+\.)*([\w$]+)\s*$/;
-const NAME_CHARACTERS_MAX = 200;
+/** A parse blocks the event loop, and its tree takes thirty times the size of the text. */
+export const PARSED_CHARACTERS_MAX = 512 * 1024;
+const LOOK_BEHIND_CHARACTERS = 16 * 1024;
+const LOOK_BEHIND_CALLS = 5;
 
-/** Returns undefined if the brackets do not match, as may happen with JSX. */
-export function findCatchBlocks(text: string): CatchBlocks | undefined {
-  const blocks: CatchBlock[] = [];
-  const open = [toBracket('', 0)];
-  const definitions: Definition[] = [];
-  const endDefinition = (bracket: Bracket, end: number) => {
-    if (bracket.definition !== undefined) definitions.push({ ...bracket.definition, end });
-    bracket.definition = undefined;
-  };
-  let hidesCleanUp = false;
-  TOKEN.lastIndex = 0;
-  for (let match = TOKEN.exec(text); match !== null; match = TOKEN.exec(text)) {
-    const [token, name] = match;
-    const end = TOKEN.lastIndex;
-    const inner = open.at(-1) as Bracket;
-    if (name !== undefined || token === ';') endDefinition(inner, end);
-    if (name !== undefined) inner.definition = { name, start: end };
-    else if (token === ')' || token === '}') {
-      if (open.pop()?.closer !== token) return undefined;
-      const { kind, start, isTemplate } = inner;
-      if (kind !== undefined) blocks.push({ kind, start, end, statement: (open.at(-1) as Bracket).statement });
-      if (isTemplate) TOKEN.lastIndex = skipTemplateText(text, end, open);
-      else if (token === '}') endDefinition(open.at(-1) as Bracket, end);
-    } else if (token === '`') TOKEN.lastIndex = skipTemplateText(text, end, open);
-    else if (token === '/') TOKEN.lastIndex = skipRegExp(text, match.index);
-    else if (token === ';') inner.statement = end;
-    else if (token === ',' && inner.isThen) Object.assign(inner, { kind: 'callback', start: end });
-    else if (/^[.cf({]/.test(token)) open.push(toBracket(token, end));
-    hidesCleanUp ||= token === 'await using' || (token === ',' && inner.isThen);
+const OPTIONS: Options = {
+  ecmaVersion: 'latest',
+  allowAwaitOutsideFunction: true,
+  allowImportExportEverywhere: true,
+  allowReturnOutsideFunction: true,
+  allowSuperOutsideMethod: true,
+  checkPrivateFields: false,
+};
+
+/** Returns undefined if the script has syntax that the parser does not know. */
+export function outlineScript({ text, isModule }: ScriptSource): Outline | undefined {
+  try {
+    return toOutline(Parser.parse(text, { ...OPTIONS, sourceType: isModule ? 'module' : 'script' }), 0);
+  } catch {
+    return undefined;
   }
-  const names = listCallbackNames(text, blocks);
-  const namedCallbacks = definitions.filter(({ name }) => names.has(name));
-  return open.length === 1 ? { blocks, namedCallbacks, hidesCleanUp } : undefined;
 }
 
-function toBracket(opener: string, start: number): Bracket {
-  const isThen = opener === '.then(';
-  const named = opener.startsWith('.') ? 'callback' : 'block';
+/** Outlines only the function that begins at `start`, for a script that is too large to parse. */
+export function outlineFunction(text: string, start: number): Outline | undefined {
+  const from = Math.max(0, start - LOOK_BEHIND_CHARACTERS);
+  const calls = [...text.slice(from, start).matchAll(/\.(?:then|catch|finally)\s*\(/g)].slice(-LOOK_BEHIND_CALLS);
+  for (const { index } of calls.reverse()) {
+    const outline = outlineExpression(text, { prefix: 'promise', start: from + index });
+    if (outline?.blocks.some((block) => block.start === start)) return outline;
+  }
+  // A method is no expression, unless it gets the head of a function.
+  return (
+    outlineExpression(text, { prefix: '', start, accepts: isFunction }) ??
+    outlineExpression(text, { prefix: 'async function*', start: text.indexOf('(', start) })
+  );
+}
+
+/** Acorn's own `parseExpressionAt` continues after a comma, into the rest of the enclosing list. */
+class ExpressionParser extends Parser {
+  static parseFirst(text: string): AnyNode {
+    const parser = new ExpressionParser(OPTIONS, text) as unknown as { nextToken(): void; parseMaybeAssign(): AnyNode };
+    parser.nextToken();
+    return parser.parseMaybeAssign();
+  }
+}
+
+function outlineExpression(
+  text: string,
+  { prefix, start, accepts }: { prefix: string; start: number; accepts?: (node: AnyNode) => boolean },
+): Outline | undefined {
+  try {
+    const node = ExpressionParser.parseFirst(prefix + text.slice(start, start + PARSED_CHARACTERS_MAX));
+    return accepts?.(node) === false ? undefined : toOutline(node, start - prefix.length);
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param offset the position of the parsed text in its script */
+function toOutline(root: AnyNode, offset: number): Outline {
+  const blocks: Callback[] = [];
+  const callbacks: Callback[] = [];
+  const ambiguousAwaits: Range[] = [];
+  walk(root, (node) => {
+    if (node.type === 'CatchClause') blocks.push({ node, kind: 'catch' });
+    if (node.type === 'TryStatement' && node.finalizer) blocks.push({ node: node.finalizer, kind: 'finally' });
+    if (node.type === 'AwaitExpression' && hasDelegatingCallback(node.argument))
+      ambiguousAwaits.push({ start: node.start + offset, end: node.end + offset });
+    const callback = findCallback(node);
+    if (callback !== undefined) callbacks.push(callback);
+  });
+  const inline = callbacks.filter(({ node }) => isFunction(node));
+  const named = root.type === 'Program' ? findNamedCallbacks(root, callbacks) : [];
+  return { blocks: [...blocks, ...inline, ...named].map((block) => toBlock(block, offset)), ambiguousAwaits };
+}
+
+/** The argument of `.catch()` or `.finally()`, the second one of `.then()`, or the method that `await using` calls. */
+function findCallback(node: AnyNode): Callback | undefined {
+  if (node.type === 'Property' || node.type === 'MethodDefinition')
+    return toMemberName(node.key) === 'asyncDispose' ? { node: node.value, kind: 'finally' } : undefined;
+  if (node.type !== 'CallExpression') return undefined;
+  const method = toMemberName(node.callee);
+  if (method !== 'then' && method !== 'catch' && method !== 'finally') return undefined;
+  const argument = node.arguments[method === 'then' ? 1 : 0];
+  return argument && { node: argument, kind: method === 'finally' ? 'finally' : 'catch' };
+}
+
+/** Whether a promise chain has a callback that leaves its work to another function, and has no frame meanwhile. */
+function hasDelegatingCallback(chain: AnyNode): boolean {
+  if (chain.type !== 'CallExpression' || chain.callee.type !== 'MemberExpression') return false;
+  const node = findCallback(chain)?.node;
+  const delegates = node?.type === 'ArrowFunctionExpression' ? node.body.type === 'CallExpression' : !isFunction(node);
+  return (node !== undefined && delegates) || hasDelegatingCallback(chain.callee.object);
+}
+
+/** The functions that nothing but callbacks refers to, as in `.catch(release)`. */
+function findNamedCallbacks(root: AnyNode, callbacks: readonly Callback[]): readonly Callback[] {
+  const kinds = new Map<string, Kind>();
+  const inCallbacks = new Set<AnyNode>();
+  for (const { node, kind } of callbacks) {
+    walk(node, (inner) => {
+      if (inner.type !== 'Identifier') return;
+      inCallbacks.add(inner);
+      if (kinds.get(inner.name) !== 'catch') kinds.set(inner.name, kind);
+    });
+  }
+  const definitions = new Map<AnyNode, { readonly name: string; readonly node: AnyNode }>();
+  const exported: Range[] = [];
+  walk(root, (node) => {
+    if (node.type === 'ExportNamedDeclaration' || node.type === 'ExportDefaultDeclaration')
+      exported.push(...listDeclared(node.declaration));
+    if (node.type === 'Identifier' && !inCallbacks.has(node) && !definitions.has(node)) kinds.delete(node.name);
+    if (node.type !== 'FunctionDeclaration' && node.type !== 'VariableDeclarator') return;
+    const value = node.type === 'VariableDeclarator' ? node.init : node;
+    if (node.id?.type === 'Identifier' && value && isFunction(value) && !exported.includes(node))
+      definitions.set(node.id, { name: node.id.name, node: value });
+  });
+  return [...definitions].flatMap(([id, { name, node }]) => {
+    const kind = kinds.get(name);
+    return kind === undefined || inCallbacks.has(id) ? [] : { node, kind };
+  });
+}
+
+function listDeclared(declaration: AnyNode | null | undefined): readonly AnyNode[] {
+  if (declaration?.type === 'VariableDeclaration') return declaration.declarations;
+  return declaration ? [declaration] : [];
+}
+
+function toBlock({ node: block, kind }: Callback, offset: number): CatchBlock {
+  let throwsUntil = kind === 'finally' ? block.end : block.start;
+  let awaitsUntil = block.type === 'ArrowFunctionExpression' && block.expression ? block.end : block.start;
+  walk(block, (node) => {
+    if (node !== block && isFunction(node)) return 'skip';
+    if (node.type === 'ThrowStatement' || (node.type === 'CallExpression' && toMemberName(node.callee) === 'reject'))
+      throwsUntil = Math.max(throwsUntil, node.end);
+    if (node.type === 'AwaitExpression' || node.type === 'YieldExpression' || node.type === 'ReturnStatement')
+      awaitsUntil = Math.max(awaitsUntil, node.end);
+    return undefined;
+  });
   return {
-    closer: { '(': ')', '{': '}' }[opener.slice(-1)] ?? '',
-    isTemplate: opener === '${',
-    isThen,
-    kind: opener.length > 2 && !isThen ? named : undefined,
-    start,
-    statement: start,
+    start: block.start + offset,
+    end: block.end + offset,
+    throwsUntil: throwsUntil + offset,
+    awaitsUntil: awaitsUntil + offset,
   };
 }
 
-/** Returns the offset after the end of the template, or after the start of its next placeholder, which it adds to `open`. */
-function skipTemplateText(text: string, from: number, open: Bracket[]): number {
-  TEMPLATE_TEXT.lastIndex = from;
-  if (TEMPLATE_TEXT.exec(text)?.[1] === '${') open.push(toBracket('${', TEMPLATE_TEXT.lastIndex));
-  return Math.max(from, TEMPLATE_TEXT.lastIndex);
+function isFunction(node: AnyNode | undefined): boolean {
+  return node?.type.includes('Function') === true;
 }
 
-function skipRegExp(text: string, slash: number): number {
-  REGEXP.lastIndex = slash;
-  return REGEXP.test(text) ? REGEXP.lastIndex : slash + 1;
+function toMemberName(node: AnyNode): string | undefined {
+  return node.type === 'MemberExpression' && node.property.type === 'Identifier' ? node.property.name : undefined;
 }
 
-function listCallbackNames(text: string, blocks: readonly CatchBlock[]): ReadonlySet<string> {
-  const short = blocks.filter(({ kind, start, end }) => kind === 'callback' && end - start <= NAME_CHARACTERS_MAX);
-  return new Set(short.flatMap(({ start, end }) => NAME.exec(text.slice(start, end - 1))?.[1] ?? []));
+/** Visits parents first. It leaves out the names of properties, which refer to no variable. */
+function walk(node: AnyNode, visit: (node: AnyNode) => unknown): void {
+  if (visit(node) === 'skip') return;
+  const isComputed = 'computed' in node && node.computed;
+  for (const [field, value] of Object.entries(node)) {
+    if (typeof value !== 'object' || (!isComputed && (field === 'key' || field === 'property'))) continue;
+    for (const child of Array.isArray(value) ? value : [value]) if (typeof child?.type === 'string') walk(child, visit);
+  }
 }

@@ -85,6 +85,7 @@ export class ChildOutcomes {
     const turn = outcome && (recordedTurn ?? (await this.#place(outcome, { call, key, kind: child.kind })));
     if (outcome === undefined || turn === undefined) return interruption.hold(call);
     await turn.wait();
+    if (outcome.at !== undefined) this.#replay.repeatedCleanUps?.onChildResult(outcome.at);
     if (outcome.mayChange === true) this.#onFailure(entries.find(toFailureName(key)), child);
     return unwrap(outcome.stored);
   }

@@ -17,7 +17,7 @@ export class ClosedGate implements Gate {
   readonly #replay: Replay;
   readonly #progress: Progress;
   #isEntered = false;
-  /** The number of steps that wait for the answer of `skipsStep`. */
+  /** The number of calls that wait for the answer of `skipsCall`. */
   #undecided = 0;
   #skipped = 0;
 
@@ -35,12 +35,12 @@ export class ClosedGate implements Gate {
     return new Promise(() => {});
   }
 
-  /** A deployment may have added the step in front of those to undo. It must not run, because its task has ended. */
-  async skipsStep(): Promise<boolean> {
+  /** A deployment may have added a step or wait in front of the steps to undo. It must not run, because its task has ended. */
+  async skipsCall(): Promise<boolean> {
     const { isPastWork } = this.#progress;
     if (isPastWork()) return false;
     this.#undecided += 1;
-    // Only the first step gives the other branches time, in case one of them is merely slow.
+    // Only the first call gives the other branches time, in case one of them is merely slow.
     await awaitReplayed(this.#replay, () => this.#skipped > 0 || isPastWork());
     this.#undecided -= 1;
     this.#replay.order.notify();

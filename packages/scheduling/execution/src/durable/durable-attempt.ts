@@ -1,6 +1,6 @@
 import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
-import { type FinalFailure, findFinalFailure } from '@reeve/tasks/journal';
+import { describeKeptSteps, type FinalFailure, findFinalFailure } from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
@@ -11,7 +11,7 @@ import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from 
 import { enterHandler } from './call-place.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
-import { ABORTED, type WaitRequest } from './durable-waits.ts';
+import { ABORTED, isInterrupted, type WaitRequest } from './durable-waits.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
@@ -151,7 +151,12 @@ export class DurableAttempt {
     const journal = this.#journal;
     const finalFailure = findFinalFailure(this.#loaded.entries);
     if (finalFailure !== undefined) return this.#undo(handler, finalFailure);
-    const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate: RetryGuard.create });
+    const { attempt, retriesLeft = 0 } = this.#attempt.message;
+    const kept = attempt === 1 ? describeKeptSteps(this.#loaded.entries) : undefined;
+    if (kept !== undefined) this.#attempt.logger.warn(kept);
+    const mayLackRecord = this.#isFromOldWorker && retriesLeft < this.#loaded.retry.attemptsMax - 1;
+    const createGate = (pass: Replay) => RetryGuard.create(pass, { mayLackRecord });
+    const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate });
     const end = await this.#recordEnd(replay, await run(handler));
     this.#suspension = end.kind === 'suspended' ? end.conditions : undefined;
     if (end.kind === 'suspended') return undefined;
@@ -167,18 +172,24 @@ export class DurableAttempt {
     throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
   }
 
+  /** Whether a worker of version 1.2 or earlier has begun the journal. */
+  get #isFromOldWorker(): boolean {
+    return this.#loaded.hasSchema === undefined;
+  }
+
   /** Records what a retry has to know. Returns a suspension instead of `end` if another pass can get further. */
   async #recordEnd(replay: Replay, end: ReplayEnd): Promise<ReplayEnd> {
     const { isAborted, signal } = this.#attempt;
     if (isAborted || end.kind === 'suspended' || (end.kind === 'failed' && !(end.error instanceof MisuseError)))
       return end;
-    const roles = findStepRoles(replay, end);
     const mayBeRetried = end.kind === 'threw' && !replay.isCancelled && !this.#journal.cancellation.aborted;
+    const isGuarded = mayBeRetried && !(end.error instanceof StepFailedError);
+    const roles = findStepRoles(replay, end, { mayBeRetried: isGuarded });
     const record = async (): Promise<ReplayEnd> => {
       if (mayBeRetried && roles.isCauseUnknown && (await reopenDoubtfulFailures(replay)))
         return { kind: 'suspended', conditions: { until: this.#journal.now() } };
       if (mayBeRetried) await this.#children?.outcomes.forgetFinalFailure();
-      await recordRunEnd(replay, { roles, mayBeRetried: mayBeRetried && !(end.error instanceof StepFailedError) });
+      await recordRunEnd(replay, { roles, isRequired: isGuarded && this.#isFromOldWorker });
       return end;
     };
     // The writes of an attempt that has lost its task never finish.
@@ -254,6 +265,9 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
       const recorded = replay.entries.find(name);
       const request = toRequest(recorded);
       replay.claim(name);
+      const isUnfinished = recorded === undefined || recorded.state === 'pending' || isInterrupted(recorded);
+      if (isUnfinished && call.isCancellable && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall()))
+        return toSkippedWait(name, recorded?.signals ?? request.signals);
       const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
       if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter();
       const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
@@ -278,11 +292,13 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
         past,
       );
     },
-    submit: (handler, payload, options: { readonly childKey: string } | undefined) =>
-      replay.expose(
-        replay.track('work', (call) => openChildren().submit(call, { handler, payload, options })),
-        history.begin({ child: String(options?.childKey) }),
-      ),
+    submit: (handler, payload, options: { readonly childKey: string } | undefined) => {
+      const past = history.begin({ child: String(options?.childKey) });
+      const send = (given: typeof options) =>
+        replay.track('work', (call) => openChildren().submit(call, { handler, payload, options: given }));
+      const repeated = options && replay.repeatedCleanUps?.submit(past, options, send);
+      return replay.expose(repeated ?? send(options), past);
+    },
     all: (items) => {
       const past = history.begin();
       return replay.expose(openChildren().all(items, past), past);
@@ -301,6 +317,11 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
     },
   };
   return members as DurableMembers;
+}
+
+/** The task had got past the place of this new wait, so a signal is a better stand-in than a timeout. */
+function toSkippedWait(wait: string, signals: readonly string[] | undefined) {
+  return { signal: { name: signals?.[0] ?? wait, payload: undefined } };
 }
 
 function createPace(journal: Journal): Pace {

@@ -19,7 +19,7 @@ import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
-import { isSpentCleanUp, pickUndoable } from './run-end.ts';
+import { pickUndoable } from './run-end.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 
 export interface DurableStepsOptions {
@@ -89,7 +89,7 @@ export class DurableSteps {
     const first = this.#open(call, request);
     if (typeof request.options?.undo === 'function') this.#undoable.set(name, request.options);
     const isUnfinishedWork = call.isCancellable && (first.state === 'pending' || isInterrupted(first));
-    if (isUnfinishedWork && replay.gate?.skipsStep !== undefined && (await replay.gate.skipsStep())) return undefined;
+    if (isUnfinishedWork && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall())) return undefined;
     const step = first.state === 'pending' ? this.#toStep(call, request) : undefined;
     // The worker has to know the step before it runs, because it may crash the process.
     if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
@@ -99,6 +99,7 @@ export class DurableSteps {
     if (!call.isCancellable) void this.#reportCleanUp(entry);
     if (entry.state === 'pending' || isInterrupted(entry)) return replay.interruption.hold(call, entry);
     await (turn?.wait() ?? this.#replayOutcome(entry));
+    replay.repeatedCleanUps?.onStepOutcome(entry);
     if (entry.state === 'succeeded') return entry.value;
     throw toStepFailedError(entry);
   }
@@ -132,7 +133,7 @@ export class DurableSteps {
     const recorded = replay.entries.open(name, 'step', purpose);
     const fresh = { name, kind: 'step', state: 'pending', startedAt: replay.journal.now() } as const;
     if (recorded === undefined) return fresh;
-    if (isSpentCleanUp(replay, recorded, past)) return toReopened(fresh, (recorded.generation ?? 0) + 1);
+    if (replay.repeatedCleanUps?.repeatsStep(recorded, past)) return toReopened(fresh, (recorded.generation ?? 0) + 1);
     return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
   }
 

@@ -10,8 +10,8 @@ export interface Gate {
   readonly hasDiverged?: boolean;
   /** Resolves when the call may go on. Never settles if the pass ends instead. */
   enter(): Promise<void>;
-  /** Resolves to true if a step without an outcome has to return `undefined`, so that the replay gets past it. */
-  skipsStep?(): Promise<boolean>;
+  /** Resolves to true if a step or wait without an outcome has to end at once, so that the replay gets past it. */
+  skipsCall?(): Promise<boolean>;
 }
 
 /** The members of `Replay` that a gate uses. */

@@ -19,6 +19,7 @@ import { MisuseError, misuse } from './misuse-error.ts';
 import { OrderLog } from './order-log.ts';
 import { OutcomeOrder } from './outcome-order.ts';
 import { Rejections, WatchedPromise } from './rejections.ts';
+import { RepeatedCleanUps } from './repeated-clean-ups.ts';
 import { runThen } from './run-then.ts';
 import { listSkipped, recordSkipped } from './skipped-outcomes.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
@@ -80,6 +81,7 @@ export class Replay {
   readonly undoesFor: Replay | undefined;
   /** Present after a manual retry that has inherited a clean-up or a caught failure. */
   readonly earlierRuns: EarlierRuns | undefined;
+  readonly repeatedCleanUps: RepeatedCleanUps | undefined;
   readonly history = new CallHistory();
   readonly interruption: Interruption = new Interruption(this);
   readonly runningSteps = new Set<StepExecution>();
@@ -124,6 +126,7 @@ export class Replay {
     this.orderLog = new OrderLog(entries, journal);
     this.undoesFor = options.undoesFor;
     this.earlierRuns = findEarlierRuns(entries.all);
+    this.repeatedCleanUps = this.earlierRuns && new RepeatedCleanUps(this, this.earlierRuns);
     this.order = new OutcomeOrder({
       recorded: [...entries.all.flatMap(({ order }) => order ?? []), ...this.orderLog.numbers],
       skipped: [...listSkipped(entries), ...(this.earlierRuns?.discarded ?? [])],
@@ -416,7 +419,6 @@ export class Replay {
   async #onHandlerEnd(end: ReplayEnd): Promise<void> {
     const { journal, order } = this;
     this.#handlerEnd = end;
-    this.history.endHandler();
     if (end.kind === 'threw' && !this.#isCancelled) return this.#finish(end);
     this.#requiresWaits = !this.#hasRaced;
     if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();

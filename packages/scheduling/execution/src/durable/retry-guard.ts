@@ -1,4 +1,5 @@
 import { quoteValue } from '@reeve/sdk/in-handler';
+import type { JournalEntry } from '@reeve/tasks';
 import { findRunEnd, isHandlerStep, type RunEnd, toChildLabel } from '@reeve/tasks/journal';
 import { awaitReplayed, type Gate } from './gate.ts';
 import { misuse } from './misuse-error.ts';
@@ -9,7 +10,7 @@ const NAMES_MAX = 5;
 
 /**
  * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
- * has thrown must reach what may have been a clean-up before it does anything new.
+ * has thrown must reach the steps of those blocks again before it does anything new.
  */
 export class RetryGuard implements Gate {
   isOpen = false;
@@ -17,9 +18,14 @@ export class RetryGuard implements Gate {
   readonly #end: RunEnd;
   #checked: Promise<void> | undefined;
 
-  /** Returns undefined unless the handler threw in an earlier attempt, after something that may have been a clean-up. */
-  static create(replay: Replay): RetryGuard | undefined {
-    const end = findRunEnd(replay.entries.all);
+  /**
+   * Returns undefined unless the handler threw in an earlier attempt, after a clean-up.
+   *
+   * @param mayLackRecord whether an attempt may have thrown on a worker of version 1.2, which records nothing about that
+   */
+  static create(replay: Replay, { mayLackRecord }: { readonly mayLackRecord: boolean }): RetryGuard | undefined {
+    const { all } = replay.entries;
+    const end = findRunEnd(all) ?? (mayLackRecord ? assumeRunEnd(all) : undefined);
     const isNeeded = end !== undefined && (end.guarded.length > 0 || end.guardedChild !== undefined);
     return isNeeded ? new RetryGuard(replay, end) : undefined;
   }
@@ -71,8 +77,17 @@ export class RetryGuard implements Gate {
   }
 }
 
+/** If the attempt has cleaned up, its last outcome is a step of that clean-up. An unfinished entry shows that it did not throw. */
+function assumeRunEnd(entries: readonly JournalEntry[]): RunEnd | undefined {
+  const reached = entries.flatMap(({ order }) => order ?? []);
+  const last = Math.max(...reached);
+  const endsWithStep = entries.some((entry) => entry.order === last && isHandlerStep(entry));
+  const isSuspended = entries.some(({ state }) => state === 'pending');
+  return endsWithStep && !isSuspended ? { ...EMPTY_RUN_END, reached, guarded: [last] } : undefined;
+}
+
 function describe(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
   const steps = `${names.length === 1 ? 'step' : 'steps'} ${names.slice(0, NAMES_MAX).map(quoteValue).join(', ')}${more}`;
-  return `The retry no longer reaches the ${steps}, which ran before the handler threw, probably in a catch or finally block. Continuing could build on work that was undone. Retry the task with --fresh, or without it to continue anyway. Declare compensation with the "undo" option of a step.`;
+  return `The retry no longer reaches the ${steps}, which may have cleaned up in a catch or finally block. Continuing could build on work that was undone. Retry the task with --fresh, or without it to continue anyway. Declare compensation with the "undo" option of a step.`;
 }

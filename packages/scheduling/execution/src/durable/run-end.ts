@@ -10,12 +10,12 @@ import {
   type RunEnd,
   toReopened,
 } from '@reeve/tasks/journal';
-import type { PastCall, StepRoles } from './call-history.ts';
+import type { StepRoles } from './call-history.ts';
 import type { Replay, ReplayEnd } from './replay.ts';
 
 /** Keeps the entry well below the size limit. */
 const SETTLED_CHILDREN_MAX = 2_000;
-const CLEAN_UP_CHILDREN_MAX = 20;
+const CLEAN_UP_CHILDREN_MAX = 100;
 
 export const EMPTY_RUN_END: RunEnd = {
   cleanUp: [],
@@ -28,7 +28,11 @@ export const EMPTY_RUN_END: RunEnd = {
   cleanUpChildren: [],
 };
 
-export function findStepRoles(replay: Replay, end: ReplayEnd): StepRoles {
+export function findStepRoles(
+  replay: Replay,
+  end: ReplayEnd,
+  { mayBeRetried }: { readonly mayBeRetried: boolean },
+): StepRoles {
   const { entries, history } = replay;
   const interruptedAt = entries.find(INTERRUPTION_ENTRY)?.order;
   const isSuccess = end.kind === 'returned' && interruptedAt === undefined;
@@ -36,14 +40,14 @@ export function findStepRoles(replay: Replay, end: ReplayEnd): StepRoles {
     const { state, undoable = false, order = 0 } = entries.find(name) ?? {};
     return state === 'succeeded' && (isSuccess || !undoable) && order < (interruptedAt ?? Number.POSITIVE_INFINITY);
   };
-  const roles = history.findRoles({ thrown: end.kind === 'threw' ? end : undefined, hasEffect });
+  const roles = history.findRoles({ thrown: end.kind === 'threw' ? end : undefined, mayBeRetried, hasEffect });
   return interruptedAt === undefined ? roles : { ...roles, suspected: [], isCauseUnknown: false };
 }
 
-/** Writes nothing if a retry needs to know nothing. */
+/** Writes nothing if a retry needs to know nothing. @param isRequired whether a missing record would be mistaken for one of version 1.2 */
 export async function recordRunEnd(
   replay: Replay,
-  { roles, mayBeRetried }: { readonly roles: StepRoles; readonly mayBeRetried: boolean },
+  { roles, isRequired }: { readonly roles: StepRoles; readonly isRequired: boolean },
 ): Promise<void> {
   const { entries, history, earlierRuns } = replay;
   const toOrders = (names: readonly string[]) => names.flatMap((name) => entries.find(name)?.order ?? []);
@@ -61,15 +65,16 @@ export async function recordRunEnd(
     cleanUp: merge('cleanUp'),
     suspected: merge('suspected'),
     caught: [...merge('caught'), ...children.map(({ order }) => order)],
-    guarded: [...new Set([...previous.guarded, ...toOrders(mayBeRetried ? roles.guarded : [])])],
+    guarded: [...new Set([...previous.guarded, ...toOrders(roles.guarded)])],
     cleanUpChildren: [
       ...previous.cleanUpChildren.filter((key) => !history.children.includes(key)),
       ...roles.cleanUpChildren,
     ].slice(0, CLEAN_UP_CHILDREN_MAX),
   };
   const allReached = [...new Set([...previous.reached, ...reached])];
-  const guardedChild = previous.guardedChild ?? (mayBeRetried ? roles.guardedChild : undefined);
+  const guardedChild = previous.guardedChild ?? roles.guardedChild;
   const isNeeded =
+    isRequired ||
     guardedChild !== undefined ||
     guessCleanUp(entries.all).length > 0 ||
     earlierRuns !== undefined ||
@@ -102,25 +107,6 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay): 
     doubtful.map((entry) => entries.record({ ...toReopened(entry, entry.generation), ...pickUndoable(entry) })),
   );
   return doubtful.length > 0;
-}
-
-/**
- * Whether a step cleaned up after an earlier run, and has to do so again. A replay reaches any other step before it gets a
- * later outcome, such as a step of a parallel branch that merely ran at the same time. Having followed a failure is not
- * enough: a handler may collect an error, charge a card, and throw the error afterwards.
- */
-export function isSpentCleanUp(replay: Replay, entry: JournalEntry, call: PastCall): boolean {
-  const { earlierRuns, order, history, interruption, entries } = replay;
-  if (earlierRuns === undefined || entry.order === undefined || order.lastDelivered < entry.order) return false;
-  if (![...earlierRuns.cleanUp, ...earlierRuns.suspected].includes(entry.order)) return false;
-  const place = history.findPlace(call);
-  if (place === 'plain') return false;
-  const { lastOrder, failed } = earlierRuns;
-  const failures = history.failedSteps.filter((name) => (entries.find(name)?.order ?? 0) > lastOrder);
-  if (interruption.delivered.aborted || failures.some((name) => !failed.includes(name))) return true;
-  if (earlierRuns.cleanUp.includes(entry.order))
-    return place !== 'unknown' || failures.length > 0 || history.hasChildFailureAfter(lastOrder);
-  return false;
 }
 
 export function pickUndoable({ undoable }: JournalEntry): Pick<JournalEntry, 'undoable'> {

@@ -21,6 +21,7 @@ import {
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { CleanUpFinder, describeCleanUps } from '../durable/clean-up-finder.ts';
+import { findKeptStepsWarning } from '../durable/kept-steps.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
 import { TaskRetrier } from '../durable/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
@@ -182,8 +183,10 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     shortText(by, 'by');
     // The next run changes the records that show them.
     const cleanUps = fresh ? [] : await new CleanUpFinder(this.#context).find(this.taskId, call);
+    const kept = fresh ? undefined : await findKeptStepsWarning(this.#context, this.taskId, call);
     const { taskId } = await this.rerun(options);
-    return { taskId, cleanUps, ...(cleanUps.length > 0 && { warning: describeCleanUps(taskId, cleanUps) }) };
+    const warning = [cleanUps.length > 0 && describeCleanUps(taskId, cleanUps), kept].filter(Boolean).join(' ');
+    return { taskId, cleanUps, ...(warning !== '' && { warning }) };
   }
 
   async rerun({ by, newTaskId, ...options }: RetryOptions = {}): Promise<StreamingTaskHandle<Result>> {

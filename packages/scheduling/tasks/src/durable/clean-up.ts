@@ -14,9 +14,9 @@ const GUESSED_STEPS_MAX = 10;
 
 /** The steps of `catch` and `finally` blocks. */
 export interface CleanUpSteps {
-  /** They ran between an error and the moment at which the handler threw that error. */
+  /** They ran in reaction to the failure that the handler threw, or to a cancellation or limit. */
   readonly cleanUp: readonly number[];
-  /** They ran before an error that the handler threw, and may or may not have been a reaction to a failure. */
+  /** They may have been a clean-up: the cause of the handler's error, or their place in its code, is unknown. */
   readonly suspected: readonly number[];
 }
 
@@ -46,12 +46,16 @@ export interface GuardedChild {
 
 /** What a manual retry has inherited. */
 export interface EarlierRuns extends CleanUpSteps {
+  /** The number of runs since the first one that has left this record. */
+  readonly count: number;
+  /** The time of their last record. */
+  readonly endedAt: number;
   /** The highest number that they have used. */
   readonly lastOrder: number;
   /** The numbers of the outcomes that the retry has discarded. */
   readonly discarded: readonly number[];
-  /** The last steps that had failed. */
-  readonly failed: readonly string[];
+  /** The keys of the children that their clean-ups have submitted. */
+  readonly children: readonly string[];
   /** The caught failures that run again if the handler gets no further with them. */
   readonly doubtful: readonly number[];
 }

@@ -3,7 +3,8 @@ import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerS
 import { EARLIER_RUNS_ENTRY, parseUndoName } from './entry-names.ts';
 import { listUndoneSteps } from './undo.ts';
 
-const FAILED_NAMES_MAX = 100;
+const CHILDREN_MAX = 200;
+const KEPT_NAMES_MAX = 10;
 const DISCARDED_MAX = 10_000;
 
 /** A step that is to run again from its first try. A later `generation` has another idempotency key. */
@@ -39,6 +40,27 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   return [...resumed, ...describeEarlierRuns(entries, { resumed, doubtful })];
 }
 
+/**
+ * Returns a warning if a manual retry keeps steps that followed an undone one, because their results may derive from it.
+ *
+ * @param resumed the journal with which the retry begins, in the order in which its entries were first recorded
+ */
+export function describeKeptSteps(resumed: readonly JournalEntry[]): string | undefined {
+  const first = resumed.findIndex(({ state, generation }) => state === 'pending' && generation !== undefined);
+  const undone = resumed[first];
+  if (undone === undefined) return undefined;
+  const { cleanUp, suspected } = listCleanUp(resumed);
+  const named = new Set<number | undefined>([...cleanUp, ...suspected]);
+  const kept = resumed
+    .slice(first)
+    .filter((entry) => isHandlerStep(entry) && entry.state === 'succeeded' && !named.has(entry.order))
+    .filter(({ name, startedAt }) => !name.startsWith('reeve:') && startedAt >= undone.startedAt);
+  if (kept.length === 0) return undefined;
+  const quote = ({ name }: JournalEntry) => JSON.stringify(name.slice(0, 200));
+  const names = kept.slice(0, KEPT_NAMES_MAX).map(quote).join(', ') + (kept.length > KEPT_NAMES_MAX ? ' and more' : '');
+  return `The step ${quote(undone)} was undone and runs again, but this retry keeps the results of later steps: ${names}. If they have used its result, cancel the task and retry it with --fresh. A step that has an "undo" runs again too.`;
+}
+
 function isTimer({ kind, state, wakeAt }: JournalEntry): boolean {
   return kind === 'sleep' || (kind === 'signal' && state === 'pending' && wakeAt !== undefined);
 }
@@ -57,19 +79,22 @@ function describeEarlierRuns(
   const listed = listCleanUp(entries);
   const cleanUp = listed.cleanUp.filter((order) => kept.has(order));
   const suspected = [...listed.suspected, ...guessCleanUp(entries)].filter((order) => kept.has(order));
-  if (cleanUp.length + suspected.length + doubtful.length === 0) return [];
+  const earlier = findEarlierRuns(entries);
+  const children = [...new Set([...(earlier?.children ?? []), ...(findRunEnd(entries)?.cleanUpChildren ?? [])])];
+  if (cleanUp.length + suspected.length + doubtful.length + children.length === 0) return [];
   const own = entries.filter(({ name }) => parseUndoName(name) === undefined);
   const orders = own.flatMap(({ order }) => order ?? []);
-  const discarded = [...(findEarlierRuns(entries)?.discarded ?? []), ...orders.filter((order) => !kept.has(order))];
-  const failed = entries.filter((entry) => isHandlerStep(entry) && entry.state === 'failed').map(({ name }) => name);
+  const discarded = [...(earlier?.discarded ?? []), ...orders.filter((order) => !kept.has(order))];
+  const endedAt = Math.max(...entries.map(({ startedAt, finishedAt = startedAt }) => finishedAt));
   const value: EarlierRuns = {
+    count: (earlier?.count ?? 0) + 1,
+    endedAt,
     cleanUp,
     suspected,
     lastOrder: Math.max(0, ...orders),
     discarded: discarded.slice(-DISCARDED_MAX),
-    failed: failed.slice(-FAILED_NAMES_MAX),
+    children: children.slice(-CHILDREN_MAX),
     doubtful,
   };
-  const startedAt = entries.at(-1)?.startedAt ?? 0;
-  return [{ name: EARLIER_RUNS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt }];
+  return [{ name: EARLIER_RUNS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: endedAt }];
 }

@@ -72,12 +72,19 @@ describe('ensembleView()', () => {
     ],
     ['a member is catching up', [leader({ 2: learner(), 3: joining }), follower(3)], 'degraded', 'is catching up'],
     ['an unlisted member is missing', [leader({ 2: learner() })], 'degraded', ''],
+    ['the leader is unreachable', [gone(1), follower(2)], 'degraded', 'is unreachable'],
     ['all are looking', [looking(1), looking(2), gone(3)], 'no_quorum', 'has no leader'],
     ['no member is reachable', [gone(1)], 'no_quorum', 'is unreachable'],
   ])('reports the problem when %s', (_, members, status, problem) => {
     const view = ensembleView(members);
     expect(view.status).toBe(status);
     expect(view.members.map((member) => member.problem)).toContain(problem);
+  });
+
+  test('infers a quorum from followers whose leader is not listed', () => {
+    const view = ensembleView([follower(2), follower(3)]);
+    expect(view).toMatchObject({ status: 'whole', leader: undefined, epoch: 3 });
+    expect(formatEnsemble(view, output)).toMatch(/^healthy: there is a quorum in epoch 3, but its leader is not among/);
   });
 
   test('picks the leader with the later epoch', () => {

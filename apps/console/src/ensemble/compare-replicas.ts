@@ -34,18 +34,16 @@ export interface CompareOptions {
 }
 
 /**
- * Makes a leader compare the replicas, and waits for the result. Returns `unsupported` if the server does not know
- * the request, and `leader_changed` if it stops leading first.
+ * Makes a leader compare the replicas, and waits for the result. Returns `leader_changed` if it stops leading first.
+ * Call it only for a leader with `canCompare`.
  *
  * @throws the abort reason of `signal`
  */
 export async function compareReplicas(
   leader: ClientAddress,
   { tls, signal }: CompareOptions,
-): Promise<Comparison | 'unsupported' | 'leader_changed'> {
-  const text = await sendWord('cmpr', leader, tls);
-  if (text === undefined) return 'unsupported';
-  const first = parseAnswer(text);
+): Promise<Comparison | 'leader_changed'> {
+  const first = parseAnswer(await sendWord('cmpr', leader, tls));
   for (let answer = first; answer?.isLeader && answer.epoch === first?.epoch; ) {
     const { result } = answer;
     if (result !== undefined && result.round > first.rounds) return { zxid: result.zxid, members: result.members };

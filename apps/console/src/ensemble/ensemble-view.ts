@@ -12,10 +12,10 @@ export interface MemberStatus extends MemberView {
 export interface EnsembleView {
   /**
    * `whole`: all known members are healthy. `degraded`: a leader exists, but some member is not. `no_quorum`: no
-   * leader.
+   * member leads or follows a leader.
    */
   readonly status: 'whole' | 'degraded' | 'no_quorum';
-  /** Address of the leader or of a standalone coordinator. */
+  /** Address of the leader or of a standalone coordinator, if it is among the members that have answered. */
   readonly leader: string | undefined;
   readonly epoch: number | undefined;
   /** Total and working voting members, if the leader reports them. */
@@ -53,10 +53,12 @@ export function ensembleView(members: readonly MemberView[]): EnsembleView {
     (participants === undefined || participants.working >= participants.all) &&
     (leading?.learners ?? []).every((learner) => describeLag(learner) === '');
   const served = isHealthy ? 'whole' : 'degraded';
+  // A follower or observer serves only while it has a leader with a quorum, which need not be among `members`.
+  const serving = leader ?? members.find(({ role }) => role === 'follower' || role === 'observer');
   return {
-    status: leader === undefined ? 'no_quorum' : served,
+    status: serving === undefined ? 'no_quorum' : served,
     leader: leader?.address,
-    epoch: leader?.epoch,
+    epoch: serving?.epoch,
     participants,
     members: standings,
   };

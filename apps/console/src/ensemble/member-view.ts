@@ -45,6 +45,8 @@ export interface MemberView {
   readonly isSynchronizing?: true;
   /** Present if members have different data, while no majority shows which is right. */
   readonly mismatch?: string;
+  /** Present for a leader that can compare the replicas. */
+  readonly canCompare?: true;
   /** Present for a leader that allows `mntr`. */
   readonly leading: LeaderView | undefined;
   /** Its worst shortage, if any. */
@@ -73,6 +75,7 @@ export function memberView(address: string, srvr: string | undefined, mntr: stri
     leading: role === 'leader' ? parseLeader(figures) : undefined,
     ...parsePressure(srvr ?? ''),
     ...parseMismatch(srvr ?? ''),
+    ...(/^Comparisons: /m.test(srvr ?? '') && { canCompare: true }),
     ...(/^Synchronizing: /m.test(srvr ?? '') && { isSynchronizing: true }),
   };
 }

@@ -52,12 +52,10 @@ async function compare({ settings }: Context, signal: AbortSignal): Promise<Comp
     const leader = ensemble.members.find(({ address }) => address === ensemble.leader);
     if (leader === undefined && pollsLeft === 0) throw noLeader();
     if (leader?.role === 'standalone') throw refusal('A single coordinator has no replicas to compare');
+    if (leader !== undefined && leader.canCompare !== true) throw unsupported(leader.address);
     const [address] = leader === undefined ? [] : parseAddresses(leader.address);
     const result = address === undefined ? undefined : await compareReplicas(address, { tls, signal });
     if (typeof result === 'object') return toComparisonView(result, await queryEnsemble(settings.connect, tls));
-    if (result === 'unsupported') {
-      throw refusal(`The leader ${ensemble.leader} cannot compare replicas`, 'Upgrade all members to Reeve 1.3.');
-    }
     pollsLeft = result === 'leader_changed' ? ELECTION.polls : pollsLeft - 1;
     await sleep(ELECTION.pollMs, { signal });
   }
@@ -98,6 +96,11 @@ function describeVerdict({ verdict, isCopy }: ComparedMember): string {
 function noLeader(): CliError {
   const advice = 'List every member in --connect, and check them with "reeve coordinator status".';
   return new CliError({ code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice }, 'No leader is reachable');
+}
+
+function unsupported(leader: string): CliError {
+  const message = `The leader ${leader} cannot compare replicas: it runs Reeve 1.2 or earlier, or Apache ZooKeeper`;
+  return refusal(message, 'Upgrade all members to Reeve 1.3.');
 }
 
 function refusal(message: string, advice?: string): CliError {

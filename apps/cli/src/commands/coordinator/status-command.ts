@@ -67,6 +67,8 @@ function formatSummary(
 ): string {
   if (status === 'no_quorum') return `${colors.red('no quorum')}: there is no leader, so writes are rejected`;
   const word = status === 'whole' ? colors.green('healthy') : colors.yellow('degraded');
+  if (leader === undefined)
+    return `${word}: there is a quorum in epoch ${epoch ?? 'unknown'}, but its leader is not among the reachable servers in --connect. List every member to check them all.`;
   const working =
     participants === undefined ? '' : `, ${participants.working} of ${participants.all} voting members active`;
   return `${word}: leader ${leader}, epoch ${epoch ?? 'unknown'}${working}`;

@@ -209,19 +209,16 @@ export class Scheduler {
 
   /** Reads the specs of tasks assigned in an earlier term, to count them towards concurrency limits. */
   #loadUncounted(): void {
-    if (this.#uncountedReads === READS_IN_FLIGHT) return;
-    const tasks = this.#state.takeUncounted(TASKS_PER_READ);
-    if (tasks.length === 0) return;
-    this.#uncountedReads += 1;
-    this.#run(async () => {
-      for (let at = 0; at < tasks.length && !this.#isStopped; ) {
-        const some = tasks.slice(at, at + this.#reader.batchSize);
-        at += some.length;
-        const found = await this.#store.readTasks(some);
-        for (const [i, task] of some.entries()) this.#state.learnQueue(task, found[i] as TaskRecords);
-      }
-      this.#uncountedReads -= 1;
-    });
+    while (this.#uncountedReads < READS_IN_FLIGHT) {
+      const tasks = this.#state.takeUncounted(this.#reader.batchSize);
+      if (tasks.length === 0) return;
+      this.#uncountedReads += 1;
+      this.#run(async () => {
+        const found = await this.#store.readTasks(tasks);
+        for (const [at, task] of tasks.entries()) this.#state.learnQueue(task, found[at] as TaskRecords);
+        this.#uncountedReads -= 1;
+      });
+    }
   }
 
   #assign(): void {

@@ -1,4 +1,4 @@
-import { unreachable } from '@reeve/base';
+import { measureJson, unreachable } from '@reeve/base';
 import {
   hasSerialKey,
   type KeyLimits,
@@ -607,7 +607,7 @@ export class SchedulerState implements ClusterStateListener {
   #classifyWaiting(view: TaskView): void {
     const task = ensurePending(view);
     const own = this.#submitting.get(view.taskId);
-    if (own !== undefined) this.#learnSpec(task, { value: own, czxid: 0 });
+    if (own !== undefined) this.#learnSpec(task, { value: own, czxid: 0, bytes: measureJson(own.work) });
     if (task.stage === 'reserved') return;
     if (isCancelled(view) || this.#deadlines.findMissed(view, this.#now)) return this.#backlog.leave(task);
     if (task.stage !== 'away' && task.stage !== 'locked') return;

@@ -74,3 +74,55 @@ describe('a new primary with an unread backlog', () => {
     expect(listReasons()).toEqual(['no_worker']);
   });
 });
+
+describe('a new primary that has not read the running and retried tasks of other queues', () => {
+  const DEBOUNCED = idOf(1_000);
+
+  /** Task 250 is a running task with the debounce key. */
+  function inheritRunning(): FakeTree {
+    const tree = new FakeTree();
+    tree.worker('busy', { queues: ['imports'] });
+    for (let n = 1; n <= BACKLOG; n += 1) {
+      tree.submit(idOf(n), n === 250 ? debounced('none') : { queue: 'imports' });
+      tree.assign(idOf(n), 'busy');
+      if (n % 2 === 1) tree.retry(idOf(n), 'busy', { attempts: 1, workersLost: 0, notBefore: 0 });
+    }
+    tree.takeOver();
+    tree.worker('w');
+    return tree;
+  }
+
+  test('starts a debounced task that has no predecessor', () => {
+    const tree = inheritRunning();
+    tree.submit(DEBOUNCED, { ...debounced('none'), keys: ['serial:debounce/b'] });
+    expect(readSome(tree, 2)).toEqual([DEBOUNCED]);
+  });
+
+  test.each([['after it was read'], ['before it is read']])(
+    'starts a debounced task once its running predecessor finishes, %s',
+    (when) => {
+      const tree = inheritRunning();
+      tree.submit(DEBOUNCED, debounced(idOf(250)));
+      expect(readSome(tree, 2)).toEqual([]);
+      const uncounted = tree.state.takeUncounted(1);
+      expect(uncounted.map(({ taskId }) => taskId)).toEqual([idOf(250)]);
+      if (when === 'after it was read') for (const task of uncounted) tree.state.learnQueue(task, tree.recordsOf(task));
+      expect(readSome(tree, 1)).toEqual([]);
+      tree.finish(idOf(250), 'busy');
+      expect(readSome(tree, 1)).toEqual([DEBOUNCED]);
+    },
+  );
+
+  test('holds back a debounced task that was retried by hand, because a newer task may be running', () => {
+    const tree = inheritRunning();
+    tree.submit(DEBOUNCED, debounced('none'));
+    for (let batch = 0; batch < 2; batch += 1) {
+      for (const task of tree.state.takeUnread(10, Number.POSITIVE_INFINITY)) {
+        const { spec, ...records } = tree.recordsOf(task);
+        tree.state.learnTask(task, { ...records, ...(spec && { spec: { ...spec, version: 1 } }) });
+      }
+    }
+    expect(tree.cluster.task(DEBOUNCED)?.pending?.requirements).toBeDefined();
+    expect(readSome(tree, 1)).toEqual([]);
+  });
+});

@@ -222,6 +222,20 @@ describe('prefetch', () => {
     expect(tree.plan(1_000 + ms).w).toHaveLength(50 + ahead);
   });
 
+  test.each([
+    [16_000, 501],
+    [128 * 1024, 129],
+    [256 * 1024, 65],
+  ])('queues at most 16 MiB of tasks of %i bytes', (bytes, assigned) => {
+    const tree = busyTable(5_000);
+    for (let n = 10_001; n <= 10_600; n += 1) tree.submit(idOf(n));
+    for (const task of tree.state.takeUnread(600, Number.POSITIVE_INFINITY)) {
+      const { spec } = tree.recordsOf(task);
+      tree.state.learnTask(task, spec === undefined ? {} : { spec: { ...spec, bytes } });
+    }
+    expect(tree.plan(1_000).w).toHaveLength(assigned);
+  });
+
   test('is off for long tasks', () => {
     const tree = busyTable(4);
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));

@@ -11,11 +11,13 @@ import {
   type Assignment,
   decodeCarriedTask,
   decodeSpec,
+  findPayloadBlob,
   findValue,
   hasDeadline,
   RecordError,
   type RecordName,
   type RecordResult,
+  SMALL_TASK_BYTES_MAX,
   type TaskSpec,
 } from '@reeve/tasks';
 import { readOriginalTimes } from './original-times.ts';
@@ -89,8 +91,10 @@ const TRANSIT_MS_MAX = 100;
  * writes the znode, and so restarts them. The write of `handlerOnce` does not.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
-  const stored = toRecordResult('spec', result, decodeSpec);
-  if (stored.kind !== 'found' || result === undefined || !('data' in result)) return stored;
+  const decoded = toRecordResult('spec', result, decodeSpec);
+  if (decoded.kind !== 'found' || result === undefined || !('data' in result)) return decoded;
+  const bytes = result.stat.dataLength + (findPayloadBlob(decoded.value.work)?.bytes ?? 0);
+  const stored = bytes > SMALL_TASK_BYTES_MAX ? { ...decoded, bytes } : decoded;
   if (stored.value.notBefore === 0 && !hasDeadline(stored.value)) return stored;
   const times = readOriginalTimes(result);
   const found = correctClockSkew(times.ctime === stored.ctime ? stored : { ...stored, ctime: times.ctime });

@@ -19,3 +19,11 @@ test.each([
   const data = encodeSpec(specOf({ submittedAt, notBefore }));
   expect(toSpecResult({ ok: true, data, stat })).toMatchObject({ kind: 'found', value: { notBefore: dueAt } });
 });
+
+test.each([
+  [500, undefined],
+  [200_000, 200_000],
+])('toSpecResult() reports the size of a spec of %i bytes as %s', (dataLength, bytes) => {
+  const found = toSpecResult({ ok: true, data: encodeSpec(specOf({})), stat: { ...stat, dataLength } });
+  expect(found.kind === 'found' && found.bytes).toBe(bytes);
+});

@@ -5,6 +5,7 @@ import {
   isTurnedOff,
   NOT_STARTED,
   type RetryRecord,
+  SMALL_TASK_BYTES_MAX,
   type TaskId,
   type TaskRequirements,
   type TaskSpec,
@@ -84,6 +85,10 @@ export interface StoredSpec {
   readonly isDue?: boolean | undefined;
   /** Set if the payload was dropped, on which a workflow's requirements depend. */
   readonly requirements?: TaskRequirements;
+  /** Its size with its payload. May be absent for a small task. */
+  readonly bytes?: number | undefined;
+  /** The version of its znode. */
+  readonly version?: number | undefined;
 }
 
 /** The fields that most waiting tasks do not need. */
@@ -96,6 +101,8 @@ class Details {
   line: Line | undefined = undefined;
   follows: TaskId | undefined = undefined;
   after: TaskId | 'none' | undefined = undefined;
+  isRerun = false;
+  largeBytes = 0;
   headStartMs = 0;
   /** Kept for a retry, which returns out of order and so is compared with many other tasks. */
   time: number | undefined = undefined;
@@ -146,15 +153,17 @@ export class PendingTask {
     return task.#details;
   }
 
-  learnSpec({ value: spec, czxid, isDue }: StoredSpec, requirements: TaskRequirements): void {
+  learnSpec({ value: spec, czxid, isDue, bytes = 0, version = 0 }: StoredSpec, requirements: TaskRequirements): void {
     this.requirements = requirements;
     this.priority = spec.priority;
     if (isDue !== true) this.notBefore = Math.max(this.notBefore, spec.notBefore);
+    if (bytes > SMALL_TASK_BYTES_MAX) PendingTask.#edit(this).largeBytes = bytes;
     this.unstarted = spec.unique?.hash;
     if (spec.unique !== undefined) {
       const { follows, after, since = spec.submittedAt } = spec.unique;
       PendingTask.#edit(this).follows = follows;
       PendingTask.#edit(this).after = after;
+      PendingTask.#edit(this).isRerun = version > (spec.moved ?? 0);
       PendingTask.#edit(this).headStartMs = Math.max(0, Math.round(spec.submittedAt - since));
     }
     if (isTurnedOff(spec, 'repeat')) PendingTask.#edit(this).isOnceOff = true;
@@ -251,6 +260,19 @@ export class PendingTask {
   /** For a debounced task, the earlier task of its key that may be waiting without a retry record. Undefined if unknown. */
   get after(): TaskId | 'none' | undefined {
     return this.#details.after;
+  }
+
+  /**
+   * Whether it has held its deduplication key since its submit, so that no other task of that key can have been submitted
+   * or retried since. Its assignment fails otherwise, because it deletes the marker of `unstarted`.
+   */
+  get isFirstHolder(): boolean {
+    return this.unstarted !== undefined && !this.#details.isRerun && !this.retryUnread;
+  }
+
+  /** Its size with its payload; 0 for a small task. */
+  get largeBytes(): number {
+    return this.#details.largeBytes;
   }
 
   /** Its place in the start order: its submission time, or that of the first task that it replaced. */

@@ -35,6 +35,8 @@ export class ConcurrencyGate implements Gate {
   readonly #reading = new Set<TaskView>();
   /** Those of both sets that are waiting, and so count towards no queue. */
   readonly #unknownWaiting = new Set<TaskView>();
+  /** Those of both sets that a debounced task waits for, with its key. They are read first. */
+  readonly #awaited = new Map<TaskView, string>();
   /** The tasks that only wait for the blob store, with their workers. They hold their keys, and no room in their queues. */
   readonly #awaitingStore = new Map<TaskId, string>();
 
@@ -108,6 +110,14 @@ export class ConcurrencyGate implements Gate {
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#room(key, limit - this.#unknowns);
   }
 
+  /** Returns the remaining capacity of a serial key that no unknown task can hold, except `earlier`. */
+  roomOfKeyAfter(key: string, earlier: TaskId | 'none'): number {
+    const view = earlier === 'none' ? undefined : this.#options.findView(earlier);
+    if (view === undefined || !(this.#unknown.has(view) || this.#reading.has(view))) return this.#room(key, 1);
+    this.#awaited.set(view, key);
+    return 0;
+  }
+
   /** Whether `holder` counts towards a full queue or key that the task needs. */
   holdsBack(holder: TaskId, { requirements, keys }: PendingTask): boolean {
     const view = this.#options.findView(holder);
@@ -143,12 +153,14 @@ export class ConcurrencyGate implements Gate {
   /** Takes tasks whose spec is unknown. Call `learned` for each once its spec is read. */
   takeUnknown(countMax: number): readonly TaskView[] {
     const taken: TaskView[] = [];
-    if (this.#reading.size >= READS_IN_FLIGHT * countMax) return taken;
-    for (const view of this.#unknown) {
-      if (taken.length === countMax) break;
-      taken.push(view);
-      this.#unknown.delete(view);
-      this.#reading.add(view);
+    if (this.#unknown.size === 0 || this.#reading.size >= READS_IN_FLIGHT * countMax) return taken;
+    for (const views of [this.#awaited.keys(), this.#unknown]) {
+      for (const view of views) {
+        if (taken.length === countMax) break;
+        if (!this.#unknown.delete(view)) continue;
+        taken.push(view);
+        this.#reading.add(view);
+      }
     }
     return taken;
   }
@@ -184,6 +196,8 @@ export class ConcurrencyGate implements Gate {
   #count(view: TaskView, names: readonly string[] | undefined): void {
     if (this.#unknown.delete(view) || this.#reading.delete(view)) {
       this.#unknownWaiting.delete(view);
+      const awaitedKey = this.#awaited.get(view);
+      if (this.#awaited.delete(view)) this.#options.blocked.open(awaitedKey as string);
       this.#options.blocked.openAllQueues();
       if (this.#unknowns === 0) this.#options.blocked.openAllKeys();
     }
@@ -204,6 +218,7 @@ export class ConcurrencyGate implements Gate {
     this.#unknown.clear();
     this.#reading.clear();
     this.#unknownWaiting.clear();
+    this.#awaited.clear();
   }
 }
 

@@ -64,22 +64,32 @@ export class SerialGate implements Gate {
 
   ofKey(task: PendingTask, key: string): Allowance | undefined {
     if (!isSerialKey(key) || task.keptKeys.includes(key)) return undefined;
-    const room = this.#isNext(task, key) ? this.#holders.roomOfKey(key) : 0;
-    return { code: 'key_limited', name: key, room, cost: 1, isContended: false };
+    return { code: 'key_limited', name: key, room: this.#findRoom(task, key), cost: 1, isContended: false };
   }
 
   findNext(key: string): PendingTask | undefined {
     return findFirst(this.#keepersByKey, key, isKeeper) ?? findFirst(this.#byKey, key, isInLine);
   }
 
-  #isNext(task: PendingTask, key: string): boolean {
-    if (this.findNext(key) !== task) return false;
-    if (task.arrivedAs < this.#firstUnread() || this.#knowsDebouncedPredecessors(task, key)) return true;
+  #findRoom(task: PendingTask, key: string): number {
+    if (this.findNext(key) !== task) return 0;
+    const room = this.#findUnheldRoom(task, key);
+    if (task.arrivedAs < this.#firstUnread() || this.#knowsDebouncedPredecessors(task, key)) return room;
     this.#awaitingReads.set(key, task.arrivedAs);
-    return false;
+    return 0;
   }
 
-  /** Only the task that a debounced task names can be ahead of it unseen. `ConcurrencyGate` waits for those with a retry record. */
+  /**
+   * Before a debounced task first starts, only the task that it names can run under its key. Any other unfinished task of the
+   * key has let a later one pass during a backoff, so its worker ends it as replaced without running it.
+   */
+  #findUnheldRoom(task: PendingTask, key: string): number {
+    const { after } = task;
+    const isNamed = after !== undefined && task.isFirstHolder && isDebounceLimitKey(key);
+    return isNamed ? this.#holders.roomOfKeyAfter(key, after) : this.#holders.roomOfKey(key);
+  }
+
+  /** Only the task that a debounced task names can be ahead of it unseen. `#findUnheldRoom` covers those with a retry record. */
   #knowsDebouncedPredecessors({ after }: PendingTask, key: string): boolean {
     if (after === undefined || !isDebounceLimitKey(key)) return false;
     const earlier = after === 'none' ? undefined : this.#findTask(after);

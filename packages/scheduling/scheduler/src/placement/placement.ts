@@ -9,7 +9,7 @@ import type { Turn } from '../gates/reservations.ts';
 import { type Decision, toDecision } from './decision.ts';
 import type { LastStarts } from './last-starts.ts';
 import { LeastLoaded } from './least-loaded.ts';
-import type { PrefetchLimits } from './prefetch.ts';
+import { fitsPrefetch, type PrefetchLimits } from './prefetch.ts';
 import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
 import type { WorkerLoad } from './worker-load.ts';
 import type { WorkerLoads } from './worker-loads.ts';
@@ -133,9 +133,11 @@ class Placement {
   #pickLeastLoaded(readyQueue: ReadyQueue, head: PendingTask): WorkerLoad | undefined {
     const { groups, requirements } = readyQueue;
     const prefetch = this.#findPrefetch(requirements, head);
-    if (groups.length === 1) return groups[0]?.pick(prefetch);
-    if (!this.#leastLoaded.has(readyQueue)) this.#leastLoaded.set(readyQueue, new LeastLoaded(groups));
-    return this.#leastLoaded.get(readyQueue)?.pick(prefetch);
+    const isShared = groups.length !== 1;
+    if (isShared && !this.#leastLoaded.has(readyQueue)) this.#leastLoaded.set(readyQueue, new LeastLoaded(groups));
+    const load = (isShared ? this.#leastLoaded.get(readyQueue) : groups[0])?.pick(prefetch);
+    if (load === undefined || head.largeBytes === 0 || prefetch !== 'allowed') return load;
+    return fitsPrefetch(head.largeBytes, load.tasks - load.record.slots) ? load : undefined;
   }
 
   /**

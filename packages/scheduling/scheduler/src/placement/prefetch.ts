@@ -8,6 +8,14 @@ export interface PrefetchLimits {
   readonly tasksMax: number;
 }
 
+/** A large task is prefetched only if the worker's queue, filled with tasks of that size, stays within this limit. */
+const PREFETCH_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Whether a task of this size may be queued behind so many others that wait for a slot. */
+export function fitsPrefetch(bytes: number, queued: number): boolean {
+  return (queued + 1) * bytes <= PREFETCH_BYTES_MAX;
+}
+
 /** No prefetching if a worker's tasks average longer than this, because they would delay one another. */
 const SHORT_TASK_MS = 200;
 /** After this time, the rate of the last second describes a run. */

@@ -11,6 +11,8 @@ export type RecordResult<T> =
       readonly version: number;
       /** Set for a spec that was due when it was written, whatever the reader's clock says. */
       readonly isDue?: boolean;
+      /** The size of a large spec, with its payload in the blob store. */
+      readonly bytes?: number;
     }
   | { readonly kind: 'missing' }
   | { readonly kind: 'unreadable'; readonly error: RecordError };
@@ -25,3 +27,6 @@ export interface Refusal {
   readonly code: string;
   readonly part: number;
 }
+
+/** The size of a task up to this many bytes is not tracked. The limit on the number of prefetched tasks bounds their memory. */
+export const SMALL_TASK_BYTES_MAX = 16 * 1024;

@@ -7,7 +7,7 @@ import { type Client, type Coordination, connect, isFinal, type SessionKey } fro
 import { type SessionSubscriber, Sessions } from '@reeve/discovery';
 import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec } from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
-import { recordWorkerStop } from '@reeve/task-store';
+import { readAll, recordWorkerStop } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { Layout } from '@reeve/tasks';
 import { type AgentOptions, type AgentSettings, completeOptions } from './agent-options.ts';
@@ -288,8 +288,9 @@ class Agent implements RunningAgent, SessionSubscriber {
     const client = this.#sessions?.client;
     if (client === undefined) return [];
     const hosts = (await client.getChildren(this.#paths.folder('agents'))).filter((host) => host !== this.host);
-    const found = await client.multiRead(
-      hosts.map((host) => ({ op: 'getData' as const, path: this.#paths.path('agents', host) })),
+    const found = await readAll(
+      client,
+      hosts.map((host) => this.#paths.path('agents', host)),
     );
     return found.flatMap((result) => ('data' in result ? [decodeRecord('agent', result.data).address] : []));
   }

@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, readInSizedBatches } from '@reeve/base';
 import { type Acl, ClientError, type Coordination, type Znode } from '@reeve/client';
 import { retrying } from '@reeve/recipes';
 import { OPEN_ACL } from '@reeve/wire';
@@ -38,15 +38,19 @@ export interface ImportOptions {
 
 /** Compares an export with the existing znodes and yields the action for each. Writes nothing. */
 export async function* planImport(options: ImportOptions, znodes: readonly ExportedZnode[]): AsyncGenerator<Planned> {
-  yield* inOrder(znodes, async (exported): Promise<Planned> => {
+  const read = async (exported: ExportedZnode) => {
     const path = destinationPath(options.root, exported.path);
     const znode = { ...exported, acl: exported.acl ?? options.aclOf(path) };
     const existing = await withRetry(options, path, () => readExisting(options.client, path));
-    if (existing === undefined) return { path, action: 'create', znode };
-    if (isSame(znode, existing)) return { path, action: 'unchanged', znode };
-    const action = options.conflicts === 'overwrite' ? 'overwrite' : 'conflict';
-    return { path, action, znode, version: existing.stat.version };
-  });
+    return { path, znode, existing };
+  };
+  const reads = readInSizedBatches(znodes, { read, measure: ({ existing }) => existing?.data?.length ?? 0 });
+  const conflictAction = options.conflicts === 'overwrite' ? 'overwrite' : 'conflict';
+  for await (const { path, znode, existing } of reads) {
+    if (existing === undefined) yield { path, action: 'create', znode };
+    else if (isSame(znode, existing)) yield { path, action: 'unchanged', znode };
+    else yield { path, action: conflictAction, znode, version: existing.stat.version };
+  }
 }
 
 /** Executes a plan, parents first. Rejected znodes are reported and their descendants skipped. */

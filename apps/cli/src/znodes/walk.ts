@@ -1,7 +1,6 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, readInSizedBatches } from '@reeve/base';
 import type { Acl, Coordination, Stat, Znode } from '@reeve/client';
 import { childPath } from '@reeve/wire';
-import { inOrder } from './in-order.ts';
 
 export interface WalkOptions {
   readonly root: string;
@@ -52,9 +51,12 @@ async function* walkFrom(client: Coordination, options: WalkOptions, step: Step)
   const { names, ...facts } = read;
   yield { path, level: step.level, lasts, ...facts };
   const level = step.level + 1;
-  const children = inOrder(names, async (name) => {
-    const child = childPath(path, name);
-    return { name, path: child, read: await readOne(client, options, { path: child, level }) };
+  const children = readInSizedBatches(names, {
+    read: async (name) => {
+      const child = childPath(path, name);
+      return { name, path: child, read: await readOne(client, options, { path: child, level }) };
+    },
+    measure: (child) => child.read?.znode?.data?.length ?? 0,
   });
   for await (const child of children) {
     if (child.read === undefined) continue;

@@ -1,7 +1,7 @@
 import { codeOf, fallBackOn, tryParseJson } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
-import { SignalAuditStore } from '@reeve/task-store';
+import { readAll, SignalAuditStore } from '@reeve/task-store';
 import { Layout, type SignalAuditEntry } from '@reeve/tasks';
 import * as z from 'zod';
 
@@ -33,8 +33,9 @@ const BYTES_MAX = 128 * 1024;
 const CONSOLES_MAX = 20;
 /** Maximum compaction attempts when other consoles write concurrently. */
 const ATTEMPTS_MAX = 20;
-/** Maximum batches merged per transaction. */
+/** Maximum batches merged per transaction, and about their maximum size. */
 const BATCHES_MAX = 100;
+const BATCHES_BYTES_MAX = 1024 * 1024;
 
 const time = z.int().min(0);
 const entries = z.array(
@@ -125,15 +126,17 @@ export class AuditStore {
     const names = await this.#client.getChildren(this.#path).catch(fallBackOn('no_node', []));
     // Sequence numbers have a fixed width, so they sort as text.
     const batches = names.toSorted().slice(0, BATCHES_MAX);
-    const paths = [this.#path, ...batches.map((name) => `${this.#path}/${name}`)];
-    const [list, ...found] = await this.#client.multiRead(paths.map((path) => ({ op: 'getData', path })));
+    const paths = batches.map((name) => `${this.#path}/${name}`);
+    const found = await readAll(this.#client, paths, { bytesMax: BATCHES_BYTES_MAX });
+    // The list comes last, so it contains any batch that another console has compacted meanwhile.
+    const [list] = await readAll(this.#client, [this.#path]);
     const isThere = list !== undefined && 'data' in list;
     const pending = found.flatMap((one) => ('data' in one ? [decodeBatch(one.data)] : []));
     return {
       written: pending.reduce(withBatch, decode(isThere ? list.data : null)),
       version: isThere ? list.stat.version : 0,
-      batches: paths.slice(1),
-      left: names.length - batches.length,
+      batches: paths.slice(0, found.length),
+      left: names.length - found.length,
     };
   }
 }

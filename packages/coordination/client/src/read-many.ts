@@ -1,5 +1,6 @@
 import type { Coordination, ReadPart, ReadResult, RequestOptions } from './coordination.ts';
 import { ReadWindow, WINDOW_BYTES } from './read-window.ts';
+import { isSkipped, probeReplyLimit, readDataSizes } from './znode-sizes.ts';
 
 /** The intended size of one reply. */
 const REPLY_BYTES = 128 * 1024;
@@ -19,13 +20,13 @@ const NAME_BYTES = 4;
 export interface ReadManyOptions extends RequestOptions {
   /** Names a set of znodes of similar size, whose earlier replies size the requests. Default: the first znode's parent. */
   readonly kind?: string;
-  /** Maximum number of znodes per request. Default: 60. */
+  /** Maximum number of znodes per request. Default: 60. Raise it only for znodes that cannot be large. */
   readonly partsMax?: number;
   /** Stops after about this many bytes, and returns the results so far. */
   readonly bytesMax?: number;
 }
 
-type Reader = Pick<Coordination, 'multiRead'>;
+type Reader = Pick<Coordination, 'multiRead' | 'exists'>;
 
 const windows = new WeakMap<Reader, ReadWindow>();
 
@@ -72,6 +73,8 @@ class BulkRead {
   readonly #window: ReadWindow;
   readonly #kind: string;
   readonly #results: ReadResult[] = [];
+  /** The data sizes of the first parts, if nothing else bounds the replies. */
+  #sizes: number[] | undefined;
   #sent: SentRequest[] = [];
   #requestsMax = REQUESTS_IN_FLIGHT;
   /** The bytes received, plus those expected of the requests in flight. */
@@ -90,13 +93,31 @@ class BulkRead {
   }
 
   async run(): Promise<readonly ReadResult[]> {
+    if (this.#isUnbounded) {
+      this.#window.hasReplyLimit ??= await probeReplyLimit(this.#client, this.#options);
+      if (!this.#window.hasReplyLimit) this.#sizes = [];
+    }
     while (this.#sent.length > 0 || this.#hasMore) {
+      if (this.#sizes !== undefined && this.#hasMore) await this.#readSizesAhead(this.#sizes);
       while (this.#hasMore && this.#sent.length < this.#requestsMax && this.#window.isOpen) this.#send();
       if (this.#sent.length === 0) await this.#window.wait(() => this.#send(), this.#options);
       const request = this.#sent.shift() as SentRequest;
       this.#receive(request, await request.reply);
     }
     return this.#results;
+  }
+
+  /** Whether the znodes may be large, and no earlier reply shows their size. */
+  get #isUnbounded(): boolean {
+    const mayBeLarge =
+      (this.#options.partsMax ?? PARTS_MAX) <= PARTS_MAX && this.#parts.some(({ op }) => op === 'getData');
+    return this.#window.estimate(this.#kind) === undefined && mayBeLarge;
+  }
+
+  /** Reads the sizes of all parts that the next requests can contain. */
+  async #readSizesAhead(sizes: number[]): Promise<void> {
+    const end = this.#next + (REQUESTS_IN_FLIGHT - this.#sent.length) * PARTS_MAX;
+    sizes.push(...(await readDataSizes(this.#client, this.#parts.slice(sizes.length, end), this.#options)));
   }
 
   /** The first part that is neither read nor requested. */
@@ -112,12 +133,11 @@ class BulkRead {
   #send(): void {
     const window = this.#window;
     const start = this.#next;
-    const partBytes = window.estimate(this.#kind);
-    const fitting = this.#isGroupOversized ? 1 : Math.floor(REPLY_BYTES / (partBytes ?? 1));
+    const fitting = this.#isGroupOversized ? 1 : this.#countFitting(start);
     const wanted = Math.min(this.#parts.length, start + Math.min(fitting, this.#options.partsMax ?? PARTS_MAX));
     const groupEnd = this.#findGroupEnd(start);
     const end = Math.max(groupEnd, this.#findGroupStart(wanted, start));
-    const expectedBytes = partBytes === undefined ? WINDOW_BYTES : Math.ceil(partBytes * (end - start));
+    const expectedBytes = this.#expectBytes(start, end);
     this.#isGroupOversized = false;
     this.#bytes += expectedBytes;
     window.hold(expectedBytes);
@@ -130,9 +150,24 @@ class BulkRead {
     this.#sent.push({ end, expectedBytes, reply });
   }
 
+  /** Returns how many parts from `start` on fit into one reply. */
+  #countFitting(start: number): number {
+    if (this.#sizes === undefined) return Math.floor(REPLY_BYTES / (this.#window.estimate(this.#kind) ?? 1));
+    let count = 0;
+    while (count < PARTS_MAX && this.#expectBytes(start, start + count + 1) <= REPLY_BYTES) count += 1;
+    return count;
+  }
+
+  #expectBytes(start: number, end: number): number {
+    if (this.#sizes !== undefined)
+      return this.#sizes.slice(start, end).reduce((sum, size) => sum + size + RESULT_BYTES, 0);
+    const partBytes = this.#window.estimate(this.#kind);
+    return partBytes === undefined ? WINDOW_BYTES : Math.ceil(partBytes * (end - start));
+  }
+
   #measure(all: readonly ReadResult[]): Reply {
     // The server never skips the first operation.
-    const skipped = all.findIndex((result, at) => at > 0 && !result.ok && result.code === 'runtime_inconsistency');
+    const skipped = all.findIndex((result, at) => at > 0 && isSkipped(result));
     const results = skipped < 0 ? all : all.slice(0, skipped);
     let bytes = RESULT_BYTES * results.length;
     for (const result of results) {

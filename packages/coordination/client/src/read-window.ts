@@ -13,6 +13,8 @@ const KINDS_MAX = 4_096;
 
 /** Flow control for the bulk reads of one client. They share one window of reply bytes, and take turns in it. */
 export class ReadWindow {
+  /** Whether the server ends a reply at the requested size. Undefined until it has been probed. */
+  hasReplyLimit: boolean | undefined;
   /** The recent reply bytes per znode, by kind of znode. */
   readonly #sizes = new Map<string, number>();
   readonly #waiters = new Set<() => void>();

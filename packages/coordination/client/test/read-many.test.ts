@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { seededRandom, TEST_SEED } from '@reeve/testkit';
 import type { MultiReadOptions, ReadPart, ReadResult, Stat } from '../src/coordination.ts';
 import { readMany } from '../src/read-many.ts';
@@ -12,6 +12,7 @@ class Server {
   peakBytes = 0;
   totalBytes = 0;
   requests = 0;
+  sizeReads = 0;
   #bytes = 0;
   #last: Promise<unknown> = Promise.resolve();
   readonly #sizeOf: (path: string) => number;
@@ -22,8 +23,18 @@ class Server {
     this.#sizeOf = sizeOf;
   }
 
+  async exists(path: string): Promise<Stat> {
+    this.sizeReads += 1;
+    return { dataLength: this.#sizeOf(path) } as Stat;
+  }
+
   async multiRead(parts: readonly ReadPart[], options: MultiReadOptions = {}): Promise<readonly ReadResult[]> {
     const limit = (this.#kind === 'reeve' && options.truncateAfterBytes) || Number.POSITIVE_INFINITY;
+    if (options.truncateAfterBytes === 1)
+      return [
+        { ok: false, code: 'no_node' },
+        { ok: false, code: limit === 1 ? 'runtime_inconsistency' : 'no_node' },
+      ];
     this.requests += 1;
     let bytes = 0;
     const results = parts.map(({ path }): ReadResult => {
@@ -70,6 +81,15 @@ test('readMany() reads 500 small znodes in nine concurrent requests, once it kno
   const reading = readMany(server, partsIn('/a', 500));
   expect(server.requests).toBe(1 + 9);
   expect(await reading).toHaveLength(500);
+  expect(server.sizeReads).toBe(0);
+});
+
+test('the first readMany() of a kind on zookeeper is bounded by bytes, and only that one reads sizes', async () => {
+  const server = new Server('zookeeper', (path) => (Number(path.split('/').at(-1)) < 700 ? 100 : LARGE));
+  expect(await readMany(server, partsIn('/a', 800))).toHaveLength(800);
+  expect(server.peakBytes).toBeLessThan(MIB);
+  await readMany(server, partsIn('/a', 100));
+  expect(server.sizeReads).toBe(800);
 });
 
 test.each(['reeve', 'zookeeper'] as const)('concurrent calls of readMany() on %s share one window', async (kind) => {
@@ -104,8 +124,11 @@ test('readMany() stops after bytesMax', async () => {
 });
 
 test('a readMany() that waits for its turn can time out or be aborted', async () => {
-  const silent = { multiRead: () => new Promise<never>(() => {}) };
+  const silent = new Server('reeve', () => 100);
+  await readMany(silent, partsIn('/b', 20));
+  silent.multiRead = () => new Promise<never>(() => {});
   void readMany(silent, partsIn('/a', 20));
+  await new Promise(setImmediate);
   await expect(readMany(silent, partsIn('/a', 20), { timeoutMs: 1 })).rejects.toMatchObject({
     code: 'deadline_exceeded',
   });
@@ -117,8 +140,8 @@ test('a readMany() that waits for its turn can time out or be aborted', async ()
 
 test('a failed request frees its share of the window', async () => {
   const server = new Server('reeve', () => 100);
-  const client = { multiRead: (): Promise<readonly ReadResult[]> => Promise.reject(new RangeError('refused')) };
-  await expect(readMany(client, partsIn('/a', 100))).rejects.toThrow('refused');
-  Object.assign(client, { multiRead: server.multiRead.bind(server) });
-  expect(await readMany(client, partsIn('/a', 100))).toHaveLength(100);
+  await readMany(server, partsIn('/b', 20));
+  jest.spyOn(server, 'multiRead').mockRejectedValueOnce(new RangeError('refused'));
+  await expect(readMany(server, partsIn('/a', 100))).rejects.toThrow('refused');
+  expect(await readMany(server, partsIn('/a', 100))).toHaveLength(100);
 });

@@ -1,5 +1,4 @@
 import type { ZnodeOrigin, ZnodeOrigins } from '@reeve/archive';
-import { chunk } from '@reeve/base';
 import type { Stat } from '@reeve/client';
 import { baseName, parentPath } from '@reeve/wire';
 import { type CopiedZnodes, depth } from './copied-znodes.ts';
@@ -30,6 +29,8 @@ export interface CopyContext {
 const PERSISTENT = { lifetime: 'persistent', ttlMs: 0 } as const;
 /** After this many passes with znodes missing from the source's files, the files are assumed to be another server's. */
 const MISMATCH_PASSES_MAX = 3;
+/** The most data that concurrent reads return, unless one znode has more. */
+const READ_BYTES_MAX = 4 * 1024 * 1024;
 
 /** A znode to copy, with its stat from before its children were listed. */
 interface Found {
@@ -68,7 +69,7 @@ export class Copier {
   async copy(roots: readonly string[]): Promise<void> {
     const { source, copied } = this.#context;
     const tops = new Set(roots);
-    for (const some of chunk(await this.#find(roots), READS_MAX)) {
+    for (const some of toReadBatches(await this.#find(roots))) {
       const records = await Promise.all(some.map(({ path }) => readZnode(source, path)));
       for (const [at, found] of some.entries()) {
         const record = records[at];
@@ -173,4 +174,20 @@ export class Copier {
 /** Within one transaction, parents come first, and ids and sequence numbers in their order. */
 function compareCreation(a: Found, b: Found): number {
   return a.stat.czxid - b.stat.czxid || depth(a.path) - depth(b.path) || (baseName(a.path) < baseName(b.path) ? -1 : 1);
+}
+
+/** Splits znodes into the batches that are read concurrently. */
+export function* toReadBatches<T extends { readonly stat: Pick<Stat, 'dataLength'> }>(
+  znodes: readonly T[],
+): Generator<readonly T[]> {
+  let [batch, bytes]: [T[], number] = [[], 0];
+  for (const znode of znodes) {
+    if (batch.length === READS_MAX || (batch.length > 0 && bytes + znode.stat.dataLength > READ_BYTES_MAX)) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(znode);
+    bytes += znode.stat.dataLength;
+  }
+  if (batch.length > 0) yield batch;
 }

@@ -16,5 +16,6 @@ export * from './ports.ts';
 export * from './retry-after-header.ts';
 export * from './secrets.ts';
 export * from './single-flight.ts';
+export * from './sized-batches.ts';
 export * from './text.ts';
 export * from './units.ts';

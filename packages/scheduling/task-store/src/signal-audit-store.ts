@@ -36,10 +36,15 @@ export class SignalAuditStore {
   /** Returns the log with the entries that are still in an inbox, newest first. */
   async read(): Promise<readonly SignalAuditEntry[]> {
     const items = (await this.listInboxes()).flatMap((some) => some.slice(-SIGNAL_AUDIT_ENTRIES_MAX));
-    // One request, so that an entry that the primary is moving is seen exactly once.
-    const paths = [this.#layout.signalAudit, ...items.map(({ path }) => path)];
-    const [log, ...results] = await this.#client.multiRead(paths.map((path) => ({ op: 'getData', path })));
-    return append(log, toEntries(items, results));
+    const paths = items.map(({ path }) => path);
+    const results = await readAll(this.#client, paths);
+    // One request reads the log and shows which items are not in it yet, so an entry that the primary moves is seen once.
+    const [log, ...remaining] = await this.#client.multiRead([
+      { op: 'getData', path: this.#layout.signalAudit },
+      ...paths.map((path) => ({ op: 'getChildren', path }) as const),
+    ]);
+    const isUnmoved = (_: unknown, at: number) => remaining[at]?.ok === true;
+    return append(log, toEntries(items.filter(isUnmoved), results.filter(isUnmoved)));
   }
 
   /** Lists the items of each inbox, oldest first. */

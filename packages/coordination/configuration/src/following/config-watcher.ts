@@ -1,4 +1,4 @@
-import { ignoreCodes } from '@reeve/base';
+import { ignoreCodes, readInSizedBatches } from '@reeve/base';
 import { type Coordination, isFinal, type SessionChange, type WatchedEvent, type Znode } from '@reeve/client';
 import { recipeError, retryCleanup, retrying } from '@reeve/recipes';
 import type { ConfigState, KeyChange } from '../model/config-state.ts';
@@ -153,8 +153,13 @@ export class ConfigWatcher {
     const scopes = [...this.#dirtyScopes];
     this.#dirtyScopes.clear();
     try {
-      const heads = await Promise.all(scopes.map((scope) => this.#readHead(scope)));
-      return new Map(scopes.map((scope, i) => [scope, heads[i]] as const));
+      const heads = new Map<string, Head | undefined>();
+      const reads = readInSizedBatches(scopes, {
+        read: (scope) => this.#readHead(scope),
+        measure: ({ bytes }) => bytes,
+      });
+      for await (const { scope, head } of reads) heads.set(scope, head);
+      return heads;
     } catch (error) {
       for (const scope of scopes) this.#dirtyScopes.add(scope);
       throw error;
@@ -173,10 +178,13 @@ export class ConfigWatcher {
     for (const scope of found ?? []) if (!configState.revisions.has(scope)) this.#dirtyScopes.add(scope);
   }
 
-  async #readHead(scope: string): Promise<Head | undefined> {
+  /** A head contains a whole change, so it can have the size of a transaction. */
+  async #readHead(
+    scope: string,
+  ): Promise<{ readonly scope: string; readonly head: Head | undefined; readonly bytes: number }> {
     const path = this.#options.layout.scope(scope);
     const found = await this.#armedRead<Znode>(path, (options) => this.#options.client.getData(path, options));
-    return found && decodeHead(path, found.data);
+    return { scope, head: found && decodeHead(path, found.data), bytes: found?.data?.length ?? 0 };
   }
 
   /** Reads a znode and watches it, even if it does not exist. */

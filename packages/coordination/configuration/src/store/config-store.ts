@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { chunk, codeOf, invariant } from '@reeve/base';
+import { codeOf, invariant } from '@reeve/base';
 import {
   ClientError,
   type Coordination,
   type ReadPart,
   type ReadResult,
+  readMany,
   type TransactionPart,
   type Znode,
 } from '@reeve/client';
@@ -13,8 +14,6 @@ import { configError } from '../config-error.ts';
 import { decode, encode, type RevisionRecord } from '../model/records.ts';
 import type { ConfigLayout } from './config-layout.ts';
 
-/** Maximum number of znodes per multiRead. */
-const READ_BATCH_SIZE = 100;
 /** Number of recent change ids retained, so that a change whose response was lost is not applied twice. */
 const RECENT_MAX = 32;
 /** Maximum transaction size, safely below the server's 1 MB request limit. */
@@ -40,14 +39,29 @@ export class ConfigStore {
 
   /** Reads znodes in batches. Missing znodes yield `undefined`. */
   async read(paths: readonly string[]): Promise<readonly (Znode | undefined)[]> {
-    const results = await this.#readAll(paths.map((path) => ({ op: 'getData', path })));
-    return results.map((result) => ('data' in result ? result : undefined));
+    const [znodes] = await this.readThenList(paths, []);
+    return znodes;
   }
 
   /** Lists the children of znodes in batches. Missing znodes yield an empty list. */
   async list(paths: readonly string[]): Promise<readonly (readonly string[])[]> {
-    const results = await this.#readAll(paths.map((path) => ({ op: 'getChildren', path })));
-    return results.map((result) => ('children' in result ? result.children : []));
+    const [, names] = await this.readThenList([], paths);
+    return names;
+  }
+
+  /** Like `read` and then `list`, in this order but without a round trip between them. */
+  async readThenList(
+    paths: readonly string[],
+    folders: readonly string[],
+  ): Promise<readonly [readonly (Znode | undefined)[], readonly (readonly string[])[]]> {
+    const results = await this.#readAll([
+      ...paths.map((path): ReadPart => ({ op: 'getData', path })),
+      ...folders.map((path): ReadPart => ({ op: 'getChildren', path })),
+    ]);
+    return [
+      results.slice(0, paths.length).map((result) => ('data' in result ? result : undefined)),
+      results.slice(paths.length).map((result) => ('children' in result ? result.children : [])),
+    ];
   }
 
   /** Retries `step` on transient errors until it succeeds, is aborted or times out. */
@@ -136,11 +150,8 @@ export class ConfigStore {
     }
   }
 
-  /** Sends all its requests at once, so later requests are answered after them. */
   async #readAll(parts: readonly ReadPart[]): Promise<readonly ReadResult[]> {
-    const results = (
-      await Promise.all(chunk(parts, READ_BATCH_SIZE).map((some) => this.#client.multiRead(some)))
-    ).flat();
+    const results = await readMany(this.#client, parts);
     for (const [i, result] of results.entries()) {
       if (result.ok || result.code === 'no_node') continue;
       throw configError({ code: 'record_unreadable', path: parts[i]?.path ?? '', reason: result.code });

@@ -1,3 +1,4 @@
+import type { Znode } from '@reeve/client';
 import type { Snapshot } from '../model/config-state.ts';
 import { decodeKey, isWithin, scopeOf } from '../model/key.ts';
 import { decodeHead, decodeValue, type Head, type ValueRecord } from '../model/records.ts';
@@ -5,21 +6,20 @@ import type { ConfigStore } from './config-store.ts';
 
 /**
  * Reads a consistent snapshot of the given prefixes, or of all keys if none. Retries if a change intervenes.
- * Requests are answered in order, so they are sent together, which lets a snapshot fit between frequent changes.
+ * The values and the check that follows them are one ordered read, which lets a snapshot fit between frequent changes.
  */
 export async function readSnapshot(store: ConfigStore, trees: readonly string[]): Promise<Snapshot> {
   for (;;) {
     const scopes = await listScopes(store, trees);
     const folders = scopes.map((scope) => store.layout.scope(scope));
-    const [heads, names] = await Promise.all([readHeads(store, scopes), store.list(folders)]);
+    const [before, names] = await store.readThenList(folders, folders);
+    const heads = toHeads(store, scopes, before);
     const keys = names.flat().map(decodeKey);
     const wanted = trees.length === 0 ? keys : keys.filter((key) => trees.some((tree) => isWithin(key, tree)));
     const paths = wanted.map((key) => store.layout.value(key));
-    const [found, headsAfter, scopesAfter] = await Promise.all([
-      store.read(paths),
-      readHeads(store, scopes),
-      listScopes(store, trees),
-    ]);
+    const scopeLists = trees.length === 0 ? [store.layout.scopes] : [];
+    const [found, [scopesAfter = []]] = await store.readThenList([...paths, ...folders], scopeLists);
+    const headsAfter = toHeads(store, scopes, found.slice(paths.length));
     // A new scope counts as a change, because the same publish may have updated keys that were already read.
     if (!isSame(heads, headsAfter) || scopesAfter.some((scope) => !heads.has(scope))) continue;
     const values = new Map<string, ValueRecord>();
@@ -43,8 +43,7 @@ function isSame(before: Heads, after: Heads): boolean {
 
 type Heads = ReadonlyMap<string, Head | undefined>;
 
-async function readHeads(store: ConfigStore, scopes: readonly string[]): Promise<Heads> {
+function toHeads(store: ConfigStore, scopes: readonly string[], found: readonly (Znode | undefined)[]): Heads {
   const paths = scopes.map((scope) => store.layout.scope(scope));
-  const found = await store.read(paths);
   return new Map(scopes.map((scope, i) => [scope, found[i] && decodeHead(paths[i] as string, found[i].data)] as const));
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { codeOf, invariant } from '@reeve/base';
-import type { Coordination, ReadResult } from '@reeve/client';
+import { type Coordination, type ReadResult, readMany } from '@reeve/client';
 import { waitForCleanup } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
 import { RecipeError } from '../recipe/recipe-error.ts';
@@ -160,7 +160,7 @@ export class DoubleBarrier {
     const ready = await this.#client.exists(this.#ready);
     if (ready === undefined) return;
     const reads = members.map((name) => ({ op: 'getData', path: `${this.path}/${name}` }) as const);
-    const found = await this.#client.multiRead(reads);
+    const found = await readMany(this.#client, reads);
     const isOlder = (read: ReadResult) => read.ok && 'stat' in read && read.stat.czxid < ready.czxid;
     if (!found.some(isOlder)) await deleteIfExists(this.#client, this.#ready);
   }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { codeOf } from '@reeve/base';
-import { ClientError, type Coordination, type TransactionPart, type TransactionResult } from '@reeve/client';
+import { ClientError, type Coordination, readMany, type TransactionPart, type TransactionResult } from '@reeve/client';
 import { retrying } from '../recipe/retrying.ts';
 import { deleteIfExists, withdraw } from '../shared/withdraw.ts';
 import type { TakenItem } from './queue-item.ts';
@@ -9,6 +9,8 @@ import { unwrapData } from './read-results.ts';
 
 /** Maximum items per multiRead, so that items of the maximum size fit in one response. */
 const READ_MAX = 15;
+/** A read of items stops after about this many bytes. */
+const READ_BYTES_MAX = 1024 * 1024;
 /** Maximum size of the cache of prefetched items, in bytes. */
 const CACHE_BYTES_MAX = 4 * 1024 * 1024;
 /** Maximum item data per claim transaction, safely below the 1 MiB request limit. */
@@ -28,6 +30,11 @@ interface ReadRequest {
   readonly ahead: readonly string[];
   /** Whether to trust the listing and the cache. `little` under contention. */
   readonly trust: 'much' | 'little';
+}
+
+interface ReadItems {
+  readonly loaded: readonly string[];
+  readonly gone: readonly string[];
 }
 
 /** The result of a claim: the items, or the names of those that another consumer got first. */
@@ -66,17 +73,17 @@ export class Claimer {
   }
 
   /**
-   * Loads the `wanted` items unless they are cached, and prefetches `ahead` in the same round trip. Returns the names
-   * that are no longer available.
+   * Loads the first of the `wanted` items unless they are cached, and prefetches `ahead` in the same round trip if there is
+   * room. Returns the items that can be claimed, and those that are no longer available.
    */
-  async read({ wanted, ahead, trust }: ReadRequest): Promise<readonly string[]> {
+  async read({ wanted, ahead, trust }: ReadRequest): Promise<ReadItems> {
     if (trust === 'little') this.#cache.clear();
-    else if (wanted.every((name) => this.#cache.has(name))) return [];
+    const cached = this.#findLoaded(wanted);
+    const cachedBytes = cached.reduce((sum, name) => sum + (this.#cache.get(name) as Entry).data.length, 0);
+    if (cached.length === wanted.length || cachedBytes >= CLAIM_BYTES_MAX) return { loaded: cached, gone: [] };
     const unknown = [...new Set([...wanted, ...ahead])].filter((name) => !this.#cache.has(name));
-    const batches: string[][] = [];
-    for (let at = 0; at < unknown.length; at += READ_MAX) batches.push(unknown.slice(at, at + READ_MAX));
-    const gone = await Promise.all(batches.map((batch) => this.#retrying(() => this.#readBatch(batch, trust))));
-    return gone.flat();
+    const gone = await this.#retrying(() => this.#load(unknown, trust));
+    return { loaded: this.#findLoaded(wanted.filter((name) => !gone.includes(name))), gone };
   }
 
   /** Claims as many of the items as fit in one transaction, in order. `read` must have loaded them. */
@@ -89,13 +96,22 @@ export class Claimer {
     return claimed;
   }
 
-  async #readBatch(names: readonly string[], trust: ReadRequest['trust']): Promise<readonly string[]> {
-    const entries = names.map((name) => ({ op: 'getData', path: this.#entry(name) }) as const);
-    const marks = trust === 'little' ? names.map((name) => ({ op: 'getData', path: this.#mark(name) }) as const) : [];
-    const found = await this.#client.multiRead([...entries, ...marks]);
-    return names.filter((name, at) => {
-      const znode = unwrapData(found[at], this.#entry(name));
-      if (znode === undefined || unwrapData(found[names.length + at], this.#mark(name)) !== undefined) return true;
+  /** Returns the names up to the first that is not cached, because items are claimed in order. */
+  #findLoaded(names: readonly string[]): readonly string[] {
+    const end = names.findIndex((name) => !this.#cache.has(name));
+    return end === -1 ? names : names.slice(0, end);
+  }
+
+  /** Caches as many of the items as fit into one read. Returns those of them that are no longer available. */
+  async #load(names: readonly string[], trust: ReadRequest['trust']): Promise<readonly string[]> {
+    const width = trust === 'little' ? 2 : 1;
+    const paths = names.flatMap((name) => [this.#entry(name), this.#mark(name)].slice(0, width));
+    const parts = paths.map((path) => ({ op: 'getData', path }) as const);
+    const found = await readMany(this.#client, parts, { partsMax: width * READ_MAX, bytesMax: READ_BYTES_MAX });
+    return names.slice(0, found.length / width).filter((name, at) => {
+      const znode = unwrapData(found[width * at], this.#entry(name));
+      if (znode === undefined || (width === 2 && unwrapData(found[2 * at + 1], this.#mark(name)) !== undefined))
+        return true;
       this.#cache.set(name, { name, ...znode });
       return false;
     });

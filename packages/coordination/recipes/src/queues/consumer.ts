@@ -160,14 +160,13 @@ export class Consumer {
         this.#spread = 1;
         return 'none';
       }
-      const gone = await this.#claimer.read({
+      const { loaded, gone } = await this.#claimer.read({
         wanted: names,
         ahead: listing.ahead(PREFETCH_COUNT),
         trust: this.#trust,
       });
       listing.drop(gone);
-      const left = names.filter((name) => !gone.includes(name));
-      if (left.length > 0 && (await this.#claim(listing, left)) === 'taken') return 'some';
+      if (loaded.length > 0 && (await this.#claim(listing, loaded)) === 'taken') return 'some';
     }
   }
 

@@ -1,5 +1,5 @@
 import { codeOf } from '@reeve/base';
-import { ClientError, type Coordination, type TransactionPart } from '@reeve/client';
+import { ClientError, type Coordination, readMany, type TransactionPart } from '@reeve/client';
 import { entryPrefix, parseDelay, type QueueLayout } from './queue-layout.ts';
 import { unwrapData } from './read-results.ts';
 
@@ -43,7 +43,8 @@ export async function moveDue(
 }
 
 async function buildMoves(client: Coordination, layout: QueueLayout, names: readonly string[]) {
-  const reads = await client.multiRead(names.map((name) => ({ op: 'getData', path: `${layout.delayed}/${name}` })));
+  const items = names.map((name) => ({ op: 'getData', path: `${layout.delayed}/${name}` }) as const);
+  const reads = await readMany(client, items, { bytesMax: MOVED_BYTES_MAX });
   const parts: TransactionPart[] = [];
   let bytes = 0;
   for (const [at, read] of reads.entries()) {

@@ -52,7 +52,7 @@ const SLOW_TAKEOVER: readonly Patch[] = [
         return kind === 'waiting' ? this.#reader.readTasks(this.#store, tasks) : this.#store.readTasks(tasks);
       }`,
   },
-  { find: 'found = await this.#store.readTasks(some);', replace: "found = await this.#readLate('running', some);" },
+  { find: 'found = await this.#store.readTasks(tasks);', replace: "found = await this.#readLate('running', tasks);" },
   {
     find: '(tasks, await this.#reader.readTasks(this.#store, tasks))',
     replace: "(tasks, await this.#readLate('waiting', tasks))",

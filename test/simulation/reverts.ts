@@ -270,9 +270,8 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     bug: 'retry() answers task_not_finished when the primary deletes the records of the last run at the same time',
     patches: [
       {
-        find: 'if (conflicts === CONFLICTS_MAX)',
-        replace:
-          "if (conflicts > 0) throw new TaskStoreError({ code: 'task_not_finished', taskId: open[0] }); if (false)",
+        find: 'if (conflicts.get(taskId) === CONFLICTS_MAX)',
+        replace: "throw new TaskStoreError({ code: 'task_not_finished', taskId }); if (false)",
       },
     ],
     profile: 'reruns',

@@ -1,7 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import { readOutlines, readPages, TaskChangesStore, TaskStore } from '@reeve/task-store';
-import { findValue, type TaskId, toRequirements } from '@reeve/tasks';
+import { findValue, Layout, type TaskId, toRequirements } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
+import type { ReconnectingClient } from '../src/connection/reconnecting-client.ts';
+import { HistoryClient } from '../src/history/history-client.ts';
 import { Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;
@@ -76,4 +78,18 @@ test('list() returns large tasks whole, and remove() deletes them', async () => 
   expect(tasks.map(({ spec }) => spec?.work)).toEqual(taskIds.map(() => WORK));
   expect(await new TaskChangesStore(stage.client, stage.layout).remove(taskIds)).toEqual(taskIds);
   expect((await store.readSpecs(taskIds)).filter(({ kind }) => kind !== 'missing')).toEqual([]);
+});
+
+test('HistoryClient.getOutlines() requests large runs in parts of about 8 MiB, and drops their values', async () => {
+  const history = new HistoryClient({} as ReconnectingClient, new Layout());
+  const counts: number[] = [];
+  jest.spyOn(history, 'call').mockImplementation(async (_, body) => {
+    const { taskIds } = body as { readonly taskIds: readonly TaskId[] };
+    counts.push(taskIds.length);
+    const status = { outcome: 'succeeded', attempts: 1, finishedAt: 2_000, result: LARGE } as const;
+    return { runs: taskIds.map((taskId) => ({ taskId, run: 0, spec: specOf({ work: WORK }), status })) };
+  });
+  const runs = await history.getOutlines(Array.from({ length: 50 }, (_, at) => idOf(at + 1)));
+  expect([counts, runs.size]).toEqual([[16, 21, 13], 50]);
+  expect(JSON.stringify([...runs.values()]).length).toBeLessThan(LARGE.length);
 });

@@ -62,7 +62,7 @@ export async function findForeignIds(
   if (queues === undefined) return new Set();
   const { history } = getSession(state.reeve);
   const taskIds = requests.flatMap(({ id }) => (id !== undefined && isTaskId(id) ? [id] : []));
-  const runs = await history.get(taskIds, { signal }).catch(ignoreCodes('history_unavailable'));
+  const runs = await history.getOutlines(taskIds, { signal }).catch(ignoreCodes('history_unavailable'));
   const foreign = [...(runs?.values() ?? [])].filter(({ spec }) => !queues.includes(spec.queue));
   return new Set((await history.dropLive(foreign, { signal })).map(({ taskId }) => taskId));
 }

@@ -1,14 +1,17 @@
-import { chunk } from '@reeve/base';
+import { measureJson } from '@reeve/base';
 import type { ArchivedRun, HistoryCalls } from '@reeve/task-index';
 import { existAll, type HistoryState, HistoryStore } from '@reeve/task-store';
-import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskErasure, type TaskId } from '@reeve/tasks';
+import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskErasure, type TaskId, withInput } from '@reeve/tasks';
 import type { Call, CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { QuerySlots } from './query-slots.ts';
 import { sendHistoryCall } from './send-history-call.ts';
 
+/** The most runs per request, and the number in the first, while their size is unknown. */
 const IDS_PER_GET = 100;
+const IDS_PER_FIRST_GET = 16;
+const BYTES_PER_GET = 8 * 1024 * 1024;
 /** An erasure is checked this often and this many times. After that it completes in the background. */
 const ERASURE_POLL_MS = 40;
 const ERASURE_POLLS_MAX = 50;
@@ -69,12 +72,33 @@ export class HistoryClient {
   /** Returns the latest archived run of each task that has one. @throws ReeveError `history_unavailable` */
   async get(taskIds: readonly TaskId[], options?: HistoryCallOptions): Promise<ReadonlyMap<TaskId, ArchivedRun>> {
     const runs = new Map<TaskId, ArchivedRun>();
-    for (const some of chunk(taskIds, IDS_PER_GET)) {
-      const found = await this.call('get', { taskIds: some }, options);
-      if (found === undefined) break;
-      for (const run of found.runs) runs.set(run.taskId, run);
+    for await (const run of this.#scan(taskIds, options)) runs.set(run.taskId, run);
+    return runs;
+  }
+
+  /** Like `get`, without payloads and results, for a caller that inspects many tasks. */
+  async getOutlines(
+    taskIds: readonly TaskId[],
+    options?: HistoryCallOptions,
+  ): Promise<ReadonlyMap<TaskId, ArchivedRun>> {
+    const runs = new Map<TaskId, ArchivedRun>();
+    for await (const run of this.#scan(taskIds, options)) {
+      const spec = { ...run.spec, work: withInput(run.spec.work, null) };
+      runs.set(run.taskId, { ...run, spec, status: { ...run.status, result: undefined } });
     }
     return runs;
+  }
+
+  /** Sizes each request from the runs of the previous one. */
+  async *#scan(taskIds: readonly TaskId[], options?: HistoryCallOptions): AsyncGenerator<ArchivedRun> {
+    for (let start = 0, count = IDS_PER_FIRST_GET; start < taskIds.length; ) {
+      const found = await this.call('get', { taskIds: taskIds.slice(start, start + count) }, options);
+      if (found === undefined) return;
+      start += count;
+      const largest = Math.max(1, ...found.runs.map((run) => measureJson(run)));
+      count = Math.min(IDS_PER_GET, Math.ceil(BYTES_PER_GET / largest));
+      yield* found.runs;
+    }
   }
 
   /** Queries ignore a disabled archive, but a deletion must not. @throws ReeveError `history_unavailable` */

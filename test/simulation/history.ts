@@ -1,4 +1,4 @@
-import type { TaskStatus } from '@reeve/sdk';
+import type { StepSummary, TaskStatus } from '@reeve/sdk';
 
 /** One operation of a committed transaction. `data` is the parsed JSON of the znode. */
 export interface Change {
@@ -43,7 +43,7 @@ export interface Attempt {
 
 /** One SDK call about one task. */
 export interface Call {
-  readonly method: 'submit' | 'finished' | 'cancel' | 'retry' | 'start' | 'move' | 'delete';
+  readonly method: 'submit' | 'finished' | 'cancel' | 'retry' | 'start' | 'move' | 'delete' | 'get';
   readonly taskId: string;
   readonly start: Moment;
   end?: Moment;
@@ -51,6 +51,8 @@ export interface Call {
   error?: string;
   /** The value of `finished()`. */
   status?: TaskStatus;
+  /** The steps that `workflows.get()` has shown. */
+  steps?: readonly Pick<StepSummary, 'name' | 'state' | 'why'>[];
   readonly isForced?: boolean;
   readonly isCascading?: boolean;
   readonly isFresh?: boolean;
@@ -99,6 +101,8 @@ export interface Payload {
   /** In a generated workflow: the path of the step, and the number of the workflow's runs in which it fails. */
   readonly node?: string;
   readonly failingRuns?: number;
+  /** The results of other steps that the step references. */
+  readonly saw?: readonly unknown[];
   /** The fence of the attempt that submitted this child. */
   readonly parentFence?: number;
   /** The task must start this soon after its submit. */

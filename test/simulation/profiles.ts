@@ -13,6 +13,8 @@ interface Stream {
   /** Restricts the steps to a part of the run. */
   readonly fromMs?: number;
   readonly untilMs?: number;
+  /** Whether the first step comes at once, so that there is at least one. */
+  readonly isPrompt?: boolean;
   /** Restricts the targets. */
   readonly on?: RegExp;
   /** Replaces the choices of parameters with these names. */
@@ -198,7 +200,7 @@ const STORY_PROFILES = {
   graphs: {
     durationMs: 3_000,
     streams: [
-      { everyMs: 50, untilMs: 200, weights: { graph: 1 } },
+      { everyMs: 80, untilMs: 200, isPrompt: true, weights: { graph: 1 } },
       { everyMs: 600, weights: LINKS },
       { everyMs: 1_500, weights: EXITS, on: /^(w|primary)/ },
     ],
@@ -215,8 +217,12 @@ export type ProfileName = keyof typeof PROFILES;
 /** A story costs as much CPU time as several generated plans. */
 const SEEDS_PER_STORY = 8;
 
+const SEEDS_PER_GRAPH = 6;
+
 /** Most seeds generate their tasks. */
 export function profileOfSeed(seed: number): ProfileName {
+  // An odd remainder takes no seed from the stories.
+  if (seed % SEEDS_PER_GRAPH === 1) return 'graphs';
   return seed % SEEDS_PER_STORY === 0 ? storyProfileOfSeed(seed / SEEDS_PER_STORY) : 'swarm';
 }
 
@@ -262,11 +268,11 @@ function withBlobStore({ setup, steps }: Plan): Plan {
 }
 
 function* generateSteps(
-  { everyMs, weights, fromMs = 0, untilMs: ownEndMs, on = /./, choices = {} }: Stream,
+  { everyMs, weights, fromMs = 0, untilMs: ownEndMs, isPrompt, on = /./, choices = {} }: Stream,
   { setup, random, untilMs }: { readonly setup: Setup; readonly random: SeededRandom; readonly untilMs: number },
 ): Generator<Step> {
   for (
-    let atMs = fromMs + random.exponential(everyMs);
+    let atMs = fromMs + (isPrompt ? 0 : random.exponential(everyMs));
     atMs < (ownEndMs ?? untilMs);
     atMs += random.exponential(everyMs)
   ) {

@@ -114,7 +114,7 @@ class Run {
       { onCommit: (txn) => this.recorder.commit(txn) },
     );
     this.#cluster = new Cluster(this.world, setup, this.recorder);
-    this.#operator = new Operator(this.#cluster, this.recorder);
+    this.#operator = new Operator(this.#cluster, this.recorder, setup);
   }
 
   get nodes(): Iterable<Node> {

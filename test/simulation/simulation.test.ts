@@ -12,8 +12,7 @@ import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simu
 /** One for each profile of stories. */
 const SEEDS = 17;
 const SWARM_SEEDS = 56;
-/** A change of the product shifts the timing of a plan, so each is replayed with several seeds. */
-const SEEDS_PER_PLAN = 2;
+const GRAPH_SEEDS = 8;
 /** Makes every kind of durable write: it is suspended for a signal, and its child for a timer. */
 const DURABLE_TASK = 'submit durable=1 (step) (all (child durable=1 (sleep ms=3000)) (signal sendMs=2600)) (step)';
 /** More than `DURABLE_TASK` makes. */
@@ -47,31 +46,30 @@ describe(`the task path with ${SEEDS} seeds`, () => {
   });
 });
 
-test(`the generated plans of ${SWARM_SEEDS} seeds keep every guarantee`, () => {
-  const runs = simulate(fastSimulator, [
-    '--few-buckets',
-    '--profile',
-    'swarm',
-    '--seed',
-    TEST_SEED,
-    '--runs',
-    SWARM_SEEDS,
-  ]);
+test.each([
+  ['swarm', SWARM_SEEDS],
+  ['graphs', GRAPH_SEEDS],
+])('the generated plans of the profile %s keep every guarantee', (profile, seeds) => {
+  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', profile, '--seed', TEST_SEED, '--runs', seeds]);
   expect(describeFailures(runs)).toEqual([]);
-  expect(runs).toHaveLength(SWARM_SEEDS);
+  expect(runs).toHaveLength(seeds);
 });
 
 test('plans whose values are all in a faulty blob store keep every guarantee', () => {
-  const runs = simulate(simulator, ['--profile', 'blobs', '--seed', TEST_SEED, '--runs', 8]);
+  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', 'blobs', '--seed', TEST_SEED, '--runs', 8]);
   expect(describeFailures(runs)).toEqual([]);
   expect(runs).toHaveLength(8);
 });
 
+// A change of the product shifts the timing of a plan, so each is replayed with two timings.
 test('the plans of fixed bugs keep every guarantee', () => {
-  const plans = readdirSync(PLANS).flatMap((name) => ['--plan', join(PLANS, name)]);
-  const runs = simulate(simulator, [...plans, '--runs', SEEDS_PER_PLAN]);
+  const names = readdirSync(PLANS);
+  // In pages of two tasks, a large backlog would delay every other task.
+  const small = names.filter((name) => !name.startsWith('large-backlog'));
+  const toArgs = (some: readonly string[]) => some.flatMap((name) => ['--plan', join(PLANS, name)]);
+  const runs = [...simulate(simulator, toArgs(names)), ...simulate(fastSimulator, ['--few-buckets', ...toArgs(small)])];
   expect(describeFailures(runs)).toEqual([]);
-  expect(runs).toHaveLength((plans.length / 2) * SEEDS_PER_PLAN);
+  expect(runs).toHaveLength(names.length + small.length);
 });
 
 test.each([

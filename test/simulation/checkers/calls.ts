@@ -9,25 +9,29 @@ const isDuring = (call: Call, moment: Moment) =>
 const overlaps = (call: Call, from: Moment | undefined, until: Moment | undefined) =>
   position(from) < position(call.end) && call.start.position < position(until);
 
-/** Checks what the SDK told a client about one task against the commit log. One client calls each task, one call at a time. */
+/** Checks what the SDK told a client about one task against the commit log. Only retries of a task may overlap. */
 export function* checkCalls(taskId: string, task: Task | undefined, calls: readonly Call[]): Generator<Violation> {
   const runs = task?.runs ?? [];
   const findings = [
-    ...calls.flatMap((call) => [...checkCall(call, runs)]),
+    ...calls.flatMap((call) => [...checkCall(call, runs, calls)]),
     ...checkStatuses(runs, calls),
     ...(task === undefined ? [] : checkCauses(task, calls)),
   ];
   for (const [rule, message] of findings) yield { rule, taskId, message };
 }
 
-function* checkCall(call: Call, runs: readonly Run[]): Generator<Finding> {
+function* checkCall(call: Call, runs: readonly Run[], calls: readonly Call[]): Generator<Finding> {
   const { method, error } = call;
   if (call.end === undefined) return;
   const begun = runs.filter(({ start }) => isDuring(call, start));
   if (method === 'submit' && error === undefined && !runs.some((run) => overlaps(call, run.start, run.removed))) {
     yield ['task-lost', 'submit() resolved, but the task was not stored'];
   }
-  if (method === 'retry') yield* checkRetry(call, { runs, begun: begun.length });
+  if (method !== 'retry') return;
+  const rivals = calls.filter(
+    (other) => other !== call && other.method === 'retry' && overlaps(other, call.start, call.end),
+  );
+  yield* checkRetry(call, { runs, begun: begun.length, rivals });
 }
 
 /**
@@ -50,11 +54,20 @@ function* checkStatuses(runs: readonly Run[], calls: readonly Call[]): Generator
   }
 }
 
-function* checkRetry(call: Call, { runs, begun }: { runs: readonly Run[]; begun: number }): Generator<Finding> {
+interface RetryFacts {
+  readonly runs: readonly Run[];
+  /** The number of runs that began during the call. */
+  readonly begun: number;
+  /** The other retries during the call. */
+  readonly rivals: readonly Call[];
+}
+
+function* checkRetry(call: Call, { runs, begun, rivals }: RetryFacts): Generator<Finding> {
   const expected = call.error === undefined ? 1 : 0;
   // Retention may delete the evidence of a retry whose reply was lost, and a timeout leaves the outcome unknown.
   const isCertain = [undefined, 'task_not_finished', 'key_taken'].includes(call.error);
-  if (begun > 1 || (isCertain && begun !== expected)) {
+  const others = rivals.filter(({ error }) => error !== 'task_not_finished' && error !== 'key_taken').length;
+  if (begun > (isCertain ? expected : 1) + others || begun < expected) {
     yield ['retry', `one retry() that answered ${call.error ?? 'ok'} began ${begun} runs`];
   }
   if (call.error === 'task_not_finished' && !runs.some((run) => overlaps(call, run.start, run.end))) {

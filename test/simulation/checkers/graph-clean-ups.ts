@@ -1,13 +1,17 @@
 /* Generated workflows: a hand-written clean-up runs in each run that needs it, and no retry passes it silently. */
 
-import type { Graph, GraphNode } from '../workloads/graph.ts';
-import { endOf, hasBegun, type Subject, startOf, startsWithin } from './graph-undos.ts';
+import { type Graph, type GraphNode, isWait, listUpstream, mayFail } from '../workloads/graph-shape.ts';
+import { endOf, hasBegun, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 /** Checks the outermost workflow. */
-export function* checkCleanUps({ nodes }: Graph, subject: Subject): Generator<string> {
-  for (const node of nodes.filter(({ run, kind }) => run !== 'succeeded' && kind !== 'sleep' && kind !== 'skipped')) {
+export function* checkCleanUps(graph: Graph, subject: Subject): Generator<string> {
+  const { nodes } = graph;
+  for (const node of nodes.filter((one) => one.run !== 'succeeded' && !isWait(one))) {
     yield* checkReports(node, subject);
+    // Only the model knows whether these are needed.
+    const isOptional = (one: GraphNode) => one.run === 'failed' || one.when !== undefined || mayFail(graph, one);
+    if ([node, ...listUpstream(graph, node)].some(isOptional)) continue;
     const before = nodes.filter(({ name, kind }) => node.after.includes(name) && kind === 'task');
     yield* checkRuns(
       node,

@@ -1,18 +1,9 @@
 /* Generated workflows: when their undo steps run, and in which order. */
 
-import type { Call } from '../history.ts';
-import { type Graph, type GraphNode, toUndoName } from '../workloads/graph.ts';
-import { groupBy } from './groups.ts';
-import { type Run, readHandler, type Task } from './task.ts';
-
-/** The runs of the tasks of each step and item, oldest first, by a path such as `/b/a#1`. The root is `#`. */
-export type StepRuns = ReadonlyMap<string, readonly Run[]>;
-
-export interface Subject {
-  readonly root: Task;
-  readonly calls: readonly Call[];
-  readonly stepRuns: StepRuns;
-}
+import { type Graph, type GraphNode, listUpstream, toUndoName } from '../workloads/graph-shape.ts';
+import { listItems } from './graph-model.ts';
+import { endOf, findLatest, hasBegun, type StepRuns, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import type { Run } from './task.ts';
 
 /** A step that has an undo step, or one of its items. */
 interface Pair {
@@ -27,28 +18,7 @@ interface Pair {
   readonly wasReset: (from: number, to: number) => boolean;
 }
 
-export const startOf = ({ start }: Run | Call) => start.position;
-export const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
-export const hasBegun = ({ status, claims }: Run) => (status?.attempts ?? claims.length) > 0;
-const findLatest = (runs: readonly Run[], before: number) => runs.findLast((run) => startOf(run) < before);
-export const startsWithin = (from: number, to: number) => (one: Run | Call) => from < startOf(one) && startOf(one) < to;
 const toPath = (nodes: readonly GraphNode[]) => nodes.map(({ name }) => `/${name}`).join('');
-
-export function groupStepRuns(root: Task, tasks: ReadonlyMap<string, Task>): StepRuns {
-  const findPath = (task: Task): string | undefined => {
-    if (task === root) return '';
-    const parent = tasks.get(task.spec.parent ?? '');
-    const outer = parent && /^workflow:(graph|inner)$/.test(readHandler(parent) ?? '') ? findPath(parent) : undefined;
-    return outer === undefined ? undefined : `${outer}/${task.spec.tags?.step}`;
-  };
-  const groups = groupBy(tasks.values(), (task) => {
-    const path = findPath(task);
-    return path === undefined ? undefined : `${path}#${task.spec.tags?.item ?? ''}`;
-  });
-  const sortRuns = (group: readonly Task[]) =>
-    group.flatMap(({ runs }) => runs).sort((a, b) => startOf(a) - startOf(b));
-  return new Map([...groups].map(([path, group]) => [path, sortRuns(group)]));
-}
 
 /** Lists the runs that have begun to undo a part of the last of these nested steps. */
 export function listUndoRuns(stepRuns: StepRuns, nodes: readonly GraphNode[], part: number): readonly Run[] {
@@ -59,7 +29,7 @@ export function listUndoRuns(stepRuns: StepRuns, nodes: readonly GraphNode[], pa
 }
 
 export function* checkUndoSteps(graph: Graph, subject: Subject): Generator<string> {
-  for (const pair of listPairs(graph, subject, { nodes: [], followsCleanUp: false })) {
+  for (const pair of listPairs(graph, subject, { nodes: [], followsCleanUp: false, reruns: [] })) {
     yield* checkUndos(pair);
     yield* checkRepeats(pair);
     yield* checkFailedRuns(pair, subject);
@@ -67,26 +37,29 @@ export function* checkUndoSteps(graph: Graph, subject: Subject): Generator<strin
 }
 
 function* listPairs(
-  { nodes }: Graph,
+  graph: Graph,
   subject: Subject,
-  outer: { readonly nodes: readonly GraphNode[]; readonly followsCleanUp: boolean },
+  outer: { readonly nodes: readonly GraphNode[]; readonly followsCleanUp: boolean; readonly reruns: readonly Run[] },
 ): Generator<Pair> {
+  const { nodes } = graph;
   const { root, calls, stepRuns } = subject;
   const path = toPath(outer.nodes);
   const read = (name: string, item = '') => stepRuns.get(`${path}/${name}#${item}`) ?? [];
-  const listItems = ({ kind }: GraphNode) => (kind === 'each' ? ['0', '1'] : ['']);
-  const listUpstream = ({ after }: GraphNode): readonly GraphNode[] =>
-    nodes.filter(({ name }) => after.includes(name)).flatMap((node) => [node, ...listUpstream(node)]);
   const restarts = root.runs.filter((run) => {
     const call = calls.findLast((one) => one.method === 'retry' && startOf(one) < startOf(run));
     return call?.isFresh === true || call?.fromStep !== undefined;
   });
   for (const node of nodes) {
-    const followsCleanUp = outer.followsCleanUp || [node, ...listUpstream(node)].some(({ run }) => run !== 'succeeded');
-    if (node.inner) yield* listPairs(node.inner, subject, { nodes: [...outer.nodes, node], followsCleanUp });
-    const later = nodes.filter((other) => listUpstream(other).includes(node));
+    const upstream = listUpstream(graph, node);
+    const reruns = [
+      ...outer.reruns,
+      ...upstream.flatMap((other) => (other.undo ? [] : listItems(other).flatMap((item) => read(other.name, item)))),
+    ];
+    const followsCleanUp = outer.followsCleanUp || [node, ...upstream].some(({ run }) => run !== 'succeeded');
+    if (node.inner) yield* listPairs(node.inner, subject, { nodes: [...outer.nodes, node], followsCleanUp, reruns });
+    const later = nodes.filter((other) => listUpstream(graph, other).includes(node));
     // A clean-up, and every step after it, may start over in any run.
-    const resets = [...(followsCleanUp ? root.runs : restarts), ...listUndoRuns(stepRuns, outer.nodes, 0)];
+    const resets = [...(followsCleanUp ? root.runs : restarts), ...reruns, ...listUndoRuns(stepRuns, outer.nodes, 0)];
     for (const item of node.undo ? listItems(node) : []) {
       yield {
         name: `${path}/${node.name}#${item}`,

@@ -1,9 +1,28 @@
 /* Generated workflows: which steps run, when, and how often across retries. */
 
 import type { Call, Violation } from '../history.ts';
-import { FAILING_RUNS_MAX, type Graph, type GraphNode, generateGraph } from '../workloads/graph.ts';
+import { FAILING_RUNS_MAX, generateGraph } from '../workloads/graph.ts';
+import {
+  type Graph,
+  type GraphNode,
+  isWait,
+  listDependencies,
+  listUpstream,
+  mayFail,
+} from '../workloads/graph-shape.ts';
 import { checkCleanUps } from './graph-clean-ups.ts';
-import { checkUndoSteps, groupStepRuns, listUndoRuns, type StepRuns } from './graph-undos.ts';
+import { type Frame, GraphModel, listItems } from './graph-model.ts';
+import {
+  endOf,
+  type Subject as Family,
+  groupStepRuns,
+  isForcedOrLost,
+  isRetriedById,
+  type StepRuns,
+  startsWithin,
+} from './graph-runs.ts';
+import { checkSteps } from './graph-steps.ts';
+import { checkUndoSteps, listUndoRuns } from './graph-undos.ts';
 import { groupBy } from './groups.ts';
 import { type Run, readHandler, readPayload, type Task } from './task.ts';
 
@@ -19,25 +38,30 @@ interface Unit {
 }
 
 interface Place {
+  readonly graph: Graph;
   readonly node: GraphNode;
   /** The steps that it depends on, directly or not. */
   readonly upstream: readonly GraphNode[];
 }
 
-interface Subject {
-  readonly root: Task;
+interface Subject extends Family {
   readonly units: readonly Unit[];
-  readonly calls: readonly Call[];
+  readonly model: GraphModel;
 }
 
-const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
 const hasSucceeded = (run: Run | undefined) => run?.status?.outcome === 'succeeded';
 const findLatest = ({ runs }: Pick<Unit, 'runs'>, before: number) =>
   runs.findLast(({ start }) => start.position < before);
 const wasUndone = ({ undos }: Unit, run: Run | undefined, before: number) =>
   undos.some(({ start }) => run !== undefined && run.start.position < start.position && start.position < before);
 const listCauses = ({ steps }: Unit) => steps.flatMap(({ node, upstream }) => [node, ...upstream]);
-const isConditional = (unit: Unit) => listCauses(unit).some(({ run }) => run === 'unsuccessful');
+/** Whether the workflow can succeed without the unit. Only the model knows when. */
+const isConditional = ({ steps }: Unit) =>
+  steps.some(({ graph, node, upstream }) =>
+    [node, ...upstream].some(
+      (one) => one.run === 'unsuccessful' || one.run === 'failed' || one.when || one.failuresMax || mayFail(graph, one),
+    ),
+  );
 const isWithin = ({ steps }: Unit, nodes: readonly GraphNode[]) => steps.some(({ node }) => nodes.includes(node));
 
 /** Returns the generated workflow that the task is, or descends from. */
@@ -53,12 +77,17 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
     const members = family.map((task) => endWithDurableParent(task, tasks.get(task.spec.parent ?? '')));
     const [graph, stepRuns] = [generateGraph(shape), groupStepRuns(root, tasks)];
     const units = listUnits(graph, { tasks: groupBy(members, toUnitName), stepRuns, enclosing: [] });
-    const subject = { root, units, calls: calls.filter(({ taskId }) => taskId === root.id) };
+    const isStepRetry = ({ method, taskId }: Call) =>
+      method === 'retry' && taskId !== root.id && family.some(({ id }) => id === taskId);
+    const own = calls.filter(({ taskId }) => taskId === root.id);
+    const history = { root, stepRuns, calls: own, stepRetries: calls.filter(isStepRetry) };
+    const subject = { ...history, units, model: new GraphModel(graph, history) };
     const findings = [
       ...units.flatMap((unit) => [...checkRepeats(unit, subject), ...checkOrder(unit, subject)]),
       ...root.runs.flatMap((run) => [...checkEnd(run, subject)]),
-      ...checkUndoSteps(graph, { ...subject, stepRuns }),
-      ...checkCleanUps(graph, { ...subject, stepRuns }),
+      ...checkSteps(graph, history),
+      ...checkUndoSteps(graph, history),
+      ...checkCleanUps(graph, history),
     ];
     for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
   }
@@ -79,19 +108,17 @@ function toUnitName(task: Task): string | undefined {
   return readHandler(task) === 'work' ? `${node.slice(node.indexOf('/') + 1)}#${part}` : undefined;
 }
 
-interface Family {
+interface Members {
   readonly tasks: ReadonlyMap<string, Task[]>;
   readonly stepRuns: StepRuns;
   readonly enclosing: readonly Place[];
 }
 
-function listUnits({ nodes }: Graph, { tasks, stepRuns, enclosing }: Family): readonly Unit[] {
-  const listUpstream = ({ after }: GraphNode): readonly GraphNode[] =>
-    nodes.filter(({ name }) => after.includes(name)).flatMap((node) => [node, ...listUpstream(node)]);
-  return nodes.flatMap((node) => {
-    const steps = [...enclosing, { node, upstream: listUpstream(node) }];
+function listUnits(graph: Graph, { tasks, stepRuns, enclosing }: Members): readonly Unit[] {
+  return graph.nodes.flatMap((node) => {
+    const steps = [...enclosing, { graph, node, upstream: listUpstream(graph, node) }];
     if (node.inner !== undefined) return listUnits(node.inner, { tasks, stepRuns, enclosing: steps });
-    if (node.kind === 'sleep' || node.kind === 'skipped') return [];
+    if (isWait(node)) return [];
     return (node.kind === 'task' ? [0] : [0, 1]).map((part) => {
       const name = `${steps.map((step) => step.node.name).join('/')}#${part}`;
       const runs = (tasks.get(name) ?? []).flatMap((task) => task.runs);
@@ -115,19 +142,34 @@ function wasReset(unit: Unit, { root, calls }: Subject, span: { readonly from: n
     .some((call) => call?.isFresh === true || names.includes(call?.fromStep ?? ''));
 }
 
-function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
-  // A clean-up runs again whenever a step before it does.
+/** Whether a step before the unit has run again. One that was only redone after its undo outdates only clean-ups. */
+function isOutdated(unit: Unit, subject: Subject, span: { readonly from: number; readonly to: number }): boolean {
+  const { model } = subject;
+  const nodes = unit.steps.map(({ node }) => node);
+  const frames = nodes.map((_, depth) => model.findFrame(nodes.slice(0, depth), span.to));
   const followsCleanUp = listCauses(unit).some(({ run }) => run !== 'succeeded');
+  return unit.steps.some(({ node, upstream }, depth) => {
+    const frame = frames[depth] as Frame;
+    if (followsCleanUp)
+      return model.listWorlds(frame).some((world) => model.findRepeatsBefore(frame, node, world) > span.from);
+    const runs = upstream.flatMap((other) =>
+      other.undo ? [] : listItems(other).flatMap((item) => model.listRuns(frame, other.name, item)),
+    );
+    return runs.some(({ start }) => start.position > span.from);
+  });
+}
+
+function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
   for (const [at, run] of unit.runs.entries()) {
     const previous = unit.runs[at - 1];
     if (previous === undefined) continue;
     const span = { from: previous.start.position, to: run.start.position };
-    if (findLatest(subject.root, span.from) === findLatest(subject.root, span.to))
+    if (findLatest(subject.root, span.from) === findLatest(subject.root, span.to) && !isRetriedById(run, subject))
       yield `${unit.name} ran twice in one run`;
     if (endOf(previous) > span.to) yield `${unit.name} was submitted while its earlier task was unfinished`;
     if (
       hasSucceeded(previous) &&
-      !followsCleanUp &&
+      !isOutdated(unit, subject, span) &&
       !wasReset(unit, subject, span) &&
       !wasUndone(unit, previous, span.to)
     )
@@ -135,9 +177,11 @@ function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
   }
 }
 
-function* checkOrder(unit: Unit, { units }: Subject): Generator<string> {
-  for (const { node, upstream } of unit.steps) {
-    const direct = upstream.filter(({ name }) => node.after.includes(name));
+function* checkOrder(unit: Unit, subject: Subject): Generator<string> {
+  const { units } = subject;
+  const runs = unit.runs.filter((run) => !isRetriedById(run, subject));
+  for (const { graph, node } of unit.steps) {
+    const direct = listDependencies(graph, node);
     for (const other of units.filter((one) => isWithin(one, direct))) {
       const mustSucceed = node.run === 'succeeded' && !isConditional(other);
       const isEarly = ({ start: { position } }: Run) => {
@@ -145,17 +189,23 @@ function* checkOrder(unit: Unit, { units }: Subject): Generator<string> {
         const isCurrent = hasSucceeded(needed) && !wasUndone(other, needed, position);
         return (needed !== undefined && endOf(needed) > position) || (mustSucceed && !isCurrent);
       };
-      if (unit.runs.some(isEarly)) yield `${unit.name} did not wait for ${other.name}`;
+      if (runs.some(isEarly)) yield `${unit.name} did not wait for ${other.name}`;
     }
   }
 }
 
 function* checkEnd(run: Run, subject: Subject): Generator<string> {
-  const { root, units, calls } = subject;
-  const { outcome = 'lost', error } = run.status ?? {};
+  const { root, units, stepRuns } = subject;
+  const { outcome, error } = run.status ?? {};
   const [from, to, number] = [run.start.position, endOf(run), root.runs.indexOf(run) + 1];
   const isDuring = ({ start }: Run | Call) => from < start.position && start.position < to;
-  if (outcome === 'lost' || calls.some((call) => call.isForced && isDuring(call))) return;
+  if (outcome === undefined) return;
+  const next = root.runs[number]?.start.position ?? Number.POSITIVE_INFINITY;
+  const ownSteps = [...stepRuns].flatMap(([path, runs]) => (path.lastIndexOf('/') === 0 ? runs : []));
+  if (ownSteps.some((step) => startsWithin(to, next)(step) && !isRetriedById(step, subject)))
+    yield `a step was submitted after run ${number} had ended`;
+  // The steps of such a run stop after it. `checkRepeats` and `checkOrder` require the next run to wait for them.
+  if (isForcedOrLost(run, subject)) return;
   const started = units.flatMap(({ runs }) => runs.filter(isDuring));
   if (started.some((step) => endOf(step) > to)) yield `run ${number} ended while a step was unfinished`;
   if (outcome === 'failed' && number > FAILING_RUNS_MAX && !started.some(({ status }) => status?.outcome === 'lost'))
@@ -168,13 +218,13 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
     const isStale = (other: Unit) => (findLatest(other, to)?.start.position ?? 0) > since;
     // The repeat of an undone step repeats no other step.
     const outdates = (other: Unit) => isStale(other) && !wasUndone(other, findLatest(other, since), to);
-    const isOutdated =
+    const isSuperseded =
       before.some(outdates) || wasReset(unit, subject, { from: since, to }) || wasUndone(unit, latest, to);
-    if (outcome === 'succeeded' && !isConditional(unit) && (isOutdated || !hasSucceeded(latest)))
+    if (outcome === 'succeeded' && !isConditional(unit) && (isSuperseded || !hasSucceeded(latest)))
       yield `run ${number} succeeded without a current result of ${unit.name}`;
     const guarded = listPredecessors({ ...unit, steps: unit.steps.slice(-1) }, units);
     const isOwed = guarded.some((other) => other.runs.some(isDuring) && isStale(other));
-    if (node.run === 'finished' && unit.name.endsWith('#0') && isOwed)
+    if (node.run === 'finished' && !node.when && unit.name.endsWith('#0') && isOwed)
       yield `run ${number} ended without the clean-up ${unit.name}`;
   }
 }

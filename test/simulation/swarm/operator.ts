@@ -8,6 +8,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Recorder } from '../recorder.ts';
 import { requireProcess } from '../runtime/process.ts';
 import { TUNED } from '../settings.ts';
+import { DEFAULT_SETUP, type Setup } from '../setup.ts';
 import type { Client } from '../workloads/client.ts';
 import type { Job, LimitChange } from './observations.ts';
 import { buildOptions, dropConflicts, OPTION_CHOICES, QUEUES, toHandlerName } from './options.ts';
@@ -53,22 +54,45 @@ export const OPERATOR_ACTIONS = {
       }),
   ),
 
-  /** Retries the task `waitMs` after it has finished, and cancels the new run after `cancelMs`, unless that is 0. */
+  /**
+   * Retries the task `waitMs` after it has finished, and cancels the new run after `cancelMs`, unless that is 0. `rival`
+   * sends another retry (1) or a deletion (2) at the same time. `byFilter` selects it by a tag that its children have too.
+   */
   'retry-task': action(
-    { task: TASK, fresh: [0, 0, 1], waitMs: [0, 30, 2_500], cancelMs: [0, 0, 0, 1, 200] },
-    ({ client, operator }, { task, fresh, waitMs, cancelMs }) =>
+    {
+      task: TASK,
+      fresh: [0, 0, 1],
+      waitMs: [0, 30, 2_500],
+      cancelMs: [0, 0, 0, 1, 200],
+      rival: [0, 0, 0, 1, 2],
+      byFilter: [0, 0, 0, 1],
+    },
+    ({ client, operator }, { task, fresh, waitMs, cancelMs, rival, byFilter }) =>
       operator.afterFinish(client, task, async (handle) => {
         if (waitMs > 0) await sleep(waitMs);
-        await client.call('retry', handle, { fresh: fresh === 1 });
+        const options = { fresh: fresh === 1 };
+        const retry = () => client.call('retry', handle, options);
+        if (rival > 0) await Promise.all([retry(), rival === 1 ? retry() : client.change('delete', handle)]);
+        else if (
+          byFilter === 0 ||
+          !operator.isKept(handle) ||
+          (await client.changeFamily('retry', handle, options)).error
+        )
+          await retry();
         if (cancelMs > 0) await sleep(cancelMs).then(() => client.call('cancel', handle));
       }),
   ),
 
-  /** Deletes the task when it has finished, or tries at once to delete the first task that it has submitted or joined. */
-  'delete-task': action({ task: TASK, child: [0] }, ({ client, operator }, { task, child }) =>
+  /**
+   * Deletes the task when it has finished, with two calls at once if `twice`. With `child`, it tries at once to delete the
+   * first task that it has submitted or joined.
+   */
+  'delete-task': action({ task: TASK, child: [0], twice: [0, 0, 1] }, ({ client, operator }, { task, child, twice }) =>
     child === 1
       ? operator.withTask(client, task, (handle) => operator.deleteFirstChild(client, handle))
-      : operator.afterFinish(client, task, (handle) => client.change('delete', handle)),
+      : operator.afterFinish(client, task, (handle) =>
+          Promise.all(Array.from({ length: 1 + twice }, () => client.change('delete', handle))),
+        ),
   ),
 
   'move-task': action({ task: TASK, to: [1, 0, 2, 3] }, ({ client, operator }, { task, to }) =>
@@ -126,19 +150,23 @@ interface LimitRequest extends Pick<LimitChange, 'subject' | 'limit'> {
 export class Operator {
   readonly #cluster: Cluster;
   readonly #recorder: Recorder;
+  readonly #retainMax: number;
   readonly #tasks = new Map<string, { readonly taskId: TaskId; readonly job: Job }>();
-  /** The last action in line, by subject. The checkers could not tell apart two retries or changes that overlap. */
+  /** The last action in line, by subject. Each waits for the run that the one before it has begun. */
   readonly #lines = new Map<string, Promise<void>>();
 
-  constructor(cluster: Cluster, recorder: Recorder) {
+  constructor(cluster: Cluster, recorder: Recorder, { retainMax }: Setup) {
+    this.#retainMax = retainMax;
     this.#cluster = cluster;
     this.#recorder = recorder;
   }
 
   async submit(client: Client, job: Job): Promise<void> {
     const start = this.#recorder.now();
+    const options = buildOptions(job.args, job.lineage);
+    const tags = { ...options.tags, family: job.name };
     const task = await recordSubmission(this.#recorder, { job }, () =>
-      client.reeve.submit(toHandlerName(job.args), job, buildOptions(job.args, job.lineage)),
+      client.reeve.submit(toHandlerName(job.args), job, { ...options, tags }),
     );
     if (task === undefined || task.joined) return;
     client.recordSubmit(task, start);
@@ -154,6 +182,12 @@ export class Operator {
     return this.withTask(client, task, (handle) =>
       this.#inLine(handle.taskId, () => client.finished(handle).then(() => act(handle))),
     );
+  }
+
+  /** Whether the task is certain to exist. Without it, a filter would select its children on their own. */
+  isKept({ taskId }: TaskHandle): boolean {
+    const task = this.#recorder.ledger.tasks.get(taskId);
+    return task?.isDeleted === false && task.spec.retainMs === undefined && this.#retainMax === DEFAULT_SETUP.retainMax;
   }
 
   findChild(client: Client, { taskId }: TaskHandle): TaskHandle | undefined {

@@ -5,6 +5,7 @@ import {
   type Reeve,
   type RetryOptions,
   type RetryWorkflowOptions,
+  type StepSummary,
   type SubmitHandlerOptions,
   type TaskHandle,
   type TaskId,
@@ -13,6 +14,7 @@ import { changeTasks, getSession } from '@reeve/sdk/changing';
 import type { Call, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
+import { SimulationError } from '../simulation-error.ts';
 import type { Handlers } from './handlers.ts';
 
 /** Answers that a story may get in a healthy cluster, because it races with workers, retention and other stories. */
@@ -22,6 +24,8 @@ const EXPECTED_ERRORS = new Set([
   'task_not_resumable',
   'task_unknown',
   'key_taken',
+  // A change by filter has left out the task.
+  'not_selected',
 ]);
 
 export interface ClientOptions {
@@ -86,6 +90,41 @@ export class Client {
       Object.assign(call, { isFresh: options.fresh, fromStep: options.from });
       const { cleanUps } = await this.reeve.workflows.retry(task.taskId, options);
       Object.assign(call, { cleanUps: cleanUps.flatMap(({ taskId, step }) => (taskId === task.taskId ? step : [])) });
+    });
+  }
+
+  async readSteps(workflow: TaskHandle): Promise<readonly StepSummary[]> {
+    let steps: readonly StepSummary[] = [];
+    await this.#record('get', workflow, async (call) => {
+      ({ steps } = await this.reeve.workflows.get(workflow.taskId));
+      call.steps = steps;
+    });
+    return steps;
+  }
+
+  /** Changes a task by a filter for its tag `family`. Its descendants inherit that tag, and so match too. */
+  changeFamily(
+    method: 'cancel' | 'retry' | 'delete',
+    root: TaskHandle,
+    { force = false, fresh = false }: Pick<CancelOptions & RetryOptions, 'force' | 'fresh'>,
+  ): Promise<Call> {
+    const { tasks } = this.reeve;
+    const { ledger } = this.#options.recorder;
+    const filter = { tags: { family: ledger.tasks.get(root.taskId)?.spec.tags?.family ?? '' } };
+    // The clocks of the workers may be ahead.
+    const upTo = Date.now() + 60_000;
+    return this.#record(method, root, async (call) => {
+      Object.assign(call, { isForced: force, isFresh: fresh });
+      if (method === 'cancel') return void (await tasks.cancel(filter, { force, upTo }));
+      if (method === 'delete') return void (await tasks.delete(filter, { upTo }));
+      const runs = [...(ledger.tasks.get(root.taskId)?.runs ?? [])];
+      const { outcome = 'succeeded' } = runs.at(-1)?.status ?? {};
+      const state = ['failed', 'cancelled', 'lost'] as const;
+      // Otherwise the filter would select failed descendants without their root.
+      if (outcome !== 'succeeded')
+        await tasks.retry({ ...filter, state }, { fresh, upTo, includeOnce: true, includeCleanedUp: true });
+      if (ledger.tasks.get(root.taskId)?.runs.length === runs.length)
+        throw new SimulationError('not_selected', 'The filter has not selected the task.');
     });
   }
 

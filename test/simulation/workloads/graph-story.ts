@@ -1,47 +1,146 @@
 import { sleep } from '@reeve/base/timers';
-import { newTaskId } from '@reeve/sdk';
+import { newTaskId, type RetryWorkflowOptions, type StepSummary, type TaskHandle } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import type { Client } from './client.ts';
-import { generateGraph, REPLAYED_SHAPES_FROM, toHeldKey, toWorkflow, UNDO_SHAPES_FROM } from './graph.ts';
+import {
+  BRANCHING_SHAPES_FROM,
+  generateGraph,
+  REPLAYED_SHAPES_FROM,
+  toHeldKey,
+  toInput,
+  toWorkflow,
+  UNDO_SHAPES_FROM,
+} from './graph.ts';
+import { type Graph, isWait } from './graph-shape.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
-const SHAPES = Array.from({ length: 2 * UNDO_SHAPES_FROM }, (_, shape) => shape);
+const SHAPES = Array.from({ length: 4 * BRANCHING_SHAPES_FROM }, (_, shape) => shape);
 const RUNS_MAX = 6;
+const LOOKS_MAX = 8;
 
 /**
- * A generated workflow, which is retried until it succeeds. Runs count from 1: `cancelRun` is cancelled after `cancelMs`,
- * `freshRun` starts over, and `fromRun` starts from the step at `fromStep`. With `force=2`, the retry does not wait for
- * the forced cancellation, but is repeated until it is accepted.
+ * A generated workflow, which is retried until it succeeds. Runs count from 1.
+ *
+ * - `cancelRun` is cancelled after `cancelMs`. With `force=2`, the retry does not wait for the forced cancellation, but is
+ *   repeated until it is accepted.
+ * - `freshRun` starts over, and `fromRun` starts from the step at `fromStep`. Two calls at once begin `twiceRun`.
+ * - Before `byIdRun`, the task of a failed step is retried by its id. Before `deleteRun`, that of a succeeded step is deleted.
+ * - `lookMs` reads the states of the steps at that interval, and after each run.
+ * - `byFilter` cancels and retries by a tag that the whole family has, and in the end deletes the family.
  */
 export const graphStory = story(
   {
     shape: SHAPES,
-    cancelRun: [0, 1, 1, 2, 2, 3],
+    cancelRun: [0, 0, 1, 1, 2, 2, 3],
     cancelMs: [5, 30, 80, 200, 400],
     force: [0, 0, 1, 2],
     freshRun: [0, 0, 0, 2, 3],
     fromRun: [0, 0, 2, 3],
     fromStep: [0, 1, 2],
+    twiceRun: [0, 0, 2, 3],
+    byIdRun: [0, 2, 2, 3],
+    deleteRun: [0, 0, 0, 0, 2, 3],
+    lookMs: [0, 20, 60, 150, 400],
+    byFilter: [0, 0, 0, 1],
   },
-  async (client, { shape, cancelRun, cancelMs, force, freshRun, fromRun, fromStep }) => {
+  async (client, params) => {
+    const { shape, cancelRun, cancelMs, force, freshRun, fromRun, lookMs, byFilter } = params;
     const [id, graph] = [newTaskId(), generateGraph(shape)];
     const isReplayed = shape >= REPLAYED_SHAPES_FROM && shape < UNDO_SHAPES_FROM;
     const holder = isReplayed && (await client.reeve.submit('work', { ms: 1_000 }, { unique: toHeldKey(id) }));
-    const payload = { workflow: toWorkflow(graph, id), input: { shape } };
-    // A submit reports the steps that can never run. Earlier releases accept them, so workers still meet such workflows.
-    const workflow = JSON.stringify(graph).includes('"unsuccessful"')
-      ? await client.reeve.submit('workflow:graph', payload, { id })
-      : await client.reeve.workflows.submit('graph', payload.workflow, payload.input, { id });
-    const from = graph.nodes.filter(({ kind }) => kind !== 'sleep' && kind !== 'skipped')[fromStep]?.name;
+    const workflow = await submit(client, { id, graph, shape, byFilter });
+    const family = { client, graph, workflow };
     for (let run = 1; run <= RUNS_MAX; run += 1) {
       if (holder && run > 1) await client.finished(holder);
-      const options = { fresh: run === freshRun, from: run === fromRun ? from : undefined };
-      while (run > 1 && (await client.retryWorkflow(workflow, options)).error === 'task_not_finished') await sleep(2);
-      if (run === cancelRun) await sleep(cancelMs).then(() => client.call('cancel', workflow, { force: force > 0 }));
-      if (run === cancelRun && force === 2) continue;
-      const { status } = await client.finished(workflow);
-      if (status?.outcome === 'succeeded' && run >= Math.max(freshRun, fromRun)) return;
+      if (run > 1) await retry(family, { ...params, run });
+      if (run === cancelRun) {
+        await sleep(cancelMs);
+        const options = { force: force > 0 };
+        await (byFilter ? client.changeFamily('cancel', workflow, options) : client.call('cancel', workflow, options));
+        if (force === 2) continue;
+      }
+      const finished = client.finished(workflow);
+      if (lookMs > 0) await watch(family, { finished, lookMs });
+      const { status } = await finished;
+      if (status?.outcome === 'succeeded' && run >= Math.max(freshRun, fromRun)) break;
     }
+    if (byFilter) await client.changeFamily('delete', workflow, {});
   },
 );
+
+interface Family {
+  readonly client: Client;
+  readonly graph: Graph;
+  readonly workflow: TaskHandle;
+}
+
+interface Submission {
+  readonly id: string;
+  readonly graph: Graph;
+  readonly shape: number;
+  readonly byFilter: number;
+}
+
+function submit({ reeve }: Client, { id, graph, shape, byFilter }: Submission): Promise<TaskHandle> {
+  const payload = { workflow: toWorkflow(graph, id), input: { shape, ...toInput(graph) } };
+  const options = { id, ...(byFilter === 1 && { tags: { family: id } }) };
+  // A submit reports the steps that can never run. Earlier releases accept them, so workers still meet such workflows.
+  return /"(unsuccessful|skipped|version)"/.test(JSON.stringify(graph))
+    ? reeve.submit('workflow:graph', payload, options)
+    : reeve.workflows.submit('graph', payload.workflow, payload.input, options);
+}
+
+async function watch(
+  { client, workflow }: Family,
+  { finished, lookMs }: { readonly finished: Promise<unknown>; readonly lookMs: number },
+): Promise<void> {
+  const isOver = finished.then(() => true);
+  for (let looks = 0; looks < LOOKS_MAX && !(await Promise.race([isOver, sleep(lookMs)])); looks += 1)
+    await client.readSteps(workflow);
+  await finished;
+  await client.readSteps(workflow);
+}
+
+async function retry(family: Family, params: Readonly<Record<string, number>>): Promise<void> {
+  const { client, graph, workflow } = family;
+  const { run, freshRun, fromRun, fromStep = 0, twiceRun, byIdRun, deleteRun, byFilter } = params;
+  const from = run === fromRun ? graph.nodes.filter((node) => !isWait(node))[fromStep]?.name : undefined;
+  if (run === byIdRun) await retryFailedStep(family);
+  if (run === deleteRun) await deleteSucceededStep(family);
+  const fresh = run === freshRun;
+  const isSelected = byFilter === 1 && from === undefined;
+  if (isSelected && (await client.changeFamily('retry', workflow, { fresh })).error === undefined) return;
+  const calls = run === twiceRun && from === undefined ? 2 : 1;
+  const retryUntilAccepted = async (options: RetryWorkflowOptions) => {
+    for (; ; await sleep(2)) {
+      const answers = await Promise.all(Array.from({ length: calls }, () => client.retryWorkflow(workflow, options)));
+      const errors = answers.map(({ error }) => error);
+      if (errors.some((error) => error !== 'task_not_finished')) return errors;
+    }
+  };
+  const errors = await retryUntilAccepted({ fresh, from });
+  if (errors.includes('task_not_resumable') && !errors.includes(undefined)) await retryUntilAccepted({ fresh: true });
+}
+
+async function retryFailedStep(family: Family): Promise<void> {
+  const task = await findStepTask(family, 'failed');
+  if (task === undefined) return;
+  await family.client.call('retry', task);
+  await family.client.finished(task);
+}
+
+async function deleteSucceededStep(family: Family): Promise<void> {
+  const task = await findStepTask(family, 'succeeded');
+  if (task !== undefined) await family.client.change('delete', task);
+}
+
+/** Leaves out nested workflows and undone steps, whose retry by id needs `fresh`. */
+async function findStepTask(family: Family, wanted: StepSummary['state']): Promise<TaskHandle | undefined> {
+  const { client, graph, workflow } = family;
+  await client.finished(workflow);
+  const names = graph.nodes.flatMap(({ name, inner, undo }) => ((inner ?? undo) === undefined ? name : []));
+  const steps = await client.readSteps(workflow);
+  const { taskId } = steps.find(({ name, state, taskId }) => state === wanted && taskId && names.includes(name)) ?? {};
+  return taskId && client.reeve.task(taskId);
+}

@@ -1,27 +1,8 @@
 import type { WorkflowDefinition } from '@reeve/sdk';
 import { SeededRandom } from '@reeve/simulator';
 import type { Payload } from '../history.ts';
-
-/** A generated workflow, in the form in which the checker knows it. */
-export interface Graph {
-  readonly onFailure: 'stop' | 'cancel' | 'continue';
-  readonly nodes: readonly GraphNode[];
-}
-
-export interface GraphNode {
-  readonly name: string;
-  /** `each` and `shards` run two parts at once, and `durable` runs them as consecutive children. `skipped` has a false condition. */
-  readonly kind: 'task' | 'each' | 'shards' | 'durable' | 'sleep' | 'skipped' | 'nested';
-  readonly after: readonly string[];
-  readonly run: 'succeeded' | 'finished' | 'unsuccessful';
-  readonly option: keyof ReturnType<typeof listOptions>;
-  readonly ms: number;
-  /** Its last part fails in this many runs of the outermost workflow. */
-  readonly failingRuns: number;
-  readonly inner?: Graph;
-  /** Its undo step, which is named by `toUndoName`. */
-  readonly undo?: Pick<GraphNode, 'ms' | 'failingRuns'>;
-}
+import { addBranches } from './graph-branches.ts';
+import { type Graph, type GraphNode, isWait, mayFail, type Read, type Test, toUndoName } from './graph-shape.ts';
 
 export const FAILING_RUNS_MAX = 2;
 const DEPTH_MAX = 2;
@@ -29,7 +10,8 @@ const DEPTH_MAX = 2;
 export const REPLAYED_SHAPES_FROM = 10_000;
 /** From this shape on, steps have undo steps instead. */
 export const UNDO_SHAPES_FROM = 15_000;
-export const toUndoName = (name: string) => `${name}-undo`;
+/** From this shape on, workflows branch, and every third has undo steps too. */
+export const BRANCHING_SHAPES_FROM = 30_000;
 /** Another task holds this deduplication key during the first second of a workflow. */
 export const toHeldKey = (path: string) => `held-${path.split('/')[0]}`;
 
@@ -38,6 +20,10 @@ export function generateGraph(shape: number): Graph {
   const random = new SeededRandom(shape, 'graph');
   const graph = drawGraph(random, 0);
   if (shape < REPLAYED_SHAPES_FROM) return graph;
+  if (shape >= BRANCHING_SHAPES_FROM) {
+    const branching = addBranches(graph, random);
+    return shape % 3 === 0 ? addUndoSteps(branching, random) : branching;
+  }
   if (shape >= UNDO_SHAPES_FROM) return addUndoSteps(graph, random);
   const plain = graph.nodes.filter(({ run }) => run === 'succeeded');
   const [refused, skipped] = [random.pick(plain), random.pick(plain)];
@@ -52,11 +38,13 @@ export function generateGraph(shape: number): Graph {
 
 function addUndoSteps(graph: Graph, random: SeededRandom): Graph {
   const nodes = graph.nodes.map((node): GraphNode => {
-    const undo = { ms: random.pick([1, 20, 150, 150, 2_300]), failingRuns: random.pick([0, 0, 0, 0, 1, 2]) };
+    const drawn = { ms: random.pick([1, 20, 150, 150, 2_300]), failingRuns: random.pick([0, 0, 0, 0, 1, 2]) };
+    // A failed undo fails its step without a task. The checkers could not see that such a failure was tolerated.
+    const undo = mayFail(graph, node) || node.failuresMax ? { ...drawn, failingRuns: 0 } : drawn;
     return {
       ...node,
       ...(node.inner && { inner: addUndoSteps(node.inner, random) }),
-      ...(node.kind !== 'sleep' && random.happens(0.6) && { undo }),
+      ...(!isWait(node) && random.happens(0.6) && { undo }),
     };
   });
   return { ...graph, nodes };
@@ -84,10 +72,12 @@ function drawGraph(random: SeededRandom, depth: number): Graph {
 }
 
 /** @param path the id of the outermost workflow and the names of the enclosing steps, joined with `/` */
-export function toWorkflow({ onFailure, nodes }: Graph, path: string): WorkflowDefinition {
+export function toWorkflow({ onFailure, version, nodes }: Graph, path: string): WorkflowDefinition {
   const steps = nodes.map((node) => {
-    const { name, after, run } = node;
-    return [name, { ...(after.length > 0 && { after, run }), ...toStep(node, `${path}/${name}`) }];
+    const { name, after, run, afterAny, fallbackFor, allowFailure, failuresMax, when } = node;
+    const flow = Object.entries({ afterAny, fallbackFor, allowFailure, failuresMax, when: when && toCondition(when) });
+    const given = Object.fromEntries(flow.filter(([, value]) => value !== undefined));
+    return [name, { ...(after.length > 0 && { after, run }), ...given, ...toStep(node, `${path}/${name}`) }];
   });
   const undoSteps = nodes.flatMap(({ name, kind, undo }) => {
     const payload = {
@@ -97,22 +87,47 @@ export function toWorkflow({ onFailure, nodes }: Graph, path: string): WorkflowD
     };
     return undo === undefined ? [] : [[toUndoName(name), { undoes: name, task: { handler: 'work', payload } }]];
   });
-  return { onFailure, steps: Object.fromEntries([...steps, ...undoSteps]) };
+  return { ...(version && { version }), onFailure, steps: Object.fromEntries([...steps, ...undoSteps]) };
 }
 
-function toStep({ kind, option, ms, failingRuns, inner }: GraphNode, node: string): object {
-  if (kind === 'sleep') return { sleep: ms };
+/** The input that the steps of a workflow read. */
+export function toInput({ version }: Graph): object | undefined {
+  return version && { yes: true, no: false, parts: [0, 1], lanes: 2, host: 'w1' };
+}
+
+function toStep({ kind, option, ms, failingRuns, inner, reads, readsInput }: GraphNode, node: string): object {
+  const waitMs = readsInput ? { $from: 'input.waitMs', default: ms } : ms;
+  if (kind === 'sleep') return { sleep: waitMs };
+  if (kind === 'timeout') return { signal: 'never', timeout: waitMs };
   if (kind === 'skipped') return { sleep: ms, when: { value: 1, equals: 2 } };
-  const payload: Payload = { node, ms, failingRuns };
+  const payload: Payload = { node, ms, failingRuns, ...(reads && { saw: reads.map(toReference) }) };
   const part = { $from: 'item' };
-  const options = listOptions(node)[option];
+  const options = {
+    ...listOptions(node)[option],
+    ...(readsInput && { on: { 'reeve.host': { $from: 'input.host' } } }),
+  };
   const task = { handler: kind === 'durable' ? 'stages' : 'work', payload, ...options };
-  if (inner !== undefined)
-    return { task: { ...task, handler: 'workflow:inner', payload: { workflow: toWorkflow(inner, node) } } };
+  if (inner !== undefined) {
+    const run = { workflow: toWorkflow(inner, node), ...(inner.version && { input: { $from: 'input' } }) };
+    return { task: { ...task, handler: 'workflow:inner', payload: run } };
+  }
   if (kind === 'shards') return { task: { ...task, shards: 2 } };
   if (kind !== 'each') return { task };
   const unique = option === 'unique' && { unique: { $concat: [node, part] } };
-  return { each: [0, 1], task: { ...task, payload: { ...payload, part }, ...unique } };
+  const items = readsInput ? { each: { $from: 'input.parts' }, parallel: { $from: 'input.lanes' } } : { each: [0, 1] };
+  return { ...items, task: { ...task, payload: { ...payload, part }, ...unique } };
+}
+
+function toReference({ from: [first, ...others], isOptional = false }: Read): object {
+  if (others.length > 0) return { $from: first, default: toReference({ from: others, isOptional }) };
+  return { $from: first, ...(isOptional && { default: null }) };
+}
+
+function toCondition(test: Test): object {
+  if ('holds' in test) return { value: { $from: test.holds ? 'input.yes' : 'input.no' }, equals: true };
+  if ('step' in test) return { value: { $from: `steps.${test.step}.outcome` }, equals: test.is };
+  if ('not' in test) return { not: toCondition(test.not) };
+  return 'all' in test ? { all: test.all.map(toCondition) } : { any: test.any.map(toCondition) };
 }
 
 function listOptions(path: string) {

@@ -1,0 +1,53 @@
+/* Generated workflows: the runs of their tasks, by step. */
+
+import type { Call } from '../history.ts';
+import { groupBy } from './groups.ts';
+import { type Run, readHandler, type Task } from './task.ts';
+
+/** The runs of the tasks of each step and item, oldest first, by a path such as `/b/a#1`. The root is `#`. */
+export type StepRuns = ReadonlyMap<string, readonly Run[]>;
+
+export interface Subject {
+  readonly root: Task;
+  /** The calls about the root. */
+  readonly calls: readonly Call[];
+  /** The retries of its descendants by their ids. */
+  readonly stepRetries: readonly Call[];
+  readonly stepRuns: StepRuns;
+}
+
+export const startOf = ({ start }: Run | Call) => start.position;
+export const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
+export const hasBegun = ({ status, claims }: Run) => (status?.attempts ?? claims.length) > 0;
+export const findLatest = (runs: readonly Run[], before: number) => runs.findLast((run) => startOf(run) < before);
+export const startsWithin = (from: number, to: number) => (one: Run | Call) => from < startOf(one) && startOf(one) < to;
+
+export function groupStepRuns(root: Task, tasks: ReadonlyMap<string, Task>): StepRuns {
+  const findPath = (task: Task): string | undefined => {
+    if (task === root) return '';
+    const parent = tasks.get(task.spec.parent ?? '');
+    const outer = parent && /^workflow:(graph|inner)$/.test(readHandler(parent) ?? '') ? findPath(parent) : undefined;
+    return outer === undefined ? undefined : `${outer}/${task.spec.tags?.step}`;
+  };
+  const groups = groupBy(tasks.values(), (task) => {
+    const path = findPath(task);
+    return path === undefined ? undefined : `${path}#${task.spec.tags?.item ?? ''}`;
+  });
+  const sortRuns = (group: readonly Task[]) =>
+    group.flatMap(({ runs }) => runs).sort((a, b) => startOf(a) - startOf(b));
+  return new Map([...groups].map(([path, group]) => [path, sortRuns(group)]));
+}
+
+/** Whether the run is part of the retry of a step by its id, which comes between two runs of the root. */
+export function isRetriedById(run: Run, { root, stepRetries }: Subject): boolean {
+  const endedAt = endOf(findLatest(root.runs, startOf(run)) as Run);
+  return stepRetries.some(startsWithin(endedAt, startOf(run)));
+}
+
+/** Whether the run of a workflow has ended without its worker, which then neither awaits its steps nor cleans up. */
+export function isForcedOrLost(run: Run, { root, calls }: Subject): boolean {
+  const { outcome } = run.status ?? {};
+  const from = startOf(findLatest(root.runs, startOf(run) + 1) as Run);
+  const isForced = calls.some((call) => call.isForced && startsWithin(from, endOf(run))(call));
+  return outcome === 'lost' || (isForced && outcome !== 'succeeded');
+}

@@ -1,0 +1,107 @@
+/* Generated workflows: compares the steps that ran, their payloads, and what `workflows.get()` showed with the model. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Call } from '../history.ts';
+import type { Graph, GraphNode } from '../workloads/graph-shape.ts';
+import { type Frame, GraphModel, isDue, isSkipped, listItems, type StepState, type World } from './graph-model.ts';
+import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import type { Run } from './task.ts';
+
+interface Context extends Subject {
+  readonly model: GraphModel;
+  /** The nested steps that lead to the workflow. */
+  readonly steps: readonly GraphNode[];
+}
+
+type Shown = NonNullable<Call['steps']>[number];
+
+const describe = (worlds: readonly World[]) =>
+  worlds.map((world) => [...world].map(([name, { is }]) => `${name} ${is}`).join(', ')).join('; or ');
+
+export function* checkSteps(graph: Graph, subject: Subject): Generator<string> {
+  const context = { ...subject, model: new GraphModel(graph, subject), steps: [] };
+  yield* checkWorkflow(graph, context);
+  for (const call of subject.calls) if (call.steps !== undefined) yield* checkReport(call, context);
+}
+
+function* checkWorkflow({ nodes }: Graph, context: Context): Generator<string> {
+  const { steps, stepRuns } = context;
+  const path = steps.map(({ name }) => `/${name}`).join('');
+  for (const node of nodes) {
+    for (const item of listItems(node))
+      for (const run of stepRuns.get(`${path}/${node.name}#${item}`) ?? [])
+        if (!isRetriedById(run, context)) yield* checkStart({ node, item, run }, context);
+    if (node.inner !== undefined) yield* checkWorkflow(node.inner, { ...context, steps: [...steps, node] });
+  }
+  for (const run of stepRuns.get(`${path}#`) ?? []) if (run.end !== undefined) yield* checkEnd(run, context);
+}
+
+interface Start {
+  readonly node: GraphNode;
+  readonly item: string;
+  readonly run: Run;
+}
+
+function* checkStart({ node, item, run }: Start, { model, steps }: Context): Generator<string> {
+  const frame = model.findFrame(steps, startOf(run));
+  const name = `${frame.path}/${node.name}#${item}`;
+  const all = model.listWorlds(frame);
+  const worlds = all.filter((world) => isDue(world.get(node.name) as StepState));
+  if (worlds.length === 0) return yield `${name} started out of turn: ${describe(all)}`;
+  const previous = model.listRuns(frame, node.name, item).at(-1);
+  if (previous !== undefined && worlds.every((world) => model.isKept(frame, node, { run: previous, world })))
+    yield `${name} ran again, although it had ${previous.status?.outcome} for good`;
+  const { work } = run.specs[0]?.spec ?? {};
+  const { saw } = (work?.kind === 'handler' ? work.payload : {}) as { readonly saw?: unknown };
+  const expected = worlds.map((world) =>
+    node.reads?.map(({ from }) => from.map((other) => world.get(other)?.result).find(Boolean) ?? null),
+  );
+  if (!expected.some((values) => isDeepStrictEqual(values, saw)))
+    yield `${name} got ${JSON.stringify(saw)} instead of the results ${JSON.stringify(expected[0])}`;
+}
+
+function* checkEnd(run: Run, context: Context): Generator<string> {
+  const { model, steps } = context;
+  if (isForcedOrLost(run, context) || !hasBegun(run)) return;
+  const frame = model.findFrame(steps, endOf(run));
+  const worlds = model.listWorlds(frame);
+  const { outcome } = run.status ?? {};
+  if (!worlds.some((world) => canEnd(frame, world, outcome)))
+    yield `a run of ${frame.path || 'the workflow'} ${outcome} with these steps: ${describe(worlds)}`;
+}
+
+function canEnd({ graph }: Frame, world: World, outcome: string | undefined): boolean {
+  const select = (...states: readonly StepState['is'][]) =>
+    graph.nodes.filter(({ name }) => states.includes((world.get(name) as StepState).is));
+  if (select('open', 'running').length > 0 || select('stopped').some(({ run }) => run !== 'succeeded')) return false;
+  if (outcome === 'cancelled') return true;
+  if (outcome === 'succeeded') return select('failed', 'stopped').length === 0;
+  return select('failed').length > 0 && (graph.onFailure !== 'continue' || select('stopped').length === 0);
+}
+
+function* checkReport(call: Call, context: Context): Generator<string> {
+  const { root, model, calls } = context;
+  const [from, to] = [startOf(call), call.end?.position ?? 0];
+  const run = root.runs.findLast((one) => startOf(one) < to) as Run;
+  if (startOf(run) > from) return;
+  const shown = new Map(call.steps?.map((step) => [step.name, step]));
+  const text = call.steps?.map(({ name, state, why }) => `${name} ${why ?? state}`).join(', ');
+  // During a run, and after a retry that succeeds, the states are inferred from the tasks of all runs.
+  if (endOf(run) > from || (run.isRetry && run.status?.outcome === 'succeeded')) return;
+  // The steps of such a run have no final states, and a retry by id changes them afterwards.
+  if (isForcedOrLost(run, context) || !hasBegun(run)) return;
+  if (calls.some((other) => other.method === 'delete' && startsWithin(endOf(run), to)(other))) return;
+  if ([...context.stepRuns.values()].flat().some(startsWithin(endOf(run), to))) return;
+  const frame = model.findFrame([], endOf(run));
+  const worlds = model.listWorlds(frame).filter((world) => canEnd(frame, world, run.status?.outcome));
+  const isShown = (world: World) => [...world].every(([name, state]) => matches(shown.get(name), state));
+  if (worlds.length > 0 && !worlds.some(isShown))
+    yield `get() showed ${text} after a run that ${run.status?.outcome} with ${describe(worlds)}`;
+}
+
+function matches(shown: Shown | undefined, expected: StepState): boolean {
+  const { is } = expected;
+  if (!isSkipped(expected)) return shown?.state === (is === 'allowed' ? 'failed' : is);
+  const reasons = { stopped: ['stopped'], blocked: ['upstream_failed'] }[is as string];
+  return (reasons ?? ['condition', 'not_needed', 'upstream_skipped']).includes(shown?.why ?? '');
+}

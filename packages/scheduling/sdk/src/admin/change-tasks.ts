@@ -176,7 +176,7 @@ async function findArchived({ session, taskIds, order, signal }: Step): Promise<
   const paths = taskIds.map((taskId) => layout.task(taskId));
   const exists = await connection.run((client, request) => existAll(client, paths, request), { signal });
   const archived = taskIds.filter((_, at) => exists[at] !== true);
-  const runs = await history.get(archived, { signal }).catch(ignoreCodes('history_unavailable'));
+  const runs = await history.getOutlines(archived, { signal }).catch(ignoreCodes('history_unavailable'));
   return archived.filter((taskId) => (runs?.get(taskId)?.status.finishedAt ?? 0) <= finishedUntil);
 }
 

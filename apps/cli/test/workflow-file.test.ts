@@ -45,6 +45,21 @@ test.each<[string, object]>([
   expect(Object.values(workflow.steps)).toMatchObject([expected]);
 });
 
+test('readWorkflow() reads the names and nested conditions of version 3 as they are written', async () => {
+  const steps = `
+  '01': { sleep: { $from: input.wait } }
+  b: { fallbackFor: 01, task: { argv: [ls], on: { zone: { $from: input.zone } } } }
+  c: { afterAny: [01, b], when: { any: [{ not: { value: { $from: input.n }, equals: 7 } }] }, sleep: 1s }`;
+  const { workflow } = await read(fileWith(`version: 3\nsteps:${steps}`));
+  expect(workflow).toMatchObject({
+    version: 3,
+    steps: {
+      b: { fallbackFor: '01', task: { on: { zone: { $from: 'input.zone' } } } },
+      c: { afterAny: ['01', 'b'], when: { any: [{ not: { equals: 7 } }] } },
+    },
+  });
+});
+
 test.each([
   ['{ argv: [ls, { $from: input }], timout: 5s }', 'Unknown task option "timout"'],
   ['{ argv: [ls], unique: { key: { $from: input }, for: 5s } }', 'Unknown task option "for"'],

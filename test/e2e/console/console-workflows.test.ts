@@ -129,6 +129,23 @@ describe('a workflow over HTTP', () => {
       expect(await send(body, 'b')).toMatchObject({ status: 400, detail: expect.stringContaining(detail) });
   });
 
+  test('branches in version 3, and gets a warning without a version', async () => {
+    const task = { handler: 'work' };
+    const steps = { backup: { when: { value: 1, equals: 2 }, task }, purge: { after: 'backup', task } };
+    expect(await it.ask('/workflows', { name: 'purge', workflow: { steps } })).toMatchObject({
+      warnings: [expect.stringContaining('Step purge also runs when backup is skipped')],
+    });
+    const joined = { ...steps, check: { task }, report: { afterAny: ['purge', 'check'], task } };
+    const request = { name: 'purge', workflow: { version: 3, steps: joined } };
+    const { taskId } = await it.ask<{ readonly taskId: string }>('/workflows', request);
+    await stepsAre(taskId, [
+      { why: 'condition' },
+      { why: 'upstream_skipped', message: 'it needs backup, which has not succeeded' },
+      { state: 'succeeded' },
+      { state: 'succeeded', afterAny: ['purge', 'check'] },
+    ]);
+  });
+
   test('is not found under an ordinary or unknown task id', async () => {
     const { taskId } = await it.ask('/tasks', { handler: 'work' });
     expect(await it.ask(`/workflows/${taskId}`)).toMatchObject({

@@ -13,7 +13,8 @@ import { type PathSegment, readYaml, type ScalarKind } from './yaml.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-const EXAMPLE = `steps:
+const EXAMPLE = `version: 3
+steps:
   list:
     task: { handler: listFiles }
   resize:
@@ -76,10 +77,10 @@ function classifyInWorkflow([top, , field, ...rest]: readonly PathSegment[]): Sc
   if (top?.key === 'result') return 'data';
   if (top?.key !== 'steps' || field === undefined) return 'setting';
   if (field.key === 'task') return classifyInTask(rest);
-  if (['envFrom', 'after', 'undoes', 'signal'].includes(field.key)) return 'text';
+  if (['envFrom', 'after', 'afterAny', 'fallbackFor', 'undoes', 'signal'].includes(field.key)) return 'text';
   // A command receives its items as strings anyway.
   if (field.key === 'each') return field.sibling('task', 'handler') === undefined ? 'item' : 'data';
-  return field.key === 'when' && (rest[0]?.key === 'value' || rest[0]?.key === 'equals') ? 'data' : 'setting';
+  return field.key === 'when' && rest.some(({ key }) => key === 'value' || key === 'equals') ? 'data' : 'setting';
 }
 
 /** If a task is a workflow, converts the tasks of its steps from the file format. @throws CliError `input_invalid` */

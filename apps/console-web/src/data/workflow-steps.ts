@@ -17,8 +17,16 @@ export function stepStatus(step: WorkflowStep): Status {
   return step.state === 'failed' && countStepTasks(step) === 1 && only !== undefined ? only : step.state;
 }
 
-/** Says that a step undoes another, or has been undone. */
-export function describeUndo({ undoes, undone }: WorkflowStep): string | undefined {
+/** Says that a step undoes or replaces another, or has been undone. */
+export function describeRole({ undoes, undone, fallbackFor }: WorkflowStep): string | undefined {
   if (undoes !== undefined) return `undoes ${undoes}`;
-  return undone ? 'undone' : undefined;
+  if (undone) return 'undone';
+  return fallbackFor && `fallback for ${fallbackFor}`;
+}
+
+export function describeDependencies({ after, afterAny = [], fallbackFor, undoes }: WorkflowStep): string {
+  if (undoes !== undefined) return `undoes ${undoes}`;
+  const others = after.filter((name) => name !== fallbackFor && !afterAny.includes(name));
+  const awaited = [afterAny.join(' or '), ...others].filter(Boolean).join(', ');
+  return [fallbackFor && `fallback for ${fallbackFor}`, awaited && `after ${awaited}`].filter(Boolean).join(', ');
 }

@@ -24,6 +24,7 @@ import {
 import { useQuery } from '../data/use-query.ts';
 
 const EXAMPLE_WORKFLOW = `{
+  "version": 3,
   "steps": {
     "first": { "task": { "handler": "…", "payload": { "$from": "input" } } },
     "second": { "task": { "handler": "…" }, "after": "first" }

@@ -14,7 +14,7 @@ import { countOf, statusFilter, statusOf, TASK_STATUSES, type TaskStatus } from 
 import { usePreviews } from '../data/use-previews.ts';
 import { useQuery } from '../data/use-query.ts';
 import { CHILDREN_PER_PAGE, type Run, useRun } from '../data/use-run.ts';
-import { countStepTasks, describeUndo, isWaitStep, stepStatus } from '../data/workflow-steps.ts';
+import { countStepTasks, describeRole, isWaitStep, stepStatus } from '../data/workflow-steps.ts';
 import { EventRow } from './event-row.tsx';
 import { TimelineRow, WideRow } from './timeline.tsx';
 
@@ -239,7 +239,7 @@ function StepRow({ step, run: { task, workflow }, depth, stepAction }: StepProps
         )
       }
       action={!isWait && !step.undoes && stepAction?.(name)}
-      note={signals === undefined ? (message ?? describeUndo(step)) : `waits for ${signals.join(' or ')}`}
+      note={signals === undefined ? (message ?? describeRole(step)) : `waits for ${signals.join(' or ')}`}
       badge={<StatusBadge is={status} />}
       period={
         startedAt === undefined

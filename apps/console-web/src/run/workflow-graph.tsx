@@ -5,7 +5,7 @@ import { durationText, numberText } from '../components/text/format.ts';
 import { StatusIcon } from '../components/text/status.tsx';
 import { type Filter, tasksHref } from '../data/address.ts';
 import type { Run } from '../data/use-run.ts';
-import { countStepTasks, describeUndo, stepStatus } from '../data/workflow-steps.ts';
+import { countStepTasks, describeDependencies, describeRole, stepStatus } from '../data/workflow-steps.ts';
 
 const NODE = { width: 168, height: 54 };
 const MARGIN = 2;
@@ -25,14 +25,8 @@ export function WorkflowGraph({ run, steps }: { readonly run: Run; readonly step
           <marker id="arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
             <path d="M0 0L8 4L0 8z" />
           </marker>
-          {edges.map(({ path, isUndo }) => (
-            <path
-              key={path}
-              class="edge"
-              stroke-dasharray={isUndo ? '4 3' : undefined}
-              d={path}
-              marker-end="url(#arrow)"
-            />
+          {edges.map(({ path, dashes }) => (
+            <path key={path} class="edge" stroke-dasharray={dashes} d={path} marker-end="url(#arrow)" />
           ))}
         </svg>
         <ul>
@@ -58,25 +52,24 @@ interface NodeProps {
 }
 
 function Node({ step, filter, centre: { x, y } = { x: 0, y: 0 } }: NodeProps) {
-  const { name, after, undoes, undone, taskId, startedAt, finishedAt, tasks } = step;
+  const { name, after, mayFail, undone, taskId, startedAt, finishedAt, tasks } = step;
   const count = countStepTasks(step);
   const status = stepStatus(step);
   const word = status === 'open' ? 'pending' : status;
   const href = count > 1 ? tasksHref(filter) : taskId && `/tasks/${taskId}`;
   const took = startedAt !== undefined && finishedAt !== undefined ? durationText(finishedAt - startedAt) : undefined;
   const extra = count > 1 ? `${numberText(tasks.succeeded ?? 0)} of ${numberText(count)}` : took;
+  const remark = undone ? 'undone' : step.state === 'failed' && mayFail ? 'allowed' : extra;
   const box = { left: x - NODE.width / 2, top: y - NODE.height / 2, ...NODE };
   const style = Object.fromEntries(Object.entries(box).map(([side, pixels]) => [side, `${pixels}px`]));
   return (
-    <li class="node" data-status={status} style={style} title={step.message ?? describeUndo(step) ?? name}>
+    <li class="node" data-status={status} style={style} title={step.message ?? describeRole(step) ?? name}>
       <strong>{href === undefined ? name : <a href={href}>{name}</a>}</strong>
       <span class="subtext">
         <StatusIcon is={status} /> {word}
-        {undone ? ' · undone' : extra && ` · ${extra}`}
+        {remark && ` · ${remark}`}
       </span>
-      {after.length > 0 && (
-        <span class="visually-hidden">, {undoes ? `undoes ${undoes}` : `after ${after.join(', ')}`}</span>
-      )}
+      {after.length > 0 && <span class="visually-hidden">, {describeDependencies(step)}</span>}
     </li>
   );
 }
@@ -93,11 +86,15 @@ function layOut(steps: readonly WorkflowStep[]) {
   const ids = new Map(steps.map(({ name }, at) => [name, `step${at}`]));
   const idOf = (name: string) => ids.get(name) ?? '';
   for (const { name } of steps) graph.setNode(idOf(name), { ...NODE });
-  for (const { name, after, undoes } of steps)
-    for (const before of undoes ? [undoes] : after) graph.setEdge(idOf(before), idOf(name), {});
+  const dashes = new Map<string, string | undefined>();
+  for (const step of steps) {
+    for (const before of step.undoes ? [step.undoes] : step.after) {
+      graph.setEdge(idOf(before), idOf(step.name), {});
+      dashes.set(`${idOf(before)} ${idOf(step.name)}`, chooseDashes(step, before));
+    }
+  }
   layout(graph);
-  const undoIds = new Set<string | undefined>(steps.flatMap(({ name, undoes }) => (undoes ? idOf(name) : [])));
-  const targets = graph.edges().map(({ w }) => w);
+  const styles = graph.edges().map(({ v, w }) => dashes.get(`${v} ${w}`));
   const centreOf = (id: string): Point => graph.node(id) as Point;
   const routes = graph.edges().map((edge) => {
     // Every second point lies in a column of nodes. Passing it horizontally keeps the edge clear of them.
@@ -112,10 +109,16 @@ function layOut(steps: readonly WorkflowStep[]) {
   const shift = ({ x, y }: Point): Point => ({ x, y: y - top });
   return {
     nodes: new Map(steps.map(({ name }) => [name, shift(centreOf(idOf(name)))])),
-    edges: routes.map((route, at) => ({ path: toPath(route.map(shift)), isUndo: undoIds.has(targets[at]) })),
+    edges: routes.map((route, at) => ({ path: toPath(route.map(shift)), dashes: styles[at] })),
     width,
     height: bottom - top,
   };
+}
+
+/** An edge that is followed after a failure is dashed, and one of several alternatives is dotted. */
+function chooseDashes({ undoes, fallbackFor, afterAny }: WorkflowStep, before: string): string | undefined {
+  if (before === undoes || before === fallbackFor) return '4 3';
+  return afterAny?.includes(before) ? '1 3' : undefined;
 }
 
 /** Joins the centres of consecutive columns with curves that stay in the gaps between the columns. */

@@ -91,16 +91,23 @@ function buildColumns({ colors }: Output): readonly Column<StepSummary>[] {
   };
   return [
     { head: 'STEP', text: ({ name }) => name },
-    {
-      head: 'AFTER',
-      text: ({ after, undoes }) => (undoes ? `undoes ${undoes}` : after.join(', ') || '-'),
-      widthMax: 30,
-    },
-    { head: 'STATE', text: ({ state, undone }) => (undone ? `${state}, undone` : state), paint },
+    { head: 'AFTER', text: formatDependencies, widthMax: 30 },
+    { head: 'STATE', text: formatState, paint },
     { head: 'TOOK', text: formatElapsed, align: 'right' },
     { head: 'TASKS', text: formatTasks },
     { head: 'NOTE', text: formatNote },
   ];
+}
+
+function formatDependencies({ after, afterAny = [], fallbackFor, undoes }: StepSummary): string {
+  if (undoes !== undefined) return `undoes ${undoes}`;
+  const others = after.filter((name) => name !== fallbackFor && !afterAny.includes(name));
+  const parts = [fallbackFor && `fallback for ${fallbackFor}`, afterAny.join(' or '), ...others];
+  return parts.filter(Boolean).join(', ') || '-';
+}
+
+function formatState({ state, mayFail, undone }: StepSummary): string {
+  return [state, state === 'failed' && mayFail && 'allowed', undone && 'undone'].filter(Boolean).join(', ');
 }
 
 function formatElapsed({ startedAt, finishedAt }: StepSummary): string {

@@ -24,7 +24,10 @@ import { toTaskSummary } from '../tasks/task-summary.ts';
 /** Retry options belong to the steps, not to the workflow. */
 const options = omitOptions(taskOptions, 'retry');
 
+const WARNINGS_MAX = 20;
+
 const EXAMPLE = {
+  version: 3,
   steps: { first: { task: { argv: ['true'] } }, second: { task: { argv: ['true'] }, after: 'first' } },
 };
 
@@ -39,6 +42,10 @@ const request = z
     ...options,
   })
   .meta({ id: 'WorkflowRequest' });
+
+const submitted = responses.submitted
+  .extend({ warnings: z.array(z.string()).optional().describe('Probable mistakes in the definition.') })
+  .meta({ id: 'SubmittedWorkflow' });
 
 /** Each workflow run is a task, so the task routes wait for it, cancel it and find it. */
 export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
@@ -68,14 +75,17 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     summary: 'Submit a workflow',
     description: 'Also requires the rights needed to submit each step.',
     body: request,
-    response: responses.submitted,
+    response: submitted,
     status: 201,
     about: ({ body: { name, queue = SPEC_DEFAULTS.queue } }) => ({ workflow: name, queue }),
     headers: KEY_HEADER,
     run: async (context) => {
       const { name, workflow, input, ...rest } = context.body;
-      const payload = { workflow: await checkedWorkflow(name, workflow), ...(input !== undefined && { input }) };
-      return submitByKey(context, { ...rest, handler: workflowHandler(name), payload } as TaskRequest);
+      const warnings: string[] = [];
+      const checked = await checkedWorkflow(name, workflow, (warning) => void warnings.push(warning));
+      const payload = { workflow: checked, ...(input !== undefined && { input }) };
+      const response = await submitByKey(context, { ...rest, handler: workflowHandler(name), payload } as TaskRequest);
+      return { ...response, ...(warnings.length > 0 && { warnings: warnings.slice(0, WARNINGS_MAX) }) };
     },
   }),
   route({

@@ -23,9 +23,14 @@ export interface StepRequest {
 /**
  * Validates a workflow, its nested workflows and the task of each step. Returns the workflow as it is stored.
  *
+ * @param warn gets what is valid but probably a mistake. Default: a process warning.
  * @throws ReeveError `invalid_task`
  */
-export async function checkedWorkflow(name: string, workflow: unknown): Promise<Workflow> {
+export async function checkedWorkflow(
+  name: string,
+  workflow: unknown,
+  warn: typeof warnOnce = warnOnce,
+): Promise<Workflow> {
   // Applications without workflows do not load the package.
   const library = await import('@reeve/workflows');
   const fanOut = parseFanOutKind(workflowHandler(name));
@@ -35,8 +40,7 @@ export async function checkedWorkflow(name: string, workflow: unknown): Promise<
     if (fanOut !== undefined) return resolveSteps(library.parseFanOutRun(fanOut, { workflow }).workflow, library);
     const given = await resolveStepHandlers(workflow, library);
     const checked = resolveSteps(library.checkWorkflow(given), library);
-    for (const { message, code } of library.listHints(given as Workflow))
-      warnOnce(`Workflow ${name}: ${message}`, code);
+    for (const { message, code } of library.listHints(given as Workflow)) warn(`Workflow ${name}: ${message}`, code);
     return checked;
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;
@@ -54,7 +58,7 @@ export async function withCheckedWorkflow<Task extends object>(task: Task): Prom
 
 /** Validates a workflow and lists the tasks of its own steps. @throws ReeveError `invalid_task` */
 export async function listStepRequests(name: string, workflow: unknown): Promise<readonly StepRequest[]> {
-  const { steps } = await checkedWorkflow(name, workflow);
+  const { steps } = await checkedWorkflow(name, workflow, () => {});
   const { withPlaceholders } = await import('@reeve/workflows');
   return Object.entries(steps).flatMap(([name, { task }]) =>
     task === undefined ? [] : [{ name, request: withPlaceholders(task) as unknown as TaskRequest }],

@@ -1,0 +1,110 @@
+/* The journal and the signals of a durable task. */
+import type { BlobReference } from './blob-reference.ts';
+import type { TaskId } from './task-id.ts';
+import type { ErrorDetail, TaskError } from './task-status.ts';
+
+/** A signal as a wait receives it. */
+export interface ReceivedSignal {
+  readonly name: string;
+  readonly payload?: unknown;
+  /** Replaces a large payload in a stored signal. */
+  readonly payloadBlob?: BlobReference;
+  /** Who sent it, if given. */
+  readonly by?: string;
+}
+
+/** A try of a step that threw or timed out. Times are milliseconds since the epoch on the coordinators' clock. */
+export interface FailedTry {
+  /** The `attempt` that the step's function received, from 1. */
+  readonly attempt: number;
+  readonly startedAt: number;
+  readonly finishedAt: number;
+  readonly error: ErrorDetail;
+  /** The start of the stack trace. */
+  readonly stack?: string;
+  /** A bounded copy of the error's own properties, such as `status` and `responseBody`, without obvious credentials. */
+  readonly fields?: Readonly<Record<string, unknown>>;
+}
+
+/**
+ * A step, sleep or signal wait of a durable task, stored in the znode `steps/<bucket>/<taskId>/<hash of name>`. Times
+ * are milliseconds since the epoch on the coordinators' clock.
+ */
+export interface JournalEntry {
+  /** Unique within the task. */
+  readonly name: string;
+  readonly kind: 'step' | 'sleep' | 'signal';
+  /**
+   * `pending`: a wait that is not decided, or a step that waits for its next try. A sleep needs no second write, so it
+   * may stay `pending` after `wakeAt`. An entry in another state never changes, except in a manual retry.
+   */
+  readonly state: 'pending' | 'succeeded' | 'failed';
+  /** The result of a step. */
+  readonly value?: unknown;
+  /** Replaces a large result in a stored entry. */
+  readonly valueBlob?: BlobReference;
+  /** The final error if it has failed, or the error of a pending step's last try. */
+  readonly error?: TaskError;
+  /** Properties of the error that a step threw, with their types. `error` has only text. */
+  readonly errorProperties?: Readonly<Record<string, string | number>>;
+  /**
+   * The position of its outcome among those that the handler has received. A replay delivers them in this order. Absent
+   * while it is pending, and if a worker of version 1.1 recorded it.
+   */
+  readonly order?: number;
+  /** When a sleep ends, a signal wait times out, or a step is tried again. */
+  readonly wakeAt?: number;
+  /** Number of failed tries of a step. */
+  readonly failures?: number;
+  /** The failed tries of a step, oldest first. Of many or large ones, those in the middle are shortened or left out. */
+  readonly failedTries?: readonly FailedTry[];
+  /** Marks a step that has an `undo`, and has had or may have had its effect. */
+  readonly undoable?: true;
+  /** The step that this one undoes. */
+  readonly undoes?: string;
+  /** Marks a step of a `catch` or `finally` block, or an undo that has not succeeded. Set by `steps()`, and not stored. */
+  readonly cleanUp?: true;
+  /** How often a manual retry has given the step a new idempotency key. */
+  readonly generation?: number;
+  /** The signal names that a wait accepts. */
+  readonly signals?: readonly string[];
+  /** Marks a pending signal wait that its handler does not listen to, for example because it has lost a race. */
+  readonly closed?: true;
+  /** The signal that decided a wait. A wait that has succeeded without one has timed out. */
+  readonly signal?: ReceivedSignal;
+  readonly startedAt: number;
+  readonly finishedAt?: number;
+}
+
+/** What a suspended task waits for. It resumes when any one condition holds, or to receive its cancellation. */
+export interface WakeConditions {
+  /** The earliest timer, on the coordinators' clock. */
+  readonly until?: number;
+  /** A signal with one of these names is pending. */
+  readonly signals?: readonly string[];
+  /** One of these tasks has finished. */
+  readonly anyOf?: readonly TaskId[];
+  /** All of these tasks have finished. */
+  readonly allOf?: readonly TaskId[];
+}
+
+/** The owner of a journal, stored in the znode `steps/<bucket>/<taskId>`. */
+export interface JournalRecord {
+  /** The task's `submittedAt`, which tells it apart from a deleted task with the same id. */
+  readonly submittedAt: number;
+  /** The run that began the journal. The ids of children derive from it. */
+  readonly firstRun: number;
+  /** The run that last loaded the journal. */
+  readonly run: number;
+  /** Whether the handler that began it had a payload schema. Absent for a workflow, and before version 1.3. */
+  readonly hasSchema?: boolean;
+}
+
+/** A signal that has not been consumed, stored in the znode `signals/<bucket>/<taskId>/<name>~<hash of id>`. */
+export interface SignalRecord extends ReceivedSignal {
+  /** The `submittedAt` of the task that it was sent to. */
+  readonly submittedAt: number;
+  /** For an answer, whose znode is `~answer~<hash of the entry's name>~<name>`: the wait and the run that it was sent to. */
+  readonly wait?: string;
+  readonly run?: number;
+}

@@ -4,7 +4,7 @@ import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
 
-test('onError hears of each failed try of a step once, and steps() lists them even after a manual retry', async () => {
+test('onError receives each failed try of a step once, and steps() lists them even after a manual retry', async () => {
   const { reeve, connect, stop } = await startReeve();
   atTestEnd(stop);
   const refuse = () => Promise.reject(Object.assign(new Error('refused'), { responseBody: 'no credit' }));

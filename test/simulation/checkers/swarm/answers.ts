@@ -1,4 +1,4 @@
-/* A signal with `wait` is delivered to that wait if and only if its sender was told so. The loser of a race consumes nothing. */
+/* A signal with `wait` is delivered to that wait if and only if the call that sent it resolved. The loser of a race consumes nothing. */
 import { toLoserName } from '../../swarm/interpreter.ts';
 import type { SentAnswer } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';

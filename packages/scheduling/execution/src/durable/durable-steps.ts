@@ -220,7 +220,7 @@ export class DurableSteps {
       replay.fail(new AttemptError(failure));
       return { entry };
     }
-    // The clean-up after that limit goes on without its chunks.
+    // The clean-up after that limit continues without its chunks.
     if (failure !== undefined && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, failure.error);
     if (end.kind === 'threw' && end.error instanceof MisuseError && entry.undoes === undefined) throw end.error;
     // This step takes the cancellation. Otherwise the next one would, and that may be the clean-up in a `finally` block.

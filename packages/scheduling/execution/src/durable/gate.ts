@@ -8,7 +8,7 @@ export interface Gate {
   readonly isOpen: boolean;
   /** Whether a submit has taken the place of another one, which the numbers of the outcomes do not show. */
   readonly hasDiverged?: boolean;
-  /** Resolves when the call may go on. Never settles if the pass ends instead. */
+  /** Resolves when the call may proceed. Never settles if the pass ends instead. */
   enter(): Promise<void>;
   /** Resolves to true if a step or wait without an outcome has to end at once, so that the replay gets past it. */
   skipsCall?(): Promise<boolean>;

@@ -85,7 +85,7 @@ export class JournalEntries {
     try {
       await this.#journal.record(entry);
     } catch (error) {
-      // The worker has refused it, and the handler goes on to clean up.
+      // The worker has refused it, and the handler runs its clean-up.
       this.#keep(previous ?? entry, previous === undefined ? 0 : measureJson(previous));
       if (previous === undefined) this.#entries.delete(entry.name);
       throw error;

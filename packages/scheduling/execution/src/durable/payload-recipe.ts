@@ -81,7 +81,7 @@ function toPrimitiveRecipe(output: unknown, input: unknown): Recipe {
   return typeof output === 'number' && !Number.isFinite(output) ? ['number', String(output)] : ['json', output];
 }
 
-/** A subclass is an instance like any other. Classes are told by name, because the schema may run in another realm. */
+/** A subclass is an instance like any other. Classes are identified by name, because the schema may run in another realm. */
 function toBuiltInRecipe(output: object): Recipe | undefined {
   const name = nameClass(output);
   if (name === 'Date' && types.isDate(output))

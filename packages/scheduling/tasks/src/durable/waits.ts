@@ -42,8 +42,8 @@ export function toClosed({ order: _, ...entry }: JournalEntry): JournalEntry {
 }
 
 /**
- * Returns the entry to record for a signal wait, or undefined if it continues. An answer always wins, because its sender has
- * been told so. Any other signal wins only if it was sent before the timeout.
+ * Returns the entry to record for a signal wait, or undefined if it continues. An answer always wins, because its sender's
+ * call has resolved. Any other signal wins only if it was sent before the timeout.
  */
 export function decideWait<Signal extends Candidate>(
   entry: JournalEntry,

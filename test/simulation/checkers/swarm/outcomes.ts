@@ -94,14 +94,20 @@ function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> 
 function* checkCounters(subject: Subject, evidence: Evidence): Generator<Finding> {
   const {
     passes,
+    undoPasses,
     run: { status },
   } = subject;
   for (const [i, { attempt }] of passes.entries()) {
     if (attempt !== i + 1) yield ['counters', `pass ${i + 1} had the attempt number ${attempt}`];
   }
-  if ((status?.outcome !== 'succeeded' && status?.outcome !== 'failed') || subject.undoFrom < NEVER) return;
+  if (status?.outcome !== 'succeeded' && status?.outcome !== 'failed') return;
   const count = (wanted: string) => listWaits(subject, evidence).filter(({ cause }) => cause === wanted).length;
-  const expected = { attempts: passes.length, deferrals: count('deferral'), resumptions: count('suspension') };
+  const deferredUndos = undoPasses.filter(({ executions }) => executions.at(-1)?.outcome === 'deferred').length;
+  const expected = {
+    attempts: passes.length + undoPasses.length,
+    deferrals: count('deferral') + deferredUndos,
+    resumptions: count('suspension') + count('undo') - deferredUndos,
+  };
   for (const name of ['attempts', 'deferrals', 'resumptions'] as const) {
     if ((status[name] ?? 0) !== expected[name])
       yield ['counters', `had ${expected[name]} ${name}, and its status says ${status[name]}`];

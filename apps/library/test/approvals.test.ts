@@ -107,6 +107,14 @@ describe('a wait that has lost a race', () => {
     expect((await run(flow, { signals })).result).toBe('yes');
   });
 
+  test('does not keep a task from succeeding if it begins after the handler has returned', async () => {
+    const flow: Flow = async (context) => {
+      const loser = context.step('notify', () => {}).then(() => ask(context, 'a'));
+      return Promise.race([loser, 'cached']);
+    };
+    expect((await run(flow)).result).toBe('cached');
+  });
+
   test('is not confused with the wait of an async function that is in no race, or in an undecided one', async () => {
     const flow: Flow = async (context) => {
       const outside = ask(context, 'a');

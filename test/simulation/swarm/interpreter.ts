@@ -3,6 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import type { AttemptContext, TaskHandle } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import { toUndoName } from '@reeve/tasks/journal';
+import type { Moment } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import { EPOCH_MS } from '../runtime/process.ts';
 import type { ContextCall, Job, Pass, SeenError } from './observations.ts';
@@ -28,6 +29,7 @@ interface Place {
   readonly instruction: Instruction;
   readonly isForked: boolean;
   readonly handles?: SeenError | undefined;
+  readonly races?: ContextCall['races'];
 }
 
 const THINK_MS = 5;
@@ -78,11 +80,7 @@ export class Interpreter {
       case 'all':
         return Promise.all(inner.map((branch) => this.#run(branch)));
       case 'race':
-        if (inner.length === 0) return undefined;
-        return this.#decide(
-          place,
-          await Promise.race(inner.map((branch) => this.#run(branch).then(() => branch.name))),
-        );
+        return inner.length === 0 ? undefined : this.#race(place, inner);
       case 'try':
         return this.#runInOrder(inner.slice(0, 1)).catch(async (error: unknown) => {
           this.#decide(place, toSeenError(error));
@@ -98,10 +96,21 @@ export class Interpreter {
           },
         );
       case 'fork':
-        for (const branch of inner) this.#run({ ...branch, isForked: true }).catch(() => {});
+        for (const branch of inner) this.#run({ ...branch, isForked: true, races: [] }).catch(() => {});
         return undefined;
       default:
         return unreachable(op);
+    }
+  }
+
+  async #race(place: Place, branches: readonly Place[]): Promise<unknown> {
+    const race: { end?: Moment } = {};
+    const races = [...(place.races ?? []), race];
+    try {
+      const members = branches.map((branch) => this.#run({ ...branch, races }).then(() => branch.name));
+      return this.#decide(place, await Promise.race(members));
+    } finally {
+      race.end = this.#options.recorder.now();
     }
   }
 
@@ -232,7 +241,7 @@ export class Interpreter {
   }
 
   async #call(
-    request: Pick<ContextCall, 'kind' | 'name' | 'instruction' | 'isForked' | 'handles' | 'taskIds'>,
+    request: Pick<ContextCall, 'kind' | 'name' | 'instruction' | 'isForked' | 'handles' | 'races' | 'taskIds'>,
     perform: () => Promise<unknown>,
   ): Promise<unknown> {
     const { pass, recorder } = this.#options;

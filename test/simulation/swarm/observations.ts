@@ -48,6 +48,8 @@ export interface ContextCall {
   readonly handles?: SeenError | undefined;
   /** Whether no code awaits the call. */
   readonly isForked: boolean;
+  /** The races that await the call. If one of them ends first, the call has lost. */
+  readonly races?: readonly { readonly end?: Moment }[] | undefined;
   /** The tasks that it waits for. */
   readonly taskIds?: readonly string[];
   end?: Moment;

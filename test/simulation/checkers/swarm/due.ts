@@ -208,7 +208,13 @@ export function findSettleMs(call: ContextCall, caller: Caller): number {
   if (kind === 'step') return Math.max(start.atMs, findStepDueMs(call, caller));
   const durationMs = kind === 'sleep' ? (instruction.args.ms ?? 0) : (toSignalTimeoutMs(instruction) ?? NEVER);
   const signalMs = kind === 'signal' ? findPendingSignalMs(call, caller) : NEVER;
-  return Math.max(start.atMs, Math.min(findBeginMs(call, caller) + durationMs, signalMs));
+  const settleMs = Math.max(start.atMs, Math.min(findBeginMs(call, caller) + durationMs, signalMs));
+  return findClosedMs(call) < settleMs + SLACK_MS ? NEVER : settleMs;
+}
+
+/** When a signal wait lost a race. From then on it need not take a signal or time out. */
+export function findClosedMs({ kind, races = [] }: ContextCall): number {
+  return kind === 'signal' ? Math.min(NEVER, ...races.map(({ end }) => timeOf(end))) : NEVER;
 }
 
 /** When the wait began at the latest: when it was first recorded. */

@@ -2,9 +2,9 @@
 import { LIMITS, TUNED } from '../../settings.ts';
 import type { ContextCall, Pass } from '../../swarm/observations.ts';
 import { listBlockers } from './blockers.ts';
-import { findJoinPauseMs, findSettleMs, listWaits } from './due.ts';
+import { findClosedMs, findJoinPauseMs, findSettleMs, listWaits } from './due.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
-import { CLOCK_ERROR_MS, formatMs, positionOf, SLACK_MS, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, formatMs, NEVER, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 const IDLE_MS = 2_000;
 
@@ -25,7 +25,8 @@ export function* checkSuspensions(subject: Subject, evidence: Evidence): Generat
     const open = pass.calls.filter(({ end }) => end === undefined);
     // A backoff has jitter, and a suspension lists only one group of children in full.
     const isExact = open.every(
-      (call) => call.kind !== 'step' && (call.instruction.op !== 'gather' || open.length === 1),
+      (call) =>
+        call.kind !== 'step' && findClosedMs(call) === NEVER && (call.instruction.op !== 'gather' || open.length === 1),
     );
     if (isExact && !mayPoll(subject) && to < due.to - SLACK_MS)
       yield ['resumed-early', `was resumed at ${formatMs(to)}, when none of its waits had ended`];

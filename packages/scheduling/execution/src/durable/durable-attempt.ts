@@ -8,6 +8,7 @@ import { findCurrentAttempt } from '../handler/current-attempt.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
+import type { Call } from './call.ts';
 import { enterHandler } from './call-place.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
@@ -250,6 +251,13 @@ function findRaceListener(): RaceListener | undefined {
   return replay === undefined || StepExecution.findCaller(replay) !== undefined ? undefined : replay.waits.losers;
 }
 
+interface WaitCall {
+  readonly name: string;
+  /** For the error about an invalid name. */
+  readonly example: string;
+  readonly interest?: Interest | undefined;
+}
+
 interface Services {
   readonly steps: DurableSteps;
   /** Most handlers have no children. */
@@ -259,8 +267,11 @@ interface Services {
 function createMembers(replay: Replay, { steps, openChildren }: Services): DurableMembers {
   const { history } = replay;
   /** A recorded wait keeps its end, so `toRequest` does not validate what a replay passes for it. */
-  const wait = (name: string, example: string, toRequest: (recorded: JournalEntry | undefined) => WaitRequest) =>
-    replay.track('wait', async (call) => {
+  const wait = (
+    { name, example, interest }: WaitCall,
+    toRequest: (recorded: JournalEntry | undefined) => WaitRequest,
+  ) => {
+    const run = async (call: Call) => {
       checkName(name, example);
       const recorded = replay.entries.find(name);
       const request = toRequest(recorded);
@@ -272,12 +283,17 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
       if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter();
       const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
       return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
-    });
+    };
+    return replay.track('wait', run, interest);
+  };
   const sleep = async (name: string, example: string, toRequest: () => WaitRequest) => {
-    await wait(name, example, (recorded) => (recorded === undefined ? toRequest() : { name, durationMs: undefined }));
+    await wait({ name, example }, (recorded) =>
+      recorded === undefined ? toRequest() : { name, durationMs: undefined },
+    );
   };
   const waitForSignal = async (name: string, options: SignalWaitOptions, interest: Interest) => {
-    const { signal } = await wait(name, "waitForSignal('approve', { timeout: '3d' })", (recorded) => {
+    const example = "waitForSignal('approve', { timeout: '3d' })";
+    const { signal } = await wait({ name, example, interest: options?.keepOpen ? undefined : interest }, (recorded) => {
       if (recorded === undefined) return toSignalRequest(name, options, interest);
       if (recorded.state === 'pending') return toSignalRequest(name, { ...options, timeout: undefined }, interest);
       return { name, signals: [], durationMs: undefined };

@@ -24,6 +24,7 @@ import { runThen } from './run-then.ts';
 import { listSkipped, recordSkipped } from './skipped-outcomes.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
+import type { Interest } from './wait-promise.ts';
 
 /** How one pass through a durable handler ended. `failed`: with an error that the handler did not get to catch. */
 export type ReplayEnd =
@@ -102,6 +103,8 @@ export class Replay {
   #openCalls = 0;
   /** The open calls that have to finish before the task can succeed. */
   #requiredCalls = 0;
+  /** Those of them that are signal waits. One that has lost a race never ends. */
+  readonly #requiredSignalWaits = new Set<Interest>();
   /** Whether a call has ended while another was open. Until then, no branch can have lost a race. */
   #hasRaced = false;
   #betweenCallsSince: number | undefined;
@@ -177,7 +180,13 @@ export class Replay {
 
   /** Whether the handler has returned, and has no open call that the task has to finish. */
   get isComplete(): boolean {
-    return this.#handlerEnd?.kind === 'returned' && this.#requiredCalls === 0;
+    return this.#handlerEnd?.kind === 'returned' && this.#unfinishedCalls === 0;
+  }
+
+  get #unfinishedCalls(): number {
+    let count = this.#requiredCalls;
+    for (const { isLost } of this.#requiredSignalWaits) if (isLost) count -= 1;
+    return count;
   }
 
   get isCleaningUp(): boolean {
@@ -245,7 +254,7 @@ export class Replay {
    * Runs one call of the context. The task cannot succeed while `work` is open. A `wait` that is open at the end is dropped,
    * because it may have lost a race.
    */
-  track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>): Promise<T> {
+  track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>, interest?: Interest): Promise<T> {
     const required = kind === 'work' || this.#requiresWaits ? 1 : 0;
     this.#calls += 1;
     this.#openCalls += 1;
@@ -253,7 +262,13 @@ export class Replay {
     this.#betweenCallsSince = undefined;
     const opened = { index: this.#calls, isCancellable: !this.isCleaningUp };
     const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
-    return runThen(runWithinLimits, required === 1 ? this.#closeRequiredCall : this.#closeCall);
+    if (required === 0) return runThen(runWithinLimits, this.#closeCall);
+    if (interest === undefined) return runThen(runWithinLimits, this.#closeRequiredCall);
+    this.#requiredSignalWaits.add(interest);
+    return runThen(runWithinLimits, () => {
+      this.#requiredSignalWaits.delete(interest);
+      this.#closeRequiredCall();
+    });
   }
 
   #holdAtLimit(call: Call, error: unknown): Promise<never> {
@@ -424,7 +439,7 @@ export class Replay {
     if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
     // A cancellation that finds only dropped waits has nothing to interrupt.
     const isInterrupted = () => end.kind === 'threw' || this.interruption.isNoticeable;
-    const isDone = () => (isInterrupted() ? this.#openCalls : this.#requiredCalls) === 0;
+    const isDone = () => (isInterrupted() ? this.#openCalls : this.#unfinishedCalls) === 0;
     do {
       await order.until(isDone);
       if (this.#rejections.hasAny) await this.suspender.work(() => journal.wait({ until: journal.now() }));

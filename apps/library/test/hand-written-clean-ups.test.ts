@@ -1,4 +1,4 @@
-import { describe, expect, jest, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
@@ -26,6 +26,15 @@ function createTask(flow: Flow, ...failures: string[]) {
 }
 
 const cleanUpOf = ({ steps }: DurableRun) => findCleanUpSteps(listAllEntries(steps));
+
+/** Affects the next script that is looked up, so the handler has to be in a new one. */
+function denyInspector(): void {
+  jest.spyOn(process, 'getBuiltinModule').mockImplementationOnce(() => {
+    throw new Error('Access to this API has been restricted');
+  });
+}
+
+afterEach(() => jest.restoreAllMocks());
 
 describe('a step outside catch and finally blocks', () => {
   test.each<[string, Flow]>([
@@ -58,9 +67,7 @@ describe('a step outside catch and finally blocks', () => {
   });
 
   test('is named, and never repeated, if the inspector is not available', async () => {
-    const denied = jest.spyOn(process, 'getBuiltinModule').mockImplementationOnce(() => {
-      throw new Error('Access to this API has been restricted');
-    });
+    denyInspector();
     const flow = new Function(`return async ({ step }, act) => {
       const [result] = await Promise.allSettled([step('mail', act('mail'))]);
       await step('charge', act('charge'));
@@ -68,7 +75,6 @@ describe('a step outside catch and finally blocks', () => {
     }`)() as Flow;
     const { run, retry, effects } = createTask(flow, 'mail', 'mail');
     const first = await run();
-    denied.mockRestore();
     await retry(await retry(first));
     expect([cleanUpOf(first), effects]).toEqual([['charge'], ['charge', 'mail']]);
   });
@@ -190,6 +196,14 @@ describe('a clean-up after an error outside steps', () => {
     expect(cleanUpOf(first)).toEqual(['release']);
     await retry(first);
     expect(effects.filter((effect) => effect !== 'check')).toEqual(['reserve', 'release', 'release']);
+  });
+
+  test('fails an automatic retry if the inspector is not available', async () => {
+    denyInspector();
+    const flow = new Function(`return ({ step }, act) =>
+      step('reserve', act('reserve')).then(act('check')).catch((error) => step('release', act('release')).then(() => { throw error; }))
+    `)() as Flow;
+    expect((await createTask(flow, 'check').run({ retries: 1 })).error?.code).toBe('clean_up_skipped');
   });
 
   test('fails an automatic retry if it is passed to catch() by name', async () => {

@@ -37,7 +37,7 @@ export interface StepRoles {
   readonly cleanUp: readonly string[];
   /** The other steps that may have been a clean-up. */
   readonly suspected: readonly string[];
-  /** The steps of all `catch` and `finally` blocks, which an automatic retry has to reach. */
+  /** These, and the steps of all other `catch` and `finally` blocks, which an automatic retry has to reach. */
   readonly guarded: readonly string[];
   /** The keys of the children that were submitted as a clean-up. */
   readonly cleanUpChildren: readonly string[];
@@ -118,7 +118,9 @@ export class CallHistory {
     const named = thrown === undefined ? [] : this.#findCleanUp(fatal[0]?.endedAt);
     const isFatal = new Set<PastCall | undefined>(fatal);
     const isCertain = (call: PastCall) => this.#isInBlock(call) && isFatal.has(call.lastFailure);
-    const guarded = mayBeRetried ? [...this.#calls].filter((call) => call.step && this.#isInBlock(call)) : [];
+    const guarded = mayBeRetried
+      ? [...[...this.#calls].filter((call) => call.step && this.#isInBlock(call)), ...named]
+      : [];
     const key = named.find((call) => mayBeRetried && call.child !== undefined && this.#isInBlock(call))?.child;
     const effects = [...this.#calls].filter(({ step, child, errors }) =>
       step === undefined ? child !== undefined && !errors : hasEffect(step),

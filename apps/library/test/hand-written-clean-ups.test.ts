@@ -34,7 +34,9 @@ function denyInspector(): void {
   });
 }
 
-afterEach(() => jest.restoreAllMocks());
+afterEach(() => {
+  jest.restoreAllMocks();
+});
 
 describe('a step outside catch and finally blocks', () => {
   test.each<[string, Flow]>([

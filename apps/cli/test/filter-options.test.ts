@@ -9,6 +9,7 @@ function given(...words: readonly string[]) {
 
 test.each([
   [[], undefined],
+  [['--roots-only'], { rootsOnly: true }],
   [['--awaiting-signal', '--fairness-key', 'acme'], { awaitingSignal: ['*'], fairnessKey: ['acme'] }],
   [['--awaiting-signal', 'a', '--awaiting-signal', 'b'], { awaitingSignal: ['a', 'b'] }],
   [['--state', 'failed', '-s', 'lost', '--handler', 'resize'], { state: ['failed', 'lost'], handler: ['resize'] }],

@@ -192,6 +192,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
       [{ state: ['failed', 'lost'], queue: ['q1'] }, (n) => n % 7 === 0 && n % 3 === 1],
       [{ cause: [toCause(ERROR).id], worker: ['w'], host: ['h'], release: ['r'] }, (n) => n % 7 === 0],
       [{ parent: [idOf(0)], retryOf: [idOf(1)], repeat: 'once' }, (n) => n % 400 === 0],
+      [{ rootsOnly: true, queue: ['q1'] }, (n) => n % 3 === 1 && n % 400 !== 0],
       [{ command: ['tar'], text: ['%_done'] }, (n) => n === 7],
       [{ text: ['n 1_9'] }, () => false],
       [{ handler: ['echo'], until: START + 9_000 }, (n) => n < 9 && n !== 7 && n !== 3],

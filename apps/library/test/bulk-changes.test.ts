@@ -170,3 +170,14 @@ test('a bulk retry runs only the newest payload of a debounce key', async () => 
   expect(await reeve.tasks.retry({ handler: 'index' })).toMatchObject({ done: 0, skipped: 2 });
   expect(ran).toEqual(['b2', 'a2']);
 });
+
+test('the spec of a child has the start of its childKey, and rootsOnly leaves the child out', async () => {
+  const childKey = 'k'.repeat(200);
+  const parent = durableHandler({ run: async (_, { submit }) => (await submit('child', null, { childKey })).result() });
+  const { reeve, stop } = await startReeve({ handlers: { parent, child: () => {} } });
+  atTestEnd(stop);
+  await (await reeve.submit('parent')).result();
+  const listKeys = async (rootsOnly: boolean) =>
+    (await reeve.tasks.list({ rootsOnly })).tasks.map(({ spec }) => spec?.childKey);
+  expect([await listKeys(false), await listKeys(true)]).toEqual([[childKey.slice(0, 128), undefined], [undefined]]);
+});

@@ -178,7 +178,7 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await expectTexts(actions, ['Cancel all…', 'Move all…']);
     await page.getByRole('button', { name: 'Cancel all…' }).click();
     await page.getByRole('heading', { name: 'Cancel 1 task?' }).waitFor();
-    await page.getByText('reeve tasks cancel --phase delayed').waitFor();
+    await page.getByText('reeve tasks cancel --phase delayed --roots-only').waitFor();
     await page.keyboard.press('Escape');
     await page.getByLabel('Select all tasks on this page').check();
     await page.getByRole('button', { name: 'Cancel 1 selected' }).click();

@@ -75,11 +75,17 @@ export type Filter = Readonly<Record<string, string | readonly string[]>>;
  * error.
  */
 export function isFilterName(name: string): boolean {
-  return FILTER_NAMES.some((one) => one === name) || /^tag(\..|$)/.test(name);
+  return name === 'rootsOnly' || FILTER_NAMES.some((one) => one === name) || /^tag(\..|$)/.test(name);
 }
 
+/**
+ * Without any filter, the list has root tasks only. A link with a filter comes from a count, such as that of a handler's
+ * failures, so it includes children unless it says otherwise.
+ */
 export function filterFromQuery(query: URLSearchParams): Filter {
   const names = new Set([...FILTER_NAMES, ...query.keys()].filter((name) => query.has(name) && isFilterName(name)));
+  if (names.size === 0) return { rootsOnly: 'true' };
+  if (query.get('rootsOnly') === 'false') names.delete('rootsOnly');
   const given = [...names].map((name) => [name, query.getAll(name)] as const);
   return Object.fromEntries(given.map(([name, values]) => [name, values.length === 1 ? (values[0] ?? '') : values]));
 }
@@ -92,5 +98,5 @@ export function toQuery(filter: Filter): URLSearchParams {
 
 /** Returns the URL of the task list for a filter. */
 export function tasksHref(filter: Filter): string {
-  return `/tasks?${toQuery(filter)}`;
+  return `/tasks?${toQuery(Object.keys(filter).length === 0 ? { rootsOnly: 'false' } : filter)}`;
 }

@@ -66,7 +66,7 @@ function Report({ run, reload }: ReportProps) {
   return (
     <article>
       <PageHeader
-        title={<Title work={work} />}
+        title={<Title work={work} childKey={task.spec.childKey} />}
         parents={parent === undefined ? [LIST] : [LIST, [`/tasks/${parent}`, `Parent ${shortId(parent)}`]]}
         status={<StatusBadge is={toBadgeStatus(toStatusFields(task), Date.now())} />}
       >
@@ -88,7 +88,16 @@ function Report({ run, reload }: ReportProps) {
   );
 }
 
-function Title({ work }: Pick<TaskReport['spec'], 'work'>) {
+function Title({ work, childKey }: Pick<TaskReport['spec'], 'work'> & { readonly childKey?: string | undefined }) {
+  if (childKey !== undefined)
+    return (
+      <>
+        {childKey}{' '}
+        <span class="count">
+          <Title work={work} />
+        </span>
+      </>
+    );
   if (work.kind === 'command') return <>$ {work.shell ?? work.argv.join(' ')}</>;
   const workflow = workflowName(work.handler);
   return (

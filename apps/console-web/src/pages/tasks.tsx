@@ -132,6 +132,12 @@ function NoTasks({ filter }: { readonly filter: Filter }) {
   const names = Object.keys(filter);
   const narrowest =
     names.find((name) => name.startsWith('tag.')) ?? FILTER_NAMES.findLast((name) => names.includes(name));
+  const { rootsOnly, ...withChildren } = filter;
+  const childrenLink = rootsOnly !== undefined && (
+    <a class="button" href={tasksHref(withChildren)}>
+      Include child tasks
+    </a>
+  );
   if (narrowest === undefined) {
     return (
       <Empty title="No tasks yet">
@@ -144,7 +150,8 @@ function NoTasks({ filter }: { readonly filter: Filter }) {
     <Empty title="No tasks match this filter">
       <a class="button" href={tasksHref(rest)}>
         Remove {narrowest}: {[value].flat().join(', ')}
-      </a>
+      </a>{' '}
+      {childrenLink}
     </Empty>
   );
 }

@@ -102,11 +102,12 @@ function ChildRow({ child, preview, depth }: ChildProps) {
       depth={depth}
       icon={isWorkflow(spec?.work) ? 'graph' : 'braces'}
       status={status}
-      name={taskName(child)}
+      name={spec?.childKey ?? taskName(child)}
       href={`/tasks/${taskId}`}
       label={
         <code>
-          {shortId(taskId)} <TerminalText text={trimPreview(child, preview)} />
+          {spec?.childKey === undefined ? shortId(taskId) : taskName(child)}{' '}
+          <TerminalText text={trimPreview(child, preview)} />
         </code>
       }
       note={error?.message}

@@ -42,7 +42,7 @@ export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
     onDone();
   };
   const states = 'phase' in filter || 'awaitingSignal' in filter ? ['waiting'] : filter.state && [filter.state].flat();
-  const isOffered = selected.size === 0 && hasTasks && Object.keys(filter).length > 0;
+  const isOffered = selected.size === 0 && hasTasks && Object.keys(filter).some((name) => name !== 'rootsOnly');
   // Only a task without attempts can be moved.
   const haveAttempts = 'awaitingSignal' in filter || filter.phase === 'sleeping' || filter.phase === 'retrying';
   const offered = CHANGES.filter((change) => change.do !== 'move' || !haveAttempts).filter(

@@ -1,5 +1,5 @@
 import { normalizeFilterValue } from '../components/time/typed-time.ts';
-import { FILTER_NAMES, type Filter, navigate, toQuery } from '../data/address.ts';
+import { FILTER_NAMES, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
 import { currentTab } from './status-tabs.tsx';
 
 const TAG = 'tag';
@@ -9,12 +9,14 @@ export function Filters({ filter }: { readonly filter: Filter }) {
   const all = Object.entries(filter).flatMap(([name, values]) =>
     [values].flat().map((value) => [name, value] as const),
   );
-  // The current tab already shows its condition.
-  const chips = all.filter(([name]) => currentTab(filter) === undefined || (name !== 'state' && name !== 'phase'));
+  // The current tab and the checkbox already show their conditions.
+  const shown = ['rootsOnly', ...(currentTab(filter) === undefined ? [] : ['state', 'phase'])];
+  const chips = all.filter(([name]) => !shown.includes(name));
+  const { rootsOnly, ...others } = filter;
   const drop = (name: string, value: string) => {
     const left = all.filter((one) => one[0] !== name || one[1] !== value);
     const query = new URLSearchParams(left.map(([key, one]) => [key, one]));
-    return `/tasks?${query}`;
+    return left.length === 0 ? tasksHref({}) : `/tasks?${query}`;
   };
   const add = (event: SubmitEvent) => {
     event.preventDefault();
@@ -22,10 +24,21 @@ export function Filters({ filter }: { readonly filter: Filter }) {
     const query = toQuery(filter);
     const value = String(form.get('value')).trim();
     query.append(...toQueryParameter(String(form.get('name')), value));
+    if (query.has('parent')) query.delete('rootsOnly');
     if (value !== '') navigate(`/tasks?${query}`);
   };
   return (
     <div class="filters">
+      {others.parent === undefined && (
+        <label>
+          <input
+            type="checkbox"
+            checked={rootsOnly === undefined}
+            onChange={() => navigate(tasksHref(rootsOnly === undefined ? { ...others, rootsOnly: 'true' } : others))}
+          />{' '}
+          Show child tasks
+        </label>
+      )}
       {chips.length > 0 && (
         <ul aria-label="Filter">
           {chips.map(([name, value]) => (

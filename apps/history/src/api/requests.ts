@@ -20,6 +20,7 @@ const filter = z
     command: values,
     schedule: values,
     parent: values,
+    rootsOnly: z.literal(true),
     retryOf: values,
     cause: values,
     errorCode: values,

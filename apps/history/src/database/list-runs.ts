@@ -138,6 +138,7 @@ function toConditions(filter: HistoryFilter): readonly Clause[] {
       AND t.run = r.run AND t.name = ?) IN ${toList(values)}`;
     clauses.push({ text, values: [name, ...values].map(toIndexed) });
   }
+  if (filter.rootsOnly) clauses.push({ text: "coalesce(parent, '') = ''", values: [] });
   if (filter.repeat !== undefined) clauses.push({ text: 'repeat_mode = ?', values: [filter.repeat] });
   if (filter.text !== undefined) clauses.push(containsAny('search_text', filter.text.map(searchable)));
   // No column holds the key, and PostgreSQL cannot parse JSON with a NUL in it. A payload can contain the same text, so

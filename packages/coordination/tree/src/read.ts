@@ -3,6 +3,7 @@ import {
   CAPACITY_PATH,
   ERRORS,
   type ErrorName,
+  FEATURES_PATH,
   NO_SESSION,
   ops,
   PERMISSIONS,
@@ -108,6 +109,7 @@ function readExists(
 function readData(reading: ReadContext, request: RequestOf<'getData'>): ErrorName | undefined {
   const znode = readable(reading, request.path);
   if (znode === 'no_node' && request.path === CAPACITY_PATH) return readCapacity(reading);
+  if (znode === 'no_node' && request.path === FEATURES_PATH) return writeVirtual(reading, FEATURES.join('\n'));
   if (typeof znode === 'string') return znode;
   if (request.watch) reading.watches.armOnce(reading.requester.id, request.path, 'data');
   znode.writeData(reading.writer);
@@ -115,10 +117,17 @@ function readData(reading: ReadContext, request: RequestOf<'getData'>): ErrorNam
   return undefined;
 }
 
-/** The capacity is not part of the replicated state, so its znode is not stored, listed or watched. */
-function readCapacity({ capacityBytes = Number.POSITIVE_INFINITY, writer }: ReadContext): ErrorName | undefined {
-  if (!Number.isFinite(capacityBytes)) return 'no_node';
-  const data = Buffer.from(String(capacityBytes));
+/** `ordered-children`: a listing is in the order of creation. */
+const FEATURES = ['ordered-children'];
+
+function readCapacity(reading: ReadContext): ErrorName | undefined {
+  const { capacityBytes = Number.POSITIVE_INFINITY } = reading;
+  return Number.isFinite(capacityBytes) ? writeVirtual(reading, String(capacityBytes)) : 'no_node';
+}
+
+/** Facts about this server are not part of the replicated state, so their znodes are not stored, listed or watched. */
+function writeVirtual({ writer }: ReadContext, text: string): undefined {
+  const data = Buffer.from(text);
   const times = { czxid: 0, mzxid: 0, pzxid: 0, ctime: 0, mtime: 0 };
   const versions = { version: 0, cversion: 0, aversion: 0 };
   const stat = { ...times, ...versions, ephemeralOwner: NO_SESSION, dataLength: data.length, numChildren: 0 };

@@ -14,6 +14,8 @@ export class SnapshotLoader {
   /** Maps ids in this tree to their parents' ids in the snapshot. */
   readonly #parents = new IdMap();
   readonly #loaded: ZnodeId[] = [];
+  /** The `czxid` of each znode in `#loaded`. */
+  readonly #czxids: number[] = [];
   #zxid: number | undefined;
   #state: 'loading' | 'ended' = 'loading';
 
@@ -81,6 +83,7 @@ export class SnapshotLoader {
     this.#ids.set(stored.id, znode.id);
     this.#parents.set(znode.id, stored.parentId);
     this.#loaded.push(znode.id);
+    this.#czxids.push(czxid);
   }
 
   /**
@@ -89,7 +92,10 @@ export class SnapshotLoader {
    */
   #link(): void {
     const orphans: ZnodeId[] = [];
-    for (const id of this.#loaded.slice(1)) {
+    // A snapshot is in the order of ids, which are reused, but children are listed in the order of their creation.
+    for (const at of orderByZxid(this.#czxids)) {
+      if (at === 0) continue;
+      const id = this.#loaded[at] as ZnodeId;
       const parent = this.#ids.get(this.#parents.get(id));
       if (parent === 0) orphans.push(id);
       else this.#tree.link(id, parent);
@@ -105,6 +111,36 @@ export class SnapshotLoader {
     if (!isComplete) throw new SnapshotError('the record counts do not match the end record');
     this.#state = 'ended';
   }
+}
+
+const DIGIT_BITS = 12;
+const DIGITS = 2 ** DIGIT_BITS;
+
+/** Returns the positions of the zxids in ascending order. A radix sort, because a tree has millions of znodes. */
+function orderByZxid(zxids: readonly number[]): Uint32Array {
+  let order = new Uint32Array(zxids.length).map((_, at) => at);
+  let next = new Uint32Array(zxids.length);
+  const digits = new Uint16Array(zxids.length);
+  const highest = zxids.reduce((most, zxid) => Math.max(most, zxid), 0);
+  for (let unit = 1; unit <= highest; unit *= DIGITS) {
+    const starts = new Uint32Array(DIGITS + 1);
+    for (let at = 0; at < zxids.length; at += 1) {
+      const digit = ((zxids[at] as number) / unit) & (DIGITS - 1);
+      digits[at] = digit;
+      starts[digit + 1] = (starts[digit + 1] as number) + 1;
+    }
+    for (let digit = 1; digit < DIGITS; digit += 1)
+      starts[digit] = (starts[digit] as number) + (starts[digit - 1] as number);
+    for (let from = 0; from < order.length; from += 1) {
+      const at = order[from] as number;
+      const digit = digits[at] as number;
+      const to = starts[digit] as number;
+      next[to] = at;
+      starts[digit] = to + 1;
+    }
+    [order, next] = [next, order];
+  }
+  return order;
 }
 
 function readHead(reader: Reader): number {

@@ -39,6 +39,19 @@ describe('snapshot', () => {
     );
   });
 
+  test('keeps children in the order of their creation, although their ids were reused', () => {
+    const bench = new Workbench();
+    const write = (one: Parameters<Workbench['propose']>[0]) => {
+      bench.propose(one);
+      bench.commit();
+    };
+    for (const name of ['', '/a', '/b', '/c']) write(create(`/p${name}`));
+    write({ op: 'delete', request: { path: '/p/a', version: -1 } });
+    write(create('/p/d'));
+    const loaded = load(takeSnapshot(bench.tree).slices);
+    expect([...(loaded.get('/p')?.childNames() ?? [])]).toEqual(['b', 'c', 'd']);
+  });
+
   test('of a changing tree matches that tree after the log is replayed', () => {
     fc.assert(
       fc.property(

@@ -88,3 +88,6 @@ export function isWithin(path: string, root: string): boolean {
 
 /** A Reeve extension: `getData` of this path returns how many bytes of znodes the ensemble accepts, in decimal. */
 export const CAPACITY_PATH = '/zookeeper/capacity';
+
+/** A Reeve extension: `getData` of this path returns what the server guarantees beyond ZooKeeper, one name per line. */
+export const FEATURES_PATH = '/zookeeper/features';

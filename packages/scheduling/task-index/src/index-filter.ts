@@ -16,6 +16,8 @@ export interface IndexFilter {
   readonly schedule?: readonly string[] | undefined;
   /** Submitted by one of these tasks. */
   readonly parent?: readonly string[] | undefined;
+  /** Without a parent. */
+  readonly rootsOnly?: true | undefined;
   /** A retry of one of these tasks. */
   readonly retryOf?: readonly string[] | undefined;
   readonly cause?: readonly string[] | undefined;
@@ -33,7 +35,7 @@ export interface IndexFilter {
   /** Case-insensitive search in the first `PAYLOAD_TEXT_MAX` characters of the payload or command. */
   readonly text?: readonly string[] | undefined;
   readonly repeat?: 'repeatable' | 'once' | undefined;
-  /** Submitted at or after this time, in milliseconds since the epoch. */
+  /** Submitted at or after this time, in milliseconds since the epoch. See `IndexedTask.submittedAt`. */
   readonly since?: number | undefined;
   /** Submitted before this time. */
   readonly until?: number | undefined;

@@ -6,7 +6,7 @@ import { payloadSearchText } from './payload-text.ts';
 import { RowFinder } from './row-finder.ts';
 import { RowOrder } from './row-order.ts';
 import { RowTexts } from './row-texts.ts';
-import { decodeTags, encodeTags } from './tag-text.ts';
+import { decodeChildKey, decodeTags, encodeTags } from './tag-text.ts';
 import { type Cell, NO_CELL, TaskCells } from './task-cells.ts';
 import { TaskColumns } from './task-columns.ts';
 import {
@@ -62,6 +62,8 @@ export class IndexRows {
   readonly tags = new RowTexts(TEXT_BYTES_MAX);
   /** The searchable start of each payload. */
   readonly payloads = new RowTexts(TEXT_BYTES_MAX);
+  /** The longest time by which a child has been submitted later than its id says. */
+  childLagMsMax = 0;
   readonly #finder = new RowFinder();
   readonly #order = new RowOrder();
   readonly #words = new Uint32Array(WORDS);
@@ -112,6 +114,15 @@ export class IndexRows {
   change(row: number, change: Partial<Cell>): void {
     const { cell } = this.columns;
     cell[row] = this.cells.move(cell[row] as number, change);
+  }
+
+  /** Stores the submission time of a child, whose id has the time of its parent's. */
+  learnOrigin(row: number, { parent, submittedAt }: TaskSpec): void {
+    if (parent === undefined) return this.columns.setChildAt(row, 0);
+    const time = this.timeOf(row);
+    const lagMs = Math.max(0, Math.floor(submittedAt) - time);
+    this.columns.setChildAt(row, time + lagMs);
+    this.childLagMsMax = Math.max(this.childLagMsMax, lagMs);
   }
 
   /** Stores a task's tags and payload text, which never change. */
@@ -178,6 +189,7 @@ export class IndexRows {
     this.change(row, { state: STATE_NUMBERS.gone });
     for (const column of [columns.unread, columns.suspect, columns.suspended, columns.attempts, columns.at])
       column[row] = 0;
+    columns.setChildAt(row, 0);
     this.dropKeys(row);
     this.tags.remove(row);
     this.payloads.remove(row);
@@ -227,20 +239,27 @@ export class IndexRows {
     return readTimestamp(this.columns.ids, row * WORDS);
   }
 
+  /** See `IndexedTask.submittedAt`. */
+  submittedAtOf(row: number): number {
+    return this.columns.childAt[row] || this.timeOf(row);
+  }
+
   taskAt(row: number): IndexedTask {
     const { columns } = this;
     const { state, kind, worker, cause } = this.valuesAt(row);
     const at = columns.at[row] as number;
     const tookMs = columns.tookMs[row] as number;
-    const tags = decodeTags(this.tags.at(row) ?? '');
+    const text = this.tags.at(row) ?? '';
+    const [tags, childKey] = [decodeTags(text), decodeChildKey(text)];
     const signals = this.signals.at(columns.signals[row] as number);
     const hasEnded = state !== 'waiting' && state !== 'running' && at > 0;
     return {
       taskId: this.idOf(row),
       state,
-      submittedAt: this.timeOf(row),
+      submittedAt: this.submittedAtOf(row),
       ...(kind && { kind }),
       ...(Object.keys(tags).length > 0 && { tags }),
+      ...(childKey !== undefined && { childKey }),
       ...(worker && { worker }),
       attempts: columns.attempts[row] as number,
       ...(state === 'waiting' && at > 0 && { notBefore: at }),

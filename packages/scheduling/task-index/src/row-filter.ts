@@ -1,5 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import { compareWords, WORDS, writeWords } from './id-words.ts';
+import { compareWords, readTimestamp, WORDS, writeWords } from './id-words.ts';
 import { ANY_SIGNAL, type IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import type { Interned } from './interned.ts';
@@ -39,6 +39,8 @@ export function cellMask(rows: IndexRows, filter: IndexFilter): Uint8Array {
     kind: valueMask(rows.kinds, [
       isAmong(filter.queue, ({ queue }) => queue),
       filter.exceptQueue === undefined ? undefined : ({ queue }) => queue !== filter.exceptQueue,
+      // Until its spec is read, a task has no kind and may be a child.
+      filter.rootsOnly && (() => true),
       isAmong(filter.handler, ({ handler }) => handler),
       isAmong(filter.command, ({ command }) => command),
       isAmong(filter.schedule, ({ schedule }) => schedule),
@@ -79,6 +81,9 @@ function compileFilter(rows: IndexRows, filter: IndexFilter): readonly RowTest[]
   // Skip the test if every row would pass.
   const isAnyRow = rows.tasks === rows.length && !cells.includes(0, NO_CELL + 1);
   const tests: RowTest[] = isAnyRow ? [] : [inCells(rows, cells)];
+  if (filter.rootsOnly && columns.childAt.length > 0) tests.push(withinRange(columns.childAt, [0, 0]));
+  if ((filter.since ?? filter.until) !== undefined && !filter.rootsOnly && rows.childLagMsMax > 0)
+    tests.push(submittedWithin(rows, filter));
   if (filter.phase !== undefined) tests.push(inPhases(rows, filter.phase.among, filter.phase.at));
   const keys = valueMask(rows.keys, [filter.key && ((all) => all.some((key) => filter.key?.includes(key)))]);
   if (keys !== undefined) tests.push(withValue(columns.keys, keys));
@@ -94,6 +99,20 @@ function compileFilter(rows: IndexRows, filter: IndexFilter): readonly RowTest[]
   const ends = finishRange(filter);
   if (ends !== undefined) tests.push(withinRange(columns.at, ends));
   return tests;
+}
+
+function submittedWithin({ columns: { ids, childAt } }: IndexRows, filter: IndexFilter): RowTest {
+  const { since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = filter;
+  return (block) => {
+    let passed = 0;
+    for (let at = 0; at < block.length; at += 1) {
+      const row = block[at] as number;
+      const time = childAt[row] || readTimestamp(ids, row * WORDS);
+      block[passed] = row;
+      if (time >= since && time < until) passed += 1;
+    }
+    return block.subarray(0, passed);
+  };
 }
 
 function awaitingAny({ columns, signals }: IndexRows, names: readonly string[]): RowTest {
@@ -114,8 +133,14 @@ function valueMask<T>(table: Interned<T>, all: readonly Predicate<T>[]): Uint8Ar
   return asked.length === 0 ? undefined : table.fitting((value) => asked.every((predicate) => predicate(value)));
 }
 
+/** Returns the earliest timestamp that the id of a match can have. */
+export function findEarliestIdTime(rows: IndexRows, { since, rootsOnly }: IndexFilter): number | undefined {
+  return since === undefined || rootsOnly ? since : since - rows.childLagMsMax;
+}
+
 /** Narrows the rows by binary search, since ids are ordered by time. */
-function rowsInTime(rows: IndexRows, { since, until }: IndexFilter, before: TaskId | undefined): Uint32Array {
+function rowsInTime(rows: IndexRows, filter: IndexFilter, before: TaskId | undefined): Uint32Array {
+  const [since, until] = [findEarliestIdTime(rows, filter), filter.until];
   const order = rows.oldestFirst();
   const { ids } = rows.columns;
   const firstFrom = (time: number) => lowerBound(order, (row) => rows.timeOf(row) >= time);

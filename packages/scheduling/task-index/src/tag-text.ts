@@ -6,18 +6,21 @@ const DELIMITER = '\n';
 const LINKS = { parent: '^', retryOf: '~' } as const satisfies Partial<Record<keyof TaskSpec, string>>;
 /** The prefix of the fairness key. */
 const TENANT = '@';
+const CHILD_KEY = '#';
+const PREFIXES = [TENANT, CHILD_KEY, ...Object.values(LINKS)];
 
 /** A link to another task: its parent, or the task that it retries. */
 export type TaskLink = keyof typeof LINKS;
 const LINK_NAMES = Object.keys(LINKS) as readonly TaskLink[];
 
-/** Encodes a task's tags, links and fairness key as one search text, which is empty if it has none. */
-export function encodeTags(spec: Pick<TaskSpec, 'tags' | 'fairnessKey' | TaskLink>): string {
+/** Encodes a task's tags, links and keys as one search text, which is empty if it has none. */
+export function encodeTags(spec: Pick<TaskSpec, 'tags' | 'fairnessKey' | 'childKey' | TaskLink>): string {
   // Records written by other clients may contain invalid tags.
   const all = Object.entries(spec.tags ?? {}).filter(([name, value]) => isTag(name, value));
   const texts = all.slice(0, TAGS_MAX).map(([name, value]) => `${name}=${value}`);
   for (const link of LINK_NAMES) if (spec[link] !== undefined) texts.push(`${LINKS[link]}${spec[link]}`);
   if (spec.fairnessKey !== undefined) texts.push(encodeTenant(spec.fairnessKey).slice(1, -1));
+  if (spec.childKey !== undefined) texts.push(`${CHILD_KEY}${JSON.stringify(spec.childKey)}`);
   return texts.length === 0 ? '' : `${DELIMITER}${texts.join(DELIMITER)}${DELIMITER}`;
 }
 
@@ -37,10 +40,14 @@ export function encodeTenant(fairnessKey: string): string {
 }
 
 export function decodeTags(text: string): Tags {
-  const isTagText = (one: string) =>
-    one !== '' && !one.startsWith(TENANT) && !LINK_NAMES.some((link) => one.startsWith(LINKS[link]));
+  const isTagText = (one: string) => one !== '' && !PREFIXES.some((prefix) => one.startsWith(prefix));
   const texts = text.split(DELIMITER).filter(isTagText);
   return Object.fromEntries(texts.map((one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)]));
+}
+
+export function decodeChildKey(text: string): string | undefined {
+  const part = text.split(DELIMITER).find((one) => one.startsWith(CHILD_KEY));
+  return part && (JSON.parse(part.slice(1)) as string);
 }
 
 /** Whether a search text has a link of this kind. */

@@ -21,9 +21,9 @@ const NUMBER_COLUMNS = [
   'spanMs',
 ] as const;
 
-type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
+type Column = TaskColumns['ids' | 'childAt' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One typed array per task attribute: 52 bytes per task. */
+/** One typed array per task attribute: 52 bytes per task, and 8 more once any task is a child. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
@@ -52,6 +52,8 @@ export class TaskColumns {
   readonly dueAfterMs: Float32Array;
   /** From the start of the first attempt to the finish. NaN if that start is unknown. */
   readonly spanMs: Float32Array;
+  /** The submission time of a child, and 0 for any other task. Empty until the first child. */
+  childAt = new Float64Array(0);
 
   constructor(capacity: number = ROWS_MIN) {
     this.capacity = capacity;
@@ -71,6 +73,11 @@ export class TaskColumns {
     this.spanMs = new Float32Array(capacity);
   }
 
+  setChildAt(row: number, time: number): void {
+    if (this.childAt.length === 0 && time > 0) this.childAt = new Float64Array(this.capacity);
+    if (this.childAt.length > 0) this.childAt[row] = time;
+  }
+
   /** Returns a copy with more capacity. */
   grown(): TaskColumns {
     return this.#resized(Math.ceil(this.capacity * GROWTH));
@@ -88,7 +95,7 @@ export class TaskColumns {
       for (let to = 0; to < rows.length; to += 1) column[to * width + part] = moving[to] as number;
     };
     for (let word = 0; word < WORDS; word += 1) pick(this.ids, WORDS, word);
-    for (const name of NUMBER_COLUMNS) {
+    for (const name of this.#listColumns()) {
       pick(this[name], 1, 0);
       this[name].fill(0, rows.length, used);
     }
@@ -99,7 +106,12 @@ export class TaskColumns {
   #resized(capacity: number): TaskColumns {
     const resized = new TaskColumns(capacity);
     resized.ids.set(this.ids.subarray(0, capacity * WORDS));
-    for (const name of NUMBER_COLUMNS) resized[name].set(this[name].subarray(0, capacity));
+    if (this.childAt.length > 0) resized.childAt = new Float64Array(capacity);
+    for (const name of this.#listColumns()) resized[name].set(this[name].subarray(0, capacity));
     return resized;
+  }
+
+  #listColumns() {
+    return this.childAt.length === 0 ? NUMBER_COLUMNS : ([...NUMBER_COLUMNS, 'childAt'] as const);
   }
 }

@@ -12,7 +12,7 @@ import { IndexCapacity } from './index-capacity.ts';
 import type { IndexFilter } from './index-filter.ts';
 import { IndexRows } from './index-rows.ts';
 import { Rates } from './rates.ts';
-import { selectRows } from './row-filter.ts';
+import { findEarliestIdTime, selectRows } from './row-filter.ts';
 import { getDueAt } from './statistics/aggregate.ts';
 import { TaskStatistics } from './statistics/task-statistics.ts';
 import { decodeLink, encodeAnyLink, hasLink } from './tag-text.ts';
@@ -169,12 +169,13 @@ export class TaskIndex {
     const isNew = this.rows.valuesAt(row).kind === undefined;
     const kind = extractKind(spec);
     this.rows.change(row, { kind: kinds.numberOf(kind) });
+    this.rows.learnOrigin(row, spec);
     this.rows.learnTexts(row, spec);
     if (!this.#hasEnded(row)) this.rows.learnKeys(row, spec);
     if (this.rows.stateAt(row) === STATE_NUMBERS.waiting) columns.at[row] = spec.notBefore;
     this.statistics.learnDueAt(row, getDueAt(spec, rerunAt));
     if (!isNew) return;
-    this.rates.note(spec.queue, 'submitted', this.rows.timeOf(row));
+    this.rates.note(spec.queue, 'submitted', this.rows.submittedAtOf(row));
     this.statistics.aggregates.addSubmitted(kind, spec.submittedAt);
     if (this.#hasEnded(row)) this.#countEnd(row);
   }
@@ -331,7 +332,7 @@ export class TaskIndex {
    * `undefined` means that all are present.
    */
   completeTo(filter: IndexFilter): number | undefined {
-    return this.#capacity.completeTo(filter);
+    return this.#capacity.completeTo({ state: filter.state, since: findEarliestIdTime(this.rows, filter) });
   }
 
   /** Counts the matching tasks. */

@@ -33,11 +33,12 @@ export interface WorkerPlace {
 export interface IndexedTask {
   readonly taskId: TaskId;
   readonly state: IndexedState;
-  /** The timestamp of its id, in milliseconds since the epoch. */
+  /** The timestamp of its id or, for a child, of its spec. In milliseconds since the epoch. */
   readonly submittedAt: number;
   /** Absent until the spec has been read. */
   readonly kind?: TaskKind;
   readonly tags?: Tags;
+  readonly childKey?: string;
   /** Its current or last worker. */
   readonly worker?: WorkerPlace;
   /** Number of attempts known to have started, without resumptions. */

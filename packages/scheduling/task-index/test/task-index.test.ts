@@ -491,3 +491,30 @@ test('a task takes less than 100 bytes', () => {
   expect(bytes / tasks + 30).toBeLessThan(100);
   expect(groupTasks(index.rows, {}, ['handler', 'cause'])).toMatchObject({ tasks, groups: { length: 50 } });
 });
+
+describe('children in a TaskIndex', () => {
+  const [parent, child, other] = [idOf(1), idOf(2, NOW + 1), idOf(3, NOW + 5_000)];
+  const index = new TaskIndex();
+  for (const taskId of [parent, child, other, idOf(4)]) index.submitted(taskId);
+  index.learnSpec(parent, specOf('parent'));
+  index.learnSpec(child, specOf('child', { parent, childKey: 'a\n=b', submittedAt: NOW + 9_000, tags: { a: 'b' } }));
+  // The columns grow.
+  for (let number = 5; number < 2_000; number += 1) index.submitted(idOf(number));
+  index.learnSpec(other, specOf('other', { submittedAt: NOW + 9_000 }));
+
+  test.each([
+    [{ since: NOW + 9_000 }, [child]],
+    [{ since: NOW + 9_001 }, []],
+    [{ since: NOW + 1, until: NOW + 9_000 }, [other]],
+    [{ since: NOW + 1, until: NOW + 9_001 }, [other, child]],
+    [{ rootsOnly: true as const }, [other, parent]],
+    [{ rootsOnly: true as const, since: NOW + 1 }, [other]],
+  ])('ids(%j) goes by the time and the parent in the spec of a child', (filter, taskIds) => {
+    expect(index.ids(filter)).toEqual(taskIds);
+  });
+
+  test('get() reports the key and the submission time of a child', () => {
+    const { childKey, tags, submittedAt } = index.get(child) ?? {};
+    expect([childKey, tags, submittedAt]).toEqual(['a\n=b', { a: 'b' }, NOW + 9_000]);
+  });
+});

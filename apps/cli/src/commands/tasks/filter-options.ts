@@ -16,6 +16,7 @@ export interface RawFilter {
   readonly command?: readonly string[];
   readonly schedule?: readonly string[];
   readonly parent?: readonly string[];
+  readonly rootsOnly?: true;
   readonly retryOf?: readonly string[];
   readonly cause?: readonly string[];
   readonly key?: readonly string[];
@@ -41,6 +42,7 @@ const OPTIONS: Readonly<Record<FilterField, true>> = {
   command: true,
   schedule: true,
   parent: true,
+  rootsOnly: true,
   retryOf: true,
   cause: true,
   key: true,
@@ -78,6 +80,7 @@ export function withFilter(command: Command): Command {
     .option('--command <program>', 'Filter by command name', addText)
     .addOption(nameOption('schedule', '--schedule <name>', 'Filter by schedule').argParser(addText))
     .addOption(nameOption('task', '--parent <id>', 'Filter by parent task').argParser(addText))
+    .addOption(new Option('--roots-only', 'Leave out child tasks and workflow steps').conflicts('parent'))
     .addOption(nameOption('task', '--retry-of <id>', 'Filter for edited reruns of this task').argParser(addText))
     .option('--cause <id>', 'Filter by failure cause: the "cause" id of an error in the HTTP API', addText)
     .option('--key <key>', 'Filter by concurrency key, such as customer:42', addText)

@@ -34,6 +34,7 @@ export function changeCommand({ do: what, filter, to, once, fresh, includeCleane
 
 /** Converts an API filter to a flag: `finishedSince` becomes `--finished-since`. */
 function toFlag(name: string, value: string): string {
+  if (name === 'rootsOnly') return '--roots-only';
   if (name.startsWith(TAG)) return `--tag ${shellWord(`${name.slice(TAG.length)}=${value}`)}`;
   const option = name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   return `--${option} ${shellWord(TIME_NAMES.has(name) ? toAbsoluteTime(value) : value)}`;

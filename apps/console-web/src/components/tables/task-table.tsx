@@ -109,7 +109,7 @@ interface RowProps extends Omit<Props, 'tasks'> {
 
 function Row({ task, preview, filter, selection, haveTags }: RowProps) {
   const { taskId, spec, submittedAt, startedAt, finishedAt, attempts, error } = task;
-  const name = taskName(task);
+  const name = spec?.childKey ?? taskName(task);
   return (
     <tr data-task={taskId} data-handler={spec?.work.kind === 'handler' ? spec.work.handler : undefined}>
       {selection && (
@@ -125,6 +125,7 @@ function Row({ task, preview, filter, selection, haveTags }: RowProps) {
           <a class="row-link" href={`/tasks/${taskId}`}>
             {name}
           </a>
+          {spec?.childKey !== undefined && <span class="count"> {taskName(task)}</span>}
           {isWorkflow(spec?.work) && <span class="count"> workflow</span>}{' '}
           {preview && (
             <code class="preview" title={preview}>

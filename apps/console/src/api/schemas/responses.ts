@@ -41,6 +41,8 @@ const archivedCount = z.object({
   complete: z.boolean().describe('False if history may have further matches.'),
 });
 
+const childKey = z.string().optional().describe('The key with which its parent submitted it, up to 128 characters.');
+
 export const taskSummary = z
   .object({
     taskId,
@@ -56,6 +58,7 @@ export const taskSummary = z
         retry: z.object({ attemptsMax: z.int() }),
         schedule: z.object({ name: z.string() }).optional(),
         tags: labels.optional(),
+        childKey,
       })
       .optional()
       .describe('Absent briefly, until the console has read the task.'),
@@ -471,6 +474,7 @@ const taskSpec = z
     fairnessKey: z.string().optional().describe('Tenant for fair scheduling.'),
     tags: labels.optional(),
     parent: taskId.optional(),
+    childKey,
   })
   .meta({ id: 'TaskSpec' });
 

@@ -49,6 +49,11 @@ export const filterFields = {
   command: names.meta({ description: 'Program name of a command task.' }),
   schedule: names.describe('Name of the schedule that submitted the task.'),
   parent: ids.meta({ description: 'Id of the parent task.' }),
+  rootsOnly: z
+    .union([z.boolean(), z.enum(['', 'true', 'false'])], 'must be true or false')
+    .transform((given) => (given === false || given === 'false' ? undefined : (true as const)))
+    .optional()
+    .meta({ description: 'Leave out child tasks and workflow steps. Default: false.' }),
   retryOf: ids.meta({ description: 'Id of the task that this one is an edited rerun of.' }),
   cause: names.meta({ description: 'Failure cause, as in "error.cause" of a task summary.' }),
   key: names.meta({ description: 'Concurrency key. Matches only unfinished tasks.' }),

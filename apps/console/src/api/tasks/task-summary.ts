@@ -11,6 +11,7 @@ export function toTaskSummary({
   submittedAt,
   kind,
   tags,
+  childKey,
   worker,
   cause,
   ...rest
@@ -29,6 +30,7 @@ export function toTaskSummary({
         retry: { attemptsMax: kind.attemptsMax },
         ...(kind.schedule !== undefined && { schedule: { name: kind.schedule } }),
         ...(tags && { tags }),
+        ...(childKey !== undefined && { childKey }),
       },
     }),
     submittedAt,

@@ -195,7 +195,9 @@ function parseChangeFilter(action: Change, given: TaskFilter, now: number): Inde
   const filter = parseFilter(given, now);
   for (const name of TIME_FIELDS) requirePlausibleTime(given[name], name);
   // With `{ queue, fairnessKey: user.tenant }`, a missing tenant must not select the tasks of all tenants.
-  const unset = FILTER_FIELDS.find((name) => name in given && !((name === 'tags' ? 'tag' : name) in filter));
+  const hasValue = (name: keyof TaskFilter) =>
+    name === 'rootsOnly' ? given.rootsOnly !== undefined : (name === 'tags' ? 'tag' : name) in filter;
+  const unset = FILTER_FIELDS.find((name) => name in given && !hasValue(name));
   if (unset !== undefined)
     throw invalidArgument(`The filter \`${unset}\` of tasks.${action}() has no value.`, {
       advice: 'Give it a value, or leave it out.',

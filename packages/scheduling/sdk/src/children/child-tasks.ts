@@ -221,6 +221,7 @@ export class ChildTasks {
       onRefused,
       isUnwanted,
       child,
+      childKey: verb === 'submit' && mark && 'key' in mark ? mark.key : undefined,
       replaces: mark && parent.redriven > 0 ? listEarlierChildIds(parent, mark) : undefined,
       trace,
       schedule,

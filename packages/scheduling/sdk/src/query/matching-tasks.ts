@@ -1,22 +1,28 @@
 import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type IndexFilter, TaskIndex } from '@reeve/task-index';
-import { buckets, type TaskId, taskIdTime } from '@reeve/tasks';
+import { bucketOf, buckets, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { findLateTasks } from './late-tasks.ts';
 import { MembershipReader } from './membership-reader.ts';
 import { type ReadRecords, readUnread } from './read-unread.ts';
-import { type Bucket, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
+import { type Running, scanAssignments, scanBuckets } from './task-scan.ts';
 
 /** The number of tasks per read. */
 const READ_MAX = 1_000;
 /** The number of buckets listed at once. With a million tasks, that is about 30,000 names. */
 const BUCKETS_PER_SCAN = 8;
+export const BUCKET_GROUPS = [...chunk(buckets, BUCKETS_PER_SCAN)];
 /** How long to cache the assignments, which are slow to list with many workers. */
 const RUNNING_AGE_MS_MAX = 1_000;
 
-interface ToRead {
+interface Candidates {
   readonly taskIds: readonly TaskId[];
-  readonly open: ReadonlySet<TaskId>;
+  /** Those that are known to be unfinished. */
+  readonly open: Pick<ReadonlySet<TaskId>, 'has'>;
+}
+
+interface ToRead extends Candidates {
   readonly request: RequestOptions;
   readonly keepsRecords?: boolean;
 }
@@ -53,19 +59,9 @@ export class MatchingTasks {
 
   /** Yields all candidates in batches. */
   async *all(signal: AbortSignal): AsyncGenerator<TaskIndex> {
-    const { connection, layout } = this.#session;
-    for (const names of chunk(buckets, BUCKETS_PER_SCAN)) {
-      const open = new Set<TaskId>();
-      const taskIds = await connection.run(
-        async (client, request) => {
-          const found: TaskId[] = [];
-          for await (const bucket of scanBuckets(client, { layout, request }, names)) {
-            const some = this.preselect(bucket);
-            found.push(...some);
-            for (const taskId of some) if (!bucket.finished.has(taskId)) open.add(taskId);
-          }
-          return found;
-        },
+    for (const names of BUCKET_GROUPS) {
+      const { taskIds, open } = await this.#session.connection.run(
+        (client, request) => this.preselect(client, names, request),
         { signal },
       );
       for (const batch of chunk(taskIds, READ_MAX)) yield this.read(batch, signal, open);
@@ -82,7 +78,7 @@ export class MatchingTasks {
   async read(
     taskIds: readonly TaskId[],
     signal: AbortSignal,
-    open: ReadonlySet<TaskId> = new Set(),
+    open: Candidates['open'] = new Set(),
   ): Promise<TaskIndex> {
     const { connection } = this.#session;
     const batch = await connection.run((client, request) => this.readBatch(client, { taskIds, open, request }), {
@@ -113,14 +109,26 @@ export class MatchingTasks {
     return { index, taskIds: unread.map(({ taskId }) => taskId), ...records };
   }
 
-  /** Preselects a bucket's tasks by finished state and submit time, without reading them. */
-  preselect({ asked, finished }: Bucket): readonly TaskId[] {
-    const { open, ended } = this.#wants;
-    const { since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = this.#filter;
-    return asked.filter((taskId) => {
-      const at = taskIdTime(taskId);
-      return (finished.has(taskId) ? ended : open) && at >= since && at < until;
-    });
+  /** Preselects the tasks of some buckets by finished state and submit time, without reading them. */
+  async preselect(client: Coordination, names: readonly string[], request: RequestOptions): Promise<Candidates> {
+    const scan = { layout: this.#session.layout, request };
+    const { since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY, rootsOnly } = this.#filter;
+    const taskIds: TaskId[] = [];
+    const older: TaskId[][] = [];
+    const finishedByBucket = new Map<string, ReadonlySet<TaskId>>();
+    for await (const { name, asked, finished } of scanBuckets(client, scan, names)) {
+      const before: TaskId[] = [];
+      for (const taskId of asked) {
+        const at = taskIdTime(taskId);
+        if (at < until && (finished.has(taskId) ? this.#wants.ended : this.#wants.open))
+          (at >= since ? taskIds : before).push(taskId);
+      }
+      older.push(before);
+      finishedByBucket.set(name, finished);
+    }
+    const late = rootsOnly ? [] : await findLateTasks(client, { ...scan, lists: older, since });
+    const open = { has: (taskId: TaskId) => finishedByBucket.get(bucketOf(taskId))?.has(taskId) === false };
+    return { taskIds: taskIds.concat(late), open };
   }
 
   async readRunning(client: Coordination, request: RequestOptions): Promise<Running> {

@@ -2,7 +2,7 @@ import { nearest, parseDurationMs } from '@reeve/base';
 import { ANY_SIGNAL, type FilterField, type IndexFilter, PHASES } from '@reeve/task-index';
 import type { TaskDescription } from '@reeve/task-store';
 import { OUTCOMES } from '@reeve/tasks';
-import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import { invalidArgument, quoteValue, requireBoolean } from '../submit/argument-checks.ts';
 import { parseTags, taskIdOf } from '../submit/task-request.ts';
 
 /** The state of a task: `waiting`, `running` (including about to start), or its outcome. */
@@ -31,6 +31,8 @@ export interface TaskFilter {
   readonly schedule?: AnyOf<string> | undefined;
   /** The id of the parent task. */
   readonly parent?: AnyOf<string> | undefined;
+  /** Leaves out children and workflow steps. Default: false. */
+  readonly rootsOnly?: boolean | undefined;
   /** The id of the task that this one is an edited rerun of. */
   readonly retryOf?: AnyOf<string> | undefined;
   /** The id of a failure group of the HTTP API. */
@@ -76,6 +78,10 @@ const PARSERS: { readonly [Field in Exclude<FilterField, 'tag'>]: Parser<Field> 
   command: parseNames,
   schedule: parseNames,
   parent: parseIds,
+  rootsOnly: (value, name) => {
+    requireBoolean(value, name);
+    return value === true || undefined;
+  },
   retryOf: parseIds,
   cause: parseNames,
   key: parseNames,

@@ -6,9 +6,8 @@ import { childTime } from '../children/child-id.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
-import { MatchingTasks } from './matching-tasks.ts';
+import { BUCKET_GROUPS, MatchingTasks } from './matching-tasks.ts';
 import type { TaskFilter, TaskState } from './task-filter.ts';
-import { scanBuckets } from './task-scan.ts';
 
 /** Filters and pagination for `reeve.list()`. */
 export interface ListOptions extends TaskFilter, PageOptions {
@@ -106,8 +105,7 @@ export class TaskLister {
     if (this.#query.filter.state?.every((state) => state === 'running')) {
       newest.add((await this.#matching.readRunning(client, request)).keys());
     } else {
-      const scan = { layout: this.#session.layout, request };
-      for await (const bucket of scanBuckets(client, scan)) newest.add(this.#matching.preselect(bucket));
+      for (const names of BUCKET_GROUPS) newest.add((await this.#matching.preselect(client, names, request)).taskIds);
     }
     return newest.take();
   }

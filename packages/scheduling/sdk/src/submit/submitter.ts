@@ -55,6 +55,8 @@ export interface ChildPlan extends Pick<MarkedTask, 'replaces'>, Pick<Applicant,
   readonly ifTaken?: 'refuse' | undefined;
   /** `by key`: any existing task with this id counts as the child. `by content`: it must have the same spec. */
   readonly child: { readonly taskId: TaskId; readonly same: 'by key' | 'by content' } | undefined;
+  /** The key that a handler has given the child. */
+  readonly childKey?: string | undefined;
   /** The span in which the handler submits the child. */
   readonly trace?: TraceContext | undefined;
   /** The scheduled run that a workflow passes on to its steps. */
@@ -74,6 +76,8 @@ const BATCH_DEFAULT = 500;
 const BATCH_MAX = 10_000;
 /** A batch ends early at this size of payloads, which bounds the memory of a stream. */
 const BATCH_BYTES_MAX = 8 * 1024 * 1024;
+/** The spec has the key only for display. */
+const CHILD_KEY_STORED_MAX = 128;
 const ROOM_BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
 /** Builds and writes tasks. Ids are generated on the client, so an unacknowledged write can be repeated safely. */
@@ -136,6 +140,7 @@ export class Submitter {
     if (attached !== undefined) spec.attached = attached;
     if (cleanUp !== undefined) spec.cleanUp = cleanUp;
     if (shard !== undefined) spec.shard = shard;
+    if (plan.childKey !== undefined) spec.childKey = plan.childKey.slice(0, CHILD_KEY_STORED_MAX);
     const task: OwnTask =
       child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };
     const tasks = [asChild(withTrace(trace, replaces === undefined ? task : { replaces, ...task }), parent, inherited)];
@@ -460,6 +465,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     submittedAt: 0,
     notBefore: 0,
     parent: undefined,
+    childKey: undefined,
     trace: undefined,
     by: undefined,
     position: undefined,

@@ -140,6 +140,8 @@ export interface TaskSpec {
   readonly schedule?: ScheduleTick;
   /** The task that submitted it. */
   readonly parent?: TaskId;
+  /** The first 128 characters of the `childKey` with which its parent submitted it. */
+  readonly childKey?: string;
   /**
    * `true`: it is cancelled with its parent. `false`: it never is. Otherwise only a cancellation with `cascade` reaches it.
    */

@@ -369,7 +369,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
       remove('failures?.run === redriven ? failures.steps : '),
       remove("if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });"),
     ],
-    profile: 'graphs',
+    plan: 'refused-step-replayed.plan',
     rules: ['workflow'],
   },
   'resumption-outlives-attempt': {
@@ -399,6 +399,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'undone-step-kept': {
     bug: 'the retry of a workflow keeps the result of a step that has been undone',
     patches: [{ find: 'sinceRun: Math.min(undoneIn + 1,', replace: 'sinceRun: Math.min(Number.NEGATIVE_INFINITY,' }],
+    profile: 'graphs',
+    rules: ['workflow'],
+  },
+  'skip-not-passed': {
+    bug: 'in version 3, the steps after a skipped step still run',
+    patches: [remove('if (hasBranching(this.#workflow)) return this.#findUntakenBranch(step, outcomes);')],
+    profile: 'graphs',
+    rules: ['workflow'],
+  },
+  'allowed-failure-repeated': {
+    bug: 'the retry of a workflow repeats a step whose failure was allowed, and every step after it',
+    patches: [{ find: 'const settled = isAccepted ? [name] : [];', replace: 'const settled = [];' }],
     profile: 'graphs',
     rules: ['workflow'],
   },

@@ -1,5 +1,5 @@
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
-import type { Reeve, RetryWorkflowOptions, WorkflowDefinition } from '@reeve/sdk';
+import type { Reeve, RetryWorkflowOptions, WorkflowV3 } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -25,7 +25,7 @@ beforeAll(async () => {
 beforeEach(() => void ran.splice(0));
 
 /** Submits a workflow, and returns a function that runs it once more each time, with these calls failing. */
-function prepare(steps: WorkflowDefinition['steps'], input?: unknown) {
+function prepare(steps: WorkflowV3['steps'], input?: unknown) {
   let taskId: string | undefined;
   const run = async (failing: readonly string[], options?: RetryWorkflowOptions) => {
     broken = failing;

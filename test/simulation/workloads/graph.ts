@@ -6,6 +6,7 @@ import { type Graph, type GraphNode, isWait, mayFail, type Read, type Test, toUn
 
 export const FAILING_RUNS_MAX = 2;
 const DEPTH_MAX = 2;
+const LAST = { name: 'z', kind: 'task', after: [], run: 'succeeded', option: 'none', failingRuns: 0 } as const;
 /** From this shape on, a workflow is replayed after outcomes that have left no task. */
 export const REPLAYED_SHAPES_FROM = 10_000;
 /** From this shape on, steps have undo steps instead. */
@@ -21,7 +22,9 @@ export function generateGraph(shape: number): Graph {
   const graph = drawGraph(random, 0);
   if (shape < REPLAYED_SHAPES_FROM) return graph;
   if (shape >= BRANCHING_SHAPES_FROM) {
-    const branching = addBranches(graph, random);
+    const { nodes, ...rest } = addBranches(graph, random);
+    // A late failure makes a retry meet the failures that the run has tolerated.
+    const branching = { ...rest, nodes: shape % 2 === 0 ? [...nodes, { ...LAST, ms: 600, failingRuns: 1 }] : nodes };
     return shape % 3 === 0 ? addUndoSteps(branching, random) : branching;
   }
   if (shape >= UNDO_SHAPES_FROM) return addUndoSteps(graph, random);
@@ -32,8 +35,7 @@ export function generateGraph(shape: number): Graph {
     if (node === refused) return { ...flat, kind: 'task', option: 'refused' };
     return node === skipped ? { ...flat, kind: 'skipped' } : node;
   });
-  const long = { name: 'z', kind: 'task', after: [], run: 'succeeded', option: 'none', failingRuns: 0 } as const;
-  return { ...graph, nodes: [...nodes, { ...long, ms: 3_500 }] };
+  return { ...graph, nodes: [...nodes, { ...LAST, ms: 3_500 }] };
 }
 
 function addUndoSteps(graph: Graph, random: SeededRandom): Graph {

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { isRecord } from '@reeve/base';
-import type { HandlerRequest, WorkflowDefinition } from '@reeve/sdk';
+import type { HandlerRequest } from '@reeve/sdk';
+import type { AnyDefinition } from '@reeve/sdk/requests';
 import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -25,7 +26,7 @@ const REFERENCE_KEY = /[{,]"\$(from|concat)":/;
 
 export interface NamedWorkflow {
   readonly name: string;
-  readonly workflow: WorkflowDefinition;
+  readonly workflow: AnyDefinition;
 }
 
 /** The place in a file that messages refer to. */

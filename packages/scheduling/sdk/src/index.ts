@@ -30,15 +30,7 @@ export type {
   WakeConditions,
   WorkerRecord,
 } from '@reeve/tasks';
-export type {
-  Condition,
-  Reference,
-  SignalStep,
-  SleepStep,
-  Step,
-  StepSummary,
-  TaskWorkflow as Workflow,
-} from '@reeve/workflows';
+export type { Reference, StepSummary } from '@reeve/workflows';
 export type { QueueOptions, QueueReport, QueueSettings, Queues } from './admin/queues.ts';
 export type {
   BulkCancelOptions,
@@ -117,5 +109,15 @@ export {
 export type { UniqueOptions, UniqueThen } from './submit/unique-options.ts';
 export type { WatchOptions } from './watch/change-feed.ts';
 export type { PublishedChange, ReasonToWait, TaskChange } from './watch/task-changes.ts';
-export type { WithReferences, WorkflowDefinition, WorkflowInput } from './workflows/workflow-definition.ts';
+export type {
+  Condition,
+  SignalStep,
+  SleepStep,
+  Step,
+  WithReferences,
+  Workflow,
+  WorkflowDefinition,
+  WorkflowInput,
+  WorkflowV3,
+} from './workflows/workflow-definition.ts';
 export type { RetryWorkflowOptions, SubmitWorkflowOptions, WorkflowReport, Workflows } from './workflows/workflows.ts';

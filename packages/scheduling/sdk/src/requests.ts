@@ -6,4 +6,5 @@ export { checkSchedules } from './schedules/schedule-apply.ts';
 export { checkTask, isSameTask } from './submit/submitter.ts';
 export { buildSpec, taskIdOf } from './submit/task-request.ts';
 export { LargeValues } from './values/large-values.ts';
+export type { AnyDefinition } from './workflows/workflow-definition.ts';
 export { checkedWorkflow, listStepRequests, type StepRequest } from './workflows/workflow-request.ts';

@@ -101,11 +101,6 @@ export type WaitStep = SleepStep | SignalStep;
 
 export type AnyStep = Step | WaitStep;
 
-/** A workflow in which every step has a task. `WorkflowDefinition` also allows sleep and signal steps. */
-export interface TaskWorkflow extends Workflow {
-  readonly steps: Readonly<Record<StepName, Step>>;
-}
-
 /** A graph of steps, as plain data. */
 export interface Workflow {
   readonly steps: Readonly<Record<StepName, AnyStep>>;

@@ -13,7 +13,7 @@ import type { DurableTaskHandle, RetryOptions, RetryPromise, TaskReport, TaskSte
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import { forgetStep } from './forget-step.ts';
-import type { CheckedSteps, WorkflowDefinition, WorkflowInput } from './workflow-definition.ts';
+import type { AnyDefinition, CheckedSteps, WorkflowInput } from './workflow-definition.ts';
 import { checkedWorkflow } from './workflow-request.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */
@@ -66,7 +66,7 @@ export class Workflows {
     options?: SubmitWorkflowOptions,
   ): Promise<DurableTaskHandle>;
   /** Submits a workflow whose `input` schema types and validates the input. */
-  submit<const Definition extends WorkflowDefinition>(
+  submit<const Definition extends AnyDefinition>(
     name: string,
     workflow: Definition & CheckedSteps<Definition>,
     input?: NoInfer<WorkflowInput<Definition>>,
@@ -74,11 +74,11 @@ export class Workflows {
   ): Promise<DurableTaskHandle>;
   async submit(
     name: string,
-    definition: WorkflowDefinition,
+    definition: AnyDefinition,
     input?: unknown,
     options: SubmitWorkflowOptions = {},
   ): Promise<DurableTaskHandle> {
-    const { input: schema, ...rest }: WorkflowDefinition = { ...definition };
+    const { input: schema, ...rest }: AnyDefinition = { ...definition };
     const hasSchema = schema?.['~standard'] !== undefined;
     const workflow = await checkedWorkflow(name, hasSchema ? rest : definition);
     const parsed = hasSchema ? await parseAsJson(schema, input, `input for workflow ${name}`) : input;

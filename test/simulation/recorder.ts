@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { TaskId } from '@reeve/sdk';
 import type { CommittedTxn } from '@reeve/simulator';
 import type { Span } from '@reeve/wire';
 import { BlobLedger } from './blobs/blob-ledger.ts';
@@ -25,6 +26,8 @@ export class Recorder {
   };
   /** When a primary that had failed repeatedly began a new term to withdraw that report. */
   readonly recoveryTimes: number[] = [];
+  /** The ids that handlers have chosen for their children. */
+  readonly ownIds = new Map<string, TaskId>();
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

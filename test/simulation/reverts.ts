@@ -291,7 +291,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'workflow-halt-not-saved': {
     bug: 'the next attempt of a failed workflow starts steps that the last one had skipped',
-    patches: [remove('if (run === redriven) this.#halt = { cause };')],
+    patches: [remove('else if (entry.run === this.run) this.#halt = entry;')],
     profile: 'workflows',
     rules: ['workflow'],
   },
@@ -353,29 +353,23 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'nested-wait-repeated': {
     bug: 'the retry of a workflow repeats the wait of a nested workflow, and the succeeded steps after it',
-    patches: [{ find: 'await this.#findInPredecessor(id.taskId, entryName)', replace: 'undefined' }],
+    patches: [{ find: "if (kind === 'plain' ||", replace: "if (kind !== 'durable' ||" }],
     plan: 'nested-wait.plan',
     rules: ['workflow'],
   },
   'retry-overtakes-force': {
     bug: 'a retry right after a forced cancellation leaves the old steps running beside the new ones',
-    patches: [remove('&& !isForcedWorkflow')],
+    patches: [{ find: 'family?.children.length ? toPrepareRequest', replace: 'fresh ? toPrepareRequest' }],
     plan: 'retry-after-force.plan',
     rules: ['workflow'],
   },
   'refused-step-forgotten': {
     bug: 'a replay forgets that the submit of a step was refused, and the workflow succeeds without it',
     patches: [
-      remove('failures?.run === redriven ? failures.steps : '),
+      { find: "entry.kind === 'failure' && entry.run === this.record.run", replace: 'false' },
       remove("if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });"),
     ],
     plan: 'refused-step-replayed.plan',
-    rules: ['workflow'],
-  },
-  'resumption-outlives-attempt': {
-    bug: "the retry of a durable step outlasts its cancelled workflow, and runs beside that workflow's fresh retry",
-    patches: [{ find: 'resumedBy }, signal });', replace: 'resumedBy } });' }],
-    plan: 'resume-after-force.plan',
     rules: ['workflow'],
   },
   'step-outlives-attempt': {

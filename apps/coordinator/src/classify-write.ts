@@ -9,6 +9,7 @@ import type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from 
 /** The folders that running, cancelling and deleting tasks write to, and those that operators need. */
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles', 'uniques'],
+  ...['links', 'requests'],
   ...[
     'blobs',
     'counts',
@@ -28,6 +29,7 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
 
 /** Up to this size, a result or a step is never refused, and an ephemeral znode is preferred. */
 const SMALL_BYTES_MAX = 4096;
+const MARKER = /^~(?:once$|joined-by-)/;
 const NOTICE_HANDLER = 'reeve.notify';
 
 /** Ranks a write by what it does for Reeve's tasks. Its owner is its namespace, or else its top-level znode. */
@@ -65,8 +67,12 @@ function rank(write: GrowingWrite, [folder = '', , name, child]: readonly string
       return isSmall(write) && child === undefined ? undefined : 'result';
     // An idempotency key precedes a request, which may be a cancellation.
     case 'idempotency':
-    case 'signals':
       return 'preferred';
+    // Folders and markers are empty. Without its marker, a joined task could be deleted, or at-most-once work repeated.
+    case 'signals':
+      return (child === undefined || MARKER.test(child)) && write.kind !== 'set_data' && !write.data?.length
+        ? undefined
+        : 'preferred';
     default:
       return rankOther(write);
   }

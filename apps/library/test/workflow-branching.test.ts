@@ -69,3 +69,21 @@ test('a retry keeps the allowed failures of a fan-out and a wait, and repeats on
   expect(await run(['warm(1)', 'hold', 'mail'])).toBe('failed: warm(1) warm(2) hold ship mail free');
   expect(await run([])).toBe('succeeded: hold mail');
 });
+
+test('a retry with a corrected definition runs the changed and the new steps, and those after them', async () => {
+  const steps = {
+    fetch: { task: act('fetch') },
+    build: { after: 'fetch', task: act('build', 1) },
+    ship: { after: 'build', task: act('ship') },
+  };
+  const { run, readStates } = prepare(steps);
+  expect(await run(['ship'])).toBe('failed: fetch build(1) ship');
+  const fixed = {
+    ...steps,
+    build: { task: act('build', 2), after: 'fetch' },
+    mail: { after: 'ship', task: act('mail') },
+  };
+  expect(await run(['mail'], { workflow: { version: 3, steps: fixed } })).toBe('failed: build(2) ship mail');
+  expect(await run([], { workflow: { version: 3, steps: fixed } })).toBe('succeeded: mail');
+  expect(await readStates()).toBe('succeeded succeeded succeeded succeeded');
+});

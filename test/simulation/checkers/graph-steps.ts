@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Call } from '../history.ts';
-import type { Graph, GraphNode } from '../workloads/graph-shape.ts';
+import { type Graph, type GraphNode, isWait, listDependencies } from '../workloads/graph-shape.ts';
 import { type Frame, GraphModel, isDue, isSkipped, listItems, type StepState, type World } from './graph-model.ts';
 import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
@@ -86,8 +86,11 @@ function* checkReport(call: Call, context: Context): Generator<string> {
   if (startOf(run) > from) return;
   const shown = new Map(call.steps?.map((step) => [step.name, step]));
   const text = call.steps?.map(({ name, state, why }) => `${name} ${why ?? state}`).join(', ');
-  // During a run, and after a retry that succeeds, the states are inferred from the tasks of all runs.
-  if (endOf(run) > from || (run.isRetry && run.status?.outcome === 'succeeded')) return;
+  if (endOf(run) > from) {
+    const frames = [from, Math.min(to, endOf(run))].map((position) => model.findFrame([], position));
+    for (const problem of checkProgress(shown, frames, context)) yield `get() showed ${problem}, in: ${text}`;
+    return;
+  }
   // The steps of such a run have no final states, and a retry by id changes them afterwards.
   if (isForcedOrLost(run, context) || !hasBegun(run)) return;
   if (calls.some((other) => other.method === 'delete' && startsWithin(endOf(run), to)(other))) return;
@@ -104,4 +107,27 @@ function matches(shown: Shown | undefined, expected: StepState): boolean {
   if (!isSkipped(expected)) return shown?.state === (is === 'allowed' ? 'failed' : is);
   const reasons = { stopped: ['stopped'], blocked: ['upstream_failed'] }[is as string];
   return (reasons ?? ['condition', 'not_needed', 'upstream_skipped']).includes(shown?.why ?? '');
+}
+
+/** During a run, a step that is shown as finished has that outcome, and a step before one that has begun is finished. */
+function* checkProgress(
+  shown: ReadonlyMap<string, Shown>,
+  frames: readonly Frame[],
+  context: Context,
+): Generator<string> {
+  const { model, root } = context;
+  const [first] = frames as [Frame];
+  const worlds = frames.flatMap((frame) => model.listWorlds(frame));
+  const since = Math.max(...root.runs.map(startOf).filter((start) => start < first.position));
+  const hasStarted = (node: GraphNode) =>
+    listItems(node).some((item) => model.listRuns(first, node.name, item).some((run) => startOf(run) > since));
+  for (const node of first.graph.nodes) {
+    const step = shown.get(node.name);
+    const isFinished = step !== undefined && ['succeeded', 'failed', 'skipped'].includes(step.state);
+    if (isFinished && !worlds.some((world) => matches(step, world.get(node.name) as StepState)))
+      yield `${node.name} as ${step.state} too early or wrongly (${describe(worlds.slice(-1))})`;
+    const isPassed = (other: GraphNode) =>
+      !isWait(other) && listDependencies(first.graph, other).includes(node) && hasStarted(other);
+    if (!isFinished && first.graph.nodes.some(isPassed)) yield `${node.name} as ${step?.state} behind a later step`;
+  }
 }

@@ -74,9 +74,8 @@ export function findGraphRoot(task: Task, tasks: ReadonlyMap<string, Task>): Tas
 export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly Call[]): Generator<Violation> {
   for (const [root, family] of groupBy(tasks.values(), (task) => findGraphRoot(task, tasks))) {
     const { shape } = (readPayload(root) as { readonly input: { readonly shape: number } }).input;
-    const members = family.map((task) => endWithDurableParent(task, tasks.get(task.spec.parent ?? '')));
     const [graph, stepRuns] = [generateGraph(shape), groupStepRuns(root, tasks)];
-    const units = listUnits(graph, { tasks: groupBy(members, toUnitName), stepRuns, enclosing: [] });
+    const units = listUnits(graph, { tasks: groupBy(family, toUnitName), stepRuns, enclosing: [] });
     const isStepRetry = ({ method, taskId }: Call) =>
       method === 'retry' && taskId !== root.id && family.some(({ id }) => id === taskId);
     const own = calls.filter(({ taskId }) => taskId === root.id);
@@ -91,16 +90,6 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
     ];
     for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
   }
-}
-
-/** A cancelled durable step finishes without waiting for its children, and its workflow continues from that moment. */
-function endWithDurableParent(task: Task, parent: Task | undefined): Task {
-  if (parent === undefined || readHandler(parent) !== 'stages') return task;
-  const runs = task.runs.map((run) => {
-    const { status, end } = findLatest(parent, endOf(run)) ?? {};
-    return status?.outcome === 'cancelled' && end !== undefined && end.position < endOf(run) ? { ...run, end } : run;
-  });
-  return { ...task, runs };
 }
 
 function toUnitName(task: Task): string | undefined {

@@ -1,8 +1,9 @@
 import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { AttemptContext, TaskHandle } from '@reeve/sdk';
+import { type AttemptContext, newTaskId, type TaskHandle, type TaskId } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import { toUndoName } from '@reeve/tasks/journal';
+import type { Run } from '../checkers/task.ts';
 import type { Moment } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import { EPOCH_MS } from '../runtime/process.ts';
@@ -222,11 +223,25 @@ export class Interpreter {
     const options = {
       ...buildOptions(child.args, child.lineage),
       childKey: child.name,
+      ...(child.args.ownId && { id: this.#findOwnId(child) }),
       ...(job.args.durable && { detach }),
     };
     return recordSubmission(recorder, { job: child, pass }, () =>
       context.submit(toHandlerName(child.args), child, options),
     ).catch((error: unknown) => this.#rethrow(error));
+  }
+
+  /** An application derives such an id from its data, so it is the same until the work starts over. */
+  #findOwnId(child: Job): TaskId {
+    const { recorder, job, pass } = this.#options;
+    const { runs = [] } = recorder.ledger.tasks.get(pass.taskId) ?? {};
+    const retries = recorder.history.calls.filter(({ method, taskId }) => method === 'retry' && taskId === pass.taskId);
+    const startsOver = ({ start }: Run) =>
+      !job.args.durable || retries.findLast((call) => call.start.position < start.position)?.isFresh === true;
+    const key = `${pass.taskId} ${runs.findLast(startsOver)?.start.zxid} ${child.name}`;
+    const taskId = recorder.ownIds.get(key) ?? newTaskId();
+    recorder.ownIds.set(key, taskId);
+    return taskId;
   }
 
   async #cancel(child: TaskHandle): Promise<void> {

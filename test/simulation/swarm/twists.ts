@@ -15,6 +15,7 @@ type Twist = (steps: TaskSteps, random: SeededRandom) => TaskSteps;
 const TWISTS: readonly (readonly [Twist, number])[] = [
   [addStraySignals, 0.5],
   [addSibling, 0.15],
+  [addOwnIds, 0.25],
   [addKey, 0.1],
   [retryAgain, 0.35],
   [cancelAgain, 0.2],
@@ -65,6 +66,16 @@ function addSibling(steps: TaskSteps, random: SeededRandom): TaskSteps {
   if (!isSingleDurable(submit) || (actions.length === 0 && !uses(program, 'child'))) return steps;
   const sibling = drawProgram(random, '(child leaves=1 {||detach=1} {|delayMs=3500|(work ms=2300)|(work failures=1)})');
   return [{ ...submit, program: [...sibling, ...program] }, ...actions];
+}
+
+function addOwnIds([submit, ...actions]: TaskSteps): TaskSteps {
+  const withIds = (program: Program): Program =>
+    program.map(({ op, args, body }) => ({
+      op,
+      args: op === 'child' ? { ...args, ownId: 1 } : args,
+      body: withIds(body),
+    }));
+  return [withProgram(submit, withIds(submit.program ?? [])), ...actions];
 }
 
 /** Adds a key that the task rarely has to wait for. */

@@ -25,7 +25,8 @@ const LOOKS_MAX = 8;
  * - `cancelRun` is cancelled after `cancelMs`. With `force=2`, the retry does not wait for the forced cancellation, but is
  *   repeated until it is accepted.
  * - `freshRun` starts over, and `fromRun` starts from the step at `fromStep`. Two calls at once begin `twiceRun`.
- * - Before `byIdRun`, the task of a failed step is retried by its id. Before `deleteRun`, that of a succeeded step is deleted.
+ * - Before `byIdRun`, the task of a failed step is retried by its id. Before `deleteRun`, that of a succeeded step is deleted,
+ *   with `deleteRaces` during the retry.
  * - `lookMs` reads the states of the steps at that interval, and after each run.
  * - `byFilter` cancels and retries by a tag that the whole family has, and in the end deletes the family.
  */
@@ -41,6 +42,7 @@ export const graphStory = story(
     twiceRun: [0, 0, 2, 3],
     byIdRun: [0, 2, 2, 3],
     deleteRun: [0, 0, 0, 0, 2, 3],
+    deleteRaces: [0, 1],
     lookMs: [0, 20, 60, 150, 400],
     byFilter: [0, 0, 0, 1],
   },
@@ -104,14 +106,16 @@ async function watch(
 
 async function retry(family: Family, params: Readonly<Record<string, number>>): Promise<void> {
   const { client, graph, workflow } = family;
-  const { run, freshRun, fromRun, fromStep = 0, twiceRun, byIdRun, deleteRun, byFilter } = params;
+  const { run, freshRun, fromRun, fromStep = 0, twiceRun, byIdRun, deleteRun, deleteRaces, byFilter } = params;
   const from = run === fromRun ? graph.nodes.filter((node) => !isWait(node))[fromStep]?.name : undefined;
   if (run === byIdRun) await retryFailedStep(family);
-  if (run === deleteRun) await deleteSucceededStep(family);
+  const doomed = run === deleteRun ? await findStepTask(family, 'succeeded') : undefined;
+  const deletion = doomed && client.change('delete', doomed);
+  if (deleteRaces === 0) await deletion;
   const fresh = run === freshRun;
   const isSelected = byFilter === 1 && from === undefined;
   if (isSelected && (await client.changeFamily('retry', workflow, { fresh })).error === undefined) return;
-  const calls = run === twiceRun && from === undefined ? 2 : 1;
+  const calls = run === twiceRun ? 2 : 1;
   const retryUntilAccepted = async (options: RetryWorkflowOptions) => {
     for (; ; await sleep(2)) {
       const answers = await Promise.all(Array.from({ length: calls }, () => client.retryWorkflow(workflow, options)));
@@ -121,6 +125,7 @@ async function retry(family: Family, params: Readonly<Record<string, number>>): 
   };
   const errors = await retryUntilAccepted({ fresh, from });
   if (errors.includes('task_not_resumable') && !errors.includes(undefined)) await retryUntilAccepted({ fresh: true });
+  await deletion;
 }
 
 async function retryFailedStep(family: Family): Promise<void> {
@@ -130,11 +135,6 @@ async function retryFailedStep(family: Family): Promise<void> {
   if (task === undefined) return;
   await family.client.call('retry', task);
   await family.client.finished(task);
-}
-
-async function deleteSucceededStep(family: Family): Promise<void> {
-  const task = await findStepTask(family, 'succeeded');
-  if (task !== undefined) await family.client.change('delete', task);
 }
 
 /** Leaves out nested workflows and undone steps, whose retry by id needs `fresh`. */

@@ -7,6 +7,7 @@ import type { IndexedTask, TaskIndex } from '@reeve/task-index';
 const READ_MS_MAX = 1_000;
 const FIRST_WAIT_MS = 20;
 
+type Children = { readonly task: TaskReport; readonly parent: TaskReport['taskId'] };
 type StepTask = ReturnType<typeof toStepTask>[number];
 
 /**
@@ -14,9 +15,18 @@ type StepTask = ReturnType<typeof toStepTask>[number];
  */
 export async function listWorkflowTasks(
   index: TaskIndex,
-  { task: { taskId, state, status }, parent }: { readonly task: TaskReport; readonly parent: TaskReport['taskId'] },
+  children: Children,
   signal: AbortSignal,
 ): Promise<readonly StepTask[]> {
+  await awaitRead(index, children, signal);
+  return listStepTasks(index, children.parent);
+}
+
+async function awaitRead(
+  index: TaskIndex,
+  { task: { taskId, state, status }, parent }: Children,
+  signal: AbortSignal,
+): Promise<void> {
   // All children share one id timestamp, so the range scan touches no other tasks.
   const time = childTime(parent);
   const near = { since: time, until: time + 1 };
@@ -24,7 +34,18 @@ export async function listWorkflowTasks(
     index.stateOf(taskId) === state && index.page(near, ALL).tasks.every(({ kind }) => kind !== undefined);
   for (let waitMs = FIRST_WAIT_MS; status !== undefined && waitMs < READ_MS_MAX && !isRead(); waitMs *= 2)
     await sleep(waitMs, { signal });
-  return listStepTasks(index, parent);
+}
+
+/** Returns the tasks that a workflow's record links. For a finished workflow, it first waits for the index to catch up. */
+export async function findWorkflowTasks(
+  index: TaskIndex,
+  { task, taskIds }: { readonly task: TaskReport; readonly taskIds: readonly TaskReport['taskId'][] },
+  signal: AbortSignal,
+): Promise<readonly StepTask[]> {
+  await awaitRead(index, { task, parent: task.taskId }, signal);
+  return taskIds
+    .flatMap((taskId) => index.get(taskId) ?? [])
+    .flatMap((found) => toStepTask({ ...found, tags: found.tags ?? {} }));
 }
 
 /** Returns the step tasks that an index has now. */

@@ -101,11 +101,11 @@ export class ChildAnswers {
     if (
       request.do === 'submit_step' ||
       request.do === 'resume_step' ||
-      request.do === 'find_joined' ||
-      request.do === 'add_step_fact' ||
-      request.do === 'list_step_facts' ||
+      request.do === 'open_record' ||
+      request.do === 'record' ||
+      request.do === 'read_step' ||
+      request.do === 'list_stopping' ||
       request.do === 'read_waits' ||
-      request.do === 'count_runs' ||
       request.do === 'list_hosts'
     )
       throw new ReeveError({ code: 'invalid_argument' }, 'Only workflows can submit steps');

@@ -44,6 +44,9 @@ export class CancellationController implements Controller {
     const { state, store, logger } = this.#options;
     const { cancelled, finishedChildren } = await store.readParents(taskIds);
     for (const { taskId, cancellation } of cancelled) if (cancellation.force === true) state.learnForced(taskId);
+    // Without clean-up steps, a paused workflow needs no worker to end.
+    const paused = cancelled.flatMap(({ taskId }) => (state.isPausedWorkflow(taskId) ? taskId : []));
+    for (const taskId of await store.dropWithCleanUps(paused)) state.learnForced(taskId);
     const { count, changed } = await store.cancelChildren(cancelled.flatMap((parent) => this.#findReached(parent)));
     for (const taskId of changed) state.cancellations.check(taskId);
     const unlinked = finishedChildren.filter((taskId) => state.cancellations.needsLink(taskId));

@@ -41,6 +41,7 @@ import { HoldController } from '../controllers/hold-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
 import { NoticeController } from '../controllers/notice-controller.ts';
 import { RateController } from '../controllers/rate-controller.ts';
+import { RetryController, type RetryControllerOptions } from '../controllers/retry-controller.ts';
 import { ScheduleController } from '../controllers/schedules/schedule-controller.ts';
 import { SignalAuditController } from '../controllers/signal-audit-controller.ts';
 import type { MasterSettings } from '../master-options.ts';
@@ -363,13 +364,13 @@ export class MasterSession {
       // The default namespace has no quota.
       ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })]),
     ];
-    const cancellations = new CancellationController({ ...parts, store: new CascadeStore(parts), state, logger });
     const masters = new MastersFollower(this.#client, this.#layout);
     const audit = new SignalAuditController({ ...parts, logger });
     const holds = new HoldController({ ...parts, gate: state.rates });
     const rates = new RateController({ ...parts, gate: state.rates, holds });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
     const assigner = new Assigner({ ...scheduling, restore, batches: new BatchStore(parts) });
+    const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
     const term: Scheduler = new Scheduler({
       state,
       store,
@@ -377,7 +378,7 @@ export class MasterSession {
       specs: this.#specs,
       reader: this.#reader,
       limitsFollower: this.#limits,
-      controllers: [rates, holds, cancellations, schedules, drains, fleets, masters, notices, audit, ...accounting],
+      controllers: [rates, holds, ...families, schedules, drains, fleets, masters, notices, audit, ...accounting],
       keys,
       beforeDelete,
       settings: { ...this.#settings, ...retention, clock },
@@ -495,4 +496,8 @@ function isUnfinished(view: TaskView | undefined): boolean {
 function errorFacts(error: unknown): object {
   const facts = typeof error === 'object' && error !== null && 'facts' in error ? error.facts : undefined;
   return { ...(facts as object | undefined), reason: messageOf(error) };
+}
+
+function createFamilyControllers(options: RetryControllerOptions): readonly [CancellationController, RetryController] {
+  return [new CancellationController({ ...options, store: new CascadeStore(options) }), new RetryController(options)];
 }

@@ -1,5 +1,5 @@
 import { type Clock, chunk, type Logger } from '@reeve/base';
-import type { ClusterState, Decision, GivenBatch, SchedulerState, WorkerView } from '@reeve/scheduler';
+import type { ClusterState, Decision, GivenBatch, PendingTask, SchedulerState, WorkerView } from '@reeve/scheduler';
 import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
 import type { Refusal, TaskId } from '@reeve/tasks';
 import type { RateController } from '../controllers/rate-controller.ts';
@@ -26,10 +26,18 @@ export interface AssignerOptions {
   readonly logger: Logger;
 }
 
+/** A decision that is set aside, and the task that it has reserved. */
+export interface Unprepared {
+  readonly decision: Decision;
+  readonly task: PendingTask | undefined;
+}
+
 /** Writes assignments: one znode per task, or one batch for a worker that finishes hundreds of tasks per second. */
 export class Assigner {
   readonly #options: AssignerOptions;
   readonly #dissolving = new Set<GivenBatch>();
+  /** The decisions for tasks whose children have to be retried first. The slots of their workers bound them. */
+  readonly #unprepared: Unprepared[] = [];
   #hasWarnedDenied = false;
   isDissolving = false;
 
@@ -42,8 +50,38 @@ export class Assigner {
     if (workers.length > 0) await this.#options.batches.addFolders(workers.map(({ workerId }) => workerId));
   }
 
-  async assign(planned: readonly Decision[]): Promise<void> {
-    const { restore } = this.#options;
+  /** Takes the decisions that `assign` has set aside. Follow with `assignPrepared` or `withdraw` for each. */
+  takeUnprepared(): readonly Unprepared[] {
+    return this.#unprepared.splice(0);
+  }
+
+  /** Writes a decision that was set aside, unless its task has changed or its worker has left since. */
+  async assignPrepared(unprepared: Unprepared): Promise<void> {
+    const { decision } = unprepared;
+    if (this.#isReserved(unprepared) && this.#options.cluster.workers.get(decision.workerId)?.alive)
+      await this.assign([decision]);
+    else this.withdraw(unprepared);
+  }
+
+  /** Lets the task of a decision that was set aside wait again. */
+  withdraw(unprepared: Unprepared): void {
+    const { state, clock } = this.#options;
+    this.#withhold(unprepared.decision, undefined);
+    if (this.#isReserved(unprepared))
+      state.release(unprepared.decision.taskId, { code: 'no_node', part: 0 }, clock.now());
+  }
+
+  #isReserved({ decision, task }: Unprepared): boolean {
+    return task?.stage === 'reserved' && this.#options.cluster.task(decision.taskId)?.pending === task;
+  }
+
+  async assign(given: readonly Decision[]): Promise<void> {
+    const { restore, cluster } = this.#options;
+    const hasRequest = ({ taskId }: Decision) => cluster.task(taskId)?.hasRequest === true;
+    const unprepared = given.filter(hasRequest);
+    for (const decision of unprepared)
+      this.#unprepared.push({ decision, task: cluster.task(decision.taskId)?.pending });
+    const planned = unprepared.length === 0 ? given : given.filter((decision) => !hasRequest(decision));
     const decisions = planned.some(({ once }) => once !== undefined) ? await this.#markOnce(planned) : planned;
     if (restore?.suspects(decisions) !== true) return this.#assignAll(decisions);
     const { allowed, withheld } = await restore.screen(decisions);

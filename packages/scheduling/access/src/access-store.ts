@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { codeOf } from '@reeve/base';
+import { codeOf, eachLimited } from '@reeve/base';
 import { type Acl, type Coordination, type RequestOptions, readMany } from '@reeve/client';
 import { AccessError } from './access-error.ts';
 import { accessPath, summaryPath } from './access-path.ts';
@@ -9,6 +9,7 @@ import { readAccess } from './read-access.ts';
 import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
 import { maskIdentity, type Role } from './roles.ts';
 
+const UPDATES_IN_FLIGHT = 16;
 const FOLDERS_PER_READ = 100;
 /** Nested namespaces have their own roles. */
 const NAMESPACES = 'namespaces';
@@ -212,6 +213,13 @@ export class AccessStore {
     } finally {
       await this.#client.delete(path, options);
     }
+  }
+
+  /** Gives znodes the ACLs of this release, if roles are in effect. Skips those that the caller may not change. */
+  async update(paths: readonly string[], options: RequestOptions = {}): Promise<void> {
+    const { roles, state } = await this.read(options);
+    if (state === 'in effect')
+      await eachLimited(paths, UPDATES_IN_FLIGHT, async (path) => void (await this.#updateAcl(path, roles, options)));
   }
 
   async #makeFolders(roles: RoleHolders, options: RequestOptions): Promise<void> {

@@ -56,7 +56,7 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'batches/*': { master: 'cd' },
     // Masters submit the tasks of schedules.
     'tasks/*': { master: 'cd', submitter: 'c' },
-    // Masters record that the handler of a task has the default `once`.
+    // Masters retry the children of a retried task, and record that the handler of a task has the default `once`.
     'tasks/*/*': { master: 'w' },
     'statuses/*': { master: 'cd', worker: 'c' },
     'retries/*': { master: 'cd', worker: 'c' },
@@ -69,6 +69,12 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'steps/*': { master: 'd', worker: 'c' },
     'steps/*/*': { master: 'd', worker: 'cdw' },
     'steps/*/*/*': { worker: 'w' },
+    links: { worker: 'c' },
+    'links/*': { master: 'd', worker: 'c' },
+    'links/*/*': { master: 'd', worker: 'cdw' },
+    // The primary accepts a worker's request only for a task of a running workflow.
+    requests: { master: 'c', worker: 'c' },
+    'requests/*': { master: 'cd', worker: 'c' },
     streams: { worker: 'c' },
     'streams/*': { master: 'd', worker: 'c' },
     'streams/*/*': { master: 'd', worker: 'cdw' },
@@ -183,7 +189,8 @@ function parseIdentity(identity: string): Acl['id'] {
 /** Paths that users edit and masters only maintain. A denial here should suggest the operator role, never master. */
 const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts)(?:\/|$)/;
 /** Likewise for deletions, which a user's retry or deletion of a task makes. */
-const OPERATOR_DELETIONS = /^(?:tasks|statuses|retries|cancels|checkpoints|notices|holds|steps|streams|signals)\//;
+const OPERATOR_DELETIONS =
+  /^(?:tasks|statuses|retries|cancels|checkpoints|notices|holds|steps|streams|signals|links|requests)\//;
 
 /** The permission that each operation needs, and on which znode. */
 const NEEDS: Readonly<Record<string, { readonly letter: Letter; readonly of: 'itself' | 'its parent' }>> = {

@@ -8,6 +8,7 @@ import { parseFanOutKind, type TaskId, type TaskStatus, toCascadeReason, type Wa
 import { parseFanOutRun } from '@reeve/workflows';
 import { Suspender } from '../src/durable/suspender.ts';
 import { FanOutAttempt } from '../src/workflows/fan-out-attempt.ts';
+import { FakeRecord } from './fake-record.ts';
 
 const WORKFLOW_ID = '01900000-0000-7000-8000-000000000000' as TaskId;
 type Submit = Extract<ChildRequest, { do: 'submit_step' }>;
@@ -28,16 +29,17 @@ class Cluster {
   fate: (item: string) => Fate = (item) => ({ outcome: 'succeeded', result: item });
   readonly #tasks = new Map<string, { status?: TaskStatus; end: Promise<TaskStatus>; cancel: () => void }>();
   #saved: unknown;
-  /** The number of requests to resume a part. If it is defined, parts are durable. */
+  /** How often the only part was resumed. If it is defined, parts are durable. */
   resumptions: number | undefined;
   freshRun: number | undefined;
-  #retried: object | undefined;
+  readonly #record = new FakeRecord();
 
   start(request: object, suspender?: Suspender) {
     const { work } = JSON.parse(JSON.stringify(buildSpec(request as never, 0)));
     const controller = new AbortController();
     const attempt = new FanOutAttempt({
       owner: { taskId: WORKFLOW_ID, redriven: this.redriven },
+      record: this.#record.open({ run: this.redriven, freshRun: this.freshRun }),
       run: parseFanOutRun(parseFanOutKind(work.handler) ?? 'hosts', work.payload),
       ask: (question) => this.#answer(question),
       log: () => undefined,
@@ -58,12 +60,13 @@ class Cluster {
   async #answer(request: ChildRequest): Promise<ChildAnswer> {
     if (request.do === 'list_hosts') return { kind: 'done', value: this.hosts };
     if (request.do === 'submit_step')
-      return { kind: 'done', value: { taskId: this.#submit(request), how: 'submitted' } };
-    if (request.do === 'describe' && request.taskId === WORKFLOW_ID)
-      return { kind: 'done', value: { spec: {}, retried: { freshRun: this.freshRun } } };
-    if (request.do === 'resume_step' && this.resumptions !== undefined) {
-      this.resumptions += 1;
-      this.#retried = { resumedBy: { taskId: WORKFLOW_ID, redriven: this.redriven } };
+      return this.#record.link(request, { taskId: this.#submit(request), run: this.redriven });
+    const answer = this.#record.serve(request, { run: this.redriven });
+    if (answer !== undefined) return answer;
+    if (request.do === 'list_stopping') return { kind: 'done', value: [] };
+    if (request.do === 'resume_step') {
+      this.resumptions = request.taskRun;
+      this.#record.entries.push(...request.entries);
       return { kind: 'done', value: true };
     }
     const task = 'taskId' in request ? this.#tasks.get(request.taskId) : undefined;
@@ -74,7 +77,11 @@ class Cluster {
       value:
         request.do === 'finished'
           ? await task.end
-          : { spec: { work: { kind: 'handler', handler: 'part' } }, status: task.status, retried: this.#retried },
+          : {
+              kind: this.resumptions === undefined ? 'plain' : 'durable',
+              run: this.resumptions ?? 0,
+              status: task.status,
+            },
     };
   }
 

@@ -1,50 +1,43 @@
 import { describe, expect, test } from '@jest/globals';
-import { childId } from '@reeve/sdk/child-tasks';
+import type { StepTask } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
-import type { TaskId, TaskStatus } from '@reeve/tasks';
-import type { RunId, Workflow } from '@reeve/workflows';
+import type { ChildLink, TaskId, TaskStatus } from '@reeve/tasks';
+import type { Workflow } from '@reeve/workflows';
 import { Suspender } from '../src/durable/suspender.ts';
 import { DurableClient } from '../src/durable-rpc/durable-client.ts';
 import type { Owner } from '../src/workflows/step-tasks.ts';
 import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
+import { FakeRecord } from './fake-record.ts';
 
 const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, redriven: 0 };
 
 /** `lasts` and `waits` finish only when cancelled; `waits` never starts. */
 type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits' | 'deadlocks' | 'refused';
 
+type Left = readonly [run: number, key: string, state: TaskStatus['outcome'] | 'running'];
+
 /** A fake cluster whose tasks finish as their fates specify. */
 class World {
   readonly asked: string[] = [];
+  readonly awaited: string[] = [];
   readonly submitted = new Map<string, Extract<ChildRequest, { do: 'submit_step' }>>();
-  /** What the tasks of earlier runs did. */
-  leftWork = {};
+  record = new FakeRecord();
+  /** The ids of the tasks that were resumed, which then succeed. */
+  readonly resumed: string[] = [];
   /** Results by task key. */
   readonly results = new Map<string, unknown>();
-  /** The parent of the workflow task, if it is nested. */
-  parent: TaskId | undefined;
   readonly log: string[] = [];
   /** The highest concurrency observed. */
   most = 0;
   #running = 0;
-  /** Ids of the tasks that an earlier attempt submitted. */
-  readonly there = new Set<string>();
-  /** The run number, and the tasks of earlier runs by id. */
   redriven = 0;
-  resumes: readonly RunId[] = [];
   schedule: Owner['schedule'];
-  readonly left = new Map<string, TaskStatus | 'running'>();
-  /** Those that were retried by their id after the first run. */
-  readonly retried = new Set<string>();
+  /** The tasks of earlier runs, by id. */
+  readonly left = new Map<string, StepTask>();
   /** The number of requests that fail with `obstacle`. */
   absent = 0;
   refused = 0;
   obstacle: ReeveError['code'] = 'unreachable';
-  /** The last checkpoint. */
-  saved: unknown;
-  savedLengthMax = Number.POSITIVE_INFINITY;
-  /** The number of tasks submitted before that checkpoint. */
-  savedAfter: number | undefined;
   /** The result of every task. Default: its key. */
   result: unknown;
   /** Steps that join another submitter's unique task. */
@@ -57,6 +50,20 @@ class World {
     this.#fates = fates;
   }
 
+  /** Adds the task of an earlier attempt of this run. Its id is its key. */
+  addStarted(key: string): void {
+    this.record.entries.push({ kind: 'child', key, taskId: key as TaskId, run: this.redriven });
+  }
+
+  /** Adds the task of an earlier run, and returns its id. */
+  addEarlier([run, key, state]: Left, task: Partial<StepTask> = {}, link: Partial<ChildLink> = {}): TaskId {
+    const taskId = link.taskId ?? (`${key}@${run}` as TaskId);
+    const status = state === 'running' ? undefined : { outcome: state, result: key, attempts: 1, finishedAt: 0 };
+    this.record.entries.push({ kind: 'child', key, taskId, run, ...link });
+    this.left.set(taskId, { kind: 'plain', run: 0, status, ...task });
+    return taskId;
+  }
+
   readonly ask = async (request: ChildRequest): Promise<ChildAnswer> => {
     await new Promise(setImmediate);
     // A full namespace still serves reads.
@@ -66,35 +73,33 @@ class World {
       return { kind: 'failed', facts: { code: this.obstacle }, message: 'nobody is there' };
     }
     if (request.do === 'submit_step') {
-      const key = 'key' in request.mark ? request.mark.key : '';
+      const key = request.mark.key;
       if (this.#fates[key] === 'refused')
         return { kind: 'failed', facts: { code: 'task_duplicate' }, message: 'taken' };
       this.asked.push(key);
       this.submitted.set(key, request);
       this.#running += 1;
       this.most = Math.max(this.most, this.#running);
-      return { kind: 'done', value: { taskId: key, how: this.joining.has(key) ? 'joined' : 'submitted' } };
+      return this.record.link(request, { taskId: key, run: this.redriven, isJoined: this.joining.has(key) });
     }
+    const answer = this.record.serve(request, { run: this.redriven });
+    if (answer !== undefined) return answer;
     const { taskId } = request as { taskId: TaskId };
-    if (request.do === 'describe') {
-      const spec = { work: { kind: 'handler', ...this.leftWork }, parent: this.parent };
-      if (taskId === OWNER.taskId) return { kind: 'done', value: { spec } };
-      const status = this.left.get(taskId);
-      if (status === undefined && !this.there.has(taskId))
-        return { kind: 'failed', facts: { code: 'task_unknown' }, message: 'there is none' };
-      const report = this.retried.has(taskId)
-        ? { spec: { ...spec, parent: OWNER.taskId }, retried: { at: 0, failedInRun: 0 } }
-        : { spec };
-      return { kind: 'done', value: status === undefined || status === 'running' ? report : { ...report, status } };
+    if (request.do === 'read_step') return { kind: 'done', value: this.left.get(taskId) };
+    if (request.do === 'list_stopping') return { kind: 'done', value: [] };
+    if (request.do === 'resume_step') {
+      this.record.entries.push(...request.entries);
+      if (!this.resumed.includes(taskId)) this.resumed.push(taskId);
+      return { kind: 'done', value: true };
     }
     if (request.do === 'cancel') {
       this.cancelled.add(taskId);
       this.#onCancel.get(taskId)?.();
     }
-    if (request.do === 'list_step_facts') return { kind: 'done', value: [] };
     if (request.do !== 'finished') return { kind: 'done', value: {} };
     if (this.#fates[taskId] === 'deadlocks')
       return { kind: 'failed', facts: { code: 'task_deadlock' }, message: 'Deadlock' };
+    this.awaited.push(taskId);
     const status = await this.#end(taskId);
     this.#running -= 1;
     return { kind: 'done', value: status };
@@ -118,18 +123,11 @@ class World {
       journal,
       suspender: new Suspender({ journal, onSuspend: () => {} }),
       owner: { ...OWNER, redriven: this.redriven, schedule: this.schedule },
-      run: { workflow, input, resumes: this.resumes },
+      run: { workflow, input },
+      record: this.record.open({ run: this.redriven }),
       ask: this.ask,
       log: (line) => this.log.push(line.replace(/ after [\d.]+ s/, '')),
       progress: () => undefined,
-      saved: this.saved,
-      save: async (state) => {
-        await new Promise(setImmediate);
-        if (JSON.stringify(state).length > this.savedLengthMax) return { refused: 'too large' };
-        this.saved = JSON.parse(JSON.stringify(state));
-        this.savedAfter = this.asked.length;
-        return 'saved';
-      },
       signal: stopping.signal,
     });
     if (wish === 'cancelled') attempt.cancel();
@@ -174,7 +172,7 @@ describe('a fan-out', () => {
     const many = Array.from({ length: 101 }, () => 0);
     const message = expect.stringContaining('exceed 100 MB');
     expect(await world.begin(workflow({}), many).outcome).toMatchObject({ error: { message } });
-    world.saved = undefined;
+    world.record = new FakeRecord();
     const all = { task, each: { $from: 'input' } };
     expect(await world.begin({ steps: { all } }, many).outcome).toMatchObject({ kind: 'succeeded' });
   });
@@ -245,9 +243,9 @@ describe('a stopping workflow', () => {
   test('cleans up only after the items of an earlier attempt have finished', async () => {
     const world = new World({ 'all[0]': 'fails' });
     const all = { task, each: [1, 2, 3, 4], parallel: 1 };
-    for (const key of ['all[0]', 'all[1]', 'all[2]']) world.there.add(childId(OWNER, { key }));
+    for (const key of ['all[0]', 'all[1]', 'all[2]']) world.addStarted(key);
     await world.begin({ steps: { all, tidy: { task, after: 'all', run: 'finished' } } }).outcome;
-    expect(world.asked).toEqual(['all[0]', 'all[1]', 'all[2]', 'tidy']);
+    expect([world.awaited, world.asked]).toEqual([['all[0]', 'all[1]', 'all[2]', 'tidy'], ['tidy']]);
   });
 
   test('starts no step after a takeover, even before it rediscovers the failure', async () => {
@@ -260,15 +258,13 @@ describe('a stopping workflow', () => {
     const world = new World({ quick: 'lasts', 'bad[2]': 'fails' });
     const first = world.begin({ steps: all });
     while (!world.asked.includes('tidy')) await new Promise(setImmediate);
-    expect(world.savedAfter).toBe(world.asked.indexOf('tidy'));
+    expect(world.record.open({ run: 0 }).halt).toBeDefined();
     first.stopping.abort();
-    for (const key of world.asked) world.there.add(childId(OWNER, { key }));
     await world.ask({ do: 'cancel', taskId: 'quick' as TaskId });
     await expect(first.outcome).rejects.toMatchObject({ name: 'AbortError' });
 
     const second = new World({ 'bad[2]': 'fails' });
-    second.saved = world.saved;
-    for (const taskId of world.there) second.there.add(taskId);
+    second.record = world.record;
     expect(await second.begin({ steps: all }).outcome).toMatchObject({ error: { code: 'step_failed' } });
     expect(second.asked).not.toContain('next');
     // A retry is a new run, which ignores the halt.
@@ -299,10 +295,10 @@ describe('a stopping workflow', () => {
       many: { task, each: [1, 2, 3] },
       tidy: { task, after: 'long', run: 'finished' },
     } as const;
-    for (const key of ['long', 'many[0]', 'many[1]']) world.there.add(childId(OWNER, { key }));
+    for (const key of ['long', 'many[0]', 'many[1]']) world.addStarted(key);
     const { outcome } = world.begin({ steps: all }, undefined, 'cancelled');
     expect(await outcome).toMatchObject({ error: { code: 'cancelled' } });
-    expect(world.asked.toSorted()).toEqual(['long', 'many[0]', 'many[1]', 'tidy']);
+    expect([world.awaited.toSorted(), world.asked]).toEqual([['long', 'many[0]', 'many[1]', 'tidy'], ['tidy']]);
     expect(world.log).toContain('other skipped: another step failed or the workflow was cancelled');
   });
 
@@ -318,8 +314,6 @@ describe('a stopping workflow', () => {
 });
 
 describe('a retried workflow', () => {
-  type Left = readonly [run: number, key: string, state: TaskStatus['outcome'] | 'running'];
-
   test.each<[string, Workflow['steps'], readonly Left[], readonly string[]]>([
     [
       'reruns only the failed items',
@@ -359,10 +353,7 @@ describe('a retried workflow', () => {
   ])('%s', async (_, steps, left, asked) => {
     const world = new World();
     world.redriven = 2;
-    for (const [run, key, state] of left) {
-      const status = state === 'running' ? state : { outcome: state, attempts: 1, finishedAt: 0 };
-      world.left.set(childId({ ...OWNER, redriven: run }, { key }), status);
-    }
+    for (const one of left) world.addEarlier(one);
     expect(await world.begin({ steps }).outcome).toMatchObject({ kind: 'succeeded' });
     expect(world.asked).toEqual(asked);
   });
@@ -371,163 +362,126 @@ describe('a retried workflow', () => {
 test('clean-up steps of a cancelled retry see the results of earlier runs', async () => {
   const world = new World();
   world.redriven = 1;
-  const status: TaskStatus = { outcome: 'succeeded', result: 'made', attempts: 1, finishedAt: 0 };
-  world.left.set(childId(OWNER, { key: 'make' }), status);
+  world.addEarlier([0, 'make', 'succeeded']);
   const value = { $from: 'make' };
-  const remove = { task, run: 'finished', when: { value, equals: 'made' } } as const;
+  const remove = { task, run: 'finished', when: { value, equals: 'make' } } as const;
   await world.begin({ steps: { make: { task }, remove } }, undefined, 'cancelled').outcome;
   expect(world.asked).toEqual(['remove']);
 });
 
-describe('a halted retry whose step was retried by its id', () => {
-  const steps = { pay: { task }, refund: { task, after: 'pay', run: 'failed' } } as const;
-  const pay = childId(OWNER, { key: 'pay' });
-  const ended = { attempts: 1, finishedAt: 0 };
+describe('a retry', () => {
+  const chain = { a: { task }, b: { task, after: 'a' } };
 
-  function retry(state: TaskStatus | 'running'): World {
-    const world = new World({ [pay]: 'lasts', pay: 'fails' });
-    world.redriven = 1;
-    world.left.set(pay, state).set(childId(OWNER, { key: 'refund' }), { ...ended, outcome: 'succeeded' });
-    world.retried.add(pay);
-    return world;
+  async function retry(world: World, steps: Workflow['steps'] = chain, wish?: 'cancelled') {
+    world.redriven += 1;
+    world.asked.length = 0;
+    return world.begin({ steps }, undefined, wish).outcome;
   }
 
   test.each([
-    ['is running', 'running'],
-    ['has been cancelled', { ...ended, outcome: 'cancelled' }],
-  ] as const)('cleans up again if that task %s', async (_, state) => {
-    const world = retry(state);
-    await world.begin({ steps }, undefined, 'cancelled').outcome;
-    expect(world.asked).toEqual(['refund']);
+    ['a task', { task }, ['a', 'b']],
+    ['no items', { task, each: [] }, ['b']],
+    ['a false condition', { task, when: { value: 1, equals: 2 } }, ['b']],
+  ])('starts over from a reset step with %s', async (_, a, asked) => {
+    const world = new World();
+    world.addEarlier([0, 'a', 'succeeded']);
+    world.addEarlier([0, 'b', 'succeeded']);
+    world.record.entries.push({ kind: 'reset', step: 'a', run: 1 });
+    await retry(world, { ...chain, a });
+    expect(world.asked).toEqual(asked);
+  });
+
+  test('reruns the steps after one that an operator has retried by its id, and only once', async () => {
+    const world = new World();
+    world.addEarlier([0, 'a', 'succeeded'], { run: 1 });
+    world.addEarlier([0, 'b', 'succeeded']);
+    await retry(world);
+    expect(world.asked).toEqual(['b']);
+    world.addEarlier([1, 'b', 'succeeded'], {}, { taskId: 'b' as TaskId });
+    await retry(world);
+    expect(world.asked).toEqual([]);
+  });
+
+  test('takes the result of an older task that an operator has retried', async () => {
+    const world = new World();
+    world.addEarlier([0, 'a', 'succeeded'], { run: 1 });
+    world.addEarlier([1, 'a', 'failed']);
+    world.redriven = 1;
+    await retry(world);
+    expect(world.asked).toEqual(['b']);
   });
 
   test.each([
-    ['does not replace that task', false, ['refund']],
-    ['awaits the task that has replaced it', true, ['pay', 'refund']],
-  ])('%s', async (_, isReplaced, asked) => {
-    const world = retry({ ...ended, outcome: 'failed' });
-    world.saved = { run: 1 };
-    if (isReplaced) world.there.add(childId({ ...OWNER, redriven: 1 }, { key: 'pay' }));
+    ['plain', [], ['a', 'b']],
+    ['durable', ['a@0'], ['b']],
+    ['workflow', ['a@0'], ['b']],
+  ] as const)('resumes a failed %s task only if it has progress to keep', async (kind, resumed, asked) => {
+    const world = new World();
+    world.addEarlier([0, 'a', 'failed'], { kind });
+    expect(await retry(world)).toMatchObject({ kind: 'succeeded' });
+    expect([world.resumed, world.asked]).toEqual([resumed, asked]);
+  });
+
+  test.each([
+    ['plain', [], ['late']],
+    ['durable', ['owner@0'], []],
+  ] as const)('lets steps that have shared a %s task share its retry, however late', async (kind, resumed, asked) => {
+    const world = new World();
+    const taskId = world.addEarlier([0, 'owner', 'failed'], { kind });
+    world.record.entries.push({ kind: 'child', key: 'late', taskId, run: 0, joined: true });
+    world.addEarlier([0, 'slow', 'running']);
+    world.addEarlier([0, 'slower', 'running']);
+    world.left.set('late', { kind, run: 0 });
+    const steps = { late: { task }, slow: { task }, slower: { task, after: 'slow' }, owner: { task, after: 'slower' } };
+    expect(await retry(world, steps)).toMatchObject({ kind: 'succeeded' });
+    expect([world.resumed, world.asked]).toEqual([resumed, asked]);
+  });
+
+  test('keeps tolerated failures, also those without a task', async () => {
+    const world = new World({ 'all[0]': 'refused', 'all[1]': 'fails', last: 'fails' });
+    const steps = { all: { task, each: [0, 1, 2], failuresMax: 2 }, last: { task, after: 'all' } };
     await world.begin({ steps }).outcome;
-    expect(world.asked).toEqual(asked);
-  });
-});
-
-test('a workflow retries and logs while the coordinator is unreachable', async () => {
-  const world = new World();
-  world.absent = 2;
-  expect(await world.begin({ steps: { a: { task } }, result: { $from: 'a' } }).outcome).toMatchObject({ result: 'a' });
-  expect(world.log).toContain('waiting: nobody is there');
-});
-
-test('onFailure: continue runs every item of a fan-out and still fails', async () => {
-  const world = new World({ 'all[0]': 'fails' });
-  const { outcome } = world.begin({ onFailure: 'continue', steps: { all: { task, each: [1, 2, 3], parallel: 1 } } });
-  expect(await outcome).toMatchObject({ error: { code: 'step_failed' } });
-  expect(world.asked).toEqual(['all[0]', 'all[1]', 'all[2]']);
-});
-
-test('run: failed ignores a step that was cancelled before it started', async () => {
-  const world = new World({ bad: 'fails', charge: 'waits' });
-  const steps = { charge: { task }, bad: { task }, refund: { task, after: 'charge', run: 'failed' } } as const;
-  await world.begin({ steps, onFailure: 'cancel' }).outcome;
-  expect(world.asked).toEqual(['charge', 'bad']);
-});
-
-test('a failed workflow records a step that failed before it had a task', async () => {
-  const steps = { a: { task }, b: { task: { ...task, payload: { $from: 'a.x' } } }, c: { task, after: 'b' } };
-  const failed = { state: 'failed', message: expect.stringContaining('Cannot resolve "a.x"') };
-  expect(await new World().begin({ steps }).outcome).toMatchObject({
-    error: { steps: { a: { state: 'succeeded' }, b: failed, c: { state: 'upstream_failed' } } },
-  });
-});
-
-test('a deadlocked step fails, and its task is cancelled', async () => {
-  const world = new World({ a: 'deadlocks' });
-  expect(await world.begin({ steps: { a: { task } } }).outcome).toMatchObject({
-    error: { message: 'step a: Deadlock' },
-  });
-  expect([...world.cancelled]).toEqual(['a']);
-});
-
-test('steps inherit the scheduled run and can reference it', async () => {
-  const world = new World();
-  world.schedule = { name: 'daily', at: Date.UTC(2020, 2, 1), lateMs: 0, missed: 0, reason: 'backfill' };
-  await world.begin({ steps: { a: { task: { ...task, payload: { $from: 'schedule.at' } } } } }).outcome;
-  expect(world.submitted.get('a')).toMatchObject({
-    schedule: world.schedule,
-    task: { payload: '2020-03-01T00:00:00.000Z' },
-  });
-});
-
-describe('command steps', () => {
-  const list = { task: { argv: ['list'] }, output: 'json' } as const;
-
-  test('parse JSON, filter items and report a failure to the clean-up step', async () => {
-    const world = new World({ 'sync[1]': 'fails' });
-    world.results.set('list', { exitCode: 0, stdout: '[{"id":1,"on":false},{"id":2,"on":true}]\n' });
-    const when = { value: { $from: 'item.on' }, equals: true };
-    const sync = { each: { $from: 'list.json' }, when, task: { argv: ['sync', { $from: 'item.id' }] } };
-    const argv = ['report', ...['outcome', 'exitCode', 'stderr'].map((field) => ({ $from: `steps.sync.${field}` }))];
-    await world.begin({ steps: { list, sync, report: { run: 'finished', task: { argv } } } }).outcome;
-    expect([...world.submitted.values()].map((request) => request.task)).toMatchObject([
-      { env: { REEVE_KEEP_STDOUT: '1' } },
-      { argv: ['sync', '2'], tags: { item: '1' } },
-      { argv: ['report', 'failed', '3', 'oops'] },
-    ]);
+    const status = (outcome: TaskStatus['outcome']) => ({ outcome, attempts: 1, finishedAt: 0 });
+    world.left.set('all[2]', { kind: 'plain', run: 0, status: status('succeeded') });
+    await retry(world, steps);
+    expect(world.asked).toEqual(['last']);
   });
 
-  test('rerun on retry if their output was not JSON', async () => {
+  test.each([
+    ['succeeds if nothing reads its result', { task, after: 'a' }, 'succeeded'],
+    ['fails if a step reads its result', { task: { ...task, payload: { $from: 'a' } } }, 'failed'],
+  ])('does not repeat a step whose joined task is deleted, and %s', async (_, b, kind) => {
     const world = new World();
-    world.redriven = 1;
-    const result = { exitCode: 0, stdout: 'warning' };
-    world.left.set(childId(OWNER, { key: 'list' }), { outcome: 'succeeded', result, attempts: 1, finishedAt: 0 });
-    world.results.set('list', result);
-    expect(await world.begin({ steps: { list } }).outcome).toMatchObject({ error: { code: 'step_failed' } });
-    expect(world.asked).toEqual(['list']);
+    world.record.entries.push({
+      kind: 'child',
+      key: 'a',
+      taskId: 'gone' as TaskId,
+      run: 0,
+      joined: true,
+      succeeded: true,
+    });
+    expect(await retry(world, { a: { task }, b })).toMatchObject({ kind });
+    expect(world.asked).not.toContain('a');
   });
 
-  test('fail the reader of one truncated item', async () => {
-    const world = new World();
-    world.results.set('all[1]', { exitCode: 0, stdout: 'end', stdoutTruncated: true });
-    const steps = { all: { task: { argv: ['x'] }, each: [1, 2] } };
-    expect(await world.begin({ steps, result: { $from: 'all' } }).outcome).toMatchObject({
-      error: { code: 'output_truncated' },
+  describe('that is halted, and whose step was retried by its id,', () => {
+    const steps = { pay: { task }, refund: { task, after: 'pay', run: 'failed' } } as const;
+
+    test.each(['running', 'cancelled', 'failed'] as const)('cleans up again if that task is %s', async (state) => {
+      const world = new World({ 'pay@0': 'lasts' });
+      world.addEarlier([0, 'pay', state], { run: 1 });
+      world.addEarlier([0, 'refund', 'succeeded']);
+      await retry(world, steps, 'cancelled');
+      expect(world.asked).toEqual(['refund']);
     });
   });
 });
 
-describe('a nested workflow', () => {
-  const finished = { attempts: 1, finishedAt: 0 };
-  const inner = { steps: { charge: { task }, mail: { task, after: 'charge' } } };
-  const first = { taskId: childId(OWNER, { key: 'inner' }), redriven: 0 };
-  const payload = { workflow: inner, resumes: 'forged' };
-  const outer = { steps: { inner: { task: { handler: 'workflow:inner', payload } } } };
-
-  test.each([
-    [0, { workflow: inner }],
-    [1, { workflow: inner, resumes: [first] }],
-  ])('receives the run to resume from run %d of its parent', async (redriven, expected) => {
-    const world = new World();
-    world.redriven = redriven;
-    world.leftWork = { handler: 'workflow:inner', payload: { workflow: inner } };
-    world.left.set(first.taskId, { ...finished, outcome: 'failed' });
-    await world.begin(outer).outcome;
-    expect(world.submitted.get('inner')?.task).toHaveProperty('payload', expected);
-  });
-
-  test.each([
-    ['reuses the succeeded steps of that run', first.taskId, ['mail']],
-    ['ignores "resumes" if it has no parent', undefined, ['charge', 'mail']],
-  ])('%s', async (_, parent, asked) => {
-    const world = new World();
-    world.parent = parent;
-    world.resumes = [first];
-    world.left.set(childId(first, { key: 'charge' }), { ...finished, outcome: 'succeeded' });
-    world.left.set(childId(first, { key: 'mail' }), { ...finished, outcome: 'failed' });
-    await world.begin(inner).outcome;
-    expect(world.asked).toEqual(asked);
-  });
+test('the ends of a chain of steps share the writes of its submits', async () => {
+  const world = new World();
+  await world.begin({ steps: { a: { task }, b: { task, after: 'a' }, c: { task, after: 'b' } } }).outcome;
+  expect(world.record.entries.map(({ kind }) => kind).join(' ')).toBe('child end child end child end');
+  expect(world.record.writes).toBe(1);
 });
 
 describe('a replay', () => {
@@ -538,10 +492,9 @@ describe('a replay', () => {
     first.begin(workflow).outcome.catch(() => {});
     while (!first.log.includes('alert succeeded')) await new Promise(setImmediate);
     const second = new World();
-    second.saved = first.saved;
-    for (const key of first.asked) second.there.add(childId(OWNER, { key }));
+    second.record.entries.push(...first.record.entries);
     const outcome = await second.begin(workflow).outcome;
-    return { outcome, added: second.asked.filter((key) => !first.asked.includes(key)) };
+    return { outcome, added: second.asked };
   }
   const missing = { $from: 'input.missing' };
   const next = { task, after: 'bad' };
@@ -575,24 +528,17 @@ describe('a replay', () => {
     ['an empty list', { each: [] }],
   ])('of a cancelled workflow compensates the task behind a step with %s', async (_, options) => {
     const world = new World({ pay: 'lasts' });
-    world.there.add(childId(OWNER, { key: 'pay' }));
+    world.addStarted('pay');
     const refund = { task, after: 'pay', run: 'failed' } as const;
     const steps = { none: { task, ...options }, pay: { task, after: 'none' }, refund };
     await world.begin({ steps }, undefined, 'cancelled').outcome;
-    expect([[...world.cancelled], world.asked]).toEqual([['pay'], ['pay', 'refund']]);
+    expect([[...world.cancelled], world.asked]).toEqual([['pay'], ['refund']]);
   });
 
   test('fails after a halt, although the failed task has succeeded since', async () => {
     const { outcome, added } = await replay(new World({ long: 'lasts', bad: 'fails' }), {
       steps: { bad: { task }, next },
     });
-    expect([outcome, added]).toMatchObject([{ error: { code: 'step_failed' } }, []]);
-  });
-
-  test('knows of a halt whose failures were too large to save', async () => {
-    const world = new World({ long: 'lasts', bad: 'refused' });
-    world.savedLengthMax = 20;
-    const { outcome, added } = await replay(world, { steps: { bad: { task }, next } });
     expect([outcome, added]).toMatchObject([{ error: { code: 'step_failed' } }, []]);
   });
 });

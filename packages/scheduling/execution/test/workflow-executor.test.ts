@@ -6,6 +6,7 @@ import { atTestEnd, eventually } from '@reeve/testkit';
 import type { AttemptResult } from '../src/attempt/attempt-result.ts';
 import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
 import { createInProcessPool } from '../src/in-process/in-process-pool.ts';
+import { FakeRecord } from './fake-record.ts';
 
 /** A pool without handlers, in which `answer` serves the child requests of workflows. */
 function poolWith(answer: (request: ChildRequest) => ChildAnswer) {
@@ -48,32 +49,30 @@ function executionOf(steps: object): AttemptSpec {
   };
 }
 
-test('a workflow fails when a read that it depends on is refused', async () => {
-  const { pool, ends } = poolWith((request) => {
-    if (request.do === 'submit_step' && 'key' in request.mark)
-      return { kind: 'done', value: { taskId: request.mark.key, how: 'submitted' } };
-    if (request.do !== 'finished')
-      return { kind: 'failed', facts: { code: 'refused' }, message: 'nobody may read that' };
-    const outcome = request.taskId === 'bad' ? 'failed' : 'succeeded';
-    return { kind: 'done', value: { outcome, attempts: 1, finishedAt: 0 } };
-  });
-  const task = { handler: 'work' };
-  // After another step has failed, a step is skipped only if it is known not to have started.
-  pool.add(executionOf({ bad: { task }, good: { task }, next: { task, after: 'good' } }));
+/** Answers for a workflow whose tasks all succeed. */
+function succeed(request: ChildRequest): ChildAnswer {
+  const record = new FakeRecord();
+  if (request.do === 'submit_step') return record.link(request, { taskId: request.mark.key, run: 0 });
+  return (
+    record.serve(request, { run: 0 }) ?? { kind: 'done', value: { outcome: 'succeeded', attempts: 1, finishedAt: 0 } }
+  );
+}
+
+test.each(['open_record', 'record'])('a workflow fails when the request %s is refused', async (verb) => {
+  const { pool, ends } = poolWith((request) =>
+    request.do === verb ? { kind: 'failed', facts: { code: 'refused' }, message: 'not allowed' } : succeed(request),
+  );
+  pool.add(executionOf({ only: { task: { handler: 'work' } } }));
   const end = await eventually(() => ends[0], { what: 'the workflow finishes' });
   expect(end).toMatchObject({
     kind: 'failed',
-    error: { message: 'The workflow cannot continue: nobody may read that' },
+    error: { message: 'The workflow cannot continue: not allowed' },
   });
   expect([pool.busy, ends.length]).toEqual([0, 1]);
 });
 
 test('the progress notes of a workflow have the usual length limit', async () => {
-  const { pool, ends, notes } = poolWith((request) =>
-    request.do === 'submit_step'
-      ? { kind: 'done', value: { taskId: 'x', how: 'submitted' } }
-      : { kind: 'done', value: { outcome: 'succeeded', attempts: 1, finishedAt: 0 } },
-  );
+  const { pool, ends, notes } = poolWith(succeed);
   const names = Array.from({ length: 9 }, (_, at) => `${'long'.repeat(10)}${at}`);
   pool.add(executionOf(Object.fromEntries(names.map((name) => [name, { task: { handler: 'work' } }]))));
   await eventually(() => ends[0], { what: 'the workflow finishes' });

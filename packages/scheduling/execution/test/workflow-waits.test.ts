@@ -9,6 +9,7 @@ import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
 import type { DurableAnswer, DurableRequest } from '../src/durable-rpc/durable-messages.ts';
 import type { ExecutorHost } from '../src/pool/executor.ts';
 import { WorkflowExecutor } from '../src/workflows/workflow-executor.ts';
+import { FakeRecord } from './fake-record.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -24,8 +25,7 @@ class StoredWorkflow {
   now = 0;
   redriven = 0;
   timeoutMs = 0;
-  recordsJoins = true;
-  readonly #joins = new Map<TaskId, TaskId>();
+  readonly record = new FakeRecord();
   readonly signals: ReceivedSignal[] = [];
   readonly entries = new Map<string, JournalEntry>();
   readonly tasks = new Map<TaskId, { readonly key: string; readonly handler: string; readonly payload: unknown }>();
@@ -46,6 +46,7 @@ class StoredWorkflow {
     const summaries = summarizeSteps({
       workflow: this.#workflow,
       status: undefined,
+      record: this.record.open({ run: this.redriven }),
       children: [],
       entries: [...this.entries.values()],
     });
@@ -123,17 +124,18 @@ class StoredWorkflow {
       // A key has another holder on every submit.
       const taskId = unique === undefined ? ownId : childId({ taskId: ownId, redriven: 0 }, { nth: this.tasks.size });
       this.tasks.set(taskId, { key: (request.mark as { key: string }).key, handler, payload });
-      if (unique === undefined) return { kind: 'done', value: { taskId, how: 'submitted' } };
-      if (this.recordsJoins) this.#joins.set(ownId, taskId);
-      return { kind: 'done', value: { taskId, how: 'joined', isUnrecorded: !this.recordsJoins } };
+      return this.record.link(request, { taskId, run: this.redriven, isJoined: unique !== undefined });
     }
-    if (request.do === 'find_joined') return { kind: 'done', value: this.#joins.get(request.childId) };
+    const answer = this.record.serve(request, { run: this.redriven });
+    if (answer !== undefined) return answer;
+    if (request.do === 'list_stopping') return { kind: 'done', value: [] };
     const task = this.tasks.get((request as { taskId: TaskId }).taskId);
     if (task === undefined) return { kind: 'failed', facts: { code: 'task_unknown' }, message: 'unknown' };
     if (request.do === 'cancel') this.#cancelled.resolve();
     const isHanging = task.handler === 'hangs';
     const status = { outcome: isHanging ? 'cancelled' : task.handler, attempts: 1, finishedAt: 0 };
-    if (request.do !== 'finished') return { kind: 'done', value: { spec: {}, ...(!isHanging && { status }) } };
+    if (request.do !== 'finished')
+      return { kind: 'done', value: { kind: 'plain', run: 0, ...(!isHanging && { status }) } };
     if (isHanging) await this.#cancelled.promise;
     return { kind: 'done', value: status };
   }
@@ -158,7 +160,7 @@ describe('a workflow with sleep and signal steps', () => {
     stored.now = DAY;
     stored.signals.push({ name: 'approve', payload: 7, by: 'ada' });
     expect(await stored.suspend()).toEqual({ hours: 48 });
-    expect(stored.states).toEqual(['open', 'succeeded', 'waiting', 'open', 'open']);
+    expect(stored.states).toEqual(['succeeded', 'succeeded', 'waiting', 'open', 'skipped']);
     stored.now = 2 * DAY + HOUR;
     const ended = await stored.attempt();
     expect(ended).toMatchObject({ kind: 'succeeded', result: { name: 'approve', payload: 7 } });
@@ -186,7 +188,7 @@ describe('a workflow with sleep and signal steps', () => {
     stored.signals.push({ name: 'approve' });
     await stored.suspend();
     stored.redriven = 1;
-    if (isRebuilt) stored.tasks.clear();
+    if (isRebuilt) stored.record.entries.push({ kind: 'reset', step: 'build', run: 1 });
     expect(await stored.suspend()).toEqual(conditions);
   });
 
@@ -238,17 +240,5 @@ describe('a workflow that waits for tasks', () => {
     stored.redriven = 1;
     await stored.suspend();
     expect(stored.submitted).toEqual(submitted);
-  });
-
-  test('does not suspend after a join that was not recorded, which a replay would submit again', async () => {
-    const stored = joining('succeeded');
-    stored.recordsJoins = false;
-    let result: AttemptResult | undefined;
-    void stored.attempt().then((ended) => {
-      result = ended;
-    });
-    while (!stored.entries.has('wait')) await nextTurn();
-    for (let turn = 0; turn < 5; turn += 1) await nextTurn();
-    expect(result).toBeUndefined();
   });
 });

@@ -22,6 +22,7 @@ import { awaitsCancellation, isCancelled, type Phase, type TaskView } from './cl
 import type { WorkerView } from './cluster/worker-view.ts';
 import { Deadlines } from './deadlines.ts';
 import { Cancellations } from './durable/cancellations.ts';
+import { FamilyRequests } from './durable/family-requests.ts';
 import { SuspendedTasks } from './durable/suspended-tasks.ts';
 import type { FairShares } from './fairness/fair-shares.ts';
 import type { QueueLimits } from './gates/concurrency-gate.ts';
@@ -83,6 +84,7 @@ export class SchedulerState implements ClusterStateListener {
     find: (taskId) => this.#cluster.task(taskId),
     isOverdue: (view) => this.#deadlines.findMissed(view, this.#now) === 'cancel_overdue',
   });
+  readonly requests = new FamilyRequests((taskId) => this.#cluster.task(taskId));
   readonly #suspended = new SuspendedTasks({
     find: (taskId) => this.#cluster.task(taskId),
     onWake: (view) => this.#onWaiting(view),
@@ -207,6 +209,7 @@ export class SchedulerState implements ClusterStateListener {
     for (let task = this.#deadlines.takeDue(now); task !== undefined; task = this.#deadlines.takeDue(now))
       this.#checkDeadlines(task);
     for (const view of this.cancellations.takeReleased()) this.#onWaiting(view);
+    for (const view of this.requests.takeReleased()) this.#onWaiting(view);
     const { shares, resources } = this;
     const { awake } = this.#readyQueues;
     const input = {
@@ -433,6 +436,13 @@ export class SchedulerState implements ClusterStateListener {
     if (spec?.kind === 'found' && this.#cluster.task(task.taskId)?.pending === task) this.#learnSpec(task, spec);
   }
 
+  /** Whether a workflow waits for the end of a pause. */
+  isPausedWorkflow(taskId: TaskId): boolean {
+    const view = this.#cluster.task(taskId);
+    const requirements = view?.phase === 'waiting' ? view.pending?.requirements : undefined;
+    return requirements?.isWorkflow === true && this.#gates.pauses.isPaused(requirements);
+  }
+
   /** Applies `force` of a task's cancellation request: the task does not run again to clean up. */
   learnForced(taskId: TaskId): void {
     const view = this.#cluster.task(taskId);
@@ -465,6 +475,7 @@ export class SchedulerState implements ClusterStateListener {
     this.expiringTasks.taskChanged(view, before);
     this.#repairs.mark(view);
     this.#suspended.taskChanged(view);
+    this.requests.taskChanged(view, before);
     this.#onPhaseChange(view, before);
     this.cancellations.taskChanged(view);
     for (const successor of this.#successors.takeReleased(view)) this.#onWaiting(successor);
@@ -562,6 +573,7 @@ export class SchedulerState implements ClusterStateListener {
     view.pending = undefined;
     // The request may have been replaced while this master missed events.
     view.setFlag('isForced', 'gone');
+    this.requests.taskChanged(view, view.phase);
     if (this.#preloaded.has(view)) return;
     this.#repairs.mark(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#now);
@@ -616,8 +628,11 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #enter(task: PendingTask): void {
-    if (this.#cluster.task(task.taskId)?.hasJournal === true) this.#backlog.requireJournal(task);
-    if (this.#successors.holdBack(task)) this.#backlog.lock(task);
+    const view = this.#cluster.task(task.taskId);
+    if (view?.hasJournal || view?.hasLinks) this.#backlog.requireResumer(task, view);
+    // Its spec is read first, because a parent with an unread spec holds back the children that it has to wait for.
+    const isPreparing = view !== undefined && task.requirements !== undefined && this.requests.holdBack(view);
+    if (isPreparing || this.#successors.holdBack(task)) this.#backlog.lock(task);
     else this.#backlog.enter(task, this.#now);
   }
 

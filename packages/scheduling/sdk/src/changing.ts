@@ -5,7 +5,7 @@ export { createRecheck, type Selection, selectTasks } from './admin/select-tasks
 export { takeLimited } from './admin/take-limited.ts';
 export { TaskDeleter } from './admin/task-deleter.ts';
 export { getSession } from './connection/session-access.ts';
-export { CleanUpFinder } from './durable/clean-up-finder.ts';
+export { RetryInspector } from './families/retry-inspector.ts';
 export { addArchivedMatches, countArchivedMatches, indexArchived, toHistoryFilter } from './history/archived-index.ts';
 export { listWithArchived } from './history/list-archived.ts';
 export { MatchingTasks } from './query/matching-tasks.ts';

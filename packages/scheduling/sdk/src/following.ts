@@ -46,4 +46,4 @@ export { readTaskValue } from './values/read-task-value.ts';
 export { verifyBlobs } from './values/verify-blobs.ts';
 export { ChangeFeed } from './watch/change-feed.ts';
 export { decodeWorkerAnnouncement, type WorkerAnnouncement, type WorkerChange } from './watch/worker-change.ts';
-export { buildWorkflowReport } from './workflows/workflows.ts';
+export { buildWorkflowReport } from './workflows/workflow-report.ts';

@@ -131,7 +131,7 @@ export class Reeve {
       connection,
       layout,
       submit: (handler, payload, options) => this.submit(handler, payload, options),
-      task: (taskId) => this.task(taskId),
+      task: (taskId) => this.task(taskId) as SubmittedTask,
       list: (options) => this.#list(listLive, options),
       listWithArchived: (options) => this.list(options),
     });

@@ -1,26 +1,77 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { TransactionPart } from '@reeve/client';
-import { addPlainFolders, JoinStore, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
-import { bucketOf, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
+import {
+  addPlainFolders,
+  FamilyStore,
+  IdScan,
+  JoinStore,
+  listAllTasks,
+  PrimaryStore,
+  RetryStore,
+  readFamilyTask,
+  TaskChangesStore,
+  UniqueStore,
+  type UniqueTask,
+} from '@reeve/task-store';
+import { bucketOf, encodeJournal, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
 import { getSession, TaskDeleter } from '../src/changing.ts';
-import { ChildTasks, childId } from '../src/children/child-tasks.ts';
-import { newTaskId, type Reeve, type SubmitOptions } from '../src/index.ts';
+import { ChildTasks, childId, type StepPlacement } from '../src/children/child-tasks.ts';
+import type { ChildRequest } from '../src/in-handler.ts';
+import { newTaskId, type Reeve, type RetryOptions, type SubmitOptions } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
 let reeve: Reeve;
 let service: ChildTasks;
+let primary: RetryStore;
 let keys = 0;
+let scans = 0;
+const attempts = new Map<string, AbortSignal>();
 
-const { signal } = new AbortController();
 const FAILED = { outcome: 'failed' } as const;
 
 beforeAll(async () => {
   stage = await Stage.open();
   reeve = await stage.reeve();
   service = new ChildTasks({ client: stage.client, root: stage.layout.root, connect: 'test' });
+  const { client, layout } = stage;
+  const record = { masterId: 'test', host: 'box', pid: 8, since: 0 };
+  const store = await PrimaryStore.takeOver(client, { layout, record, candidatePath: layout.masters });
+  primary = new RetryStore({ ...toTarget(), store, now: Date.now, onSkipped: () => {} });
 });
+
+function toTarget() {
+  const { client, layout } = stage;
+  const listTasks = () => {
+    scans += 1;
+    return listAllTasks({ client, layout });
+  };
+  return { client, layout, scan: new IdScan(listTasks) };
+}
+
+function ask(taskId: TaskId, request: ChildRequest, redriven = 0) {
+  const name = `${taskId} ${redriven}`;
+  attempts.set(name, attempts.get(name) ?? new AbortController().signal);
+  return service.answer({ taskId, redriven }, request, attempts.get(name) as AbortSignal);
+}
+
+/** Does what the primary does until it would assign the task. */
+async function prepare(taskId: TaskId) {
+  const progress = await primary.examine(taskId);
+  return progress.kind === 'ready' ? primary.resumeChildren(taskId) : progress;
+}
+
+async function retry(taskId: TaskId, options?: RetryOptions) {
+  await reeve.task(taskId).retry(options);
+  return prepare(taskId);
+}
+
+async function readEntries(taskId: TaskId) {
+  const target = toTarget();
+  const parent = await readFamilyTask(target, taskId);
+  return (await new FamilyStore(target).read(parent as NonNullable<typeof parent>)).record.entries;
+}
 
 function newKey(): string {
   keys += 1;
@@ -29,7 +80,8 @@ function newKey(): string {
 
 async function addJournal(taskId: TaskId): Promise<TaskId> {
   const { layout, client } = stage;
-  await addPlainFolders(client, [layout.steps, `${layout.steps}/${bucketOf(taskId)}`, layout.stepsOf(taskId)]);
+  await addPlainFolders(client, [layout.steps, `${layout.steps}/${bucketOf(taskId)}`]);
+  await client.create(layout.stepsOf(taskId), encodeJournal({ submittedAt: 0, firstRun: 0, run: 0, hasSchema: false }));
   return taskId;
 }
 
@@ -37,10 +89,10 @@ function submitChild(parent: TaskId, options: object = {}) {
   const request = {
     do: 'submit',
     task: { handler: 'job', ...options },
-    mark: { key: newKey() },
+    mark: 'id' in options ? undefined : { key: newKey() },
     attached: true,
   } as const;
-  return service.answer({ taskId: parent, redriven: 0 }, request, signal);
+  return ask(parent, request);
 }
 
 async function addChild(parent: TaskId, status?: Partial<TaskStatus>, options?: object): Promise<TaskId> {
@@ -68,15 +120,13 @@ test('a deletion skips what an unfinished task would run again or has joined, un
 });
 
 test.each([false, true])(
-  'a deletion waits for a cancellation to reach the children, with cascade: %s',
+  'a deletion passes on a cancellation that the primary has not, with cascade: %s',
   async (cascade) => {
     const parent = cascade ? (await submit()).taskId : await addDurable();
     const child = await addChild(parent);
     await stage.finish([parent], { outcome: 'cancelled', cancellation: cascade ? { cascade } : {} });
-    const deleteParent = () => new TaskDeleter(getSession(reeve)).delete([parent], {});
-    expect(await deleteParent()).toEqual([]);
-    await reeve.task(child).cancel();
-    expect(await deleteParent()).toEqual([parent]);
+    expect(await new TaskDeleter(getSession(reeve)).delete([parent], {})).toEqual([parent]);
+    expect(await reeve.task(child).describe()).toMatchObject({ cancel: 'requested' });
   },
 );
 
@@ -102,9 +152,18 @@ describe('the retry of a durable task', () => {
       await addChild(parent, { outcome: 'cancelled', error: { code: 'replaced', message: '' } }),
       await addChild(parent, {}),
     ];
+    children.unshift(await addChild(parent, FAILED, { id: newTaskId() }));
     await stage.finish([parent], FAILED);
+    const scansBefore = scans;
     await reeve.task(parent).retry();
+    expect(await stateOf(children[0] as TaskId)).toBe('failed');
+    expect([await prepare(parent), await prepare(parent), scans]).toEqual([
+      { kind: 'done' },
+      { kind: 'done' },
+      scansBefore,
+    ]);
     expect(await Promise.all(children.map(stateOf))).toEqual([
+      'waiting',
       'waiting',
       'waiting',
       'cancelled',
@@ -124,8 +183,8 @@ describe('the retry of a durable task', () => {
     expect(await Promise.all([parent, child, sibling].map(stateOf))).toEqual(['failed', 'failed', 'failed']);
     await reeve.task(child).retry({ fresh: true });
     await stage.finish([child], FAILED);
-    await reeve.task(parent).retry();
-    expect((await reeve.task(child).describe()).retried).toMatchObject({ freshRun: 1 });
+    await retry(parent);
+    expect((await reeve.task(child).describe()).retried).toMatchObject({ freshRun: 1, resumedBy: { taskId: parent } });
   });
 
   test('is refused without a change while another task holds its key', async () => {
@@ -143,27 +202,43 @@ describe('the retry of a durable task', () => {
     const child = await addJournal(await addChild(parent));
     const grandchild = await addChild(child);
     await stage.finish([child, parent], { outcome: 'cancelled' });
-    await expect(reeve.task(parent).retry({ fresh, timeoutMs: 500 })).rejects.toMatchObject({
-      code: 'deadline_exceeded',
-    });
-    expect(await stateOf(parent)).toBe('cancelled');
+    expect(await retry(parent, { fresh })).toEqual({ kind: 'waiting', taskIds: [grandchild] });
+    expect(await reeve.task(grandchild).describe()).toMatchObject({ cancel: 'requested' });
     await stage.finish([grandchild], { outcome: 'cancelled' });
-    await reeve.task(parent).retry({ fresh });
+    expect(await prepare(parent)).toEqual({ kind: 'done' });
     expect(await Promise.all([parent, child].map(stateOf))).toEqual(['waiting', fresh ? 'cancelled' : 'waiting']);
   });
 
-  test('reruns each child once, in order, if a shared key makes it take several calls', async () => {
+  test.each([false, true])('stops the running children of a failed run only with fresh: %s', async (fresh) => {
+    const parent = await addDurable();
+    const child = await addChild(parent);
+    await stage.finish([parent], FAILED);
+    expect(await retry(parent, { fresh })).toMatchObject({ kind: fresh ? 'waiting' : 'done' });
+    expect((await reeve.task(child).describe()).cancel).toBe(fresh ? 'requested' : undefined);
+  });
+
+  test('reruns children that share a key one after the other, each once', async () => {
     const [parent, unique] = [await addDurable(), newKey()];
     const children = [];
-    for (let count = 0; count < 4; count += 1) children.push(await addChild(parent, FAILED, { unique }));
+    for (let count = 0; count < 3; count += 1) children.push(await addChild(parent, FAILED, { unique }));
     await stage.finish([parent], FAILED);
+    await reeve.task(parent).retry();
     for (const child of children.slice(0, -1)) {
-      await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'key_taken' });
-      expect(await stateOf(child)).toBe('waiting');
+      expect(await prepare(parent)).toEqual({ kind: 'waiting', taskIds: [child] });
       await stage.finish([child], FAILED);
     }
+    expect(await prepare(parent)).toEqual({ kind: 'done' });
+    expect(await Promise.all(children.map(stateOf))).toEqual(['failed', 'failed', 'waiting']);
+  });
+
+  test('keeps a deletion from the children of a child that it has yet to resume', async () => {
+    const parent = await addDurable();
+    const child = await addJournal(await addChild(parent));
+    const grandchild = await addChild(child, {});
+    await stage.finish([child], FAILED);
+    await stage.finish([parent], FAILED);
     await reeve.task(parent).retry();
-    expect(await Promise.all(children.map(stateOf))).toEqual(['failed', 'failed', 'failed', 'waiting']);
+    expect(await remove(grandchild)).toEqual([]);
   });
 
   test('reruns a child again for the next run', async () => {
@@ -171,7 +246,7 @@ describe('the retry of a durable task', () => {
     const child = await addChild(parent);
     for (let run = 0; run < 2; run += 1) {
       await stage.finish([child, parent], FAILED);
-      await reeve.task(parent).retry();
+      await retry(parent);
       expect(await stateOf(child)).toBe('waiting');
     }
   });
@@ -181,10 +256,11 @@ describe('the retry of a durable task', () => {
     const children = [];
     for (let count = 0; count < 10; count += 1) children.push(await addChild(parent, FAILED, { keys: ['serial:a'] }));
     await stage.finish([parent], FAILED);
-    await reeve.task(parent).retry();
+    await retry(parent);
     const stats = await Promise.all(children.map((child) => stage.client.exists(stage.layout.task(child))));
     const zxids = stats.map((stat) => stat?.mzxid ?? 0);
-    expect(zxids).toEqual(zxids.toSorted((a, b) => a - b));
+    expect(zxids).toEqual([...new Set(zxids)].sort((a, b) => a - b));
+    expect(stats.map((stat) => stat?.version)).toEqual(children.map(() => 1));
   });
 
   test('is possible after a failed plain child was deleted', async () => {
@@ -271,36 +347,130 @@ describe('a change that another client overtakes', () => {
   });
 });
 
-describe('a submit that joins a unique task', () => {
-  async function join(steps: number) {
-    const unique = newKey();
-    const [holder, { taskId }] = [await submit({ unique }), await submit()];
-    const parent = { taskId, redriven: 0 };
-    const answers = await Promise.all(
-      Array.from({ length: steps }, (_, nth) =>
-        service.answer(parent, { do: 'submit_step', task: { handler: 'job', unique }, mark: { nth } }, signal),
+test('children that are submitted together share a page, and a replay adds none', async () => {
+  const parent = await addDurable();
+  const submitAll = (attempt: AbortSignal) =>
+    Promise.all(
+      ['a', 'b', 'c'].map((key) =>
+        service.answer(
+          { taskId: parent, redriven: 0 },
+          { do: 'submit', task: { handler: 'job' }, mark: { key }, attached: true },
+          attempt,
+        ),
       ),
     );
-    return { holder, parent, answers };
-  }
+  await submitAll(new AbortController().signal);
+  await submitAll(new AbortController().signal);
+  expect(await stage.client.getChildren(stage.layout.linksOf(parent))).toHaveLength(1);
+  expect(await readEntries(parent)).toMatchObject([{ key: 'a' }, { key: 'b' }, { key: 'c' }]);
+});
 
-  test('is recorded with both tasks, also after a fresh retry of the joined one', async () => {
-    const { holder, parent, answers } = await join(1);
-    expect(answers).toEqual([{ kind: 'done', value: { taskId: holder.taskId, how: 'joined' } }]);
-    await stage.finish([holder.taskId], FAILED);
-    await holder.retry({ fresh: true });
-    const find = (nth: number) =>
-      service.answer(parent, { do: 'find_joined', taskId: parent.taskId, childId: childId(parent, { nth }) }, signal);
-    expect([await find(0), await find(1)]).toEqual([{ kind: 'done', value: holder.taskId }, { kind: 'done' }]);
-    const joiners = await new JoinStore(stage.client, stage.layout).listJoiners([holder.taskId]);
-    expect([...joiners.values()]).toEqual([[parent.taskId]]);
+async function submitStep(workflow: TaskId, key: string, options: object = {}): Promise<TaskId> {
+  const task = { handler: 'job', tags: { step: key }, ...options };
+  const answer = await ask(workflow, { do: 'submit_step', task, mark: { key }, attached: true });
+  return (answer as { value: StepPlacement }).value.taskId;
+}
+
+const job = { task: { handler: 'job' } };
+const addWorkflow = async () =>
+  (await reeve.workflows.submit('flow', { steps: { a: job, b: { ...job, after: 'a' } } })).taskId;
+
+test('a step that joins a unique task is recorded with both tasks, also after a fresh retry of the joined one', async () => {
+  const unique = newKey();
+  const [holder, workflow] = [await submit({ unique }), await addWorkflow()];
+  expect(await submitStep(workflow, 'a', { unique })).toBe(holder.taskId);
+  await stage.finish([holder.taskId], FAILED);
+  await holder.retry({ fresh: true });
+  expect(await readEntries(workflow)).toMatchObject([{ key: 'a', taskId: holder.taskId, joined: true }]);
+  const joiners = await new JoinStore(stage.client, stage.layout).listJoiners([holder.taskId]);
+  expect([...joiners.values()]).toEqual([[workflow]]);
+});
+
+describe('the retry of a workflow', () => {
+  test('from a step, or with a corrected definition, deletes nothing', async () => {
+    const workflow = await addWorkflow();
+    const a = await submitStep(workflow, 'a');
+    await stage.finish([a, workflow]);
+    await reeve.workflows.retry(workflow, { from: 'a' });
+    await stage.finish([workflow], FAILED);
+    const steps = { a: job, b: { after: 'a', task: { handler: 'fixed' } }, c: { sleep: '1s' } };
+    await reeve.workflows.retry(workflow, { workflow: { steps } });
+    const resets = (await readEntries(workflow)).flatMap((one) =>
+      one.kind === 'reset' ? `${one.step}@${one.run}` : [],
+    );
+    expect([resets, await stateOf(a)]).toEqual([['a@1', 'b@2', 'c@2'], 'succeeded']);
+    expect((await reeve.workflows.get(workflow)).steps.map(({ name }) => name)).toEqual(['a', 'b', 'c']);
   });
 
-  test('succeeds without a record beyond 1,000 joins', async () => {
-    const { holder, answers } = await join(1_001);
-    expect(answers.filter((answer) => JSON.stringify(answer).includes('isUnrecorded'))).toEqual([
-      { kind: 'done', value: { taskId: holder.taskId, how: 'joined', isUnrecorded: true } },
+  test('is refused after a succeeded child of a durable step was deleted, unless that step starts over', async () => {
+    const workflow = await addWorkflow();
+    const step = await addJournal(await submitStep(workflow, 'a'));
+    const child = await addChild(step, {});
+    await stage.finish([step, workflow], FAILED);
+    await remove(child);
+    await expect(reeve.workflows.retry(workflow)).rejects.toMatchObject({ code: 'task_not_resumable' });
+    await reeve.workflows.retry(workflow, { from: 'a' });
+  });
+
+  test('of version 1.2 infers its record, and starts a step over by deleting its task', async () => {
+    const workflow = await addWorkflow();
+    const [a, b] = [await submitStep(workflow, 'a'), await submitStep(workflow, 'b')];
+    const folder = stage.layout.linksOf(workflow);
+    for (const page of await stage.client.getChildren(folder)) await stage.client.delete(`${folder}/${page}`);
+    await stage.client.delete(folder);
+    await stage.finish([a, b, workflow]);
+    expect(await readEntries(workflow)).toMatchObject([
+      { key: 'a', taskId: a, run: 0 },
+      { key: 'b', taskId: b, run: 0 },
     ]);
+    await reeve.workflows.retry(workflow, { from: 'b' });
+    await ask(workflow, { do: 'open_record' }, 1);
+    expect(await readEntries(workflow)).toMatchObject([
+      { key: 'a', taskId: childId({ taskId: workflow, redriven: 0 }, { key: 'a' }) },
+    ]);
+    expect(await stage.client.getChildren(folder)).toHaveLength(1);
+  });
+
+  async function resume(workflow: TaskId, taskId: TaskId, task?: object) {
+    const request = { do: 'resume_step', taskId, taskRun: 1, entries: [], ...(task && { task }) } as ChildRequest;
+    let answer: unknown;
+    void ask(workflow, request).then((one) => {
+      answer = one;
+    });
+    await eventuallyPasses(async () => {
+      await primary.examine(taskId);
+      expect(answer).toBeDefined();
+    });
+    return answer;
+  }
+
+  test('has the primary resume a step once, and no task of another workflow', async () => {
+    const [workflow, other] = [await addWorkflow(), await addWorkflow()];
+    const step = await addJournal(await submitStep(workflow, 'a'));
+    await stage.finish([step], FAILED);
+    expect(await resume(other, step)).toMatchObject({ facts: { code: 'refused' } });
+    expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done', value: true }, 'waiting']);
+    await stage.finish([step], FAILED);
+    expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done', value: true }, 'failed']);
+  });
+
+  test('gives a nested workflow its new input, and no durable step a new payload', async () => {
+    const workflow = await addWorkflow();
+    const nest = (input: number) => ({
+      handler: 'workflow:inner',
+      payload: { workflow: { steps: { a: job } }, input },
+    });
+    const [nested, durable] = [
+      await submitStep(workflow, 'a', nest(1)),
+      await addJournal(await submitStep(workflow, 'b')),
+    ];
+    await stage.finish([nested, durable], FAILED);
+    expect(await resume(workflow, durable, { handler: 'job', payload: 2 })).toEqual({ kind: 'done', value: false });
+    await resume(workflow, nested, nest(2));
+    expect(await reeve.task(nested).describe()).toMatchObject({
+      state: 'waiting',
+      spec: { work: { payload: { input: 2 } } },
+    });
   });
 });
 
@@ -311,18 +481,6 @@ describe('a sharded task', () => {
     await stage.finish([task.taskId], FAILED);
     await remove(shard);
     await expect(task.retry()).rejects.toMatchObject({ code: 'task_not_resumable' });
-  });
-
-  test('resumes a durable shard once per run, and no plain one', async () => {
-    const { taskId } = await submit({ shards: 2 });
-    const [plain, durable] = [await addChild(taskId, FAILED), await addJournal(await addChild(taskId, FAILED))];
-    const resume = async (part: TaskId, redriven: number) => {
-      await service.answer({ taskId, redriven }, { do: 'resume_step', taskId: part }, signal);
-      return stateOf(part);
-    };
-    expect([await resume(plain, 1), await resume(durable, 1)]).toEqual(['failed', 'waiting']);
-    await stage.finish([durable], FAILED);
-    expect([await resume(durable, 1), await resume(durable, 2)]).toEqual(['failed', 'waiting']);
   });
 
   test('refuses signals', async () => {

@@ -5,8 +5,11 @@ import {
   decodeCancellation,
   decodeCanceller,
   encodeCancellation,
+  isWorkflow,
   type Layout,
   type TaskId,
+  type TaskSpec,
+  toCascadeReason,
 } from '@reeve/tasks';
 import { readAll, toRecordResult } from './read-records.ts';
 
@@ -40,4 +43,19 @@ export function planCancelRequest(
   const merged = buildCancellation(decodeCanceller(current), { ...wanted, ...current });
   if (merged.force === current.force && merged.cascade === current.cascade) return [];
   return [{ op: 'setData', path, data: encodeCancellation(merged), version: existing.stat.version }];
+}
+
+/** Returns the request of a child that is cancelled with its parent. It inherits `by`, `force` and `cascade`. */
+export function toChildCancellation(
+  parent: { readonly taskId: TaskId; readonly cancellation: Cancellation },
+  child: TaskSpec,
+): Cancellation {
+  const { by, force, cascade } = parent.cancellation;
+  return buildCancellation('parent', {
+    ...(by !== undefined && { by }),
+    reason: toCascadeReason(parent.taskId),
+    ...(force && { force }),
+    // Workers of earlier releases cancel a workflow's steps only in the clean-up that `force` skips.
+    ...((cascade || (force && isWorkflow(child))) && { cascade: true as const }),
+  });
 }

@@ -1,17 +1,16 @@
 import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
 import type { FinishedLink } from '@reeve/scheduler';
 import {
-  buildCancellation,
   type Cancellation,
   decodeStatus,
-  isWorkflow,
+  type HandlerCall,
+  hasCleanUpSteps,
   type Layout,
   type TaskId,
-  toCascadeReason,
 } from '@reeve/tasks';
-import { planCancelRequest, toCancellation } from './cancel-requests.ts';
+import { planCancelRequest, toCancellation, toChildCancellation } from './cancel-requests.ts';
 import type { PrimaryStore } from './primary-store.ts';
-import { readOutlines } from './read-pages.ts';
+import { readOutlines, readPages } from './read-pages.ts';
 import { toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 
@@ -79,6 +78,20 @@ export class CascadeStore {
     return { cancelled, finishedChildren };
   }
 
+  /** Returns those of the workflows that would only wait for their steps after a cancellation. */
+  async dropWithCleanUps(taskIds: readonly TaskId[]): Promise<readonly TaskId[]> {
+    const found: TaskId[] = [];
+    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
+    for await (const { start, results } of readPages(this.#client, paths)) {
+      for (const [at, result] of results.entries()) {
+        const spec = toSpecResult(result);
+        if (spec.kind === 'found' && !hasCleanUpSteps(spec.value.work as HandlerCall))
+          found.push(taskIds[start + at] as TaskId);
+      }
+    }
+    return found;
+  }
+
   /** Returns the links of those finished tasks through which a cascade passes. */
   async readLinks(taskIds: readonly TaskId[]): Promise<readonly FinishedLink[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
@@ -108,14 +121,7 @@ export class CascadeStore {
   #plan({ parent, taskId }: ReachedChild, task?: ReadResult, request?: ReadResult): readonly TransactionPart[] {
     const spec = toSpecResult(task);
     if (spec.kind !== 'found' || isRetriedSince(task, parent.finishedZxid ?? Infinity)) return [];
-    const { by, force, cascade } = parent.cancellation;
-    const cancellation = buildCancellation('parent', {
-      ...(by !== undefined && { by }),
-      reason: toCascadeReason(parent.taskId),
-      ...(force && { force }),
-      // Workers of earlier releases cancel a workflow's steps only in the clean-up that `force` skips.
-      ...((cascade || (force && isWorkflow(spec.value))) && { cascade: true as const }),
-    });
+    const cancellation = toChildCancellation(parent, spec.value);
     const writes = planCancelRequest(this.#layout.cancel(taskId), cancellation, request);
     if (writes.length === 0) return [];
     // A manual retry of either task deletes the proof or raises the version.
@@ -128,7 +134,7 @@ export class CascadeStore {
 }
 
 /** Whether an operator has retried a child after its parent had finished. The parent's cancellation then spares it. */
-export function isRetriedSince(task: ReadResult | undefined, finishedZxid: number): boolean {
+function isRetriedSince(task: ReadResult | undefined, finishedZxid: number): boolean {
   return findRetriedZxid(task) > finishedZxid;
 }
 

@@ -68,7 +68,7 @@ export async function measureJournal(
   return bytes;
 }
 
-/** Creates a task's bucket below `steps`, `signals` or `streams`. Most namespaces never need these. */
+/** Creates a task's bucket below one of `JOURNAL_FOLDERS`. Most namespaces never need these. */
 export function addBucket(client: Coordination, folder: string, taskId: TaskId): Promise<void> {
   return addPlainFolders(client, [folder, `${folder}/${bucketOf(taskId)}`]);
 }

@@ -2,7 +2,6 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
 import { addMarkers } from './markers.ts';
 import { existAll, readAll, toSpecResult } from './read-records.ts';
-import { findOuter } from './readers.ts';
 
 /** `reopened`: a succeeded step of the workflow was retried by its id, so the steps after it may run again. */
 type Mark = 'once' | 'reopened';
@@ -38,17 +37,10 @@ export class OnceStore {
     await addMarkers({ client: this.#client, layout }, markers);
   }
 
-  /** Marks a workflow and those around it. Does nothing for another task. Idempotent. A refusal is no error. */
-  async markReopened(workflow: TaskId, options?: RequestOptions): Promise<void> {
-    const markers: { readonly taskId: TaskId; readonly path: string }[] = [];
-    for (let next: TaskId | undefined = workflow; next !== undefined; ) {
-      const [task] = await readAll(this.#client, [this.#layout.task(next)], options);
-      const spec = toSpecResult(task);
-      if (spec.kind !== 'found' || !isWorkflow(spec.value)) break;
-      markers.push({ taskId: next, path: this.#toPath(next, 'reopened') });
-      next = findOuter(next, spec.value);
-    }
-    if (markers.length > 0) await addMarkers({ client: this.#client, layout: this.#layout }, markers);
+  /** Idempotent. A refusal is no error. */
+  markReopened(workflows: readonly TaskId[]): Promise<void> {
+    const markers = workflows.map((taskId) => ({ taskId, path: this.#toPath(taskId, 'reopened') }));
+    return addMarkers({ client: this.#client, layout: this.#layout }, markers);
   }
 
   async findMarked(taskIds: readonly TaskId[], mark: Mark, options?: RequestOptions): Promise<readonly TaskId[]> {

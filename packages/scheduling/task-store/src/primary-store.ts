@@ -30,6 +30,7 @@ import {
   type WorkerRecord,
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
+import { listRecordZnodes } from './families/record-pages.ts';
 import { appendGap, toArchivedZxid } from './history-store.ts';
 import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
@@ -225,7 +226,7 @@ export class PrimaryStore {
     return open.filter((_, i) => refusals[i]?.code === 'bad_version').map(({ key }) => key);
   }
 
-  /** Deletes the assignments, retry records, checkpoints and cancellation requests of tasks that are finished or deleted, and the journals of deleted ones. */
+  /** Deletes the assignments, retry records, checkpoints and cancellation requests of tasks that are finished or deleted, and the journals, family records and requests of deleted ones. */
   async tidy(views: readonly TaskView[], options?: RequestOptions): Promise<void> {
     const layout = this.#layout;
     const items = views.flatMap((view): TransactionPart[][] => {
@@ -242,6 +243,16 @@ export class PrimaryStore {
     // A task with the same id may have been submitted and signalled before the listing.
     const orphans = views.filter(({ taskId, phase }) => phase === 'absent' && journals.has(taskId));
     await this.write({ items: orphans, toParts: ({ taskId }) => journals.get(taskId) ?? [] }, options);
+    await this.#deleteFamilyZnodes(views, options);
+  }
+
+  async #deleteFamilyZnodes(views: readonly TaskView[], options?: RequestOptions): Promise<void> {
+    const layout = this.#layout;
+    const select = (flag: 'hasLinks' | 'hasRequest') =>
+      views.flatMap((view) => (view.phase === 'absent' && view[flag] ? view.taskId : []));
+    const records = await listRecordZnodes({ client: this.#client, layout }, select('hasLinks'), options);
+    const items = [...records, ...select('hasRequest').map((taskId) => layout.request(taskId))];
+    await this.write({ items, toParts: (path) => [{ op: 'delete', path }], ordered: true }, options);
   }
 
   #planJournalDeletes(views: readonly TaskView[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {

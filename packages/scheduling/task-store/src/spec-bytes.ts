@@ -1,5 +1,5 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
-import { encodeSpec, RECORD_BYTES_MAX, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { decodeSpec, encodeSpec, RECORD_BYTES_MAX, type TaskId, type TaskSpec, type Work } from '@reeve/tasks';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** The payload is nested inside the record and its `work` field. */
@@ -27,4 +27,12 @@ function tryEncode(taskId: TaskId, spec: TaskSpec): Buffer {
 function tooDeep(taskId: TaskId, cause?: unknown): TaskStoreError {
   const reason = `its payload is nested more than ${NESTING_MAX} levels deep`;
   return new TaskStoreError({ code: 'spec_invalid', taskId, reason }, { cause });
+}
+
+/** Replaces the payload in an encoded spec, and keeps its other fields as they are stored. @throws TaskStoreError */
+export function withPayload(taskId: TaskId, data: Buffer | null, payload: unknown): Buffer {
+  const spec = decodeSpec(data);
+  const changed = specBytes(taskId, { ...spec, work: { ...spec.work, payload } as Work });
+  const { v, work } = JSON.parse(String(changed));
+  return Buffer.from(JSON.stringify({ ...JSON.parse(String(data)), v, work }));
 }

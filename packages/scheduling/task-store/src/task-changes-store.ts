@@ -8,16 +8,19 @@ import {
   decodeRetry,
   decodeStatus,
   dueRetry,
+  encodeFamilyRequest,
   isWorkflow,
   type Layout,
   noticeMark,
+  type PrepareRequest,
+  type RecordPage,
   type Retried,
   type SpecChange,
   type TaskId,
+  toPagePart,
   withRetried,
 } from '@reeve/tasks';
 import { planCancelRequest } from './cancel-requests.ts';
-import { readFailedStep } from './failed-step.ts';
 import {
   dropNeeded,
   markOnceAncestors,
@@ -27,9 +30,9 @@ import {
   requireResumable,
   requireUnneededOutcome,
   splitGenerations,
-} from './families.ts';
+} from './families/needed-tasks.ts';
 import { keepJoiners } from './join-store.ts';
-import { planJournalDeletes } from './journal-folders.ts';
+import { addBucket, planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
 import { planOwedNotices } from './owed-notices.ts';
@@ -45,6 +48,7 @@ import {
   runNumber,
   type TaskRun,
 } from './run-guard.ts';
+import { withPayload } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 import { reclaimParts } from './unique-store.ts';
 
@@ -72,6 +76,14 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly retried?: Retried | undefined;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean;
+  /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
+  readonly request?: PrepareRequest | undefined;
+  /** Pages to add to the task's family record. */
+  readonly pages?: readonly RecordPage[] | undefined;
+  /** Whether the retry is for the task's parent, whose replay waits for it. */
+  readonly isResumed?: true | undefined;
+  /** Replaces the payload of a workflow. */
+  readonly payload?: unknown;
 }
 
 interface RemoveOptions extends FinishedRunOptions {
@@ -132,20 +144,16 @@ export class TaskChangesStore {
    *
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `retry_in_doubt`
    */
-  async redrive(taskId: TaskId, { retried, fresh, ...options }: RedriveOptions = {}): Promise<void> {
+  async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
+    const { retried, fresh, request: _, pages: __, payload: ___, ...options } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
-      const { data, stat } = run.znode;
       const target = { client: this.#client, layout: this.#layout };
       if (fresh !== true) await requireResumable(target, taskId, options);
-      const freshRun = fresh === true ? runNumber(stat.version, run.spec) + 1 : decodeRetried(data)?.freshRun;
-      const finished = retried && (await this.#readFinishedZxid(taskId, options));
-      const step = retried && retried.resumedBy === undefined && (await readFailedStep(target, run, options));
-      const record = retried && { ...retried, ...finished, ...step, ...(freshRun !== undefined && { freshRun }) };
-      const { parts } = await this.#planRedrive(run, record, options);
-      if (retried?.resumedBy === undefined) await markReopenedReaders(target, run, options);
+      const parts = await this.#planNextRun(run, redrive, options);
+      await markReopenedReaders(target, run, options);
       // The check comes last, because the first operation that is denied names the missing role.
-      if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, run, options))] }];
+      if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, taskId, options))] }];
       const journals = await this.#planJournalDeletes([run], options);
       return [{ run, parts: [...keepJoiners(journals.get(taskId) ?? [], this.#layout.signalsOf(taskId)), ...parts] }];
     };
@@ -156,6 +164,54 @@ export class TaskChangesStore {
     };
     const changed = await this.#change([taskId], { plan, isDone }, options);
     if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });
+  }
+
+  /**
+   * Plans the retry of a child for its unfinished parent, which keeps deletions away from the child's own family.
+   *
+   * @throws TaskStoreError like `redrive`
+   */
+  async planResume(
+    run: TaskRun,
+    resume: Pick<RedriveOptions, 'retried' | 'request' | 'payload'>,
+  ): Promise<readonly TransactionPart[]> {
+    await requireResumable({ client: this.#client, layout: this.#layout }, run.taskId);
+    return this.#planNextRun(run, resume, { isResumed: true });
+  }
+
+  async #planNextRun(
+    run: TaskRun,
+    { retried, fresh, request, pages = [], payload }: RedriveOptions,
+    options: RedriveOptions,
+  ): Promise<readonly TransactionPart[]> {
+    const { taskId, spec } = run;
+    const { data, stat } = run.znode;
+    const freshRun = fresh === true ? runNumber(stat.version, spec) + 1 : decodeRetried(data)?.freshRun;
+    const finished = retried && (await this.#readFinishedZxid(taskId, options));
+    const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
+    const znode = payload === undefined ? run.znode : { ...run.znode, data: withPayload(taskId, data, payload) };
+    const [write, ...others] = (await this.#planRedrive({ ...run, znode }, record, options)).parts;
+    // The primary must see the request before the deletion of the status lets it assign the task.
+    return [
+      write as TransactionPart,
+      ...(await this.#planRequest(taskId, request, options)),
+      ...pages.map(toPagePart),
+      ...others,
+    ];
+  }
+
+  /** Replaces the request about an earlier run, if the primary has not deleted it yet. */
+  async #planRequest(
+    taskId: TaskId,
+    request: PrepareRequest | undefined,
+    options: RequestOptions,
+  ): Promise<readonly TransactionPart[]> {
+    if (request === undefined) return [];
+    const path = this.#layout.request(taskId);
+    await addBucket(this.#client, this.#layout.requests, taskId);
+    const [exists] = await existAll(this.#client, [path], options);
+    const create = { op: 'create', path, data: encodeFamilyRequest(request) } as const;
+    return exists ? [{ op: 'delete', path }, create] : [create];
   }
 
   /** Throws what `redrive` would throw for the task's state or its deduplication key, and writes nothing. */
@@ -182,7 +238,7 @@ export class TaskChangesStore {
     const isOtherRun = options.run !== undefined && options.run !== runNumber(znode.stat.version, spec);
     if (isOtherRun || !existing.has(layout.status(taskId)) || (await this.#dropLater([run], options)).length === 0)
       throw new TaskStoreError({ code: 'task_not_finished', taskId });
-    if (retried?.resumedBy === undefined) await requireUnneededOutcome({ client: this.#client, layout }, run, options);
+    if (!options.isResumed) await requireUnneededOutcome({ client: this.#client, layout }, run, options);
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });

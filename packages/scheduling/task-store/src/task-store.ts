@@ -10,12 +10,13 @@ import {
   hasSerialKey,
   isTaskId,
   Layout,
-  type NewTask,
+  type LinkedTask,
   newTaskParts,
   type PastAttempt,
   type Progress,
   type ProgressRecord,
   pastAttempts,
+  type RecordPage,
   type RecordResult,
   type Refusal,
   type Retried,
@@ -25,6 +26,7 @@ import {
   type TaskId,
   type TaskSpec,
   type TaskStatus,
+  toPagePart,
 } from '@reeve/tasks';
 import { findBatched } from './batch-store.ts';
 import { writeMulti } from './multi-write.ts';
@@ -60,7 +62,7 @@ export interface TaskDescription {
 }
 
 /** A task to submit, with the result of `specBytes`. */
-export interface EncodedTask extends NewTask {
+export interface EncodedTask extends LinkedTask {
   readonly data: Buffer;
 }
 
@@ -78,12 +80,15 @@ export class TaskStore {
    * Submits tasks durably, and returns the ids that already existed. Idempotent: after an unknown outcome, call it
    * again with the same ids. Rejects with a `TaskStoreError`; an invalid spec is rejected before anything is written.
    */
-  async submit(tasks: readonly (NewTask | EncodedTask)[], options?: RequestOptions): Promise<readonly TaskId[]> {
+  async submit(tasks: readonly (LinkedTask | EncodedTask)[], options?: RequestOptions): Promise<readonly TaskId[]> {
     const items = tasks.map(toEncodedTask);
     const ordered = tasks.some(({ spec }) => hasSerialKey(spec));
-    const toParts = (item: EncodedTask) => newTaskParts(this.#layout, item, item.data);
+    const toParts = (item: EncodedTask) => [
+      ...newTaskParts(this.#layout, item, item.data),
+      ...(item.page ? [toPagePart(item.page)] : []),
+    ];
     const refusals = await writeMulti(this.#client, { items, toParts, ordered }, options);
-    if (refusals.some((refusal) => refusal?.part === 1))
+    if (refusals.some((refusal, at) => refusal?.part === 1 && items[at]?.spec.notify !== undefined))
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
     this.#checkFolders(refusals);
     return items.flatMap(({ taskId }, at) => (refusals[at] === undefined ? [] : [taskId]));
@@ -92,7 +97,7 @@ export class TaskStore {
   /** Submits all of the tasks or none. Rejects with the client's error, for example if one of the ids exists. */
   async submitAtomically(tasks: readonly EncodedTask[], options?: RequestOptions): Promise<void> {
     const parts = tasks.map(toEncodedTask).flatMap((task) => newTaskParts(this.#layout, task, task.data));
-    await this.#client.multi(parts, options);
+    await this.#client.multi([...parts, ...mergePages(tasks).map(toPagePart)], options);
   }
 
   /** Adds webhooks to tasks that others have submitted. Idempotent. */
@@ -247,10 +252,21 @@ export class TaskStore {
   }
 }
 
-function toEncodedTask(task: NewTask | EncodedTask): EncodedTask {
+function toEncodedTask(task: LinkedTask | EncodedTask): EncodedTask {
   const { taskId, spec } = task;
   if (!isTaskId(taskId)) throw new TaskStoreError({ code: 'task_id_invalid', taskId });
-  return 'data' in task ? task : { taskId, spec, data: specBytes(taskId, spec) };
+  return 'data' in task ? task : { taskId, spec, page: task.page, data: specBytes(taskId, spec) };
+}
+
+/** The children that a parent submits together share one page. */
+function mergePages(tasks: readonly LinkedTask[]): readonly RecordPage[] {
+  const byFolder = new Map<string, RecordPage[]>();
+  for (const { page } of tasks)
+    if (page !== undefined && byFolder.get(page.folder)?.push(page) === undefined) byFolder.set(page.folder, [page]);
+  return [...byFolder.values()].map((pages) => ({
+    ...(pages[0] as RecordPage),
+    entries: pages.flatMap(({ entries }) => entries),
+  }));
 }
 
 /** Decodes a final status delivered in a watch event. Returns undefined if it must be read. */

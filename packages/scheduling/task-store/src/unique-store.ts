@@ -11,10 +11,12 @@ import {
   isHolding,
   isReplacing,
   type Layout,
+  type LinkedTask,
   newTaskParts,
   type Refusal,
   type TaskId,
   type TaskSpec,
+  toPagePart,
   type UniqueKey,
 } from '@reeve/tasks';
 import { readKeys } from './key-holders.ts';
@@ -25,7 +27,7 @@ import { specBytes } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** A task with a deduplication key, before it is submitted. */
-export interface UniqueTask extends RerunTask {
+export interface UniqueTask extends RerunTask, Pick<LinkedTask, 'page'> {
   readonly spec: TaskSpec & { readonly unique: UniqueKey };
 }
 
@@ -34,12 +36,13 @@ export interface UniqueTask extends RerunTask {
  * was being cleaned up, so try again.
  */
 export type UniqueOutcome =
-  | { readonly kind: 'submitted' }
+  /** `isUnlinked`: the task existed already, so its page was not written. */
+  | { readonly kind: 'submitted'; readonly isUnlinked?: true }
   | { readonly kind: 'taken'; readonly by: TaskId }
   | { readonly kind: 'open' };
 
 /** A claim with its index among the submitted tasks, and its encoded spec. */
-interface EncodedClaim extends Claim {
+interface EncodedClaim extends Claim, Pick<LinkedTask, 'page'> {
   readonly at: number;
   readonly data: Buffer;
 }
@@ -69,10 +72,17 @@ export class UniqueStore {
       const found = keys.get(hash);
       if (decideClaim(task.spec.unique, found, task.spec.submittedAt) === 'taken') return found?.taskId;
       if (!claims.has(hash))
-        claims.set(hash, { taskId: task.taskId, spec: task.spec, found, at, data: encoded[at] as Buffer });
+        claims.set(hash, {
+          taskId: task.taskId,
+          spec: task.spec,
+          page: task.page,
+          found,
+          at,
+          data: encoded[at] as Buffer,
+        });
       return undefined;
     });
-    const existing = await this.#write([...claims.values()], options);
+    const { existing, created } = await this.#write([...claims.values()], options);
     const isLate = (at: number) => holders[at] === undefined && !existing.has(at);
     const late = tasks.filter(({ spec }, at) => isLate(at) && spec.unique.ifTaken === undefined);
     const winners = await this.#winners(late, keys, options);
@@ -82,7 +92,8 @@ export class UniqueStore {
       const [by, found] = [holders[at], keys.get(keyHash(task))];
       // An earlier attempt has taken the key. Its task may have been deleted since the key was read.
       const isOwn = by === task.taskId && !(found?.taskId === by && found.task === 'gone');
-      if (existing.has(at) || isOwn) return { kind: 'submitted' };
+      if (existing.has(at) || isOwn)
+        return { kind: 'submitted', ...(task.page && !created.has(at) && { isUnlinked: true as const }) };
       return by === undefined ? { kind: 'open' } : { kind: 'taken', by };
     });
   }
@@ -140,8 +151,11 @@ export class UniqueStore {
     return late.filter((_, i) => existing[i]);
   }
 
-  /** Writes tasks with their keys. Returns the indexes of those that now exist. */
-  async #write(claims: readonly EncodedClaim[], options?: RequestOptions): Promise<Set<number>> {
+  /** Writes tasks with their keys. Returns the indexes of those that now exist, and of those that it has created. */
+  async #write(
+    claims: readonly EncodedClaim[],
+    options?: RequestOptions,
+  ): Promise<Record<'existing' | 'created', Set<number>>> {
     const write = (ends?: 'primary') => {
       const toParts = (claim: EncodedClaim) =>
         claimParts(this.#layout, ends === undefined ? claim : { ...claim, ends });
@@ -156,11 +170,12 @@ export class UniqueStore {
       // With roles in effect, submitters may not write a status. Items that were already written are recognized.
       return write('primary');
     });
-    const written = new Set<number>();
+    const [existing, created] = [new Set<number>(), new Set<number>()];
     for (const [i, claim] of claims.entries()) {
-      if (wasSubmitted(refusals[i], claim, this.#layout)) written.add(claim.at);
+      if (wasSubmitted(refusals[i], claim, this.#layout)) existing.add(claim.at);
+      if (refusals[i] === undefined) created.add(claim.at);
     }
-    return written;
+    return { existing, created };
   }
 }
 
@@ -170,7 +185,11 @@ export class UniqueStore {
 function claimParts(layout: Layout, claim: EncodedClaim): readonly TransactionPart[] {
   const spec = buildClaimedSpec(claim);
   const data = spec === claim.spec ? claim.data : specBytes(claim.taskId, spec);
-  return [...buildClaimParts(layout, claim), ...newTaskParts(layout, claim, data)];
+  return [
+    ...buildClaimParts(layout, claim),
+    ...newTaskParts(layout, claim, data),
+    ...(claim.page ? [toPagePart(claim.page)] : []),
+  ];
 }
 
 /** Whether a task was submitted, by this write or an earlier one. Throws if a folder is missing. */

@@ -1,25 +1,13 @@
-import type { JournalEntry, Outcome, Tags, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
-import { isItemCondition } from './condition.ts';
-import { sortTopologically } from './dependencies.ts';
-import { failuresAllowed } from './items.ts';
+import type { ChildLink, FamilyRecord, JournalEntry, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
+import type { ChildTask } from './child-task.ts';
+import { inferRecord, toOutcome } from './inferred-record.ts';
 import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
 import { describeSkip, type Skip, StepRules } from './step-rules.ts';
-import { chooseTagNames, readStepTags } from './step-task.ts';
-import { describeTimeout, hasPassed, isWaitStep, toStepName } from './wait-step.ts';
+import { findStepStates, type StepState } from './step-states.ts';
+import { describeTimeout, hasPassed, toStepName, toWaitRun } from './wait-step.ts';
 import type { AnyStep, StepName, Workflow } from './workflow.ts';
 
-/** A child task of a workflow. */
-export interface ChildTask {
-  readonly taskId: TaskId;
-  readonly tags: Tags | undefined;
-  readonly state: 'waiting' | 'running' | Outcome;
-  readonly submittedAt: number;
-  readonly attempts?: number | undefined;
-  readonly startedAt?: number | undefined;
-  readonly finishedAt?: number | undefined;
-  /** The error message, if it failed. */
-  readonly message?: string | undefined;
-}
+export type { ChildTask };
 
 /** The status of one step. */
 export interface StepSummary {
@@ -59,7 +47,9 @@ export interface OutlineOptions {
   readonly workflow: Workflow;
   /** The final status of the workflow; undefined while it is unfinished. */
   readonly status: Pick<TaskStatus, 'outcome' | 'error'> | undefined;
-  /** Its child tasks, including those of earlier runs. */
+  /** Without it, the states are inferred from the children, which must then include those of earlier runs. */
+  readonly record?: FamilyRecord | undefined;
+  /** The tasks that the record links. */
   readonly children: Iterable<ChildTask>;
   /** The journal of its sleep and signal steps, oldest first. */
   readonly entries?: readonly JournalEntry[];
@@ -70,69 +60,114 @@ type StepRecords = NonNullable<TaskError['steps']>;
 
 const NOTHING_TO_UNDO: Verdict = { state: 'skipped', why: 'not_needed', message: 'there was nothing to undo' };
 
-/** The facts from which the state of a step is derived. */
-interface Evidence {
-  readonly name: StepName;
+/** The facts from which the summary of a step is built. */
+interface Evidence extends Pick<OutlineOptions, 'status'>, Pick<StepState, 'end'> {
   readonly step: AnyStep;
   readonly tasks: readonly ChildTask[];
-  readonly upstream: readonly StepSummary[];
+  /** Whether this run has submitted, resumed or joined one of them. */
+  readonly hasStarted: boolean;
+  readonly wait: Verdict | undefined;
   /** What the states of its dependencies imply, if they are final. */
   readonly skip: Skip | undefined;
-  readonly mayFail: boolean;
-  readonly status: OutlineOptions['status'];
-  /** Whether a step that depends on this one has a task. */
-  readonly hasMovedOn: boolean;
+  /** For an undo step, the step that it undoes. */
+  readonly undone: StepSummary | undefined;
 }
 
 /** Summarizes each step of a workflow, in dependency order. */
-export function summarizeSteps({ workflow, status, children, entries = [] }: OutlineOptions): readonly StepSummary[] {
-  const tasksByStep = groupByStep(workflow, children);
+export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] {
+  const { workflow, status, entries = [] } = options;
+  const children = new Map(Array.from(options.children, (child) => [child.taskId, child]));
+  const record = options.record ?? inferRecord({ workflow, status, entries, children: [...children.values()] });
   const rules = new StepRules(workflow);
-  const { dependencies } = rules;
   const waits = new Map(entries.map((entry) => [toStepName(entry), entry]));
-  const movedOn = new Set([...tasksByStep.keys(), ...waits.keys()].flatMap((name) => dependencies.get(name) ?? []));
   const summaries = new Map<StepName, StepSummary>();
-  for (const name of sortTopologically(dependencies)) {
-    const after = dependencies.get(name) ?? [];
-    const tasks = tasksByStep.get(name) ?? [];
-    const upstream = after.flatMap((other) => summaries.get(other) ?? []);
-    const evidence = {
+  const outcomes = new Map<StepName, StepOutcome>();
+  const isRetried = ({ taskId, taskRun = 0 }: ChildLink) => {
+    const { state, run = 0 } = children.get(taskId) ?? {};
+    return run > taskRun || state === 'waiting' || state === 'running';
+  };
+  for (const [name, state] of findStepStates(workflow, record, isRetried)) {
+    const step = workflow.steps[name] as AnyStep;
+    const { undoes, afterAny, fallbackFor } = step;
+    const { end } = state;
+    const links = state.isReached || end ? state.tasks : state.tasks.filter(({ run }) => run === record.run);
+    const tasks = links.flatMap((link) => findShownTask(link, { children, record, end, step, status }) ?? []);
+    const entry = waits.get(name);
+    const wait = entry && isShownWait(entry, state, record.run) ? summarizeWait(entry, status) : undefined;
+    const hasStarted = state.tasks.some(({ run }) => run === record.run);
+    const [skip, undone] = [rules.findSkip(name, outcomes), undoes === undefined ? undefined : summaries.get(undoes)];
+    const verdict = judge({ step, end, tasks, hasStarted, wait, skip, undone, status });
+    const summary: StepSummary = {
       name,
-      step: workflow.steps[name] as AnyStep,
-      tasks,
-      upstream,
-      skip: rules.findSkip(name, new Map(upstream.map((other) => [other.name, toOutcome(other)]))),
-      mayFail: rules.mayFail(name),
-      status,
-      hasMovedOn: movedOn.has(name),
-    };
-    const wait = summarizeWait(waits.get(name), status);
-    const verdict =
-      readRecord(evidence) ??
-      inferIdleUndo(evidence) ??
-      inferUnneeded(evidence) ??
-      wait ??
-      (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
-    const times = verdict.state === wait?.state ? wait : {};
-    const { undoes, afterAny, fallbackFor } = evidence.step;
-    summaries.set(name, {
-      name,
-      after,
+      after: rules.dependencies.get(name) ?? [],
       ...(afterAny && { afterAny }),
       ...(fallbackFor && { fallbackFor }),
-      ...(evidence.mayFail && { mayFail: true }),
+      ...(rules.mayFail(name) && { mayFail: true }),
       ...(undoes && { undoes }),
-      ...summarizeTasks(tasks, verdict.state),
-      ...times,
+      ...summarizeTasks(verdict.state === 'skipped' ? [] : tasks, verdict.state),
+      ...(verdict.state === wait?.state && wait),
       ...verdict,
-    });
-    const undone = verdict.state === 'succeeded' && undoes !== undefined ? summaries.get(undoes) : undefined;
-    if (undone !== undefined) summaries.set(undone.name, { ...undone, undone: true });
+    };
+    summaries.set(name, summary);
+    const failure = { started: summary.startedAt !== undefined, isAllowed: rules.mayFail(name) };
+    outcomes.set(name, toOutcome(summary.why ?? (summary.state === 'succeeded' ? 'succeeded' : 'failed'), failure));
+    if (verdict.state === 'succeeded' && undone !== undefined) summaries.set(undone.name, { ...undone, undone: true });
   }
   return [...summaries.values()];
 }
 
-/** Builds the record that a failed workflow keeps of its steps. Tasks alone cannot show why a step has none. */
+interface TaskContext extends Pick<Evidence, 'end' | 'step' | 'status'> {
+  readonly children: ReadonlyMap<TaskId, ChildTask>;
+  readonly record: FamilyRecord;
+}
+
+function findShownTask(link: ChildLink, { children, record, end, step, status }: TaskContext): ChildTask | undefined {
+  const task = children.get(link.taskId);
+  if (end !== undefined) return task;
+  if (link.run < record.run) return task && hasFailed(task) && step.undoes === undefined ? undefined : task;
+  // The source of the tasks may lag behind the record.
+  return (
+    task ?? (status === undefined ? { taskId: link.taskId, tags: {}, state: 'waiting', submittedAt: 0 } : undefined)
+  );
+}
+
+function isShownWait(entry: JournalEntry, { end, isReached, sinceRun }: StepState, run: number): boolean {
+  const waitRun = toWaitRun(entry);
+  return waitRun >= run || (waitRun >= sinceRun && (end !== undefined || (isReached && hasPassed(entry))));
+}
+
+function judge(evidence: Evidence): Verdict {
+  const { step, end, tasks, wait, skip, status } = evidence;
+  // A run has nothing to do for an undo that an earlier run has completed.
+  const isUndoneEarlier = step.undoes !== undefined && end?.state === 'not_needed' && tasks.length > 0;
+  if (end !== undefined && !isUndoneEarlier) return readEnd(end, evidence);
+  if (step.undoes !== undefined && status?.outcome === 'succeeded') return NOTHING_TO_UNDO;
+  if (wait !== undefined) return wait;
+  const verdict = tasks.length > 0 ? judgeTasks(evidence) : undefined;
+  if (verdict !== undefined || status === undefined) return verdict ?? { state: 'open' };
+  if (step.undoes === undefined) return skipped(skip ?? { why: 'stopped', causes: [] });
+  return evidence.undone?.startedAt === undefined
+    ? NOTHING_TO_UNDO
+    : { state: 'skipped', why: 'stopped', message: 'the workflow ended without its clean-up' };
+}
+
+function readEnd({ state, message }: NonNullable<Evidence['end']>, { step, skip }: Evidence): Verdict {
+  if (state === 'succeeded' || state === 'failed') return { state, ...(message !== undefined && { message }) };
+  if (step.undoes !== undefined && state === 'not_needed') return NOTHING_TO_UNDO;
+  const why = Object.hasOwn(SKIP_MESSAGES, state) ? (state as SkipReason) : 'stopped';
+  return skipped(skip?.why === why ? skip : { why, causes: [] });
+}
+
+/** For a step whose end is not recorded: its workflow has yet to see the outcome, or was ended before that. */
+function judgeTasks({ step, tasks, hasStarted, status }: Evidence): Verdict | undefined {
+  if (tasks.some(({ state }) => state === 'running')) return { state: 'running' };
+  if (tasks.some(({ state }) => state === 'waiting')) return { state: 'waiting' };
+  if (step.each === undefined) return { state: tasks.some(hasFailed) ? 'failed' : 'succeeded' };
+  // More items may follow.
+  return hasStarted ? { state: status === undefined ? 'running' : 'failed' } : undefined;
+}
+
+/** Builds the `steps` of a failed workflow's error. */
 export function toStepRecords(
   outcomes: ReadonlyMap<StepName, StepOutcome>,
   errors: ReadonlyMap<StepName, string>,
@@ -143,27 +178,6 @@ export function toStepRecords(
     return [name, { state, ...(message !== undefined && { message }) }] as const;
   });
   return Object.fromEntries(records);
-}
-
-/** Keeps the latest task for each step and item. */
-function groupByStep(workflow: Workflow, children: Iterable<ChildTask>): ReadonlyMap<StepName, readonly ChildTask[]> {
-  const tagNames = chooseTagNames(workflow);
-  const steps = new Map<StepName, Map<string, ChildTask>>();
-  for (const child of children) {
-    const { step, item = '' } = readStepTags(child.tags ?? {}, tagNames);
-    if (step === undefined) continue;
-    const items = steps.get(step) ?? new Map<string, ChildTask>();
-    steps.set(step, items);
-    const earlier = items.get(item);
-    if (earlier === undefined || earlier.submittedAt < child.submittedAt) items.set(item, child);
-  }
-  for (const [name, items] of steps) {
-    const undoes = workflow.steps[name]?.undoes;
-    // The undo of an earlier task says nothing about a step that has run again since.
-    for (const [item, undo] of undoes === undefined ? [] : items)
-      if ((steps.get(undoes as StepName)?.get(item)?.submittedAt ?? 0) > undo.submittedAt) items.delete(item);
-  }
-  return new Map([...steps].map(([name, items]) => [name, [...items.values()]]));
 }
 
 function summarizeTasks(tasks: readonly ChildTask[], state: StepSummary['state']): Omit<StepSummary, 'name' | 'after'> {
@@ -204,61 +218,6 @@ function hasFailed({ state }: ChildTask): boolean {
   return state !== 'succeeded' && state !== 'waiting' && state !== 'running';
 }
 
-function readRecord({ name, step, status, skip }: Evidence): Verdict | undefined {
-  const records = status?.error?.steps ?? {};
-  const { state = '', message } = (Object.hasOwn(records, name) ? records[name] : undefined) ?? {};
-  if (state === 'succeeded' || state === 'failed') return { state, ...(message !== undefined && { message }) };
-  if (step.undoes !== undefined && state === 'not_needed') return NOTHING_TO_UNDO;
-  if (!Object.hasOwn(SKIP_MESSAGES, state)) return undefined;
-  return skipped(skip?.why === state ? skip : { why: state as SkipReason, causes: [] });
-}
-
-/** An undo step of a finished workflow that has no record and no current task. */
-function inferIdleUndo({ step, tasks, status, upstream }: Evidence): Verdict | undefined {
-  if (step.undoes === undefined || status === undefined) return undefined;
-  if (status.outcome === 'succeeded') return NOTHING_TO_UNDO;
-  if (tasks.length > 0) return undefined;
-  const hasBegun = upstream.some(({ name, startedAt }) => name === step.undoes && startedAt !== undefined);
-  return hasBegun
-    ? { state: 'skipped', why: 'stopped', message: 'the workflow ended without its clean-up' }
-    : NOTHING_TO_UNDO;
-}
-
-/** A run that succeeded has skipped the steps for failures, although an earlier run may have left tasks of them. */
-function inferUnneeded({ status, skip }: Evidence): Verdict | undefined {
-  const isUnneeded = skip?.why === 'not_needed' || skip?.why === 'upstream_skipped';
-  return status?.outcome === 'succeeded' && isUnneeded ? skipped(skip) : undefined;
-}
-
-function inferFromTasks({ step, tasks, status, hasMovedOn, mayFail }: Evidence): Verdict {
-  if (tasks.some(({ state }) => state === 'running')) return { state: 'running' };
-  if (tasks.some(({ state }) => state === 'waiting')) return { state: 'waiting' };
-  const failures = tasks.filter(hasFailed).length;
-  if (failures === 0 || (status?.outcome === 'succeeded' && !mayFail)) return { state: 'succeeded' };
-  const isTolerated = failures <= (isWaitStep(step) ? 0 : failuresAllowed(step, tasks.length));
-  // Until a dependent step starts, more items may follow.
-  if (status === undefined && !hasMovedOn && (isTolerated || failures < tasks.length)) return { state: 'running' };
-  return { state: isTolerated ? 'succeeded' : 'failed' };
-}
-
-/** For runs without step records: those that succeeded, were lost, or ran on an older worker. */
-function inferWithoutTasks({ name, step, status, skip }: Evidence): Verdict {
-  if (status === undefined) return { state: 'open' };
-  const { code, message = '' } = status.error ?? {};
-  const [prefix = '', failed] = /^step ([\w-]+)(?:\[\d+\])?: /.exec(message) ?? [];
-  if (code === 'step_failed' && failed === name) return { state: 'failed', message: message.slice(prefix.length) };
-  if (skip !== undefined) return skipped(skip);
-  if (step.when !== undefined && !isItemCondition(step.when)) return skipped({ why: 'condition', causes: [] });
-  // In a succeeded run nothing was stopped: the step had no items, or it joined a unique task.
-  return status.outcome === 'succeeded' ? { state: 'succeeded' } : skipped({ why: 'stopped', causes: [] });
-}
-
 function skipped(skip: Skip): Verdict {
   return { state: 'skipped', why: skip.why, message: describeSkip(skip) };
-}
-
-function toOutcome({ state, why, startedAt, mayFail }: StepSummary): StepOutcome {
-  if (why !== undefined) return { kind: 'skipped', why };
-  if (state === 'succeeded') return { kind: 'succeeded' };
-  return { kind: 'failed', started: startedAt !== undefined, isAllowed: mayFail === true };
 }

@@ -1,7 +1,7 @@
-import { isSettledChild, type Tags, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
+import { type FamilyRecord, readSubmitRun, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { findDependencies, sortTopologically } from './dependencies.ts';
 import { parseRun } from './schema.ts';
-import { chooseTagNames, readStepTags, taskKey } from './step-task.ts';
+import { readKeyStep } from './step-task.ts';
 import { isWaitStep } from './wait-step.ts';
 import {
   type AnyStep,
@@ -12,63 +12,37 @@ import {
   type WorkflowRun,
 } from './workflow.ts';
 
-/** A task that a workflow has submitted, in any run. */
-export interface SubmittedStep {
-  readonly taskId: TaskId;
-  readonly tags: Tags | undefined;
-  /** Increases with each submit. */
-  readonly order: number;
-  readonly status: TaskStatus | undefined;
-}
-
-export interface PassedCleanUps {
-  /** The clean-up steps that have begun, in dependency order. A retry cannot tell which steps they have reversed. */
-  readonly steps: readonly StepName[];
-  /** The unsuccessful tasks whose progress a retry keeps. They may have clean-up steps of their own. */
-  readonly resumed: readonly TaskId[];
-}
+/** Whether a task exists, and has had an attempt or may still have one. */
+type HasBegun = (taskId: TaskId) => boolean;
 
 /**
- * Finds the hand-written clean-ups that the retry of a finished workflow would pass.
+ * Lists the hand-written clean-up steps that have begun, in dependency order. A retry cannot tell which steps they have
+ * reversed.
  *
- * @param isDiscarded whether a fresh retry has discarded the task with this key
+ * @param record as the retry finds it
  */
-export function findPassedCleanUps(
-  workflow: Workflow,
-  children: readonly SubmittedStep[],
-  isDiscarded: (taskId: TaskId, key: string) => boolean,
-): PassedCleanUps {
-  const tagNames = chooseTagNames(workflow);
+export function findPassedCleanUps(workflow: Workflow, record: FamilyRecord, hasBegun: HasBegun): readonly StepName[] {
   const begun = new Set<StepName>();
-  const latest = new Map<string, SubmittedStep>();
-  for (const child of children.toSorted((a, b) => a.order - b.order)) {
-    const { step, item } = readStepTags(child.tags ?? {}, tagNames);
-    if (step === undefined || isDiscarded(child.taskId, taskKey(step, item))) continue;
-    latest.set(taskKey(step, item), child);
-    if (child.status?.attempts === 0) continue;
-    begun.add(step);
-    const undoes = workflow.steps[step]?.undoes;
-    if (undoes !== undefined) latest.delete(taskKey(undoes, item));
+  for (const key of record.keys) {
+    const step = readKeyStep(key);
+    const links = record.listTasks(key, record.list('reset', step).at(-1)?.run);
+    if (links.some(({ taskId, joined }) => !joined && hasBegun(taskId))) begun.add(step);
   }
-  return {
-    steps: listHandWritten(workflow).filter((name) => begun.has(name)),
-    resumed: [...latest.values()].flatMap(({ taskId, status }) => (status && !isSettledChild(status) ? taskId : [])),
-  };
+  return listHandWritten(workflow).filter((name) => begun.has(name));
 }
 
 /** Returns the undo step that has begun to undo this task of the workflow, if any. */
 export function findUndoOfTask(
   workflow: Workflow,
-  children: readonly SubmittedStep[],
-  taskId: TaskId,
+  record: FamilyRecord,
+  { taskId, hasBegun }: { readonly taskId: TaskId; readonly hasBegun: HasBegun },
 ): StepName | undefined {
-  const tagNames = chooseTagNames(workflow);
-  const tasks = children.map((child) => ({ ...child, ...readStepTags(child.tags ?? {}, tagNames) }));
-  const task = tasks.find((child) => child.taskId === taskId);
-  if (task?.step === undefined) return undefined;
-  const undoes = ({ step = '', item }: (typeof tasks)[number]) =>
-    workflow.steps[step]?.undoes === task.step && item === task.item;
-  return tasks.find((undo) => undoes(undo) && undo.order > task.order && undo.status?.attempts !== 0)?.step;
+  const link = record.listLinksTo(taskId).find(({ joined }) => !joined);
+  const [name] =
+    Object.entries(workflow.steps).find(([, { undoes }]) => link && undoes === readKeyStep(link.key)) ?? [];
+  if (link === undefined || name === undefined) return undefined;
+  const undos = record.listTasks(link.key.replace(/^[^[]*/, name), readSubmitRun(link));
+  return undos.some((undo) => hasBegun(undo.taskId)) ? name : undefined;
 }
 
 /** A clean-up may begin with a wait, such as the approval of a refund. The step after that wait does the work. */

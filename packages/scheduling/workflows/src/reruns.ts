@@ -1,5 +1,6 @@
-import type { Tags } from '@reeve/tasks';
+import type { FamilyEntry, FamilyRecord, Tags, TaskId } from '@reeve/tasks';
 import { StepRules } from './step-rules.ts';
+import { findStepStates } from './step-states.ts';
 import { chooseTagNames, readStepTags, type TagNames } from './step-task.ts';
 import { isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
@@ -27,4 +28,18 @@ export function buildRerunTest(workflow: Workflow): (tags: Tags) => boolean {
 /** Keeps no reference to the workflow, which may be large. */
 function toTagTest(names: ReadonlySet<StepName>, tagNames: TagNames): (tags: Tags) => boolean {
   return (tags) => names.has(readStepTags(tags, tagNames).step ?? '');
+}
+
+/**
+ * Lists the tasks whose step or item the next retry may run again, because it has no task that this retry is certain to keep.
+ *
+ * @param entries of all runs, also of those that a fresh retry has discarded
+ */
+export function listOutdatedTasks(
+  workflow: Workflow,
+  { record, entries }: { readonly record: FamilyRecord; readonly entries: readonly FamilyEntry[] },
+): readonly TaskId[] {
+  const states = [...findStepStates(workflow, record.toRetried()).values()];
+  const kept = new Set(states.flatMap(({ isReached, tasks }) => (isReached ? tasks.map(({ key }) => key) : [])));
+  return entries.flatMap((entry) => (entry.kind === 'child' && !kept.has(entry.key) ? entry.taskId : []));
 }

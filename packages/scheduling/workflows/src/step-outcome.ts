@@ -63,7 +63,15 @@ export function isUnsuccessful(outcome: StepOutcome): boolean {
 export function toStepStatus(outcome: StepOutcome): Readonly<Record<(typeof STATUS_FIELDS)[number], unknown>> {
   const diagnostics = outcome.kind === 'skipped' ? undefined : outcome.diagnostics;
   const { cancelled, exitCode = null, stdout = null, stderr = null, error = null, taskId = null } = diagnostics ?? {};
-  return { outcome: cancelled === true ? 'cancelled' : outcome.kind, exitCode, stdout, stderr, error, taskId };
+  // The diagnostics of a succeeded step describe a tolerated item.
+  return {
+    outcome: cancelled && outcome.kind === 'failed' ? 'cancelled' : outcome.kind,
+    exitCode,
+    stdout,
+    stderr,
+    error,
+    taskId,
+  };
 }
 
 export function toDiagnostics(step: Step, taskId: TaskId, { outcome, result, error }: TaskStatus): Diagnostics {

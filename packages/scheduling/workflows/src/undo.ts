@@ -72,7 +72,7 @@ export function findUndoState({ tasks, undos }: UndoHistory): UndoState {
   const undoneIn = undo?.submittedIn ?? Number.NEGATIVE_INFINITY;
   // An operator may have retried the latest task by its id since it was undone.
   const current = tasks.filter(({ submittedIn, run }, at) => (at === 0 ? run : submittedIn) > undoneIn);
-  // `--from` deletes the tasks of the step, and so starts it over whatever became of its undo.
+  // A step whose tasks are deleted starts over, whatever became of its undo.
   const isIncomplete = tasks.length > 0 && current.length === 0 && undo?.status?.outcome !== 'succeeded';
   return {
     sinceRun: Math.min(undoneIn + 1, ...current.map(({ submittedIn }) => submittedIn)),

@@ -23,6 +23,11 @@ export function toStepName({ name }: JournalEntry): StepName {
   return name.split(' ', 1)[0] as string;
 }
 
+/** The run that a journal entry belongs to. */
+export function toWaitRun({ name }: JournalEntry): number {
+  return Number(/ \(retry (\d+)\)$/.exec(name)?.[1] ?? 0);
+}
+
 /** Whether a wait is over, and did not time out. */
 export function hasPassed({ kind, state, signal }: JournalEntry): boolean {
   return state === 'succeeded' && (kind === 'sleep' || signal !== undefined);

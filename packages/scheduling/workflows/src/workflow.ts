@@ -122,7 +122,7 @@ export interface Workflow {
 export interface WorkflowRun {
   readonly workflow: Workflow;
   readonly input?: unknown;
-  /** For a nested workflow whose parent was retried: the failed runs whose succeeded steps it reuses, oldest first. */
+  /** @deprecated Only version 1.2 sets it, on the task that continues a failed nested workflow. */
   readonly resumes?: readonly RunId[];
 }
 

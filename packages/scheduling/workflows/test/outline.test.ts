@@ -85,7 +85,11 @@ test.each([undefined, failed, { outcome: 'succeeded' } as const])(
 
 test('summarizeSteps() tells items apart when the step has its own "item" tag', () => {
   const workflow = { steps: { all: { task: { ...task, tags: { item: 'sku' } }, each: [1, 2] } } };
-  const children = ['0', '1'].map((index) => ({ ...list, tags: { step: 'all', item: 'sku', 'reeve.item': index } }));
+  const children = ['0', '1'].map((index) => ({
+    ...list,
+    taskId: index as TaskId,
+    tags: { step: 'all', item: 'sku', 'reeve.item': index },
+  }));
   expect(summarizeSteps({ workflow, status: undefined, children })[0]?.tasks).toEqual({ succeeded: 2 });
 });
 

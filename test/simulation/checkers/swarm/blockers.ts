@@ -135,6 +135,7 @@ export function* listOtherBlockers(subject: Subject, window: Period, evidence: E
   const isSerial = listSerialKeys(subject).length > 0;
   if (isSerial && others.some((other) => keepsSerialPlace({ other, subject, evidence }, window))) yield 'serial';
   if (others.some((other) => isPredecessor(other, subject))) yield 'serial';
+  if (others.some((other) => holdsRetry({ other, subject, evidence }, window))) yield 'serial';
   if (subject.args.pair && listHolds(evidence).some((hold) => subject.keys.includes(hold.key) && overlap(hold, window)))
     yield 'hold';
   yield* listWorkerBlockers({ subject, others, window }, evidence);
@@ -144,6 +145,24 @@ export function* listOtherBlockers(subject: Subject, window: Period, evidence: E
 function isPredecessor(other: Subject, { task, from }: Subject): boolean {
   const { unique } = task.spec;
   return unique !== undefined && !unique.while && other.task.spec.unique?.hash === unique.hash && other.from < from;
+}
+
+/** A retried parent first starts when its cancelled descendants have stopped, and each failed child has got its deduplication key. */
+function holdsRetry(
+  { other, subject, evidence }: { readonly other: Subject; readonly subject: Subject; readonly evidence: Evidence },
+  window: Period,
+): boolean {
+  if (!subject.run.isRetry || subject.assignments.some(({ from }) => from < window.from)) return false;
+  if (!overlap(other, window) || !isDescendant(other, subject)) return false;
+  if (findCancellation(other, evidence).from <= subject.from) return true;
+  const hash = other.task.spec.unique?.hash;
+  const sharesKey = ({ task }: Subject) =>
+    task !== other.task && task.spec.parent === subject.task.id && task.spec.unique?.hash === hash;
+  return hash !== undefined && evidence.subjects.some(sharesKey);
+}
+
+function isDescendant({ parent }: Subject, ancestor: Subject): boolean {
+  return parent !== undefined && (parent.task === ancestor.task || isDescendant(parent, ancestor));
 }
 
 /** With `keepOrder`, no task with the same `serial` key starts between a task's first backoff or deferral and its end. */

@@ -35,14 +35,15 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
     yield ['child-revived', `was retried with its parent after it had ended as ${error?.code ?? outcome}`];
 }
 
-/** A retry reruns the attached children that had failed, or that the cancellation of their parent has ended. */
+/** Before a retried task gets a worker, the children that had failed, or that its cancellation has ended, are retried too. */
 function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<Finding> {
   const earlier = evidence.subjects.filter(({ from }) => from < subject.from);
   const previous = earlier.findLast(({ task }) => task === subject.task);
-  if (previous?.identity !== subject.identity) return;
+  const [assignment] = subject.assignments;
+  if (previous?.identity !== subject.identity || assignment === undefined) return;
   for (const child of previous.children.filter(({ job, from }) => job.isAttached && from <= previous.to)) {
-    const isGone = child.task.isDeleted || timeOf(child.run.removed) < subject.from;
-    if (isGone || earlier.findLast(({ task }) => task === child.task) !== child) continue;
+    const isGone = child.task.isDeleted || timeOf(child.run.removed) <= assignment.from;
+    if (isGone) continue;
     const { outcome = '', cancellation } = child.run.status ?? {};
     const isWithParent =
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);

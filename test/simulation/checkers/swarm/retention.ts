@@ -37,7 +37,9 @@ export function* checkRetention(subject: Subject, evidence: Evidence): Generator
     if (calm.covers({ from: 0, to: removedMs }) && calm.isLate(excessMs + ROUND_MS, removedMs))
       yield ['retention', `was kept beside ${newer.length} newer successes`];
   }
-  if (run.removed === undefined || !masters.has(run.removed.session)) return;
+  // The primary also removes a status when it retries a child.
+  const isRetried = task.runs[task.runs.indexOf(run) + 1]?.isRetry === true;
+  if (run.removed === undefined || !masters.has(run.removed.session) || isRetried) return;
   const owner = subjects.findLast((other) => other.task === parent?.task && other.from < removedMs);
   const isNeeded = owner !== undefined && owner.kind !== 'plain' && owner.identity === parent?.identity;
   if (isNeeded && calm.isLate(removedMs, timeOf(owner.run.removed)))

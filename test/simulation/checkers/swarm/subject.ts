@@ -195,7 +195,7 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
     causes.push({ from: due.from + args.deadlineMs, to: due.to + args.deadlineMs });
   }
   if (parent !== undefined && (part !== undefined || job.isAttached))
-    causes.push(findInherited(subject, parent, evidence));
+    causes.push(findInherited(subject, parent, evidence), { from: findFreshRetryMs(parent, evidence), to: NEVER });
   if (parent !== undefined && (parent.kind !== 'durable' || job.isAttached)) causes.push(findRequestedCascade(parent));
   causes.push({ from: findLimitMs(subject), to: NEVER });
   causes.push({ from: Math.min(findCascadeMs(subject, evidence), findDepartureMs(subject, evidence)), to: NEVER });
@@ -212,7 +212,7 @@ export function findLimitMs({ passes }: Subject): number {
 
 /** A child is cancelled with its parent. That of a durable parent outlives every other outcome. */
 function findInherited(child: Subject, parent: Subject, evidence: Evidence): Period {
-  // The retry of a parent retries its children just before the parent itself, and may be refused in between.
+  // A child that is retried by its own id after its parent's end belongs to the parent's next run.
   const owner = child.run.isRetry && parent.to < child.from ? findNextRun(parent, evidence) : parent;
   if (owner === undefined) return { from: NEVER, to: NEVER };
   const { from, to } = findCancellation(owner, evidence);
@@ -224,6 +224,13 @@ function findInherited(child: Subject, parent: Subject, evidence: Evidence): Per
   const next = findNextRun(owner, evidence);
   const laterMs = next === undefined ? NEVER : findInherited(child, next, evidence).from;
   return { from: Math.min(from, owner.kind === 'durable' ? laterMs : owner.to), to: NEVER };
+}
+
+/** A fresh retry cancels the children that the earlier runs have left running. */
+function findFreshRetryMs(parent: Subject, evidence: Evidence): number {
+  const next = findNextRun(parent, evidence);
+  if (next === undefined) return NEVER;
+  return next.identity === parent.identity ? findFreshRetryMs(next, evidence) : next.from;
 }
 
 /** A cancellation with `cascade` also reaches the children of plain handlers, at any depth. */

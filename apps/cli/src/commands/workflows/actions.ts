@@ -36,6 +36,7 @@ export interface RawSubmitWorkflow {
 /** The parsed flags of `reeve workflows retry`. */
 export interface RawRetryWorkflow {
   readonly from?: string;
+  readonly file?: string;
   readonly fresh?: true;
 }
 
@@ -68,10 +69,12 @@ export async function getWorkflow(context: Context, id: string): Promise<ExitCod
 export async function retryWorkflow(
   context: Context,
   id: string,
-  { from, fresh }: RawRetryWorkflow,
+  { from, file, fresh }: RawRetryWorkflow,
 ): Promise<ExitCode> {
   const { output, signal } = context;
-  const options = { signal, from, by: localIdentity(), ...defined({ fresh }) };
+  // The name of the file does not matter, because the workflow keeps its own.
+  const { workflow } = file === undefined ? {} : await readWorkflow(file, { name: 'workflow', warn: output.warn });
+  const options = { signal, from, workflow, by: localIdentity(), ...defined({ fresh }) };
   const result = await withReeve(context, (reeve) => reeve.workflows.retry(id, options));
   await output.show({ taskId: id, done: 'waiting again', ...warnOfCleanUps(output, result) }, () => `Retrying ${id}`);
   return EXIT_CODES.ok;

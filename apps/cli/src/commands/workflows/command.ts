@@ -79,9 +79,16 @@ function addRetry(workflows: Command, act: Act): void {
       )
       .addArgument(nameArgument('task', '<id>'))
       .option('--from <step>', 'Also rerun this step and its dependents, even if it succeeded')
+      .option('--file <file>', 'Continue with this corrected definition, and also rerun the steps that it changes')
       .option('--fresh', 'Run all steps again, and discard pending signals'),
   )
-    .addHelpText('after', examples('reeve workflows retry 01a1f9d8-ea13-7650-9fc1-40191144f53a --from resize'))
+    .addHelpText(
+      'after',
+      examples(
+        'reeve workflows retry 01a1f9d8-ea13-7650-9fc1-40191144f53a --from resize',
+        'reeve workflows retry 01a1f9d8-ea13-7650-9fc1-40191144f53a --file fixed.yaml',
+      ),
+    )
     .action((id: string, raw: RawRetryWorkflow, self: Command) =>
       act(self, async (context) => (await import('./actions.ts')).retryWorkflow(context, id, raw)),
     );

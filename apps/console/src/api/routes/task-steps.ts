@@ -1,4 +1,4 @@
-import { CleanUpFinder, getSession } from '@reeve/sdk/changing';
+import { getSession, RetryInspector } from '@reeve/sdk/changing';
 import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
@@ -37,7 +37,7 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, signal } = context;
       const { taskId } = await readRequestedTask(context);
-      return { cleanUps: [...(await new CleanUpFinder(getSession(state.reeve)).find(taskId, { signal }))] };
+      return { cleanUps: [...(await new RetryInspector(getSession(state.reeve)).findCleanUps(taskId, { signal }))] };
     },
   }),
   route({

@@ -1,22 +1,23 @@
 import type { TaskRequest } from '@reeve/sdk';
-import { buildWorkflowReport } from '@reeve/sdk/following';
+import { buildWorkflowReport, getSession } from '@reeve/sdk/following';
 import { omitOptions } from '@reeve/sdk/options';
 import { checkedWorkflow } from '@reeve/sdk/requests';
-import { SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
+import { parseWorkflowName, SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
-import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
+import { formatAuthor, requireRight, restrictFilter } from '../../auth/caller.ts';
 import { redactTask } from '../../auth/redaction.ts';
 import { workflowRuns } from '../../cache/workflow-runs.ts';
-import { listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts';
+import { findWorkflowTasks, listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts';
 import { describeLoading } from '../../console-state.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
-import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
+import { type ApiRoute, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskOptions } from '../schemas/task-request.ts';
 import { indexArchivedChildren } from '../tasks/archived-tasks.ts';
+import { authorizeSubmit } from '../tasks/authorize-submit.ts';
 import { openRequestedTask, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitByKey } from '../tasks/submit-task.ts';
 import { toTaskSummary } from '../tasks/task-summary.ts';
@@ -101,6 +102,9 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
       const { state, caller, signal } = context;
       const task = await readRequestedTask(context);
       const report = await buildWorkflowReport(task, {
+        session: getSession(state.reeve),
+        options: { signal },
+        findTasks: (taskIds) => findWorkflowTasks(state.index, { task, taskIds }, signal),
         listChildren: async (parent) =>
           task.archived === true
             ? listStepTasks(await indexArchivedChildren(context, parent), parent)
@@ -118,27 +122,53 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     operationId: 'retryWorkflow',
     summary: 'Retry a finished workflow',
     description:
-      'Reruns the steps that did not succeed, the step in `from`, all steps that depend on them, and the steps that were undone.',
+      'Reruns the steps that did not succeed, the step in `from`, all steps that depend on them, and the steps that were undone. `workflow` also requires the rights needed to submit it.',
+    bodyBytesMax: VALUE_BODY_BYTES_MAX,
     body: z.strictObject({
       from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),
+      workflow: z
+        .record(z.string(), z.unknown(), 'must be an object with "steps"')
+        .optional()
+        .meta({ description: 'Corrected definition. The steps that it changes or adds are rerun like `from`.' }),
       ...retryFields,
       by: authorField,
     }),
     response: responses.changed,
     headers: KEY_HEADER,
-    about: ({ params, body: { from, fresh } }) => ({
+    about: ({ params, body: { from, fresh, workflow } }) => ({
       ...params,
       ...(from !== undefined && { from }),
       ...(fresh && { fresh }),
+      ...(workflow && { corrected: true }),
     }),
     run: async (context) => {
       const { state, caller, body, signal } = context;
       const { taskId } = await openRequestedTask(context);
+      const workflow = body.workflow && (await authorizeCorrection(context, body.workflow));
       return runOnce(context, async () => {
-        const options = { from: body.from, fresh: body.fresh ?? false, signal, by: formatAuthor(caller, body.by) };
+        const options = {
+          from: body.from,
+          workflow,
+          fresh: body.fresh ?? false,
+          signal,
+          by: formatAuthor(caller, body.by),
+        };
         const { cleanUps, warning } = await state.reeve.workflows.retry(taskId, options);
         return { taskId, done: 'retried', ...(warning !== undefined && { cleanUps: [...cleanUps], warning }) };
       });
     },
   }),
 ];
+
+/** A corrected definition can run anything, so the caller needs the right to submit it. Returns it validated. */
+async function authorizeCorrection(
+  context: Parameters<typeof readRequestedTask>[0] & RequestContext<unknown, unknown>,
+  given: unknown,
+) {
+  const { work, queue } = (await readRequestedTask(context)).spec;
+  const name = (work.kind === 'handler' && parseWorkflowName(work.handler)) || 'workflow';
+  const workflow = await checkedWorkflow(name, given);
+  requireRight(context.caller, 'submit');
+  await authorizeSubmit(context, { handler: workflowHandler(name), payload: { workflow }, queue });
+  return workflow;
+}

@@ -66,7 +66,11 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   async retry({ by, fresh, ...options }: RetryOptions = {}): Promise<void> {
     requireText(by, 'by');
     const details = { ...(by !== undefined && { by }), ...(fresh !== undefined && { fresh }) };
-    await this.#worker.call({ do: 'retry', taskId: this.taskId, ...details }, options);
+    const result = await this.#worker.call({ do: 'retry', taskId: this.taskId, ...details }, options);
+    // The call has no result, which the replay of a durable handler would have to repeat.
+    const { warning } = (result ?? {}) as { readonly warning?: string };
+    if (warning !== undefined)
+      process.emitWarning(`Retry of task ${this.taskId}: ${warning}`, { code: 'REEVE_RETRY_KEEPS_STEPS' });
   }
 
   #awaitFinish(): Promise<unknown> {

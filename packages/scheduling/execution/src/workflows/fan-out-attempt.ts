@@ -8,7 +8,7 @@ import {
   type TaskError,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
-import { type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
+import { ANY_RUN, type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
 import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
 import type { SaveAnswer } from '../attempt/messages.ts';
 import { describeThrown } from '../attempt/task-error.ts';
@@ -16,14 +16,18 @@ import { fanOut } from './fan-out.ts';
 import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
 import { type Absences, type HostWatchOptions, watchHosts } from './host-watch.ts';
 import { RetryingRequester } from './retrying-requester.ts';
+import { RunLog } from './run-log.ts';
+import type { TaskLookup } from './step-history.ts';
 import { StepTasks } from './step-tasks.ts';
 import type { WorkflowAttemptOptions } from './workflow-attempt.ts';
 
 export interface FanOutAttemptOptions
-  extends Pick<WorkflowAttemptOptions, 'owner' | 'ask' | 'log' | 'progress' | 'saved' | 'signal'>,
+  extends Pick<WorkflowAttemptOptions, 'owner' | 'record' | 'ask' | 'log' | 'progress' | 'signal'>,
     Pick<HostWatchOptions, 'journal'>,
     Partial<Pick<WorkflowAttemptOptions, 'suspender'>> {
   readonly run: FanOutRun;
+  /** The checkpoint of an earlier attempt. */
+  readonly saved: unknown;
   readonly save: (state: HostsCheckpoint) => Promise<SaveAnswer>;
   readonly resultBytesMax: number;
 }
@@ -46,31 +50,40 @@ interface Part {
 const HOST_START_WITHIN_MS = 5 * 60_000;
 
 /**
- * Runs a task once per shard or per host. Every part runs, even if others fail. A later attempt requests the same task ids
- * and finds the existing tasks.
+ * Runs a task once per shard or per host. Every part runs, even if others fail. A later attempt finds their tasks in
+ * the family record.
  */
 export class FanOutAttempt {
   readonly #options: FanOutAttemptOptions;
   readonly #step: string;
   readonly #requester: RetryingRequester;
+  readonly #runLog: RunLog;
   readonly #tasks: StepTasks;
   /** The names of the parts that this attempt has seen finish. */
   readonly #finished = new Set<string>();
   #cancelCause: TaskError | undefined;
 
   constructor(options: FanOutAttemptOptions) {
-    const { run, owner, ask, signal, log, suspender } = options;
+    const { run, owner, record, ask, signal, log, suspender } = options;
     this.#options = options;
     this.#step = run.shards === undefined ? 'hosts' : 'shards';
     const onBlocked = (reason: string) => log(`waiting: ${reason}`);
     this.#requester = new RetryingRequester({ send: ask, signal, onBlocked, ...(suspender && { suspender }) });
-    this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, this.#requester, log);
+    this.#runLog = new RunLog({ record, requester: this.#requester, suspender });
+    this.#tasks = new StepTasks({ owner, requester: this.#requester, runLog: this.#runLog, log });
   }
 
   /** Resolves when all parts have finished. Rejects if the attempt is aborted. */
   async run(): Promise<AttemptResult> {
-    const { task, shards: count } = this.#options.run;
-    if (count === undefined) return this.#broadcast();
+    const result = await (this.#step === 'hosts' ? this.#broadcast() : this.#runShards());
+    const state = result.kind === 'succeeded' ? 'succeeded' : 'failed';
+    await this.#runLog.save({ kind: 'end', step: this.#step, run: this.#runLog.record.run, state });
+    await this.#runLog.close();
+    return result;
+  }
+
+  async #runShards(): Promise<AttemptResult> {
+    const { task, shards: count = 0 } = this.#options.run;
     const parts = Array.from({ length: count }, (_, index) => ({ name: `${index}`, task, shard: { index, count } }));
     const results = await this.#runParts(parts);
     return this.#toCancellation() ?? results.ofShards();
@@ -127,7 +140,7 @@ export class FanOutAttempt {
     const results = new FanOutResults({ names, isCommand: !('handler' in run.task), resultBytesMax, log });
     await fanOut(parts, {
       parallel: run.parallel,
-      mayStart: (part) => this.#cancelCause === undefined || this.#tasks.exists(this.#lookup(part)),
+      mayStart: (part) => this.#cancelCause === undefined || this.#tasks.history.exists(this.#lookup(part)),
       run: async (part) => {
         results.add(part.name, await this.#runPart(part));
         const finished = this.#finished.add(part.name).size;
@@ -144,6 +157,7 @@ export class FanOutAttempt {
         ...this.#lookup(part),
         mode: this.#cancelCause === undefined ? 'run' : 'cancel',
         isUsable: () => true,
+        needsResult: true,
         build: () => ({ ...part.task, tags: { step: this.#step, item: part.name } }),
         shard: part.shard,
       });
@@ -154,8 +168,9 @@ export class FanOutAttempt {
     }
   }
 
-  #lookup({ name }: Pick<Part, 'name'>): { readonly key: string; readonly sinceRun: number } {
-    return { key: taskKey(this.#step, name), sinceRun: Number.NEGATIVE_INFINITY };
+  #lookup({ name }: Pick<Part, 'name'>): TaskLookup {
+    const sinceRun = this.#runLog.record.list('reset', this.#step).at(-1)?.run ?? ANY_RUN;
+    return { key: taskKey(this.#step, name), sinceRun };
   }
 
   #toCancellation(): AttemptResult | undefined {

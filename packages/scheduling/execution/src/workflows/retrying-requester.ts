@@ -1,6 +1,6 @@
 import type { Backoff } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { type ChildAnswer, type ChildPlacement, type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
+import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 import type { Suspender } from '../durable/suspender.ts';
 
 /** Performs one request about a child task. Never rejects. */
@@ -50,12 +50,7 @@ export class RetryingRequester {
     const send = () => this.#sendWithRetries<T>(request, quota);
     if (suspender === undefined) return send();
     if (request.do === 'finished') return suspender.wait({ taskId: request.taskId }, send());
-    return suspender.work(async () => {
-      const value = await send();
-      // A replay would not join the task again once it has finished, but submit a new one.
-      if (request.do === 'submit_step' && (value as ChildPlacement).isUnrecorded) suspender.stay();
-      return value;
-    });
+    return suspender.work(send);
   }
 
   #sendWithRetries<T>(request: ChildRequest, quota: QuotaPolicy | undefined): Promise<T> {

@@ -1,19 +1,16 @@
-import type { JournalEntry, TaskId } from '@reeve/tasks';
+import type { FamilyRecord, JournalEntry, TaskId } from '@reeve/tasks';
 import { hasPassed, listSignals, type StepName, type WaitStep, waitEntryName } from '@reeve/workflows';
 import { DurableWaits, toInterrupted } from '../durable/durable-waits.ts';
 import type { Journal } from '../durable/journal.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import type { RetryingRequester } from './retrying-requester.ts';
-import type { StepTasks } from './step-tasks.ts';
 
 export interface StepWaitsOptions {
   readonly journal: Journal;
   readonly suspender: Suspender;
   readonly requester: RetryingRequester;
-  readonly tasks: Pick<StepTasks, 'listRuns'>;
-  /** The run number of the workflow. */
-  readonly redriven: number;
+  readonly record: FamilyRecord;
 }
 
 interface StepWait {
@@ -41,8 +38,8 @@ export class StepWaits {
   readonly #options: StepWaitsOptions;
   /** Loaded on first use, so that a workflow without these steps needs no journal. */
   #entries: Promise<JournalEntries> | undefined;
-  /** The journals of the failed tasks that a nested workflow continues. */
-  readonly #predecessors = new Map<TaskId, Promise<readonly JournalEntry[]>>();
+  /** The journals of other tasks that the record refers to. */
+  readonly #journals = new Map<TaskId, Promise<readonly JournalEntry[]>>();
 
   constructor(options: StepWaitsOptions) {
     this.#options = options;
@@ -50,17 +47,13 @@ export class StepWaits {
 
   /** Idempotent: a later attempt of the same run continues the same wait. */
   async run({ name, step, durationMs, keepsFailure, sinceRun, stop }: StepWait): Promise<EndedWait> {
-    const { journal, suspender, tasks, redriven } = this.#options;
+    const { journal, suspender, record } = this.#options;
+    const { run: redriven } = record;
     this.#entries ??= suspender.work(async () => new JournalEntries(journal, (await journal.load()).entries));
     const entries = await this.#entries;
-    for (const [run, id] of await tasks.listRuns()) {
-      if (run < sinceRun) break;
-      const entryName = waitEntryName(name, id.redriven);
-      const found = run < 0 ? await this.#findInPredecessor(id.taskId, entryName) : entries.find(entryName);
-      if (found === undefined) continue;
-      if (hasPassed(found) || (keepsFailure && found.state === 'succeeded')) return { entry: found, run };
-      break;
-    }
+    const earlier = await this.#findLatest(entries, name);
+    const stands = (entry: JournalEntry) => hasPassed(entry) || (keepsFailure && entry.state === 'succeeded');
+    if (earlier !== undefined && earlier.run >= sinceRun && stands(earlier.entry)) return earlier;
     const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs };
     const entry = await new DurableWaits({ journal, entries, suspender }).run(request, stop);
     if (entry.state !== 'pending') return { entry, run: redriven };
@@ -68,10 +61,18 @@ export class StepWaits {
     return { entry: await suspender.work(() => entries.record(toInterrupted(entry, journal.now()))), run: redriven };
   }
 
-  async #findInPredecessor(taskId: TaskId, name: string): Promise<JournalEntry | undefined> {
-    const { requester } = this.#options;
-    const entries = this.#predecessors.get(taskId) ?? requester.request<JournalEntry[]>({ do: 'read_waits', taskId });
-    this.#predecessors.set(taskId, entries);
-    return (await entries).find((entry) => entry.name === name);
+  async #findLatest(own: JournalEntries, step: StepName): Promise<{ entry: JournalEntry; run: number } | undefined> {
+    const { record, requester } = this.#options;
+    for (let run = record.run; run >= 0; run -= 1) {
+      const entry = own.find(waitEntryName(step, run));
+      if (entry !== undefined) return { entry, run };
+    }
+    const foreign = record.list('wait', step).at(-1);
+    if (foreign === undefined) return undefined;
+    const { taskId, name, run } = foreign;
+    const entries = this.#journals.get(taskId) ?? requester.request<JournalEntry[]>({ do: 'read_waits', taskId });
+    this.#journals.set(taskId, entries);
+    const entry = (await entries).find((one) => one.name === name);
+    return entry && { entry, run };
   }
 }

@@ -13,6 +13,7 @@ import {
   StepError,
   type StepName,
   type StepOutcome,
+  type StepRuns,
   selectItems,
   type TagNames,
   taskKey,
@@ -22,9 +23,7 @@ import {
 } from '@reeve/workflows';
 import { describeThrown } from '../attempt/task-error.ts';
 import { fanOut } from './fan-out.ts';
-import { failedToStart, type TaskFailure } from './run-record.ts';
-import type { StepFacts } from './step-facts.ts';
-import type { StepRuns } from './step-runs.ts';
+import { failedToStart, type RunLog, type TaskFailure } from './run-log.ts';
 import type { StepTasks } from './step-tasks.ts';
 
 export interface UndoStepsOptions {
@@ -32,7 +31,7 @@ export interface UndoStepsOptions {
   readonly scope: Scope;
   readonly tagNames: TagNames;
   readonly tasks: StepTasks;
-  readonly facts: StepFacts;
+  readonly runLog: RunLog;
   readonly runs: StepRuns;
   /** Aborts the attempt. */
   readonly signal: AbortSignal;
@@ -68,8 +67,19 @@ export class UndoSteps {
   /** Returns what earlier runs have undone of a step or item, or undefined if they cannot have. */
   async recall(name: StepName, item: Item | undefined): Promise<UndoState | undefined> {
     const pair = this.#pairs.get(name);
-    if (pair === undefined || (await this.#options.tasks.listRuns()).length === 1) return undefined;
+    if (pair === undefined || !this.#options.runLog.record.hasEarlierRuns) return undefined;
     return this.#readState(pair, item);
+  }
+
+  /** Returns the digests of the lists that a step has had since it was last undone as a whole. */
+  listDigests(name: StepName): readonly string[] {
+    const {
+      runLog: { record },
+      runs,
+    } = this.#options;
+    const lists = record.list('list', name).filter(({ run }) => run >= runs.since(name));
+    const undoneAt = lists.findLastIndex(({ run, digest }) => digest === undefined && run < record.run);
+    return lists.slice(undoneAt + 1).flatMap(({ digest }) => digest ?? []);
   }
 
   /** Completes an undo of an earlier run, so that its step can run again. @throws StepError if it fails again */
@@ -96,8 +106,8 @@ export class UndoSteps {
 
   async #undoItems(pair: UndoPair): Promise<readonly TaskUndo[]> {
     const { name, undoneName } = pair;
-    const { facts, runs } = this.#options;
-    const digests = await facts.listDigests(undoneName, runs.since(undoneName));
+    const { runLog } = this.#options;
+    const digests = this.listDigests(undoneName);
     const items = this.#findItems(pair);
     if (digests.some((digest) => items === undefined || digest !== digestValue(items)))
       return [failedToStart(name, `Cannot undo step ${undoneName}: its list has changed since it began.`)];
@@ -107,7 +117,7 @@ export class UndoSteps {
       run: (item) => this.#catch(taskKey(name, item.index), () => this.#undoTask(pair, item)),
     });
     const isGone = undos.every(({ kind }) => kind === 'undone' || kind === 'absent');
-    if (isGone && digests.length > 0) await facts.markUndone(undoneName);
+    if (isGone && digests.length > 0) runLog.add({ kind: 'list', step: undoneName, run: runLog.record.run });
     return undos;
   }
 
@@ -122,15 +132,15 @@ export class UndoSteps {
   }
 
   async #undoTask(pair: UndoPair, item: Item | undefined): Promise<TaskUndo> {
-    const { name, step, undoneName, undone } = pair;
-    const { tasks, runs, tagNames } = this.#options;
+    const { name, step, undoneName } = pair;
+    const { tasks, runs, runLog, tagNames } = this.#options;
     const key = taskKey(name, item?.index);
     const { standing, incomplete } = await this.#readState(pair, item);
     if (incomplete !== undefined) return toTaskUndo(key, incomplete.taskId, await tasks.completePast(incomplete));
     if (standing === undefined) {
       // The work of a joined task belongs to its submitter, and a retry reuses it.
       const lookup = { key: taskKey(undoneName, item?.index), sinceRun: runs.since(undoneName) };
-      return { kind: undone.task.unique !== undefined && (await tasks.hasJoined(lookup)) ? 'kept' : 'absent' };
+      return { kind: tasks.history.hasJoined(lookup) ? 'kept' : 'absent' };
     }
     // A task can outlive the run that submitted it. It may then be cancelled before it begins.
     const status = await tasks.awaitPast(standing);
@@ -139,7 +149,7 @@ export class UndoSteps {
     if (scope === undefined) return { kind: 'kept' };
     const undo = await tasks.run({
       key,
-      sinceRun: tasks.redriven,
+      sinceRun: runLog.record.run,
       mode: 'cleanup',
       isUsable: () => true,
       build: () => buildTask(step, { name, item, scope, tagNames }),
@@ -148,15 +158,18 @@ export class UndoSteps {
   }
 
   async #readState({ name, undoneName }: UndoPair, item: Item | undefined): Promise<UndoState> {
-    const { tasks, runs } = this.#options;
-    const { redriven } = tasks;
+    const {
+      tasks: { history },
+      runs,
+      runLog,
+    } = this.#options;
+    const { run: redriven } = runLog.record;
     const sinceRun = runs.since(undoneName);
     const [own, undos] = await Promise.all([
-      tasks.listPast({ key: taskKey(undoneName, item?.index), sinceRun }, redriven),
-      tasks.listPast({ key: taskKey(name, item?.index), sinceRun }, redriven - 1),
+      history.listPast({ key: taskKey(undoneName, item?.index), sinceRun }, redriven),
+      history.listPast({ key: taskKey(name, item?.index), sinceRun }, redriven - 1),
     ]);
-    const first = own.at(-1);
-    if (first !== undefined) runs.countFirst(undoneName, first.submittedIn);
+    for (const { submittedIn } of own) runs.countFirst(undoneName, submittedIn);
     return findUndoState({ tasks: own, undos });
   }
 

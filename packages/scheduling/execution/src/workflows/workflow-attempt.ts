@@ -1,19 +1,19 @@
-import { eachLimited, messageOf } from '@reeve/base';
-import { findCanceller, type TaskError } from '@reeve/tasks';
+import { messageOf } from '@reeve/base';
+import { type FamilyRecord, findCanceller, type TaskError } from '@reeve/tasks';
 import {
+  ANY_RUN,
+  type AnyStep,
   buildTask,
   chooseTagNames,
   describeTimeout,
+  digestValue,
   failuresAllowed,
-  findTarget,
   findUsage,
   hasPassed,
   type Item,
   isCleanupStep,
   isWaitStep,
   lacksResult,
-  listStepPaths,
-  PARALLEL_DEFAULT,
   type ReadyStep,
   resolveParallel,
   resolveResult,
@@ -24,6 +24,7 @@ import {
   type StepName,
   type StepOutcome,
   type StepResult,
+  StepRuns,
   type StepUsage,
   selectItems,
   type TagNames,
@@ -42,15 +43,15 @@ import type { Journal } from '../durable/journal.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import { fanOut } from './fan-out.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
-import { failedToStart, RunRecord, type RunRecordOptions, type TaskFailure } from './run-record.ts';
-import { StepFacts } from './step-facts.ts';
-import { StepRuns } from './step-runs.ts';
-import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks, type TaskLookup } from './step-tasks.ts';
+import { failedToStart, RunLog, type TaskFailure } from './run-log.ts';
+import type { TaskLookup } from './step-history.ts';
+import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks } from './step-tasks.ts';
 import { StepWaits } from './step-waits.ts';
 import { UndoSteps } from './undo-steps.ts';
 
-export interface WorkflowAttemptOptions extends Pick<RunRecordOptions, 'saved' | 'save'> {
+export interface WorkflowAttemptOptions {
   readonly owner: Owner;
+  readonly record: FamilyRecord;
   readonly run: WorkflowRun;
   readonly ask: SendRequest;
   /** Writes a line to the log of the workflow's task. */
@@ -76,15 +77,14 @@ const HALTED_MESSAGE = 'The workflow stopped for a failed step that has been ret
 
 /**
  * Runs a workflow by submitting the tasks of each step when it is ready. A later attempt replays the workflow: it
- * requests the same task ids and finds the existing tasks. Only waits and the `RunRecord` are saved.
+ * finds the tasks in the family record, and reads their outcomes again.
  */
 export class WorkflowAttempt {
   readonly #options: WorkflowAttemptOptions;
   readonly #state: WorkflowState;
   readonly #tasks: StepTasks;
-  readonly #facts: StepFacts;
   readonly #waits: StepWaits;
-  readonly #record: RunRecord;
+  readonly #runLog: RunLog;
   readonly #halted = new AbortController();
   readonly #usage: StepUsage;
   readonly #tagNames: TagNames;
@@ -94,30 +94,30 @@ export class WorkflowAttempt {
   readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
   readonly #errors = new Map<StepName, string>();
-  /** The steps whose failures an earlier run has tolerated or allowed. */
-  readonly #kept = new Set<StepName>();
+  /** For a step whose failures stand, the earlier run that has built on them. */
+  readonly #toleratedIn = new Map<StepName, number>();
   #resultCharacters = 0;
   #firstFailure: TaskFailure | undefined;
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
 
   constructor(options: WorkflowAttemptOptions) {
-    const { run, owner, ask, signal, log, saved, save, journal, suspender } = options;
+    const { run, owner, ask, signal, log, record, journal, suspender } = options;
     this.#options = options;
     this.#state = new WorkflowState(run, owner.schedule);
     this.#usage = findUsage(run.workflow);
     this.#tagNames = chooseTagNames(run.workflow);
     const onBlocked = (reason: string) => log(`waiting: ${reason}`);
     const requester = new RetryingRequester({ send: ask, signal, onBlocked, suspender });
-    this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, requester, log);
-    this.#facts = new StepFacts(requester, this.#tasks);
+    const runLog = new RunLog({ record, requester, suspender });
+    this.#runLog = runLog;
+    this.#tasks = new StepTasks({ owner, requester, runLog, log });
     const { workflow } = run;
-    this.#runs = new StepRuns(workflow, this.#state);
-    const shared = { tasks: this.#tasks, facts: this.#facts, runs: this.#runs, tagNames: this.#tagNames };
+    this.#runs = new StepRuns({ workflow, dependencies: this.#state.dependencies, record });
+    const shared = { tasks: this.#tasks, runLog, runs: this.#runs, tagNames: this.#tagNames };
     this.#undos = new UndoSteps({ ...shared, workflow, scope: this.#state.scope, signal });
-    this.#waits = new StepWaits({ journal, suspender, requester, tasks: this.#tasks, redriven: owner.redriven });
-    this.#record = new RunRecord({ redriven: owner.redriven, saved, save, onTooLarge: () => suspender.stay() });
-    const { halt } = this.#record;
+    this.#waits = new StepWaits({ journal, suspender, requester, record });
+    const { halt } = record;
     if (halt === undefined) return;
     this.#cancelCause = halt.cause;
     this.#stopSteps();
@@ -132,8 +132,9 @@ export class WorkflowAttempt {
   async run(): Promise<AttemptResult> {
     await this.#advance();
     const result = this.#conclude();
+    const [undoFailure] = result.kind === 'succeeded' ? [] : await this.#undo();
+    await this.#runLog.close();
     if (result.kind === 'succeeded') return result;
-    const [undoFailure] = await this.#undo();
     // A cancellation may have arrived meanwhile.
     const error = this.#cancelCause ?? result.error;
     const message = undoFailure ? `${error.message} (then undo step ${formatFailure(undoFailure)})` : error.message;
@@ -175,7 +176,7 @@ export class WorkflowAttempt {
     const firstFailures: TaskFailure[] = [];
     for (const pair of this.#undos.pairs) {
       const { name, undoneName } = pair;
-      await this.#record.saved();
+      await this.#runLog.saved();
       this.#options.progress({ fraction: 1, note: `undoing ${undoneName}` });
       const { outcome, failures } = await this.#undos.run(pair);
       const [first] = failures;
@@ -183,6 +184,7 @@ export class WorkflowAttempt {
       if (first !== undefined) this.#recordError(name, first.message);
       firstFailures.push(...failures.slice(0, 1));
       this.#options.log(`${name} ${outcome.kind}: undo of ${undoneName}`);
+      this.#recordEnd(name, outcome);
       this.#state.finish(name, outcome);
     }
     return firstFailures;
@@ -190,7 +192,8 @@ export class WorkflowAttempt {
 
   #halt(): void {
     this.#stopSteps();
-    this.#record.setHalt({ cause: this.#cancelCause });
+    const cause = this.#cancelCause;
+    void this.#runLog.save({ kind: 'halt', run: this.#runLog.record.run, ...(cause && { cause }) });
   }
 
   #stopSteps(): void {
@@ -201,14 +204,17 @@ export class WorkflowAttempt {
 
   /** Starts the ready steps. Resolves when they and all their dependents have finished. */
   async #advance(): Promise<void> {
-    await this.#record.saved();
+    await this.#runLog.saved();
     const started: Promise<void>[] = [];
     for (const ready of this.#state.takeReady()) {
       const { name, skip } = ready;
       this.#runs.begin(name);
       if (skip === undefined) started.push(this.#runStep(ready));
       else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
-      else this.#options.log(`${name} skipped: ${SKIP_MESSAGES[skip]}`);
+      else {
+        this.#options.log(`${name} skipped: ${SKIP_MESSAGES[skip]}`);
+        this.#recordEnd(name, { kind: 'skipped', why: skip });
+      }
     }
     await Promise.all(started);
   }
@@ -222,19 +228,27 @@ export class WorkflowAttempt {
   }
 
   #finish(name: StepName, outcome: StepOutcome): Promise<void> {
-    this.#runs.finish(name, outcome, { run: this.#tasks.redriven, isUndoable: this.#undos.isUndoable(name) });
+    this.#recordEnd(name, outcome);
     this.#state.finish(name, outcome);
     return this.#advance();
   }
 
+  /** A replay adds nothing for a step that ends as it did before. */
+  #recordEnd(name: StepName, outcome: StepOutcome): void {
+    const end = this.#runs.finish(name, outcome, { isUndoable: this.#undos.isUndoable(name) });
+    const last = this.#runLog.record.list('end', name).at(-1);
+    const message = outcome.kind === 'failed' ? (this.#errors.get(name) ?? outcome.diagnostics?.error) : undefined;
+    if (last?.run !== end.run || last.state !== end.state)
+      this.#runLog.add({ ...end, ...(message !== undefined && { message: message.slice(0, ERROR_CHARACTERS_MAX) }) });
+  }
+
   /** Also true if the step has its outcome without a new task, because later steps may then have started. */
   async #hasStarted(name: StepName, step: Step): Promise<boolean> {
-    if (this.#record.hasFailure(name) || (await this.#hasSettledFailure(name))) return true;
-    if (step.each === undefined) return this.#exists(name, step, undefined);
+    if (this.#runLog.hasFailure(name)) return true;
+    await this.#recallTolerance(name, step);
+    if (step.each === undefined) return this.#exists(name, undefined);
     const items = orUndefined(() => selectItems(step, this.#state.scope));
-    if (items === undefined) return false;
-    if (items.length === 0 || (await this.#exists(name, step, items[0]))) return true;
-    return this.#hasSucceededBefore(name, step, items);
+    return items !== undefined && (items.length === 0 || this.#exists(name, items[0]));
   }
 
   async #runStep(ready: ReadyStep): Promise<void> {
@@ -244,9 +258,9 @@ export class WorkflowAttempt {
       if (lacksResult(path, this.#state.scope))
         this.#options.log(`${name}: ${variable} is empty, because ${path} has no value`);
     }
-    if (await this.#hasSettledFailure(name)) this.#kept.add(name);
+    await this.#recallTolerance(name, step);
     const outcome = await this.#execute(ready);
-    for (const failed of this.#state.rules.listSettledFailures(name, outcome)) await this.#facts.markTolerated(failed);
+    for (const failed of this.#state.rules.listSettledFailures(name, outcome)) this.#tolerate(failed);
     this.#progressNotes.delete(name);
     const { from = 0, to = 0 } = this.#spans.get(name) ?? {};
     const detail =
@@ -255,9 +269,18 @@ export class WorkflowAttempt {
     await this.#finish(name, outcome);
   }
 
-  /** Whether an earlier run has continued past the failure of this step. */
-  async #hasSettledFailure(name: StepName): Promise<boolean> {
-    return this.#state.rules.mayFail(name) && this.#facts.wasTolerated(name, this.#runs.since(name));
+  async #recallTolerance(name: StepName, step: AnyStep): Promise<void> {
+    const run = this.#runs.findToleratingRun(name);
+    if (run === undefined) return;
+    const isErased = () => this.#tasks.history.isErased(name, this.#runs.since(name));
+    if (this.#state.rules.mayFail(name) || (step.failuresMax && !(await isErased()))) this.#toleratedIn.set(name, run);
+  }
+
+  /** A retry that ran the failed tasks again would repeat every later step. */
+  #tolerate(step: StepName): void {
+    const { record } = this.#runLog;
+    if (record.list('tolerated', step).at(-1)?.run !== record.run)
+      void this.#runLog.save({ kind: 'tolerated', step, run: record.run });
   }
 
   async #execute({ name, step, error }: ReadyStep): Promise<StepOutcome> {
@@ -275,7 +298,7 @@ export class WorkflowAttempt {
     const stop = isCleanupStep(step) ? this.#options.signal : this.#halted.signal;
     try {
       const durationMs = resolveWaitMs(step, this.#state.scope);
-      const reuse = { sinceRun: this.#runs.since(name), keepsFailure: this.#kept.has(name) };
+      const reuse = { sinceRun: this.#runs.since(name), keepsFailure: this.#toleratedIn.has(name) };
       const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop });
       if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
       this.#runs.count(name, run);
@@ -301,23 +324,21 @@ export class WorkflowAttempt {
     let parallel: number;
     try {
       parallel = resolveParallel(step, this.#state.scope);
-      items = await this.#selectItems(name, step);
+      items = this.#selectItems(name, step);
     } catch (error) {
-      this.#options.signal.throwIfAborted();
       return this.#failToStart(name, error);
     }
     const failuresMax = failuresAllowed(step, items.length);
     const mayFail = this.#state.rules.mayFail(name);
     const failsFast = this.#options.run.workflow.onFailure !== 'continue' && !isCleanupStep(step) && !mayFail;
-    if (await this.#hasSucceededBefore(name, step, items)) this.#kept.add(name);
     const failures: TaskFailure[] = [];
     let finished = 0;
     const outcomes = await fanOut(items, {
       parallel,
       mayStart: (item) => {
         const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
-        if (!isStopped || this.#kept.has(name) || this.#record.findFailure(name, item.index)) return true;
-        return this.#exists(name, step, item);
+        if (!isStopped || this.#runLog.findFailure(taskKey(name, item.index))) return true;
+        return this.#exists(name, item);
       },
       run: async (item) => {
         const outcome = this.#recallFailure(name, item) ?? (await this.#runTask(name, step, item));
@@ -336,7 +357,7 @@ export class WorkflowAttempt {
     finished -= stopped;
     if (finished === items.length) {
       this.#logFailures(failures);
-      if (failures.length > 0 && !this.#kept.has(name)) await this.#facts.markTolerated(name);
+      if (failures.length > 0) this.#tolerate(name);
       const results = this.#usage.results.has(name) ? combineResults(outcomes) : {};
       return { kind: 'succeeded', ...results, diagnostics: failures[0]?.diagnostics };
     }
@@ -346,32 +367,15 @@ export class WorkflowAttempt {
     return { kind: 'failed', started, diagnostics: { cancelled: true, error } };
   }
 
-  /** The list changes if the succeeded task that returned it is retried by its id. @throws StepError */
-  async #selectItems(name: StepName, step: Step): Promise<readonly Item[]> {
+  /** The list can change when a step that it reads is undone and runs again. Its tasks would then be taken for the wrong items. @throws StepError */
+  #selectItems(name: StepName, step: Step): readonly Item[] {
     const items = selectItems(step, this.#state.scope);
-    const isFixed = this.#state.dependencies.get(name)?.length === 0;
-    if (isFixed || (await this.#facts.confirmItems(name, this.#runs.since(name), items))) return items;
+    const { record } = this.#runLog;
+    const [digest, known] = [digestValue(items), this.#undos.listDigests(name)];
+    if (known.length === 0) this.#runLog.add({ kind: 'list', step: name, run: record.run, digest });
+    if (known.every((one) => one === digest)) return items;
     const message = `The list of "each" has changed since the step began. To run all its items, retry with --from ${name}.`;
     throw new StepError({ code: 'value_invalid' }, message);
-  }
-
-  /** A rerun of the items whose failure was tolerated would repeat every later step. */
-  async #hasSucceededBefore(name: StepName, step: Step, items: readonly Item[]): Promise<boolean> {
-    let failuresLeft = failuresAllowed(step, items.length);
-    if (failuresLeft === 0 || (await this.#tasks.listRuns()).length === 1) return false;
-    let isItemMissing = false;
-    await eachLimited(items, PARALLEL_DEFAULT, async (item) => {
-      if (failuresLeft < 0) return;
-      const lookup = await this.#lookup(name, step, item);
-      const found = await this.#tasks.findEarlierStatus(lookup);
-      // An item that was undone has to run again, whatever its outcome.
-      const status = found === 'missing' && lookup.sinceRun > this.#runs.since(name) ? undefined : found;
-      isItemMissing ||= status === 'missing';
-      if (status === undefined || (status !== 'missing' && findCanceller(status) === 'parent')) failuresLeft = -1;
-      else if (status === 'missing' || status.outcome !== 'succeeded') failuresLeft -= 1;
-    });
-    // An item without a task has either failed or never started.
-    return failuresLeft >= 0 && (!isItemMissing || this.#facts.wasTolerated(name, this.#runs.since(name)));
   }
 
   /** Rejects only if the attempt is aborted. */
@@ -379,18 +383,17 @@ export class WorkflowAttempt {
     const key = taskKey(name, item?.index);
     const { scope } = this.#state;
     let task: FinishedTask;
-    let keepsFailure = false;
+    let toleratedIn: number | undefined;
     try {
       const lookup = this.#undos.isUndoable(name)
         ? await this.#prepareRedo(name, step, item)
-        : this.#toLookup(name, step, item);
-      // A task that was undone has to run again, whatever its outcome.
-      keepsFailure = this.#kept.has(name) && lookup.sinceRun <= this.#runs.since(name);
+        : this.#toLookup(name, item);
+      toleratedIn = this.#findToleratingRun(name, lookup);
       task = await this.#tasks.run({
         ...lookup,
-        mayHaveNewInput: this.#readsUndoable(name, step),
         mode: this.#chooseMode(step),
-        keepsFailure,
+        toleratedIn,
+        needsResult: this.#usage.results.has(name) || step.output !== undefined,
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
         build: () =>
           buildTask(step, { name, item, scope, tagNames: this.#tagNames, streams: this.#usage.streams.get(name) }),
@@ -399,8 +402,8 @@ export class WorkflowAttempt {
       this.#options.signal.throwIfAborted();
       const failure = failedToStart(key, describeThrown(error));
       // The failure of an earlier run is tolerated again, even after a halt.
-      if (keepsFailure) return failure;
-      return this.#record.addFailure(name, { ...failure, isStopped: this.#isStopped(step) }, item?.index);
+      if (toleratedIn !== undefined) return failure;
+      return this.#runLog.saveFailure({ ...failure, isStopped: this.#isStopped(step) });
     }
     const { taskId, status, run, isJoined } = task;
     this.#extendSpan(name, status);
@@ -413,11 +416,10 @@ export class WorkflowAttempt {
         taskId,
         message,
         started: status.attempts > 0,
-        run,
         diagnostics: { ...diagnostics, error: message },
         isStopped: !isJoined && findCanceller(status) === 'parent',
       };
-      return isJoined ? this.#record.addFailure(name, failed, item?.index) : failed;
+      return isJoined && run > (toleratedIn ?? ANY_RUN) ? this.#runLog.saveFailure(failed) : failed;
     };
     if (status.outcome !== 'succeeded') return failure(status.error?.message ?? status.outcome);
     try {
@@ -429,8 +431,8 @@ export class WorkflowAttempt {
   }
 
   #recallFailure(name: StepName, item?: Item): TaskFailure | undefined {
-    const failure = this.#record.findFailure(name, item?.index);
-    if (failure?.run !== undefined) this.#runs.count(name, failure.run);
+    const failure = this.#runLog.findFailure(taskKey(name, item?.index));
+    if (failure?.taskId !== undefined) this.#runs.count(name, this.#runLog.record.run);
     return failure;
   }
 
@@ -443,38 +445,37 @@ export class WorkflowAttempt {
     throw new StepError({ code: 'output_invalid' }, message);
   }
 
-  async #exists(name: StepName, step: Step, item: Item | undefined): Promise<boolean> {
-    return this.#tasks.exists(await this.#lookup(name, step, item));
+  /** Whether the step or item has an outcome or a task that counts in this run. */
+  async #exists(name: StepName, item: Item | undefined): Promise<boolean> {
+    const lookup = await this.#lookup(name, item);
+    return this.#findToleratingRun(name, lookup) !== undefined || this.#tasks.history.exists(lookup);
+  }
+
+  /** A task that was undone has to run again, whatever its outcome, and so has one that has failed since. */
+  #findToleratingRun(name: StepName, { key, sinceRun }: TaskLookup): number | undefined {
+    const run = this.#toleratedIn.get(name) ?? ANY_RUN;
+    const [link] = this.#runLog.record.listTasks(key, sinceRun);
+    return run > ANY_RUN && run >= Math.max(sinceRun, link?.run ?? ANY_RUN) ? run : undefined;
   }
 
   /** A step that is half undone can neither be reused nor run again, so its undo is completed first. @throws StepError */
   async #prepareRedo(name: StepName, step: Step, item: Item | undefined): Promise<TaskLookup> {
-    const { incomplete, ...lookup } = await this.#lookup(name, step, item);
+    const { incomplete, ...lookup } = await this.#lookup(name, item);
     if (incomplete === undefined) return lookup;
     await this.#undos.complete(name, incomplete);
     if (!this.#isStopped(step)) return lookup;
     throw new StepError({ code: 'value_invalid' }, `Not started: ${SKIP_MESSAGES.stopped}.`);
   }
 
-  #readsUndoable(name: StepName, step: Step): boolean {
-    const isUndoable = (other: StepName | undefined) => other !== undefined && this.#undos.isUndoable(other);
-    if (!this.#state.dependencies.get(name)?.some(isUndoable)) return false;
-    return listStepPaths(step).some((path) => isUndoable(findTarget(path, this.#options.run.workflow)?.step));
-  }
-
   /** Leaves out the tasks that have been undone. */
-  async #lookup(
-    name: StepName,
-    step: Step,
-    item: Item | undefined,
-  ): Promise<TaskLookup & Pick<UndoState, 'incomplete'>> {
-    const lookup = this.#toLookup(name, step, item);
+  async #lookup(name: StepName, item: Item | undefined): Promise<TaskLookup & Pick<UndoState, 'incomplete'>> {
+    const lookup = this.#toLookup(name, item);
     const { sinceRun = lookup.sinceRun, incomplete } = (await this.#undos.recall(name, item)) ?? {};
     return { ...lookup, sinceRun: Math.max(sinceRun, lookup.sinceRun), incomplete };
   }
 
-  #toLookup(name: StepName, { task }: Step, item: Item | undefined): TaskLookup {
-    return { key: taskKey(name, item?.index), sinceRun: this.#runs.since(name), mayJoin: task.unique !== undefined };
+  #toLookup(name: StepName, item: Item | undefined): TaskLookup {
+    return { key: taskKey(name, item?.index), sinceRun: this.#runs.since(name) };
   }
 
   #chooseMode(step: Step): StepTaskRequest['mode'] {
@@ -488,13 +489,13 @@ export class WorkflowAttempt {
   }
 
   #failToStart(name: StepName, error: unknown): StepOutcome {
-    return this.#failStep(name, [this.#record.addFailure(name, failedToStart(name, describeThrown(error)))]);
+    return this.#failStep(name, [this.#runLog.saveFailure(failedToStart(name, describeThrown(error)))]);
   }
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
     const [first] = failures;
     // Its clean-up steps run again, as after a task that has failed again.
-    if (!this.#kept.has(name) && failures.some(({ taskId }) => taskId === undefined))
+    if (!this.#toleratedIn.has(name) && failures.some(({ taskId }) => taskId === undefined))
       this.#runs.count(name, this.#options.owner.redriven);
     this.#logFailures(failures);
     if (first !== undefined) this.#recordError(name, first.message);

@@ -1,5 +1,5 @@
 import { messageOf } from '@reeve/base';
-import { findFanOutKind, isWorkflow, type WakeConditions } from '@reeve/tasks';
+import { type FamilyRecord, findFanOutKind, isWorkflow, type WakeConditions } from '@reeve/tasks';
 import {
   type AttemptResult,
   abortError,
@@ -16,6 +16,7 @@ import { Suspender } from '../durable/suspender.ts';
 import { DurableClient } from '../durable-rpc/durable-client.ts';
 import { clampFraction, toProgressNote } from '../handler/progress-reporter.ts';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
+import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import type { WorkflowAttempt, WorkflowAttemptOptions } from './workflow-attempt.ts';
 import { WorkflowTimer } from './workflow-timer.ts';
 
@@ -90,7 +91,11 @@ export class WorkflowExecutor implements Executor {
     const onSuspend = (conditions: WakeConditions) => this.#finish(spec, toSuspension(conditions));
     const journal = new DurableClient({ ask: (request) => requests.journal(spec, request), onSuspend });
     signal.throwIfAborted();
-    await journal.syncClock();
+    const ask: SendRequest = (request) => requests.child(spec, request);
+    const log = (line: string) =>
+      requests.output(spec, [{ at: Date.now(), stream: 'log', text: `${line}\n`, replay: 'same text' }]);
+    const opener = new RetryingRequester({ send: ask, signal, onBlocked: (reason) => log(`waiting: ${reason}`) });
+    const [record] = await Promise.all([opener.request<FamilyRecord>({ do: 'open_record' }), journal.syncClock()]);
     signal.throwIfAborted();
     const suspender = new Suspender({ journal, onSuspend });
     running.suspender = suspender;
@@ -105,14 +110,13 @@ export class WorkflowExecutor implements Executor {
     });
     try {
       const payload = work.kind === 'handler' ? work.payload : undefined;
-      const options: Omit<WorkflowAttemptOptions, 'run' | 'save'> = {
+      const options: Omit<WorkflowAttemptOptions, 'run'> = {
         owner: { taskId, redriven, schedule: spec.schedule },
-        ask: (request) => requests.child(spec, request),
-        log: (line) =>
-          requests.output(spec, [{ at: Date.now(), stream: 'log', text: `${line}\n`, replay: 'same text' }]),
+        record,
+        ask,
+        log,
         progress: ({ fraction, note }) =>
           requests.progress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) }),
-        saved,
         signal,
         journal,
         suspender,
@@ -123,8 +127,8 @@ export class WorkflowExecutor implements Executor {
       const checkResult = (result: unknown) => this.#checkResult(result)?.error;
       running.attempt =
         kind === undefined
-          ? new WorkflowAttempt({ ...options, save, run: checkRun(payload), checkResult })
-          : new FanOutAttempt({ ...options, save, run: parseFanOutRun(kind, payload), resultBytesMax });
+          ? new WorkflowAttempt({ ...options, run: checkRun(payload), checkResult })
+          : new FanOutAttempt({ ...options, saved, save, run: parseFanOutRun(kind, payload), resultBytesMax });
     } catch (error) {
       return failed('payload_invalid', `Invalid workflow: ${messageOf(error)}`, 'never');
     }

@@ -1,4 +1,5 @@
 import { type TaskRequirements, toRequirements } from '@reeve/tasks';
+import type { TaskView } from '../cluster/task-view.ts';
 import { FairShares } from '../fairness/fair-shares.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
@@ -90,12 +91,19 @@ export class TaskBacklog {
     this.shares.enrol(task, spec.value);
   }
 
-  /** Restricts a task to the workers that can continue its journal. Call it before `enter`. */
-  requireJournal(task: PendingTask): void {
+  /** Restricts a task to the workers that can continue its journal and its family record. Call it before `enter`. */
+  requireResumer(task: PendingTask, { hasJournal, hasLinks }: Pick<TaskView, 'hasJournal' | 'hasLinks'>): void {
     const previous = this.#readyQueues.ofTask(task);
     if (previous === undefined || !ENTERS_FROM.has(task.stage)) return;
-    if (previous.requirements.hasJournal || previous.requirements.isWorkflow) return;
-    task.requirements = this.#addMember({ ...previous.requirements, hasJournal: true });
+    const { requirements } = previous;
+    const lacksJournal = hasJournal && !requirements.hasJournal && !requirements.isWorkflow;
+    const lacksLinks = hasLinks && !requirements.hasLinks;
+    if (!lacksJournal && !lacksLinks) return;
+    task.requirements = this.#addMember({
+      ...requirements,
+      ...(lacksJournal && { hasJournal }),
+      ...(lacksLinks && { hasLinks }),
+    });
     this.#removeMember(previous);
   }
 

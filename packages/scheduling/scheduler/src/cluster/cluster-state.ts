@@ -33,9 +33,9 @@ export interface ClusterStateListener {
   assignedTwice(view: TaskView, workerId: string): void;
 }
 
-/** A bucket of `steps`, `signals` or `streams`. */
+/** A bucket of one of `JOURNAL_FOLDERS`. */
 export interface JournalFolder {
-  readonly kind: 'steps' | 'signals' | 'streams';
+  readonly kind: keyof typeof JOURNAL_FLAGS;
   readonly bucket: number;
 }
 
@@ -53,7 +53,13 @@ const FLAG_BY_KIND = {
   checkpoint: 'hasCheckpoint',
 } as const;
 
-const JOURNAL_FLAGS = { steps: 'hasJournal', signals: 'hasSignals', streams: 'hasStreams' } as const;
+const JOURNAL_FLAGS = {
+  steps: 'hasJournal',
+  signals: 'hasSignals',
+  streams: 'hasStreams',
+  links: 'hasLinks',
+  requests: 'hasRequest',
+} as const;
 
 const noListener: ClusterStateListener = {
   taskChanged() {},

@@ -17,6 +17,8 @@ const BITS = {
   hasSignals: 64,
   isForced: 128,
   hasStreams: 256,
+  hasLinks: 512,
+  hasRequest: 1024,
 } as const;
 
 /** The name under which a view reports that one of the task's znodes exists. */
@@ -78,6 +80,14 @@ export class TaskView {
     return (this.#flags & BITS.hasStreams) !== 0;
   }
 
+  get hasLinks(): boolean {
+    return (this.#flags & BITS.hasLinks) !== 0;
+  }
+
+  get hasRequest(): boolean {
+    return (this.#flags & BITS.hasRequest) !== 0;
+  }
+
   /** Whether the primary has read `force` in its cancellation request. */
   get isForced(): boolean {
     return (this.#flags & BITS.isForced) !== 0;
@@ -115,9 +125,10 @@ export function awaitsCancellation({ cancelRequested, pending }: TaskView): bool
   return cancelRequested && pending?.isCleaningUp !== true;
 }
 
-/** Whether a task was deleted without its journal, signals or streams, as processes of earlier releases do. */
-export function hasOrphanedJournal({ hasSpec, finished, hasJournal, hasSignals, hasStreams }: TaskView): boolean {
-  return !hasSpec && !finished && (hasJournal || hasSignals || hasStreams);
+/** Whether a deleted task has left its family record or request. Earlier releases also leave a journal, signals or streams. */
+export function hasOrphanedJournal(view: TaskView): boolean {
+  if (view.hasSpec || view.finished) return false;
+  return view.hasJournal || view.hasSignals || view.hasStreams || view.hasLinks || view.hasRequest;
 }
 
 export function isUnfinished(view: TaskView | undefined): boolean {

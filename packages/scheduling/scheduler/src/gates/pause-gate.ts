@@ -25,6 +25,10 @@ export class PauseGate implements Gate {
     this.#blocked.openAllQueues();
   }
 
+  isPaused({ queue, handler }: TaskRequirements): boolean {
+    return this.#queues.has(queue) || (handler !== undefined && this.#handlers.has(handler));
+  }
+
   ofQueue(head: PendingTask): readonly Allowance[] {
     if (this.#queues.size + this.#handlers.size === 0) return NONE;
     const { queue, handler } = head.requirements as TaskRequirements;

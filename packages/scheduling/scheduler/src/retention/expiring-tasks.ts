@@ -1,4 +1,4 @@
-import { findRetainMs, parseWorkflowName, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { findNeed, findRetainMs, parseWorkflowName, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { StoredSpec } from '../backlog/pending-task.ts';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 import { isUnfinished, type Phase, type TaskView } from '../cluster/task-view.ts';
@@ -126,10 +126,8 @@ export class ExpiringTasks {
     return false;
   }
 
-  /** The retry of a durable task or workflow reuses its children. */
   #needsChildren(parent: TaskView): boolean {
-    return parent.finished
-      ? parent.hasJournal || this.#policies.get(parent)?.isWorkflow === true
-      : isUnfinished(parent);
+    const isResumable = parent.hasJournal || this.#policies.get(parent)?.isWorkflow === true;
+    return parent.phase !== 'absent' && findNeed({ isFinished: parent.finished, isResumable }) !== undefined;
   }
 }

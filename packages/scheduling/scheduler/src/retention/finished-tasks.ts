@@ -1,4 +1,4 @@
-import { isFailureStatus, type RecordResult, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
+import { findNeed, isFailureStatus, type RecordResult, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import { FinishedChildren } from './finished-children.ts';
 import { isCurrent, type RetainedTask, RetainedTasks, type RetentionLimits } from './retained-tasks.ts';
@@ -190,8 +190,8 @@ export class FinishedTasks {
 
   /** Retains a task if its parent may run again and reuse it. */
   #keepForParent(task: RetainedTask, parent: TaskView, { now, parents, retention }: SettleContext): boolean {
-    if (parent.phase === 'absent' || (parent.finished && parents.get(parent.taskId)?.isResumable === false))
-      return false;
+    const { isResumable = true } = parents.get(parent.taskId) ?? {};
+    if (parent.phase === 'absent' || findNeed({ isFinished: parent.finished, isResumable }) === undefined) return false;
     const holder = this.#findHolder(parent) ?? parent;
     // Deleting and resubmitting ids can form a cycle.
     if (holder === task.view) return false;

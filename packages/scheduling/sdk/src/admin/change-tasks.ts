@@ -4,7 +4,7 @@ import type { Change } from '@reeve/task-index';
 import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { TaskRetrier } from '../durable/task-retrier.ts';
+import { TaskRetrier } from '../families/task-retrier.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import type { TaskIdSequence } from './queued-tasks.ts';
 import { RetryOrder } from './retry-order.ts';

@@ -13,8 +13,8 @@ import {
   type TaskSpec,
 } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { CleanUpFinder } from '../durable/clean-up-finder.ts';
-import { ignoreChanged } from '../durable/failed-children.ts';
+import { ignoreChanged, RetryInspector } from '../families/retry-inspector.ts';
+import { readRecord } from '../workflows/workflow-report.ts';
 
 const READ_MAX = 1_000;
 const SEARCHES_IN_FLIGHT = 16;
@@ -62,6 +62,8 @@ export class RetryScope {
   readonly #onceAncestors = new Set<TaskId>();
   /** Workflows with a succeeded step that was retried by its id. */
   readonly #reopened = new Set<TaskId>();
+  /** For workflows with at-most-once descendants: the children whose steps a retry has yet to run again. */
+  readonly #outdated = new Set<TaskId>();
   /** Selected tasks that have the handler name of a workflow. */
   readonly #workflows = new Set<TaskId>();
 
@@ -88,6 +90,7 @@ export class RetryScope {
     await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
     await this.#readMarkers(selected, signal);
     await this.#readReopened(signal);
+    await this.#readOutdated(signal);
     const replaced: TaskId[] = [];
     if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
     const cleanedUp = await this.#findCleanedUp(selected, signal);
@@ -135,13 +138,13 @@ export class RetryScope {
     const { connection, layout } = this.#session;
     const found = new Set<TaskId>();
     if (this.#selection.fresh || this.#selection.includeCleanedUp) return found;
-    const finder = new CleanUpFinder(this.#session);
+    const inspector = new RetryInspector(this.#session);
     for (const taskIds of toBatches(selected)) {
       const paths = taskIds.map((taskId) => layout.stepsOf(taskId));
       const hasJournal = await connection.run((client, request) => existAll(client, paths, request), { signal });
       const resumable = taskIds.filter((taskId, at) => hasJournal[at] || this.#workflows.has(taskId));
       await eachLimited(resumable, SEARCHES_IN_FLIGHT, async (taskId) => {
-        if ((await finder.find(taskId, { signal }, 1).catch(ignoreChanged))?.length) found.add(taskId);
+        if ((await inspector.findCleanUps(taskId, { signal }).catch(ignoreChanged))?.length) found.add(taskId);
       });
     }
     return found;
@@ -204,6 +207,20 @@ export class RetryScope {
     }
   }
 
+  /** The run that `from` or `fresh` began may have ended before it came to a step. The next retry then runs that step. */
+  async #readOutdated(signal: AbortSignal): Promise<void> {
+    const { connection, layout } = this.#session;
+    const retried = [...this.#once.keys()].flatMap((taskId) =>
+      [...this.#ancestors(taskId)].flatMap(([id, { isWorkflow, retriedAt }]) => (isWorkflow && retriedAt ? id : [])),
+    );
+    await eachLimited(new Set(retried), SEARCHES_IN_FLIGHT, async (taskId) => {
+      const { listOutdatedTasks, readStoredRun } = await import('@reeve/workflows');
+      const found = await readRecord({ connection, layout }, taskId, { signal });
+      const run = found && readStoredRun(found.spec.work);
+      for (const child of found && run ? listOutdatedTasks(run.workflow, found) : []) this.#outdated.add(child);
+    });
+  }
+
   *#batchWithAncestors(taskIds: Iterable<TaskId>): Iterable<readonly TaskId[]> {
     const batch = new Set<TaskId>();
     for (const taskId of taskIds) {
@@ -222,10 +239,11 @@ export class RetryScope {
     { hasSucceeded }: { readonly hasSucceeded: boolean },
   ): Iterable<readonly [TaskId, Member]> {
     let isKept = hasSucceeded && this.#selection.fresh !== true;
-    let child = this.#members.get(taskId);
+    let child = taskId;
     for (const [ancestor, member] of this.#ancestors(taskId)) {
-      isKept &&= !this.#reopened.has(ancestor) && !member.mayRerun(child?.spec.tags ?? {});
-      child = member;
+      const { tags = {} } = this.#members.get(child)?.spec ?? {};
+      isKept &&= !this.#reopened.has(ancestor) && !this.#outdated.has(child) && !member.mayRerun(tags);
+      child = ancestor;
       if (!isKept) yield [ancestor, member];
     }
   }

@@ -3,7 +3,7 @@ import type { ChangeChoice } from '@reeve/task-index';
 import { existAll } from '@reeve/task-store';
 import { findValue, type TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { TaskRetrier } from '../durable/task-retrier.ts';
+import { TaskRetrier } from '../families/task-retrier.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import { type ChangeOrder, toRetryOutcome } from './change-tasks.ts';
 import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';

@@ -1,11 +1,10 @@
-import type { StepFact } from '@reeve/task-store';
-import type { ScheduleTick, Shard, TaskId, TraceContext } from '@reeve/tasks';
+import type { ChildMark } from '@reeve/task-store/child-id';
+import type { ChildLink, FamilyEntry, ScheduleTick, Shard, TaskId, TaskStatus, TraceContext } from '@reeve/tasks';
 import type { ReeveFacts } from '../reeve-error.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
 
-/** Identifies a child by submit order or by key. */
-export type ChildMark = { readonly nth: number } | { readonly key: string };
+export type { ChildMark };
 
 /** A handler's request to its worker about a child task. Plain data, because it may cross a process boundary. */
 export type ChildRequest =
@@ -17,41 +16,45 @@ export type ChildRequest =
       readonly trace?: TraceContext | undefined;
       readonly attached?: boolean | undefined;
     }
-  /** A workflow step, which may be a command. */
+  /** A workflow step, which may be a command. Answers a `StepPlacement`. */
   | {
       readonly do: 'submit_step';
       readonly task: TaskRequest;
-      readonly mark: ChildMark;
+      readonly mark: { readonly key: string };
+      /** Further entries for the workflow's record. */
+      readonly entries?: readonly FamilyEntry[];
       readonly schedule?: ScheduleTick;
       readonly attached?: boolean;
       readonly cleanUp?: true;
-      readonly ifTaken?: 'refuse';
       readonly ignoresQuota?: boolean;
       readonly shard?: Shard;
       /** Ends the wait for a full coordinator or for the blob store. Workflows run in the worker's own process. */
       readonly isUnwanted?: () => boolean;
     }
-  /** Answers the id of the task that the workflow `taskId` has joined instead of submitting `childId`, if any. */
-  | { readonly do: 'find_joined'; readonly taskId: TaskId; readonly childId: TaskId }
-  /** Records a fact about a step of the asking workflow. */
-  | { readonly do: 'add_step_fact'; readonly step: string; readonly fact: StepFact }
-  /** Answers what the runs of the workflow `taskId` have recorded about the step. */
-  | { readonly do: 'list_step_facts'; readonly taskId: TaskId; readonly step: string }
+  /** Answers the `FamilyRecord` of the asking workflow. */
+  | { readonly do: 'open_record' }
+  /** Adds entries to that record. */
+  | { readonly do: 'record'; readonly entries: readonly FamilyEntry[] }
+  /** Answers a `StepTask`, or nothing for a deleted task. */
+  | { readonly do: 'read_step'; readonly taskId: TaskId }
+  /** Answers the ids of the descendants that are still being cancelled with a finished task. */
+  | { readonly do: 'list_stopping'; readonly taskId: TaskId }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
   /** Answers whether the asking task holds a place under a limit that the waiting task `taskId` may need. */
   | { readonly do: 'is_blocking'; readonly taskId: TaskId }
-  /** Answers how many runs a task has had. */
-  | { readonly do: 'count_runs'; readonly taskId: TaskId }
   /** Lists the hosts whose workers can run the task, as `BroadcastHosts`. */
   | { readonly do: 'list_hosts'; readonly task: TaskRequest }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
-  /**
-   * Retries the failed task of a workflow step, at most once per run. Without `isAnyKind` it must have a journal. Answers
-   * whether the task qualifies.
-   */
-  | { readonly do: 'resume_step'; readonly taskId: TaskId; readonly isAnyKind?: true }
+  /** Begins the run `taskRun` of a workflow's task, and adds `entries`. Answers false if `task` needs a new task instead. */
+  | {
+      readonly do: 'resume_step';
+      readonly taskId: TaskId;
+      readonly taskRun: number;
+      readonly entries: readonly FamilyEntry[];
+      readonly task?: TaskRequest;
+    }
   | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string; readonly fresh?: boolean }
   | {
       readonly do: 'cancel';
@@ -72,9 +75,21 @@ export interface BroadcastHosts {
 }
 
 /** The outcome of submitting a child. */
-export interface ChildPlacement extends Placed {
-  /** Set if a workflow step has joined a task, and a replay might not find that task again. */
-  readonly isUnrecorded?: true;
+export type ChildPlacement = Placed;
+
+export interface StepPlacement extends ChildPlacement {
+  /** It is in the workflow's record. */
+  readonly link: ChildLink;
+}
+
+/** What a workflow needs to know about the task of a step. */
+export interface StepTask {
+  readonly kind: 'plain' | 'durable' | 'workflow';
+  readonly run: number;
+  /** With its result, also a large one. */
+  readonly status?: TaskStatus | undefined;
+  /** The hash of its deduplication key. */
+  readonly keyHash?: string | undefined;
 }
 
 /** The reply to a request: a value, or the error that the SDK would reject with. */

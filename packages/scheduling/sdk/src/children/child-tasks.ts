@@ -1,9 +1,21 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { type Join, JoinStore, StepFactsStore } from '@reeve/task-store';
-import { Layout, type ScheduleTick, type Shard, type TaskId, type TaskStatus, type TraceContext } from '@reeve/tasks';
+import { FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
+import {
+  type ChildLink,
+  type FamilyEntry,
+  isWorkflow,
+  Layout,
+  type RecordPage,
+  type ScheduleTick,
+  type Shard,
+  type TaskId,
+  type TaskStatus,
+  type TraceContext,
+} from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { shareScan } from '../families/family-session.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
@@ -11,21 +23,30 @@ import type { Wait } from '../results/pending-waits.ts';
 import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
 import type { TaskReport } from '../results/task-handle.ts';
 import { Submitter } from '../submit/submitter.ts';
-import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
+import { buildSpec, type TaskRequest, taskIdOf } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
+import { AttemptRecord } from './attempt-record.ts';
 import { selectHosts } from './broadcast-hosts.ts';
 import { childId, listEarlierChildIds, type Parent } from './child-id.ts';
-import type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
+import type {
+  BroadcastHosts,
+  ChildAnswer,
+  ChildMark,
+  ChildPlacement,
+  ChildRequest,
+  StepPlacement,
+  StepTask,
+} from './child-request.ts';
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
 import { JoinRecorder } from './join-recorder.ts';
 import type { InheritedOptions } from './parent-options.ts';
-import { countRuns, readWaits } from './predecessor.ts';
+import { readWaits } from './read-waits.ts';
 import { resumeStep } from './resume-step.ts';
 import { SharedLimits } from './shared-limits.ts';
 import { SubmitWindow } from './submit-window.ts';
 
-export { expandFanOut } from '../submit/task-request.ts';
 export { childId } from './child-id.ts';
+export type { StepPlacement, StepTask };
 
 /** The timeout of requests other than waits. */
 const TIMEOUT_MS = 30_000;
@@ -41,7 +62,10 @@ export interface ChildTasksOptions {
 }
 
 /** The attempt that makes a request. */
-export interface RequestingParent extends Parent, InheritedOptions {}
+export interface RequestingParent extends Parent, InheritedOptions {
+  /** Default: 1. */
+  readonly attempt?: number;
+}
 
 type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;
 
@@ -56,9 +80,10 @@ interface Submission {
   readonly shard?: Shard;
   readonly attached?: boolean | undefined;
   readonly cleanUp?: true;
-  readonly ifTaken?: 'refuse';
+  readonly entries?: readonly FamilyEntry[];
   readonly ignoresQuota?: boolean | undefined;
   readonly isUnwanted?: () => boolean;
+  readonly page?: RecordPage | undefined;
 }
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
@@ -71,6 +96,7 @@ export class ChildTasks {
   readonly #limits: SharedLimits;
   /** By the abort signal of each attempt. */
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
+  readonly #records = new WeakMap<AbortSignal, Promise<AttemptRecord>>();
 
   constructor({ client, root, connect, tls }: ChildTasksOptions) {
     const layout = new Layout(root);
@@ -104,7 +130,7 @@ export class ChildTasks {
   }
 
   #do(
-    parent: Parent,
+    parent: RequestingParent,
     request: Exclude<ChildRequest, { readonly do: 'submit' | 'submit_step' }>,
     signal: AbortSignal,
   ): Promise<unknown> {
@@ -119,27 +145,16 @@ export class ChildTasks {
           { ...this.#handles, caller: () => parent.taskId },
           request.how,
         ).finished({ signal });
-      case 'find_joined':
-        return this.#connection.run(
-          (client, options) =>
-            new JoinStore(client, this.#handles.layout).findJoined(request.taskId, request.childId, options),
-          {},
-        );
-      case 'add_step_fact':
-        return this.#connection.run((client) =>
-          new StepFactsStore(client, this.#handles.layout).add(
-            { taskId: parent.taskId, step: request.step },
-            { run: parent.redriven, fact: request.fact },
-          ),
-        );
-      case 'list_step_facts':
-        return this.#connection.run((client, options) =>
-          new StepFactsStore(client, this.#handles.layout).list(request, options),
-        );
+      case 'open_record':
+        return this.#openRecord(parent, signal).then(({ record }) => record);
+      case 'record':
+        return this.#openRecord(parent, signal).then((record) => record.write(record.toPages(request.entries)));
+      case 'read_step':
+        return this.#readStep(request.taskId, signal);
+      case 'list_stopping':
+        return this.#listStopping(request.taskId);
       case 'read_waits':
         return readWaits(this.#handles, request.taskId, signal);
-      case 'count_runs':
-        return countRuns(this.#handles, request.taskId);
       case 'describe':
         return this.#describe(request.taskId, signal);
       case 'start':
@@ -149,7 +164,9 @@ export class ChildTasks {
         return this.#handle(taskId).retry(options);
       }
       case 'resume_step':
-        return resumeStep(this.#handles, { ...request, workflow: parent, signal });
+        return this.#openRecord(parent, signal).then((record) =>
+          resumeStep(this.#handles, { ...request, workflow: parent, record, signal }),
+        );
       case 'cancel': {
         const { taskId, do: _, canceller = 'handler', ...options } = request;
         return this.#handle(taskId).cancelAs(canceller, options);
@@ -157,6 +174,37 @@ export class ChildTasks {
       default:
         return unreachable(request);
     }
+  }
+
+  #openRecord({ taskId, attempt }: RequestingParent, signal: AbortSignal): Promise<AttemptRecord> {
+    const known = this.#records.get(signal);
+    if (known !== undefined) return known;
+    const opening = AttemptRecord.open(this.#handles, { taskId, attempt, signal });
+    this.#records.set(signal, opening);
+    opening.catch(() => this.#records.delete(signal));
+    return opening;
+  }
+
+  async #readStep(taskId: TaskId, signal: AbortSignal): Promise<StepTask | undefined> {
+    const { layout } = this.#handles;
+    const task = await this.#connection.run(
+      (client, request) => readFamilyTask({ client, layout }, taskId, request),
+      {},
+    );
+    if (task === undefined) return undefined;
+    const { kind, run, spec } = task;
+    const status = task.status?.resultBlob === undefined ? task.status : await this.#loadResult(task.status, signal);
+    return { kind, run, status, keyHash: spec.unique?.hash };
+  }
+
+  #listStopping(taskId: TaskId): Promise<readonly TaskId[]> {
+    const toTarget = shareScan(this.#handles);
+    return this.#connection.run(async (client, request) => {
+      const task = await readFamilyTask(toTarget(client), taskId, request);
+      if (task?.finishedZxid === undefined || task.kind === 'plain') return [];
+      const stop = { finishedZxid: task.finishedZxid, cancellation: {} };
+      return (await new FamilyStore(toTarget(client)).planStop(task, stop, request)).unfinished;
+    }, {});
   }
 
   /** Includes a large result, because a handler cannot download one. */
@@ -198,20 +246,57 @@ export class ChildTasks {
     this.#sizes.add(signal, 'payload' in task ? task.payload : undefined, TASK_OVERHEAD_BYTES);
     const window = this.#windows.get(signal) ?? new SubmitWindow();
     this.#windows.set(signal, window);
+    const toError = submission.mark === undefined ? toFailed : toFailedChild;
+    // A replay submits only the children of a durable handler or workflow again, and these say whether they are attached.
+    if (submission.attached !== undefined)
+      return window.run(() => this.#submitLinked(parent, submission, signal).then(toDone, toError));
     return window.run(() => {
       try {
-        return this.#submit(parent, submission, signal);
+        return this.#submit(parent, submission, signal).then(toDone, toError);
       } catch (error) {
         return Promise.resolve(toFailed(error));
       }
     });
   }
 
+  /** Writes the child and its link in one transaction. The link to a task that exists already follows in a second one. */
+  async #submitLinked(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildPlacement> {
+    const { do: verb, mark, entries = [], isUnwanted } = submission;
+    const record = await this.#openRecord(parent, signal);
+    const taskId = mark === undefined ? taskIdOf(submission.task.id as string) : childId(parent, mark);
+    const own: ChildLink = {
+      kind: 'child',
+      key: mark && 'key' in mark ? mark.key : taskId,
+      taskId,
+      run: parent.redriven,
+    };
+    if (verb === 'submit' && record.record.listLinksTo(taskId).length > 0)
+      return this.#submit(parent, submission, signal);
+    const pages = record.toPages([...entries, own]);
+    if (pages.length > 1) await record.write(pages.slice(0, -1));
+    const task = verb === 'submit_step' ? withoutPredecessors(submission.task) : submission.task;
+    const placed = await this.#submit(parent, { ...submission, task, page: pages.at(-1) }, signal).catch(
+      async (error) => {
+        // A submit that has timed out may have been written, and its workflow must then stop the task.
+        if (!isUnwanted?.() || (await this.#readStep(taskId, signal)) === undefined) throw error;
+        return { taskId, how: 'found' } as const;
+      },
+    );
+    if (placed.how === 'found') await record.write(pages.slice(-1));
+    if (verb === 'submit') return placed;
+    if (placed.how !== 'joined') return { ...placed, link: own } as StepPlacement;
+    const { run: taskRun = 0 } = (await this.#readStep(placed.taskId, signal)) ?? {};
+    const link: ChildLink = { ...own, taskId: placed.taskId, taskRun, joined: true };
+    await record.write(record.toPages([...entries, link]));
+    return { ...placed, link } as StepPlacement;
+  }
+
+  /** @throws ReeveError `invalid_task`, synchronously */
   #submit(
     parent: RequestingParent,
-    { do: verb, task, mark, trace, schedule, attached, cleanUp, ifTaken, ignoresQuota, shard, isUnwanted }: Submission,
+    { do: verb, task, mark, trace, schedule, attached, cleanUp, ignoresQuota, shard, isUnwanted, page }: Submission,
     signal: AbortSignal,
-  ): Promise<ChildAnswer> {
+  ): Promise<ChildPlacement> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
     const onRefused = () => this.#sizes.requireFit(signal);
     const plan = {
@@ -227,27 +312,16 @@ export class ChildTasks {
       schedule,
       attached,
       cleanUp,
-      ifTaken,
       ignoresQuota,
       shard,
+      page,
     };
-    const placed = this.#submitter.submitChild(task, plan);
-    const toPlaced = ([placement]: readonly ChildPlacement[]) => {
+    return this.#submitter.submitChild(task, plan).then(([placed]) => {
+      const placement = placed as ChildPlacement;
       this.#sizes.noteProgress(signal);
-      return placement?.how === 'joined'
-        ? this.#recordJoin(placement, parent, verb === 'submit_step' ? mark : undefined)
-        : toDone(placement);
-    };
-    return placed.then(toPlaced, mark === undefined ? toFailed : toFailedChild);
-  }
-
-  async #recordJoin(placement: ChildPlacement, parent: Parent, stepMark: ChildMark | undefined): Promise<ChildAnswer> {
-    const step: Join['step'] = stepMark && {
-      key: 'key' in stepMark ? stepMark.key : '',
-      childId: childId(parent, stepMark),
-    };
-    const isRecorded = await this.#joins.record({ taskId: placement.taskId, joiner: parent.taskId, step });
-    return toDone(isRecorded || step === undefined ? placement : { ...placement, isUnrecorded: true });
+      if (placement.how !== 'joined') return placement;
+      return this.#joins.record({ taskId: placement.taskId, joiner: parent.taskId }).then(() => placement);
+    });
   }
 
   /** Like `SubmittedTask.finished`, with less memory per wait: a parent may wait for many thousands of children. */
@@ -278,6 +352,13 @@ export class ChildTasks {
       finalStatuses.add(wait);
     });
   }
+}
+
+/** The payload of a nested workflow can come from a result, which must not make it read the steps of another workflow. */
+function withoutPredecessors(task: TaskRequest): TaskRequest {
+  return 'handler' in task && isWorkflow({ work: task })
+    ? { ...task, payload: withPredecessorsOf(undefined, task.payload) }
+    : task;
 }
 
 function toDone(value: unknown): ChildAnswer {

@@ -5,23 +5,16 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
 /** Records the joins of one worker, one batch at a time, so that concurrent submits cannot overrun the limit on markers. */
 export class JoinRecorder {
-  readonly #batches: GroupCommit<Join, ReadonlySet<Join>>;
+  readonly #batches: GroupCommit<Join, void>;
 
   constructor(connection: ReconnectingClient, layout: Layout) {
-    this.#batches = new GroupCommit(async (joins) => {
-      const isRecorded = await connection.run(
-        (client, request) => new JoinStore(client, layout).record(joins, request),
-        {},
-      );
-      return new Set(joins.filter((_, at) => isRecorded[at]));
-    });
+    this.#batches = new GroupCommit((joins) =>
+      connection.run((client, request) => new JoinStore(client, layout).record(joins, request), {}),
+    );
   }
 
-  /** Returns whether the join is recorded. A refusal, as by a full coordinator, must not fail a submit that has joined. */
-  record(join: Join): Promise<boolean> {
-    return this.#batches.add([join]).then(
-      (recorded) => recorded.has(join),
-      () => false,
-    );
+  /** A refusal must not fail a submit that has joined. The joined task then has only its own retention. */
+  record(join: Join): Promise<void> {
+    return this.#batches.add([join]).catch(() => undefined);
   }
 }

@@ -1,45 +1,124 @@
 import { isDeepStrictEqual } from 'node:util';
-import { codeOf } from '@reeve/base';
-import { TaskStore } from '@reeve/task-store';
-import { isWorkflow, type TaskId } from '@reeve/tasks';
-import { TaskRetrier } from '../durable/task-retrier.ts';
+import { type Backoff, backoffMs, measureJson } from '@reeve/base';
+import {
+  addBucket,
+  existAll,
+  type FamilyTask,
+  isResumedFor,
+  readFamilyTask,
+  withPredecessorsOf,
+  writeMulti,
+} from '@reeve/task-store';
+import {
+  encodeFamilyRequest,
+  findPayloadBlob,
+  RECORD_BYTES_MAX,
+  type RecordPage,
+  type ResumeRequest,
+  type TaskId,
+  toPagePart,
+  type Work,
+} from '@reeve/tasks';
+import type { FamilySession } from '../families/family-session.ts';
+import { TaskRetrier } from '../families/task-retrier.ts';
 import { ReeveError } from '../reeve-error.ts';
-import type { HandleContext } from '../results/submitted-task.ts';
+import { unknownTaskError } from '../results/task-result.ts';
+import { buildSpec } from '../submit/task-request.ts';
+import { toHashedWork } from '../values/payload-uploader.ts';
+import type { AttemptRecord } from './attempt-record.ts';
 import type { Parent } from './child-id.ts';
+import type { ChildRequest } from './child-request.ts';
 
-interface StepResumption {
-  readonly taskId: TaskId;
-  /** Also retries a task that is not a durable handler. */
-  readonly isAnyKind?: true;
+const POLLING: Backoff = { baseMs: 5, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
+/** The primary refuses a request that has passed the check only if the task or its key has changed meanwhile. */
+const REQUESTS_MAX = 3;
+/** Leaves room for the other fields of a spec. */
+const PAYLOAD_BYTES_MAX = RECORD_BYTES_MAX - 16 * 1024;
+
+interface StepResumption extends Extract<ChildRequest, { do: 'resume_step' }> {
   readonly workflow: Parent;
-  /** Aborted when the workflow's attempt ends. A late retry would run beside the steps of its next run. */
+  readonly record: AttemptRecord;
+  /** Aborted when the workflow's attempt ends. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Retries the task of a workflow step under its own id, so that it keeps its steps, children and idempotency keys.
- * Idempotent within a run of the workflow. Returns false unless it is a durable handler: a new task replaces any other.
+ * Has the primary retry the task of a workflow step under its own id, so that it keeps its steps, children and idempotency
+ * keys. Resolves when it has. Idempotent within a run of the workflow. Returns false if the task needs another payload and
+ * cannot get it.
+ *
+ * @throws ReeveError `key_taken` or `task_not_resumable`
  */
-export async function resumeStep(
-  context: Pick<HandleContext, 'connection' | 'layout'>,
-  { taskId, isAnyKind, workflow, signal }: StepResumption,
-): Promise<boolean> {
-  const { connection, layout } = context;
-  const task = await connection.run(async (client, request) => {
-    const qualifies = isAnyKind ?? (await client.exists(layout.stepsOf(taskId), request));
-    return qualifies && new TaskStore(client, layout).describe(taskId, request);
-  }, {});
-  if (task === undefined || (!isAnyKind && isWorkflow(task.spec))) return false;
+export async function resumeStep(session: FamilySession, resumption: StepResumption): Promise<boolean> {
+  const { connection, layout } = session;
+  const { taskId, taskRun, workflow, record, signal } = resumption;
   const resumedBy = { taskId: workflow.taskId, redriven: workflow.redriven };
-  if (isDeepStrictEqual(task.retried?.resumedBy, resumedBy)) return true;
-  try {
-    await new TaskRetrier(context).retry(taskId, { retried: { at: Date.now(), resumedBy }, signal });
-  } catch (error) {
-    if (error instanceof ReeveError && error.facts.reason === 'no_auth') {
-      const message = `only an operator may resume the task ${taskId}. Retry that task, and then the workflow.`;
-      throw new ReeveError(error.facts, message, { cause: error });
-    }
-    if (codeOf(error) !== 'task_not_finished') throw error;
-  }
-  return true;
+  const pages = record.toPages(resumption.entries);
+  let requests = 0;
+  return connection.run(
+    async (client, request, call) => {
+      await client.sync(layout.root, request);
+      for (let round = 1; ; round += 1) {
+        // The request comes first: the primary deletes it in the transaction of the retry.
+        const [isPending] = await existAll(client, [layout.request(taskId)], request);
+        const task = await readFamilyTask({ client, layout }, taskId, request);
+        if (task === undefined) throw unknownTaskError(taskId);
+        if (task.run >= taskRun || isResumedFor(task, resumedBy)) break;
+        if (!isPending) {
+          const change = planPayload(task, resumption.task && buildSpec(resumption.task, Date.now()).work);
+          if (change === undefined) return false;
+          if (!(await new TaskRetrier(session).checkStep(task, { signal }))) continue;
+          requests += 1;
+          if (requests > REQUESTS_MAX) throw refusedError(taskId);
+          await send(session, { taskId, pages, signal }, { do: 'resume', run: task.run, resumedBy, ...change });
+        }
+        await call.pause(backoffMs(POLLING, round, Math.random));
+        call.check();
+      }
+      await record.write(pages);
+      return true;
+    },
+    { signal, timeoutMs: Number.POSITIVE_INFINITY },
+  );
+}
+
+/**
+ * A task that resumes keeps its payload, which may hold a result that has been undone since. A durable handler then has to
+ * start over. A nested workflow gets the new input, and decides for each of its own steps.
+ */
+function planPayload({ spec, kind }: FamilyTask, given: Work | undefined): Pick<ResumeRequest, 'payload'> | undefined {
+  if (given?.kind !== 'handler') return {};
+  const payload = kind === 'workflow' ? withPredecessorsOf(spec, given.payload) : given.payload;
+  const work = JSON.parse(JSON.stringify({ ...given, payload }));
+  const hasBlob = findPayloadBlob(spec.work) !== undefined;
+  if (hasBlob ? isDeepStrictEqual(toHashedWork(spec.work), toHashedWork(work)) : isDeepStrictEqual(spec.work, work))
+    return {};
+  return kind === 'workflow' && !hasBlob && measureJson(payload) <= PAYLOAD_BYTES_MAX ? { payload } : undefined;
+}
+
+/** The link to the next run is written with the request, so that a later attempt of the workflow waits for that run. */
+function send(
+  { connection, layout }: FamilySession,
+  { taskId, pages, signal }: { taskId: TaskId; pages: readonly RecordPage[]; signal: AbortSignal },
+  resume: ResumeRequest,
+): Promise<void> {
+  const create = { op: 'create', path: layout.request(taskId), data: encodeFamilyRequest(resume) } as const;
+  return connection.run(
+    async (client, request) => {
+      await addBucket(client, layout.requests, taskId);
+      const linked = await existAll(
+        client,
+        pages.map(({ folder, name }) => `${folder}/${name}`),
+        request,
+      );
+      const parts = [create, ...pages.filter((_, at) => !linked[at]).map(toPagePart)];
+      await writeMulti(client, { items: [parts], toParts: (own) => own }, request);
+    },
+    { signal },
+  );
+}
+
+function refusedError(taskId: TaskId): ReeveError {
+  const message = `The primary cannot retry task ${taskId}; its log has the reason. With roles, run "reeve access apply".`;
+  return new ReeveError({ code: 'refused', taskId }, message);
 }

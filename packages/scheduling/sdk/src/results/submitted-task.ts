@@ -20,10 +20,10 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { CleanUpFinder, describeCleanUps } from '../durable/clean-up-finder.ts';
 import { findKeptStepsWarning } from '../durable/kept-steps.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
-import { TaskRetrier } from '../durable/task-retrier.ts';
+import { describeCleanUps } from '../families/retry-inspector.ts';
+import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
 import type { HistoryClient } from '../history/history-client.ts';
@@ -174,27 +174,32 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
   }
 
   retry(options?: RetryOptions): RetryPromise {
-    return this.#retry(options) as RetryPromise;
+    return this.retryWith(undefined, options) as RetryPromise;
   }
 
-  async #retry(options: RetryOptions = {}): Promise<RetryResult> {
-    const { by, fresh, newTaskId: _, ...call } = options;
-    requireBoolean(fresh, 'fresh');
-    shortText(by, 'by');
-    // The next run changes the records that show them.
-    const cleanUps = fresh ? [] : await new CleanUpFinder(this.#context).find(this.taskId, call);
-    const kept = fresh ? undefined : await findKeptStepsWarning(this.#context, this.taskId, call);
-    const { taskId } = await this.rerun(options);
-    const warning = [cleanUps.length > 0 && describeCleanUps(taskId, cleanUps), kept].filter(Boolean).join(' ');
-    return { taskId, cleanUps, ...(warning !== '' && { warning }) };
+  /** Like `retry`, for a workflow whose steps or definition change. */
+  async retryWith(change: RetryRequest['change'], options?: RetryOptions): Promise<RetryResult> {
+    const { taskId, cleanUps, warning } = await this.#rerun(change, options);
+    return { taskId, cleanUps, ...(warning !== undefined && { warning }) };
   }
 
-  async rerun({ by, newTaskId, ...options }: RetryOptions = {}): Promise<StreamingTaskHandle<Result>> {
+  rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & RetryResult> {
+    return this.#rerun(undefined, options);
+  }
+
+  async #rerun(
+    change: RetryRequest['change'],
+    { by, newTaskId, ...options }: RetryOptions = {},
+  ): Promise<StreamingTaskHandle<Result> & RetryResult> {
     requireBoolean(options.fresh, 'fresh');
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
-      await new TaskRetrier(this.#context).retry(this.taskId, { ...options, retried });
-      return this;
+      // The next run changes the journal.
+      const kept = options.fresh ? undefined : await findKeptStepsWarning(this.#context, this.taskId, options);
+      const cleanUps = await new TaskRetrier(this.#context).retry(this.taskId, { ...options, retried, change });
+      const warning = [cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps), kept].filter(Boolean).join(' ');
+      const handle = new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
+      return Object.assign(handle, { cleanUps, ...(warning !== '' && { warning }) });
     } catch (error) {
       if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
       const run = await this.#findArchived(error, options);
@@ -208,7 +213,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
           throw new ReeveError({ code: 'key_taken', taskId: this.taskId }, message, { cause: refusal });
         });
       if (placed === undefined) throw error;
-      return new SubmittedTask(placed.taskId, this.#context, placed.how);
+      return Object.assign(new SubmittedTask<Result>(placed.taskId, this.#context, placed.how), { cleanUps: [] });
     }
   }
 

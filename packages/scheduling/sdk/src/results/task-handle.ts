@@ -152,9 +152,9 @@ export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> 
 
   /**
    * Like `retry`, but returns the handle of the task that runs. For an archived task that is a new task, with `retryOf`
-   * set and no recorded steps. Otherwise it is this task.
+   * set and no recorded steps. Otherwise it is this task. The handle also has the fields of the retry's result.
    */
-  rerun(options?: RetryOptions): Promise<DurableTaskHandle<Result>>;
+  rerun(options?: RetryOptions): Promise<DurableTaskHandle<Result> & Partial<RetryResult>>;
 }
 
 /** A handle from a connection, which can also read the task's streams. */
@@ -173,5 +173,5 @@ export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
   /** Returns `events()` as server-sent events, from the request's `Last-Event-ID` on. Check the user's access first. */
   streamResponse(request: StreamRequest, options?: WaitEventOptions): Response;
-  rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result>>;
+  rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & Partial<RetryResult>>;
 }

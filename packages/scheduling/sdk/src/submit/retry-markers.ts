@@ -9,12 +9,15 @@ export interface MarkedTask extends NewTask {
   readonly replaces?: readonly TaskId[] | undefined;
 }
 
-/** Whether a bulk retry of other tasks must know of this one, even after it is deleted. */
-export function needsRetryMarker({ spec, replaces }: MarkedTask): boolean {
-  return (spec.retryOf ?? replaces) !== undefined || (spec.repeat === 'once' && spec.parent !== undefined);
+export function isRerun({ spec, replaces }: MarkedTask): boolean {
+  return (spec.retryOf ?? replaces) !== undefined;
 }
 
-/** Marks the originals of reruns, and the ancestors of at-most-once tasks. */
+export function isOnceChild({ spec }: NewTask): boolean {
+  return spec.repeat === 'once' && spec.parent !== undefined;
+}
+
+/** Marks what a bulk retry must know of a task even after that is deleted. */
 export class RetryMarkers {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
@@ -26,9 +29,13 @@ export class RetryMarkers {
     this.#layout = layout;
   }
 
-  async record(tasks: readonly MarkedTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
-    const parents = tasks.flatMap(({ spec }) => (spec.repeat === 'once' ? (spec.parent ?? []) : []));
+  /** Call it before at-most-once children are written, so that none exists without its marks. */
+  async markAncestors(tasks: readonly NewTask[]): Promise<void> {
+    const parents = tasks.filter(isOnceChild).flatMap(({ spec }) => spec.parent ?? []);
     for (const parent of new Set(parents)) await this.#markAncestors(parent);
+  }
+
+  async markOriginals(tasks: readonly MarkedTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
     const reruns = placed.flatMap(({ taskId }, at) => {
       const { spec, replaces = [] } = tasks[at] as MarkedTask;
       const originals = spec.retryOf === undefined ? replaces : [spec.retryOf, ...replaces];

@@ -7,6 +7,7 @@ import {
   findPayloadBlob,
   hasSerialKey,
   type Layout,
+  type LinkedTask,
   type NewTask,
   type TaskId,
   type TaskSpec,
@@ -24,7 +25,7 @@ import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
 import { withRequestIndex } from './invalid-task.ts';
-import { type MarkedTask, needsRetryMarker, RetryMarkers } from './retry-markers.ts';
+import { isOnceChild, isRerun, type MarkedTask, RetryMarkers } from './retry-markers.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { type Duplicates, encodeTask, NO_DUPLICATES, TaskWriter } from './task-writer.ts';
@@ -45,14 +46,15 @@ export interface SubmitManyOptions {
 }
 
 /** The parent of a child task, and its derived id unless the request has an explicit one. */
-export interface ChildPlan extends Pick<MarkedTask, 'replaces'>, Pick<Applicant, 'ignoresQuota'> {
+export interface ChildPlan
+  extends Pick<MarkedTask, 'replaces'>,
+    Pick<LinkedTask, 'page'>,
+    Pick<Applicant, 'ignoresQuota'> {
   readonly parent: TaskId;
   readonly inherited: InheritedOptions;
   /** See `TaskSpec.attached`. */
   readonly attached?: boolean | undefined;
   readonly cleanUp?: TaskSpec['cleanUp'] | undefined;
-  /** Refuses the submit where it would join the holder of its deduplication key. */
-  readonly ifTaken?: 'refuse' | undefined;
   /** `by key`: any existing task with this id counts as the child. `by content`: it must have the same spec. */
   readonly child: { readonly taskId: TaskId; readonly same: 'by key' | 'by content' } | undefined;
   /** The key that a handler has given the child. */
@@ -130,9 +132,9 @@ export class Submitter {
    * @throws ReeveError `invalid_task`, synchronously
    */
   submitChild(request: TaskRequest, plan: ChildPlan): Promise<readonly Placed[]> {
-    const { parent, inherited, child, replaces, trace, ifTaken, ignoresQuota, signal, onRefused } = plan;
+    const { parent, inherited, child, replaces, trace, page, ignoresQuota, signal, onRefused } = plan;
     const { schedule, attached, cleanUp, shard } = plan;
-    const own: OwnTask = Object.assign(newTask(request), ifTaken && { ifTaken }, ignoresQuota && { ignoresQuota });
+    const own: OwnTask = Object.assign(newTask(request), page && { page }, ignoresQuota && { ignoresQuota });
     // A late write could outlive the cancellation of its run, and then run beside the children of a retry.
     if (attached || cleanUp) Object.assign(own, { abandoned: signal });
     const spec: WritableSpec = own.spec;
@@ -219,10 +221,11 @@ export class Submitter {
     try {
       const admitting = this.#admission.check(tasks, options);
       if (admitting !== undefined) await admitting;
+      if (tasks.some(isOnceChild)) await this.#retryMarkers.markAncestors(tasks);
       const placed = await this.#uploader.run(tasks, options, (ready) =>
         ready.length > 1 ? this.#placeMany(ready, options) : this.#place(ready, options),
       );
-      if (tasks.some(needsRetryMarker)) await this.#retryMarkers.record(tasks, placed, options);
+      if (tasks.some(isRerun)) await this.#retryMarkers.markOriginals(tasks, placed, options);
       return placed;
     } catch (error) {
       throw inDoubt(error, tasks);
@@ -253,9 +256,12 @@ export class Submitter {
     const isOld = (task: OwnTask) => (isUnique(task) ? !joined.has(task.taskId) : existing.has(task.taskId));
     const named = tasks.filter((task) => task.id === 'given' && isOld(task));
     const old = named.length === 0 ? new Set<TaskId>() : await this.#checkSame(named, existing, options);
+    const unlinked = new Set(found.flatMap(({ taskId, how }) => (how === 'found' ? taskId : [])));
+    const isFound = ({ taskId, page }: OwnTask) =>
+      old.has(taskId) || (page !== undefined && (existing.has(taskId) || unlinked.has(taskId)));
     return tasks.map((task) => {
       const other = joined.get(task.taskId);
-      if (other === undefined) return { taskId: task.taskId, how: old.has(task.taskId) ? 'found' : 'submitted' };
+      if (other === undefined) return { taskId: task.taskId, how: isFound(task) ? 'found' : 'submitted' };
       if (task.ifTaken === 'refuse') throw duplicateError(task, other.taskId);
       return other;
     });
@@ -323,7 +329,7 @@ function isEncodable(task: NewTask): boolean {
 }
 
 /** A task to submit. A `made` id is generated, so no other task can have it. */
-interface OwnTask extends MarkedTask, Applicant {
+interface OwnTask extends MarkedTask, LinkedTask, Applicant {
   readonly id: 'given' | 'made';
   readonly ifTaken: UniqueThen;
   /** Once this is aborted, no write of the task begins. Unlike the signal of a call, it lets submits share a transaction. */

@@ -1,5 +1,5 @@
 import { type EncodedTask, specBytes, TaskStore } from '@reeve/task-store';
-import { hasSerialKey, type Layout, type NewTask, type TaskId } from '@reeve/tasks';
+import { hasSerialKey, type Layout, type LinkedTask, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { translateError } from '../connection/translate-error.ts';
@@ -38,7 +38,7 @@ export class TaskWriter {
     this.#layout = layout;
   }
 
-  write(tasks: readonly NewTask[], options: CallOptions): Promise<Duplicates> {
+  write(tasks: readonly LinkedTask[], options: CallOptions): Promise<Duplicates> {
     const [task] = tasks;
     const hasOwnLimits = options.signal !== undefined || options.timeoutMs !== undefined;
     // Serial tasks are ordered by their transactions.
@@ -86,7 +86,7 @@ export class TaskWriter {
   }
 
   /** @param doubtfulTries the number of earlier writes of these tasks whose outcome is unknown */
-  async #writeAlone(tasks: readonly NewTask[], options: CallOptions, doubtfulTries: number): Promise<Duplicates> {
+  async #writeAlone(tasks: readonly LinkedTask[], options: CallOptions, doubtfulTries: number): Promise<Duplicates> {
     let tries = doubtfulTries;
     const existing = await this.#connection.run((client, request) => {
       tries += 1;
@@ -99,9 +99,9 @@ export class TaskWriter {
 }
 
 /** @throws ReeveError `invalid_task` */
-export function encodeTask({ taskId, spec }: NewTask): EncodedTask {
+export function encodeTask({ taskId, spec, page }: LinkedTask): EncodedTask {
   try {
-    return { taskId, spec, data: specBytes(taskId, spec) };
+    return { taskId, spec, page, data: specBytes(taskId, spec) };
   } catch (error) {
     throw translateError(error, '');
   }

@@ -101,6 +101,6 @@ function selfJoinError({ spec }: UniqueTask, { taskId }: Placed): ReeveError {
 }
 
 function place(placed: Map<TaskId, Placed>, taskId: TaskId, outcome: UniqueOutcome | undefined): void {
-  if (outcome?.kind === 'submitted') placed.set(taskId, { taskId, how: 'submitted' });
+  if (outcome?.kind === 'submitted') placed.set(taskId, { taskId, how: outcome.isUnlinked ? 'found' : 'submitted' });
   if (outcome?.kind === 'taken') placed.set(taskId, { taskId: outcome.by, how: 'joined' });
 }

@@ -9,7 +9,7 @@ export interface Retried {
   readonly freshRun?: number;
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
   readonly finishedZxid?: number;
-  /** For the task of a step: the last run that its workflow finished while this task had not succeeded. */
+  /** Written only by version 1.2, for the task of a step: the last run that its workflow finished while this task had not succeeded. */
   readonly failedInRun?: number;
   /** The run of the workflow or durable parent for which this task was retried. */
   readonly resumedBy?: { readonly taskId: string; readonly redriven: number };

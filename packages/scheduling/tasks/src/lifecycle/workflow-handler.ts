@@ -101,6 +101,13 @@ export function hasBranchingVersion(task: HandlerCall): boolean {
   return version === BRANCHING_VERSION || listSteps(task).some((step) => hasBranchingVersion(read(step, 'task') ?? {}));
 }
 
+/** Whether this is a workflow with a clean-up or undo step of its own. */
+export function hasCleanUpSteps(task: HandlerCall): boolean {
+  return listSteps(task).some(
+    (step) => (read(step, 'run') ?? 'succeeded') !== 'succeeded' || read(step, 'undoes') !== undefined,
+  );
+}
+
 function listSteps(task: HandlerCall): readonly unknown[] {
   const steps = isWorkflow({ work: task }) ? read(read(task.payload, 'workflow'), 'steps') : undefined;
   return typeof steps === 'object' ? Object.values({ ...steps }) : [];

@@ -18,6 +18,8 @@ export interface TaskRequirements extends WorkerDemands {
   readonly isWorkflow?: true;
   /** A durable task that has begun. A plain fallback handler cannot continue it. */
   readonly hasJournal?: true;
+  /** A parent with a family record. A worker of an earlier release would submit children without recording them. */
+  readonly hasLinks?: true;
   readonly repeat: TaskSpec['repeat'];
   /**
    * Whether it may be queued at a worker before a slot is free. At-most-once tasks, and tasks with concurrency keys, resources, a large payload or a
@@ -74,6 +76,7 @@ export function runsOnce({ handlers, onceHandlers }: WorkerRecord, { handler, is
 export function runsWork(record: WorkerRecord, requirements: TaskRequirements): boolean {
   const { queue, handler, feature, isWorkflow, hasJournal } = requirements;
   if (!record.queues.includes(queue) || (feature !== undefined && !hasFeature(record, feature))) return false;
+  if (requirements.hasLinks && !hasFeature(record, 'families')) return false;
   if (handler === undefined) return record.runs.includes('commands');
   if (record.workflows === 'run' && isWorkflow === true) return true;
   if (!record.runs.includes('handlers')) return false;

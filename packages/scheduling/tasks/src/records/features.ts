@@ -12,6 +12,7 @@ export type Feature =
   | 'durable'
   | 'durable_fallback'
   | 'fairness'
+  | 'families'
   | 'history'
   | 'keep_order'
   | 'kept_keys'
@@ -29,6 +30,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
   'deadlines',
   'durable',
   'fairness',
+  'families',
   'history',
   'keep_order',
   'kept_keys',
@@ -44,6 +46,7 @@ export const WORKER_FEATURES: readonly Feature[] = [
   'blobs',
   'branching',
   'durable',
+  'families',
   'keep_order',
   'shards',
   'undo_steps',

@@ -28,16 +28,16 @@ export type PathKind =
   | { readonly kind: 'worker' | 'assignments' | 'progress'; readonly workerId: string }
   | { readonly kind: 'assignment'; readonly workerId: string; readonly taskId: TaskId };
 
-/** A task's folder of steps, signals or streams, or a znode in it. */
+/** A task's znode below one of `JOURNAL_FOLDERS`, or a child of that. */
 export interface JournalPath {
-  readonly kind: 'steps' | 'signals' | 'streams';
+  readonly kind: (typeof JOURNAL_FOLDERS)[number];
   readonly taskId: TaskId;
   /** Undefined for the folder itself. */
   readonly child: string | undefined;
 }
 
-/** The bucketed folders that hold a folder per task. Their buckets are created on first use. */
-export const JOURNAL_FOLDERS = ['steps', 'signals', 'streams'] as const;
+/** The bucketed folders in which only some tasks have a znode. Their buckets are created on first use. */
+export const JOURNAL_FOLDERS = ['steps', 'signals', 'streams', 'links', 'requests'] as const;
 
 /** The bucketed folders whose children are named by task id. */
 export const BUCKET_FOLDERS = ['tasks', 'statuses', 'retries', 'cancels', 'checkpoints'] as const;
@@ -67,6 +67,8 @@ export class Layout {
   readonly steps: string;
   readonly signals: string;
   readonly streams: string;
+  readonly links: string;
+  readonly requests: string;
   /** Holds the audit log of signals. Its children are the inboxes. */
   readonly signalAudit: string;
   readonly progress: string;
@@ -103,6 +105,8 @@ export class Layout {
     this.steps = `${root}/steps`;
     this.signals = `${root}/signals`;
     this.streams = `${root}/streams`;
+    this.links = `${root}/links`;
+    this.requests = `${root}/requests`;
     this.signalAudit = `${root}/signal-audit`;
     this.progress = `${root}/progress`;
     this.uniques = `${root}/uniques`;
@@ -151,6 +155,16 @@ export class Layout {
   /** The head of a task's streams. Its children are the sealed pages and the published state. */
   streamsOf(taskId: TaskId): string {
     return `${this.streams}/${bucketOf(taskId)}/${taskId}`;
+  }
+
+  /** The family record of a workflow or durable task. Its children are the pages. */
+  linksOf(taskId: TaskId): string {
+    return `${this.links}/${bucketOf(taskId)}/${taskId}`;
+  }
+
+  /** A `FamilyRequest` about a task. */
+  request(taskId: TaskId): string {
+    return `${this.requests}/${bucketOf(taskId)}/${taskId}`;
   }
 
   published(taskId: TaskId): string {
@@ -232,7 +246,7 @@ export class Layout {
     return name === undefined ? undefined : workerId;
   }
 
-  /** Parses a path below `steps`, `signals` or `streams`. Returns undefined for buckets and unrelated paths. */
+  /** Parses a path below one of `JOURNAL_FOLDERS`. Returns undefined for buckets and unrelated paths. */
   locateJournal(path: string): JournalPath | undefined {
     const kind = JOURNAL_FOLDERS.find((folder) => path.startsWith(this[folder]));
     if (kind === undefined) return undefined;

@@ -1,0 +1,136 @@
+import type { FamilyEntry, FamilyRecord, StepFailure, TaskId } from '@reeve/tasks';
+import { type Diagnostics, readKeyStep } from '@reeve/workflows';
+import type { Suspender } from '../durable/suspender.ts';
+import type { RetryingRequester } from './retrying-requester.ts';
+
+/** Why a step, or one of its items, has failed. */
+export interface TaskFailure {
+  readonly kind: 'failed';
+  readonly key: string;
+  readonly taskId?: TaskId;
+  readonly message: string;
+  readonly started: boolean;
+  readonly diagnostics?: Diagnostics | undefined;
+  /** Set if the workflow has stopped the task, so that `failuresMax` does not tolerate it. */
+  readonly isStopped?: boolean;
+}
+
+export function failedToStart(key: string, message: string): TaskFailure {
+  return { kind: 'failed', key, message, started: false, diagnostics: { error: message } };
+}
+
+/** Ten thousand items can fail in the same way, so only the first failure of a step is recorded in full. */
+const FIRST_MESSAGE_CHARACTERS_MAX = 4_000;
+const MESSAGE_CHARACTERS_MAX = 100;
+
+export interface RunLogOptions {
+  readonly record: FamilyRecord;
+  readonly requester: RetryingRequester;
+  readonly suspender?: Suspender | undefined;
+}
+
+/**
+ * Adds the entries of one attempt to its workflow's record. An entry shares the transaction of a submit in the same turn of
+ * the event loop, so a chain of steps takes no write of its own.
+ */
+export class RunLog {
+  /** Includes the entries that are not written yet. */
+  readonly record: FamilyRecord;
+  readonly #options: RunLogOptions;
+  /** Those of this run, by key. */
+  readonly #failures = new Map<string, StepFailure>();
+  #unsent: FamilyEntry[] = [];
+  #flushing: Promise<void> | undefined;
+  #required: Promise<void> | undefined;
+
+  constructor(options: RunLogOptions) {
+    this.#options = options;
+    this.record = options.record;
+    for (const entry of this.record.entries)
+      if (entry.kind === 'failure' && entry.run === this.record.run) this.#failures.set(entry.key, entry);
+  }
+
+  /** Adds an entry that a replay would add again if it were lost. */
+  add(entry: FamilyEntry): void {
+    this.record.add(entry);
+    this.#enqueue([entry]);
+  }
+
+  /** Adds an entry that has to be stored before any step builds on it. Resolves when it is. */
+  save(entry: FamilyEntry): Promise<void> {
+    this.record.add(entry);
+    const written = Promise.all([this.#required, this.#write([...this.#unsent.splice(0), entry])]).then(() => {
+      if (this.#required === written) this.#required = undefined;
+    });
+    // The workflow learns of a failure from `saved()`.
+    written.catch(() => undefined);
+    this.#required = written;
+    return written;
+  }
+
+  /** Resolves when the entries of all calls of `save` so far are stored. */
+  saved(): Promise<void> | undefined {
+    return this.#required;
+  }
+
+  /** Resolves when all entries are stored. */
+  async close(): Promise<void> {
+    await Promise.all([this.#required, this.#flushing, this.#write(this.#unsent.splice(0))]);
+  }
+
+  /** Lets a request carry the entries that are not written yet. They are written on their own if it fails. */
+  async sendWith<T>(send: (entries: readonly FamilyEntry[]) => Promise<T>): Promise<T> {
+    const entries = this.#unsent.splice(0);
+    try {
+      return await send(entries);
+    } catch (error) {
+      this.#enqueue(entries);
+      throw error;
+    }
+  }
+
+  hasFailure(step: string): boolean {
+    return this.record.list('failure', step).at(-1)?.run === this.record.run;
+  }
+
+  findFailure(key: string): TaskFailure | undefined {
+    const stored = this.#failures.get(key);
+    if (stored === undefined) return undefined;
+    const { step: _, run: __, ...failure } = stored;
+    return { diagnostics: { error: failure.message }, ...failure, kind: 'failed' };
+  }
+
+  /** Records a failure that a replay could not read from a task of the workflow. */
+  saveFailure(failure: TaskFailure): TaskFailure {
+    const { diagnostics, message, ...rest } = failure;
+    const step = readKeyStep(failure.key);
+    const details = this.hasFailure(step)
+      ? { message: message.slice(0, MESSAGE_CHARACTERS_MAX) }
+      : {
+          message: message.slice(0, FIRST_MESSAGE_CHARACTERS_MAX),
+          diagnostics: { ...diagnostics, error: diagnostics?.error?.slice(0, FIRST_MESSAGE_CHARACTERS_MAX) },
+        };
+    const entry: StepFailure = { ...rest, ...details, kind: 'failure', step, run: this.record.run };
+    this.#failures.set(entry.key, entry);
+    void this.save(entry);
+    return failure;
+  }
+
+  #enqueue(entries: readonly FamilyEntry[]): void {
+    const isScheduled = this.#unsent.length > 0;
+    this.#unsent.push(...entries);
+    if (isScheduled || entries.length === 0) return;
+    const flush = async () => {
+      await new Promise(setImmediate);
+      await this.#write(this.#unsent.splice(0));
+    };
+    const { suspender } = this.#options;
+    this.#flushing = Promise.all([this.#flushing, suspender?.work(flush) ?? flush()]).then(() => undefined);
+    // The workflow learns of a failure from `close()`.
+    this.#flushing.catch(() => undefined);
+  }
+
+  async #write(entries: readonly FamilyEntry[]): Promise<void> {
+    if (entries.length > 0) await this.#options.requester.request({ do: 'record', entries });
+  }
+}

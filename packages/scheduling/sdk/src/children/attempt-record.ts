@@ -1,0 +1,60 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { FamilyStore, type PageWriter, readFamilyTask, writePages } from '@reeve/task-store';
+import type { FamilyEntry, FamilyRecord, RecordPage, TaskId } from '@reeve/tasks';
+import { type FamilySession, shareScan } from '../families/family-session.ts';
+import { unknownTaskError } from '../results/task-result.ts';
+
+interface Attempt {
+  readonly taskId: TaskId;
+  readonly attempt?: number | undefined;
+  /** Aborted when the attempt ends. */
+  readonly signal: AbortSignal;
+}
+
+/** The family record of a workflow or durable task, for one of its attempts. Its requests last as long as the attempt. */
+export class AttemptRecord {
+  /** As the attempt has found it. A workflow adds its own entries. */
+  readonly record: FamilyRecord;
+  readonly #session: FamilySession;
+  readonly #writer: PageWriter;
+  readonly #signal: AbortSignal;
+
+  private constructor(
+    session: FamilySession,
+    opened: { record: FamilyRecord; writer: PageWriter },
+    signal: AbortSignal,
+  ) {
+    this.record = opened.record;
+    this.#session = session;
+    this.#writer = opened.writer;
+    this.#signal = signal;
+  }
+
+  /** Creates the record if there is none. @throws ReeveError */
+  static async open(session: FamilySession, { taskId, attempt = 1, signal }: Attempt): Promise<AttemptRecord> {
+    const toTarget = shareScan(session);
+    const open = async (client: Coordination, request: RequestOptions) => {
+      // This worker's server may not have seen the last writes of the previous attempt.
+      const [, parent] = await Promise.all([
+        client.sync(session.layout.root, request),
+        readFamilyTask(toTarget(client), taskId, request),
+      ]);
+      if (parent === undefined) throw unknownTaskError(taskId);
+      return new FamilyStore(toTarget(client)).open(parent, { ...request, isFirstAttempt: attempt === 1 });
+    };
+    const opened = await session.connection.run(open, { signal, timeoutMs: Number.POSITIVE_INFINITY });
+    return new AttemptRecord(session, opened, signal);
+  }
+
+  /** Splits entries into pages. Pages sort in the order of the calls, whenever they are written. */
+  toPages(entries: readonly FamilyEntry[]): readonly RecordPage[] {
+    return this.#writer.toPages(entries);
+  }
+
+  async write(pages: readonly RecordPage[]): Promise<void> {
+    if (pages.length === 0) return;
+    const { connection, layout } = this.#session;
+    const options = { signal: this.#signal, timeoutMs: Number.POSITIVE_INFINITY };
+    await connection.run((client, request) => writePages({ client, layout }, pages, request), options);
+  }
+}

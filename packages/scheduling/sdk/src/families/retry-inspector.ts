@@ -1,0 +1,247 @@
+import { eachLimited, ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import {
+  type Family,
+  FamilyStore,
+  type FamilyTask,
+  listPredecessors,
+  readFamilyOutlines,
+  readFamilyTask,
+  requireResumable,
+  TaskStoreError,
+} from '@reeve/task-store';
+import { type HandlerCall, hasUndoSteps, isSettledChild, listOwnTasks, type TaskId } from '@reeve/tasks';
+import { findCleanUpSteps } from '@reeve/tasks/journal';
+import type { Workflow } from '@reeve/workflows';
+import type { CallOptions } from '../connection/call.ts';
+import { ReeveError } from '../reeve-error.ts';
+import type { CleanUpStep } from '../results/task-handle.ts';
+import { type FamilySession, shareScan } from './family-session.ts';
+
+const CLEAN_UPS_MAX = 100;
+const NAMED_MAX = 10;
+const READS_IN_FLIGHT = 16;
+
+/** Ignores that another client has retried or deleted a task. */
+export const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
+
+/** What the retry of a workflow changes. */
+export interface WorkflowChanges {
+  /** The steps that start over. */
+  readonly resetSteps?: readonly string[] | undefined;
+  /** The corrected definition. */
+  readonly workflow?: Workflow | undefined;
+}
+
+/** A task that a retry resumes under its own id. */
+export interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run'> {
+  readonly hasKey: boolean;
+  /**
+   * `primary`: the primary retries it before its parent runs. `workflow`: a workflow above it asks for that when it reaches
+   * the step. `maybe`: that step may start over instead, because a step before it runs again.
+   */
+  readonly by: 'primary' | 'workflow' | 'maybe';
+}
+
+/** What a retry would find. */
+export interface Inspection {
+  /** Without the root. */
+  readonly resumed: readonly ResumedTask[];
+  /** The hand-written clean-up steps that it would pass. */
+  readonly cleanUps: readonly CleanUpStep[];
+  /** Why it would repeat or build on work that it must not. */
+  readonly refusal: Error | undefined;
+}
+
+interface Findings {
+  readonly children: readonly (Pick<ResumedTask, 'by'> & { readonly task: FamilyTask })[];
+  readonly cleanUps: readonly string[];
+  readonly refusal?: Error | undefined;
+}
+
+const NOTHING: Findings = { children: [], cleanUps: [] };
+
+/** Follows the records from a finished task to all descendants that its retry resumes. It writes nothing. */
+export class RetryInspector {
+  readonly toTarget: ReturnType<typeof shareScan>;
+  readonly #session: FamilySession;
+
+  /** Use one instance per operation. */
+  constructor(session: FamilySession) {
+    this.#session = session;
+    this.toTarget = shareScan(session);
+  }
+
+  /** Returns undefined for a task that is not in the tree. @throws ReeveError `task_not_finished` */
+  readRoot(taskId: TaskId, options: CallOptions): Promise<FamilyTask | undefined> {
+    const { connection, layout } = this.#session;
+    return connection.run(async (client, request) => {
+      const [, task] = await Promise.all([
+        client.sync(layout.root, request),
+        readFamilyTask({ client, layout }, taskId, request),
+      ]);
+      if (task === undefined || task.finishedZxid !== undefined) return task;
+      if (await client.exists(layout.task(taskId), request))
+        throw new TaskStoreError({ code: 'task_not_finished', taskId });
+      return undefined;
+    }, options);
+  }
+
+  readFamily(parent: FamilyTask, options: CallOptions): Promise<Family> {
+    return this.#run((client, request) => new FamilyStore(this.toTarget(client)).read(parent, request), options);
+  }
+
+  /** Returns none for a task that is not in the tree. @throws ReeveError `task_not_finished` */
+  async findCleanUps(taskId: TaskId, options: CallOptions): Promise<readonly CleanUpStep[]> {
+    const root = await this.readRoot(taskId, options);
+    return root === undefined ? [] : (await this.inspect(root, {}, options)).cleanUps;
+  }
+
+  async inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
+    const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
+    let refusal: Error | undefined;
+    for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
+      const found: Findings[] = [];
+      await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by }]) => {
+        const own = task === root ? changes : {};
+        found[at] = await this.#run((client, request) => this.#examine(client, { task, by, ...own }, request), options);
+      });
+      const next: Findings['children'][number][] = [];
+      for (const [at, { task: parent, by }] of parents.entries()) {
+        const findings = found[at] as Findings;
+        if (by !== 'maybe') refusal ??= findings.refusal;
+        cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
+        // Deleting and resubmitting ids can form a cycle.
+        for (const child of findings.children.filter(
+          ({ task }) => task.taskId !== root.taskId && !resumed.has(task.taskId),
+        )) {
+          const { taskId, run, spec, kind } = child.task;
+          const how = by === 'primary' || child.by === 'maybe' ? child.by : by;
+          resumed.set(taskId, { taskId, run, hasKey: spec.unique !== undefined, by: how });
+          if (kind !== 'plain') next.push({ task: child.task, by: how });
+        }
+      }
+      parents = next;
+    }
+    const undo = await this.#run((client, request) => this.#findUndo(client, root, request), options);
+    return { resumed: [...resumed.values()], cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX), refusal };
+  }
+
+  async #examine(
+    client: Coordination,
+    { task, by, ...changes }: Findings['children'][number] & WorkflowChanges,
+    request: RequestOptions,
+  ): Promise<Findings> {
+    if (task.kind === 'plain') return NOTHING;
+    const target = this.toTarget(client);
+    // An outline lacks the definition of a large workflow.
+    const parent = task.kind === 'workflow' ? await readFamilyTask(target, task.taskId, request) : task;
+    if (parent?.run !== task.run) return NOTHING;
+    const family = await new FamilyStore(target).read(parent, request);
+    const findings = await (parent.kind === 'workflow'
+      ? this.#examineWorkflow(client, { parent, family, ...changes }, request)
+      : this.#examineDurable(client, { parent, family, by }, request));
+    for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
+      const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
+      if (refusal !== undefined) return { ...findings, refusal };
+    }
+    return findings;
+  }
+
+  async #examineDurable(
+    client: Coordination,
+    { parent, family, by }: { readonly parent: FamilyTask; readonly family: Family; readonly by: ResumedTask['by'] },
+    request: RequestOptions,
+  ): Promise<Findings> {
+    const families = new FamilyStore(this.toTarget(client));
+    const { children, entries } = await families.listResumed({ parent, family, run: parent.run + 1 }, request);
+    // A workflow may start the task over with another payload. Otherwise it checks this when it reaches the step.
+    const early = by === 'primary' ? children.find(({ undoneStep }) => undoneStep !== undefined) : undefined;
+    return {
+      children: children.map((task) => ({ task, by: 'primary' })),
+      cleanUps: findCleanUpSteps(entries),
+      refusal: early && undoneWorkError(parent.taskId, early),
+    };
+  }
+
+  async #examineWorkflow(
+    client: Coordination,
+    {
+      parent,
+      family,
+      resetSteps,
+      ...changes
+    }: { readonly parent: FamilyTask; readonly family: Family } & WorkflowChanges,
+    request: RequestOptions,
+  ): Promise<Findings> {
+    const { findPassedCleanUps, findStepStates, readStoredRun } = await import('@reeve/workflows');
+    const stored = readStoredRun(parent.spec.work)?.workflow;
+    if (stored === undefined) return NOTHING;
+    const record = family.record.toRetried(resetSteps);
+    const tasks = await this.#readTasks(client, family, request);
+    const children = [...findStepStates(changes.workflow ?? stored, record).values()].flatMap((state) => {
+      return (state.end === undefined ? state.tasks : []).flatMap(({ taskId }) => {
+        const task = tasks.get(taskId);
+        const isResumed = task?.status !== undefined && task.kind !== 'plain' && !isSettledChild(task.status);
+        return isResumed ? [{ task, by: state.isReached ? ('workflow' as const) : ('maybe' as const) }] : [];
+      });
+    });
+    return { children, cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))) };
+  }
+
+  /** The retry of a workflow starts an undone step over. Retried by its own id, the step would keep the reversed work. */
+  async #findUndo(client: Coordination, task: FamilyTask, request: RequestOptions): Promise<readonly CleanUpStep[]> {
+    const { taskId, kind, spec } = task;
+    const target = this.toTarget(client);
+    const parent = spec.parent && kind !== 'plain' ? await readFamilyTask(target, spec.parent, request) : undefined;
+    if (parent?.status === undefined || !hasUndoSteps(parent.spec.work as HandlerCall)) return [];
+    const { findUndoOfTask, readStoredRun } = await import('@reeve/workflows');
+    const run = readStoredRun(parent.spec.work);
+    const family = await new FamilyStore(target).read(parent, request);
+    const tasks = await this.#readTasks(client, family, request);
+    const step =
+      run && findUndoOfTask(run.workflow, family.record, { taskId, hasBegun: (id) => hasBegun(tasks.get(id)) });
+    return step === undefined ? [] : [{ taskId: parent.taskId, step }];
+  }
+
+  async #readTasks(
+    client: Coordination,
+    { record }: Family,
+    request: RequestOptions,
+  ): Promise<Map<TaskId, FamilyTask>> {
+    const tasks = await readFamilyOutlines(this.toTarget(client), listOwnTasks(record.entries), request);
+    return new Map(tasks.map((task) => [task.taskId, task]));
+  }
+
+  #run<T>(work: (client: Coordination, request: RequestOptions) => Promise<T>, options: CallOptions): Promise<T> {
+    return this.#session.connection.run(work, options);
+  }
+}
+
+function hasBegun(task: FamilyTask | undefined): boolean {
+  return task !== undefined && (task.status?.attempts !== 0 || task.run > 0);
+}
+
+function toRefusal(error: unknown): Error {
+  if (!(error instanceof TaskStoreError) || error.facts.code !== 'task_not_resumable') throw error;
+  return new ReeveError({ code: error.facts.code, taskId: error.facts.taskId }, error.message, { cause: error });
+}
+
+/** Children are retried before their parent runs, and keep their payload. This one could print a ticket for a released seat. */
+function undoneWorkError(taskId: TaskId, child: { readonly taskId: TaskId; readonly undoneStep?: string }): ReeveError {
+  return new ReeveError(
+    { code: 'task_not_resumable', taskId },
+    `Task ${taskId} cannot resume, because its child ${child.taskId} would build on the step ${JSON.stringify(child.undoneStep)}, which was undone. To start over, retry the task with \`fresh\` (--fresh). If the child does not need that step, retry the child first.`,
+  );
+}
+
+/** Explains the clean-up steps that the retry of a task has passed. */
+export function describeCleanUps(root: TaskId, cleanUps: readonly CleanUpStep[]): string {
+  const names = cleanUps.slice(0, NAMED_MAX).map(({ taskId, step }) => {
+    const name = JSON.stringify(step.slice(0, 200));
+    return taskId === root ? name : `${name} of task ${taskId}`;
+  });
+  const list = `${names.join(', ')}${cleanUps.length > NAMED_MAX ? ' and more' : ''}`;
+  const subject = cleanUps.length === 1 ? `The clean-up step ${list} has` : `The clean-up steps ${list} have`;
+  return `${subject} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them. To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`;
+}

@@ -1,0 +1,300 @@
+/*
+ * Everything that is known about the families of version 1.2, which have no record. Their children are found by their ids.
+ * A workflow kept facts about its steps in markers and in its checkpoint. The retry of a nested workflow was a new task,
+ * whose `resumes` lists the runs of its predecessors; a record numbers those runs -1, -2 and so on, from the newest.
+ */
+
+import { isRecord, tryParseJson } from '@reeve/base';
+import type { RequestOptions } from '@reeve/client';
+import {
+  type ChildLink,
+  decodeJournal,
+  type FamilyEntry,
+  findValue,
+  isTaskId,
+  isWorkflow,
+  type Layout,
+  listOwnTasks,
+  type RunHalt,
+  type StepFailure,
+  type TaskId,
+  type TaskSpec,
+} from '@reeve/tasks';
+import { listFolders } from '../journal-folders.ts';
+import { writeMulti } from '../multi-write.ts';
+import { OldProcesses } from '../old-processes.ts';
+import { readJournal } from '../read-journal.ts';
+import { readAll, toRecordResult } from '../read-records.ts';
+import { RerunStore } from '../rerun-store.ts';
+import type { GuardedOptions } from '../run-guard.ts';
+import { TaskChangesStore } from '../task-changes-store.ts';
+import { TaskStoreError } from '../task-store-error.ts';
+import { childId, type Parent } from './child-id.ts';
+import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
+import type { IdScan } from './id-scan.ts';
+
+const JOIN_MARKER = '~joined-for-';
+const FACT_MARKER = /^~(tolerated|items_[\da-f]+)-(\d+)-(.+)$/;
+const WAIT_NAME = /^(\S+)(?: \(retry (\d+)\))?$/;
+/** In the failures of a checkpoint, the index of a step as a whole. */
+const WHOLE_STEP = -1;
+
+export interface AdoptionTarget extends Target {
+  readonly scan: IdScan;
+}
+
+/** A run of a workflow or of a predecessor, with its number in the record. */
+interface Run extends Parent {
+  readonly number: number;
+}
+
+interface Marker {
+  readonly owner: TaskId;
+  readonly path: string;
+  readonly name: string;
+}
+
+interface Checkpoint extends Partial<Pick<RunHalt, 'run' | 'cause'>> {
+  readonly failures?: {
+    readonly run: number;
+    readonly steps: readonly { step: string; failure: Omit<StepFailure, 'step'>; indexes: readonly number[] }[];
+  };
+}
+
+/** Infers the record of a parent that has none. Writes nothing. */
+export function inferEntries(
+  target: AdoptionTarget,
+  parent: FamilyTask,
+  options?: RequestOptions,
+): Promise<readonly FamilyEntry[]> {
+  return parent.kind === 'workflow' ? inferSteps(target, parent, options) : inferChildren(target, parent, options);
+}
+
+/** The failed tasks whose work a nested workflow continues. A root has none, or a submitter could read any workflow. */
+export function listPredecessors(spec: TaskSpec): readonly TaskId[] {
+  return [...new Set(readResumes(spec).map(({ taskId }) => taskId))];
+}
+
+/** Returns the payload of a workflow with the predecessors of the stored task, if any, in place of its own. */
+export function withPredecessorsOf(stored: TaskSpec | undefined, payload: unknown): unknown {
+  if (!isRecord(payload)) return payload;
+  const { resumes: _, ...rest } = payload;
+  const resumes = stored === undefined ? [] : readResumes(stored);
+  return resumes.length === 0 ? rest : { ...rest, resumes };
+}
+
+/**
+ * Starts steps over in the only way that a worker of version 1.2 understands: by deleting what they have left. Idempotent.
+ *
+ * @throws TaskStoreError `task_not_finished`, before it changes anything
+ */
+export async function forgetSteps(
+  target: AdoptionTarget,
+  { workflow, steps }: { readonly workflow: FamilyTask; readonly steps: readonly string[] },
+  options: GuardedOptions,
+): Promise<void> {
+  const { client, layout, scan } = target;
+  const { guard: _, ...request } = options;
+  const isForgotten = (key = '') => steps.includes(key.replace(/\[.*/, ''));
+  const entries = await inferSteps(target, workflow, request);
+  const taskIds = listOwnTasks(entries.filter((entry) => entry.kind === 'child' && isForgotten(entry.key)));
+  const changes = new TaskChangesStore(client, layout);
+  const [needed] = await changes.findNeeded(taskIds, request);
+  if (needed !== undefined) throw new TaskStoreError({ code: 'task_not_finished', taskId: needed });
+  // Without their parents, a bulk retry could not tell that their children belong to an earlier run.
+  const deleted = new Set(taskIds);
+  const candidates = new Set((await Promise.all(taskIds.map((id) => scan.listCandidates(id, request)))).flat());
+  const reruns = (await readFamilyOutlines(target, [...candidates], request)).flatMap(({ taskId, spec: { parent } }) =>
+    parent !== undefined && deleted.has(parent) ? [{ taskId: parent, original: taskId }] : [],
+  );
+  await new RerunStore(client, layout).mark(reruns, request);
+  const markers = await listMarkers(target, listRuns(workflow), request);
+  const joins = await readJoins(target, markers, request);
+  const items = [
+    ...markers.filter(({ name }) => isForgotten(FACT_MARKER.exec(name)?.[3])),
+    ...joins.filter(({ key }) => isForgotten(key)),
+  ];
+  await writeMulti(client, { items, toParts: ({ path }) => [{ op: 'delete', path }] }, request);
+  await changes.remove(taskIds, { ...options, isRerun: true });
+}
+
+/**
+ * A durable task gets its record with its first child. If it began on a later release, only a worker of version 1.2 can
+ * have given it a child without one. Should that worker be gone, the next replay records the child.
+ */
+async function inferChildren(
+  target: AdoptionTarget,
+  parent: FamilyTask,
+  options?: RequestOptions,
+): Promise<readonly FamilyEntry[]> {
+  const { client, layout, scan } = target;
+  const [stored] = await readAll(client, [layout.stepsOf(parent.taskId)], options);
+  const journal = findValue(toRecordResult('journal', stored, decodeJournal));
+  const isRecent = journal?.hasSchema !== undefined;
+  if (isRecent && (await new OldProcesses('families').readWorkers(client, layout, options)).size === 0) return [];
+  const candidates = await readFamilyOutlines(target, await scan.listCandidates(parent.taskId, options), options);
+  return candidates
+    .filter(({ spec }) => spec.parent === parent.taskId && spec.attached !== undefined)
+    .map(({ taskId, znode }) => {
+      const isCurrent = journal !== undefined && znode.stat.czxid > (parent.journalZxid ?? 0);
+      return { kind: 'child', key: taskId, taskId, run: isCurrent ? journal.firstRun : -1 };
+    });
+}
+
+async function inferSteps(
+  target: AdoptionTarget,
+  workflow: FamilyTask,
+  options?: RequestOptions,
+): Promise<readonly FamilyEntry[]> {
+  const runs = listRuns(workflow);
+  const markers = await listMarkers(target, runs, options);
+  const [children, joins, waits, checkpoint] = await Promise.all([
+    listCandidates(target, { workflow, runs }, options).then((ids) => readFamilyOutlines(target, ids, options)),
+    readJoins(target, markers, options).then((joins) => linkJoins(target, { joins, runs }, options)),
+    inferWaits(target, runs, options),
+    readCheckpoint(target, workflow, options),
+  ]);
+  const links = children.flatMap((child) => linkChild(child, { runs, current: workflow.run }) ?? []);
+  const facts = markers.flatMap((marker) => toFact(marker, runs) ?? []);
+  return [...links, ...joins, ...facts, ...waits, ...checkpoint].sort((a, b) => a.run - b.run);
+}
+
+function readResumes(spec: TaskSpec): readonly Parent[] {
+  const { resumes } = spec.parent !== undefined && isWorkflow(spec) ? readPayload(spec) : {};
+  return Array.isArray(resumes) ? resumes.filter((run) => isRecord(run) && isTaskId(String(run.taskId))) : [];
+}
+
+function readPayload({ work }: TaskSpec): Readonly<Record<string, unknown>> {
+  return work.kind === 'handler' && isRecord(work.payload) ? work.payload : {};
+}
+
+function listRuns({ taskId, run, spec }: FamilyTask): readonly Run[] {
+  const own = Array.from({ length: run + 1 }, (_, redriven) => ({ taskId, redriven, number: redriven }));
+  return [...readResumes(spec).map((one, at, all) => ({ ...one, number: at - all.length })), ...own];
+}
+
+function findRun(runs: readonly Run[], taskId: string | undefined, redriven: number | undefined): number | undefined {
+  return runs.find((run) => run.taskId === taskId && run.redriven === redriven)?.number;
+}
+
+/** The keys of items are unknown, so only a workflow with `each` needs the list of all tasks. */
+async function listCandidates(
+  { scan }: AdoptionTarget,
+  { workflow, runs }: { readonly workflow: FamilyTask; readonly runs: readonly Run[] },
+  options?: RequestOptions,
+): Promise<readonly TaskId[]> {
+  const definition = readPayload(workflow.spec).workflow;
+  const steps = isRecord(definition) && isRecord(definition.steps) ? Object.entries(definition.steps) : [];
+  if (steps.length > 0 && steps.every(([name, step]) => name !== 'hosts' && isRecord(step) && step.each === undefined))
+    return runs.flatMap((run) => steps.map(([key]) => childId(run, { key })));
+  const owners = [...new Set(runs.map(({ taskId }) => taskId))];
+  return [...new Set((await Promise.all(owners.map((owner) => scan.listCandidates(owner, options)))).flat())];
+}
+
+/** The tags of a task name its step and item. Its id confirms them, and tells the run. */
+function linkChild(
+  { taskId, spec: { parent, tags = {} }, run: taskRun, retried }: FamilyTask,
+  { runs, current }: { readonly runs: readonly Run[]; readonly current: number },
+): ChildLink | undefined {
+  const steps = [tags['reeve.step'], tags.step].filter((step) => step !== undefined);
+  const items = [tags['reeve.item'], tags.item].filter((item) => item !== undefined);
+  for (const key of steps.flatMap((step) => [step, ...items.map((item) => `${step}[${item}]`)])) {
+    const submittedIn = runs.find((run) => run.taskId === parent && childId(run, { key }) === taskId)?.number;
+    if (submittedIn === undefined) continue;
+    const resumedIn = findRun(runs, retried?.resumedBy?.taskId, retried?.resumedBy?.redriven) ?? submittedIn;
+    const failedIn = findRun(runs, parent, retried?.failedInRun) ?? Number.NEGATIVE_INFINITY;
+    // A task that was retried by its id after the latest run looks unchanged here, so that the next run notices it.
+    if (failedIn >= current) return { kind: 'child', key, taskId, run: resumedIn, submittedIn };
+    const run = Math.max(resumedIn, failedIn + 1);
+    return { kind: 'child', key, taskId, run, submittedIn, taskRun, ...(run > resumedIn && { retried: true }) };
+  }
+  return undefined;
+}
+
+async function listMarkers(
+  { client, layout }: Target,
+  runs: readonly Run[],
+  options?: RequestOptions,
+): Promise<readonly Marker[]> {
+  const owners = [...new Set(runs.map(({ taskId }) => taskId))];
+  const folders = owners.map((owner) => layout.signalsOf(owner));
+  const listings = await listFolders(client, folders, options);
+  return owners.flatMap((owner, at) => listings[at]?.map((name) => toMarker(layout, owner, name)) ?? []);
+}
+
+function toMarker(layout: Layout, owner: TaskId, name: string): Marker {
+  return { owner, name, path: `${layout.signalsOf(owner)}/${name}` };
+}
+
+function toFact({ owner, name }: Marker, runs: readonly Run[]): FamilyEntry | undefined {
+  const [, fact = '', redriven, step = ''] = FACT_MARKER.exec(name) ?? [];
+  const run = findRun(runs, owner, Number(redriven));
+  if (run === undefined) return undefined;
+  if (fact === 'tolerated') return { kind: 'tolerated', step, run };
+  return { kind: 'list', step, run, digest: fact.slice('items_'.length) };
+}
+
+type Join = Marker & { readonly taskId: TaskId; readonly key: string };
+
+/** The name of such a marker ends with the id that the step's own task would have had. */
+async function readJoins({ client }: Target, all: readonly Marker[], options?: RequestOptions): Promise<Join[]> {
+  const markers = all.filter(({ name }) => name.startsWith(JOIN_MARKER));
+  const paths = markers.map(({ path }) => path);
+  return (await readAll(client, paths, options)).flatMap((result, at) => {
+    const [taskId = '', key = ''] = 'data' in result ? String(result.data).split(' ') : [];
+    return isTaskId(taskId) ? [{ ...(markers[at] as Marker), taskId, key }] : [];
+  });
+}
+
+async function linkJoins(
+  target: Target,
+  { joins, runs }: { readonly joins: readonly Join[]; readonly runs: readonly Run[] },
+  options?: RequestOptions,
+): Promise<readonly ChildLink[]> {
+  const joined = await readFamilyOutlines(target, [...new Set(joins.map(({ taskId }) => taskId))], options);
+  const taskRuns = new Map(joined.map(({ taskId, run }) => [taskId, run]));
+  return joins.flatMap(({ name, taskId, key }) => {
+    const run = runs.find((one) => name === JOIN_MARKER + childId(one, { key }))?.number;
+    const taskRun = taskRuns.get(taskId);
+    return run === undefined || taskRun === undefined
+      ? []
+      : [{ kind: 'child', key, taskId, run, taskRun, joined: true }];
+  });
+}
+
+async function inferWaits(
+  { client, layout }: Target,
+  runs: readonly Run[],
+  options?: RequestOptions,
+): Promise<readonly FamilyEntry[]> {
+  const waits: FamilyEntry[] = [];
+  for (const taskId of new Set(runs.flatMap((run) => (run.number < 0 ? run.taskId : [])))) {
+    for (const { name } of (await readJournal(client, { layout, taskId }, options))?.entries ?? []) {
+      const [, step, redriven = 0] = WAIT_NAME.exec(name) ?? [];
+      const run = findRun(runs, taskId, Number(redriven));
+      if (step !== undefined && run !== undefined) waits.push({ kind: 'wait', step, run, taskId, name });
+    }
+  }
+  return waits;
+}
+
+async function readCheckpoint(
+  { client, layout }: Target,
+  { taskId, run }: FamilyTask,
+  options?: RequestOptions,
+): Promise<readonly FamilyEntry[]> {
+  const [stored] = await readAll(client, [layout.checkpoint(taskId)], options);
+  const raw = stored !== undefined && 'data' in stored ? tryParseJson(stored.data) : undefined;
+  const state = (isRecord(raw) && isRecord(raw.state) ? raw.state : {}) as Checkpoint & { readonly hosts?: unknown };
+  // The checkpoint of a broadcast has a `run` too.
+  const isHalted = state.run === run && state.hosts === undefined;
+  const halt: readonly RunHalt[] = isHalted ? [{ kind: 'halt', run, ...(state.cause && { cause: state.cause }) }] : [];
+  const failures = (state.failures?.run === run ? state.failures.steps : []).flatMap(({ step, failure, indexes }) =>
+    indexes.map((index, at): StepFailure => {
+      const { diagnostics, ...common } = failure;
+      const key = index === WHOLE_STEP ? step : `${step}[${index}]`;
+      return { ...common, ...(at === 0 && diagnostics && { diagnostics }), kind: 'failure', step, key, run };
+    }),
+  );
+  return [...halt, ...failures];
+}

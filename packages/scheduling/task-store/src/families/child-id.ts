@@ -1,0 +1,27 @@
+import { hash } from 'node:crypto';
+import { newTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
+
+/** The task whose attempt submits a child. */
+export interface Parent {
+  readonly taskId: TaskId;
+  /** The run from which the ids of its children derive. */
+  readonly redriven: number;
+}
+
+/** Identifies a child by submit order or by key. */
+export type ChildMark = { readonly nth: number } | { readonly key: string };
+
+/**
+ * Derives the id of a child deterministically, so that a later attempt finds the children of an earlier one. It sorts
+ * after the parent and before tasks submitted later.
+ */
+export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
+  const name = 'key' in mark ? `key ${mark.key}` : `nth ${mark.nth}`;
+  const digest = hash('sha256', `${taskId} ${redriven} ${name}`, 'buffer');
+  return newTaskId(childTime(taskId), digest);
+}
+
+/** The timestamp in the ids of a parent's children. */
+export function childTime(parent: TaskId): number {
+  return taskIdTime(parent) + 1;
+}

@@ -1,0 +1,185 @@
+import type { RequestOptions, TransactionPart } from '@reeve/client';
+import {
+  buildCancellation,
+  type Cancellation,
+  decideStop,
+  type FamilyEntry,
+  FamilyRecord,
+  findRunEnd,
+  isSettledChild,
+  type JournalEntry,
+  listOwnTasks,
+  listUndoneSteps,
+  RecordError,
+  type Stop,
+  type TaskId,
+} from '@reeve/tasks';
+import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
+import { type EntryZnode, readJournalZnodes } from '../read-journal.ts';
+import { readAll } from '../read-records.ts';
+import { type AdoptionTarget, inferEntries, listPredecessors } from './adoption.ts';
+import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
+import { createRecord, type PageWriter, readStoredRecord } from './record-pages.ts';
+
+/** The record of a parent. */
+export interface Family {
+  readonly record: FamilyRecord;
+  /** The children of all its runs, also of those that a fresh retry has discarded. */
+  readonly children: readonly TaskId[];
+  /** Undefined if the record is inferred, and not stored. */
+  readonly writer: PageWriter | undefined;
+}
+
+/** What the retry of a durable task does with its children. */
+export interface ResumedChildren {
+  /** The children to retry, in the order of their submits. */
+  readonly children: readonly FailedChild[];
+  /** The task's journal. */
+  readonly entries: readonly JournalEntry[];
+}
+
+interface FailedChild extends FamilyTask {
+  /** Set if it was submitted after a step that is undone. It would run before that step is repeated. */
+  readonly undoneStep?: string;
+}
+
+export interface StopPlan {
+  /** The descendants to wait for. */
+  readonly unfinished: readonly TaskId[];
+  /** One write for each of them that has no sufficient cancellation request yet. */
+  readonly writes: readonly (readonly TransactionPart[])[];
+}
+
+/** Reads families through their records. */
+export class FamilyStore {
+  readonly #target: AdoptionTarget;
+
+  constructor(target: AdoptionTarget) {
+    this.#target = target;
+  }
+
+  /** Reads the record of a parent, or infers it if there is none. */
+  async read(parent: FamilyTask, options?: RequestOptions): Promise<Family> {
+    const stored = await readStoredRecord(this.#target, parent, options);
+    return toFamily(parent, stored?.entries ?? (await inferEntries(this.#target, parent, options)), stored?.writer);
+  }
+
+  /**
+   * Reads the record for an attempt of its parent, after creating it if there is none. A durable task starts with an empty
+   * one, because its replay submits every child again.
+   */
+  async open(
+    parent: FamilyTask,
+    { isFirstAttempt, ...options }: RequestOptions & { readonly isFirstAttempt: boolean },
+  ): Promise<Family & { readonly writer: PageWriter }> {
+    const target = this.#target;
+    let stored = await readStoredRecord(target, parent, options);
+    if (stored === undefined) {
+      const isNew = isFirstAttempt && parent.run === 0 && listPredecessors(parent.spec).length === 0;
+      const entries = isNew || parent.kind !== 'workflow' ? [] : await inferEntries(target, parent, options);
+      stored = await createRecord(target, { ...parent, entries }, options);
+    }
+    return { ...toFamily(parent, stored.entries, undefined), writer: stored.writer };
+  }
+
+  /**
+   * Lists the children that the given run of a durable task retries: those that did not succeed, unless its handler
+   * cancelled them or built on their failure. Those that are still being cancelled with it count too.
+   */
+  async listResumed(
+    { parent, family, run }: { readonly parent: FamilyTask; readonly family: Family; readonly run: number },
+    options?: RequestOptions,
+  ): Promise<ResumedChildren> {
+    const { taskId } = parent;
+    const znodes = await this.#readJournal(taskId, options);
+    const entries = znodes.map(({ entry }) => entry);
+    const settled = new Set(findRunEnd(entries)?.settledChildren);
+    const linked = listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0));
+    const undone = listUndoneSteps(entries);
+    const undoneSteps = znodes.filter(({ entry }) => entry.state === 'succeeded' && undone.has(entry.name));
+    const children = (await readFamilyOutlines(this.#target, linked, options))
+      .filter(({ spec }) => spec.parent === taskId && spec.attached === true)
+      .filter(({ status }) => (status ? !isSettledChild(status) : parent.status?.outcome === 'cancelled'))
+      .filter((child) => !settled.has(child.taskId) && !isResumedFor(child, { taskId, redriven: run }))
+      .sort((a, b) => a.znode.stat.czxid - b.znode.stat.czxid || (a.spec.position ?? 0) - (b.spec.position ?? 0))
+      .map((child) => {
+        const step = undoneSteps.find(({ mzxid }) => child.znode.stat.czxid > mzxid);
+        return step === undefined ? child : { ...child, undoneStep: step.entry.name };
+      });
+    return { children, entries };
+  }
+
+  /** Plans the cancellation of what a finished run has left running. The writes fail if the parent has changed since its read. */
+  async planStop(parent: FamilyTask, stop: Stop, options?: RequestOptions): Promise<StopPlan> {
+    const { client, layout } = this.#target;
+    const guard = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
+    const [unfinished, writes] = [[] as TaskId[], [] as TransactionPart[][]];
+    // Deleting and resubmitting ids can form a cycle.
+    const runs = new Map([[parent.taskId, { task: parent, stop }]]);
+    for (const { task, stop: own } of runs.values()) {
+      const children = await this.#listStopped(task, own, options);
+      for (const child of children) {
+        const { status, finishedZxid = 0 } = child;
+        if (status === undefined || status.outcome === 'succeeded' || child.kind === 'plain') continue;
+        const next = decideStop(status, { finishedZxid, fresh: own.fresh });
+        if (next !== undefined && !runs.has(child.taskId)) runs.set(child.taskId, { task: child, stop: next });
+      }
+      const running = children.filter((child) => child.finishedZxid === undefined && !isSpared(child, task, own));
+      const paths = running.map(({ taskId }) => layout.cancel(taskId));
+      for (const [at, request] of (await readAll(client, paths, options)).entries()) {
+        const child = running[at] as FamilyTask;
+        unfinished.push(child.taskId);
+        // A clean-up step runs to its end.
+        if (child.spec.cleanUp && own.cancellation?.force !== true) continue;
+        const parts = planCancelRequest(paths[at] as string, toStopRequest(task.taskId, own, child), request);
+        const check = { op: 'check', path: layout.task(child.taskId), version: child.znode.stat.version } as const;
+        if (parts.length > 0) writes.push([guard, check, ...parts]);
+      }
+    }
+    return { unfinished, writes };
+  }
+
+  /** A record lacks the children of a plain task, and those that were submitted inside a step. Only `cascade` reaches them. */
+  async #listStopped(parent: FamilyTask, stop: Stop, options?: RequestOptions): Promise<readonly FamilyTask[]> {
+    const isCascading = stop.cancellation?.cascade === true && parent.kind !== 'workflow';
+    const { children } = await this.read(parent, options);
+    const loose = isCascading ? await this.#target.scan.listCandidates(parent.taskId, options) : [];
+    return (await readFamilyOutlines(this.#target, [...new Set([...children, ...loose])], options)).filter(
+      ({ spec }) => spec.parent === parent.taskId && (spec.cleanUp ?? spec.attached ?? isCascading),
+    );
+  }
+
+  /** The worker reports a journal that cannot be read. */
+  async #readJournal(taskId: TaskId, options?: RequestOptions): Promise<readonly EntryZnode[]> {
+    const { client, layout } = this.#target;
+    try {
+      return (await readJournalZnodes(client, { layout, taskId }, options))?.znodes ?? [];
+    } catch (error) {
+      if (error instanceof RecordError) return [];
+      throw error;
+    }
+  }
+}
+
+/** Whether the latest retry of a task was made for this run of its parent. */
+export function isResumedFor({ retried }: FamilyTask, run: { taskId: string; redriven: number }): boolean {
+  return retried?.resumedBy?.taskId === run.taskId && retried.resumedBy.redriven === run.redriven;
+}
+
+function toFamily(parent: FamilyTask, entries: readonly FamilyEntry[], writer: PageWriter | undefined): Family {
+  const record = new FamilyRecord({ run: parent.run, freshRun: parent.retried?.freshRun }, entries);
+  return { record, children: listOwnTasks(entries), writer };
+}
+
+/** Whether the child was retried after its parent's run had finished. The retry that this run had asked for may land that late. */
+function isSpared(child: FamilyTask, parent: FamilyTask, { finishedZxid }: Stop): boolean {
+  const redriven = parent.finishedZxid === finishedZxid ? parent.run : parent.run - 1;
+  return (
+    child.run > 0 && child.znode.stat.mzxid > finishedZxid && !isResumedFor(child, { taskId: parent.taskId, redriven })
+  );
+}
+
+function toStopRequest(parent: TaskId, { cancellation }: Stop, child: FamilyTask): Cancellation {
+  if (cancellation !== undefined) return toChildCancellation({ taskId: parent, cancellation }, child.spec);
+  return buildCancellation('parent', { reason: `parent task ${parent} was retried from the start` });
+}

@@ -1,0 +1,83 @@
+import type { Coordination, ReadResult, RequestOptions, Znode } from '@reeve/client';
+import {
+  decodeRetried,
+  decodeSpec,
+  decodeStatus,
+  findValue,
+  isWorkflow,
+  type Layout,
+  type Retried,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
+} from '@reeve/tasks';
+import { readOutlines } from '../read-pages.ts';
+import { readAll, toRecordResult } from '../read-records.ts';
+import { runNumber } from '../run-guard.ts';
+
+export interface Target {
+  readonly client: Coordination;
+  readonly layout: Layout;
+}
+
+/** A member of a family, as it is stored. */
+export interface FamilyTask {
+  readonly taskId: TaskId;
+  readonly znode: Znode;
+  readonly spec: TaskSpec;
+  readonly run: number;
+  readonly retried: Retried | undefined;
+  /** A durable handler is `plain` until it has a journal. */
+  readonly kind: 'plain' | 'durable' | 'workflow';
+  /** The czxid of its journal. An older child belongs to a journal that a fresh retry has discarded. */
+  readonly journalZxid: number | undefined;
+  readonly status: TaskStatus | undefined;
+  /** The czxid of its status. */
+  readonly finishedZxid: number | undefined;
+}
+
+/** Reads a task with its payload and result. Returns undefined if it is missing or unreadable. */
+export async function readFamilyTask(
+  { client, layout }: Target,
+  taskId: TaskId,
+  options?: RequestOptions,
+): Promise<FamilyTask | undefined> {
+  return toFamilyTask(taskId, await readAll(client, toPaths(layout, taskId), options));
+}
+
+/** Reads tasks without their large payloads and results. Leaves out those that are missing or unreadable. */
+export async function readFamilyOutlines(
+  { client, layout }: Target,
+  taskIds: readonly TaskId[],
+  options?: RequestOptions,
+): Promise<readonly FamilyTask[]> {
+  const paths = taskIds.flatMap((taskId) => toPaths(layout, taskId));
+  const results = await readOutlines(client, paths, options);
+  return taskIds.flatMap((taskId, at) => toFamilyTask(taskId, results.slice(3 * at, 3 * at + 3)) ?? []);
+}
+
+/** The spec comes first, so that a retry between the reads cannot give the new run the status of the old one. */
+function toPaths(layout: Layout, taskId: TaskId): readonly string[] {
+  return [layout.task(taskId), layout.status(taskId), layout.stepsOf(taskId)];
+}
+
+function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult[]): FamilyTask | undefined {
+  const spec = findValue(toRecordResult('spec', znode, decodeSpec));
+  if (spec === undefined || znode === undefined || !('data' in znode)) return undefined;
+  const journalZxid = findCzxid(journal);
+  return {
+    taskId,
+    znode,
+    spec,
+    run: runNumber(znode.stat.version, spec),
+    retried: znode.stat.version === 0 ? undefined : decodeRetried(znode.data),
+    kind: isWorkflow(spec) ? 'workflow' : journalZxid === undefined ? 'plain' : 'durable',
+    journalZxid,
+    status: findValue(toRecordResult('status', end, decodeStatus)),
+    finishedZxid: findCzxid(end),
+  };
+}
+
+function findCzxid(result: ReadResult | undefined): number | undefined {
+  return result !== undefined && 'stat' in result ? result.stat.czxid : undefined;
+}

@@ -1,0 +1,164 @@
+/* Keeps retries and deletions from taking away an outcome that another task relies on. */
+
+import type { RequestOptions, TransactionPart } from '@reeve/client';
+import { findFanOutKind, findNeed, isSettledChild, type TaskId } from '@reeve/tasks';
+import { addPlainFolders } from '../initialise.ts';
+import { JoinStore } from '../join-store.ts';
+import { toMarkerFolders } from '../markers.ts';
+import { OnceStore } from '../once-store.ts';
+import { existAll } from '../read-records.ts';
+import type { TaskRun } from '../run-guard.ts';
+import { TaskStoreError } from '../task-store-error.ts';
+import { readFamilyOutlines, type Target } from './family-task.ts';
+import { findReplayingParent, findUnfinished, isReusing, type ReaderLine, readLines } from './readers.ts';
+
+/** @throws TaskStoreError `task_not_resumable` if a child that the task needs to resume was deleted */
+export async function requireResumable(
+  { client, layout }: Target,
+  taskId: TaskId,
+  options?: RequestOptions,
+): Promise<void> {
+  const [isIncomplete, isFinished] = await existAll(
+    client,
+    [layout.incomplete(taskId), layout.status(taskId)],
+    options,
+  );
+  if (isIncomplete && isFinished) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
+}
+
+/** Returns operations that fail if the task is marked as incomplete. ZooKeeper can check an absence only by creating. */
+export async function planResumableCheck(
+  target: Target,
+  taskId: TaskId,
+  options?: RequestOptions,
+): Promise<readonly TransactionPart[]> {
+  const { client, layout } = target;
+  const folders = toMarkerFolders(layout, taskId);
+  const [[task], exists] = await Promise.all([
+    readFamilyOutlines(target, [taskId], options),
+    existAll(client, folders, options),
+  ]);
+  if (task === undefined || task.kind === 'plain') return [];
+  const path = folders.find((_, at) => !exists[at]) ?? layout.incomplete(taskId);
+  return [
+    { op: 'create', path, data: null },
+    { op: 'delete', path },
+  ];
+}
+
+/**
+ * A durable task records the failures of its children, but reads their results again. A workflow also reads the failures
+ * of its own steps again.
+ *
+ * @throws TaskStoreError `task_not_finished` if an unfinished parent or joiner replays the outcome of the task
+ */
+export async function requireUnneededOutcome(target: Target, run: TaskRun, options?: RequestOptions): Promise<void> {
+  const { taskId, znode } = run;
+  const { lines, hasSucceeded } = await readReaders(target, run, options);
+  for (const line of lines) {
+    const [[reader], unfinished] = [line, findUnfinished(line)];
+    const isParent = reader.taskId === findReplayingParent(run);
+    const isNeeded =
+      reader.kind === 'workflow'
+        ? findFanOutKind(reader.spec.work) === undefined && (hasSucceeded || isParent)
+        : hasSucceeded && isReusing(reader, isParent ? znode.stat.czxid : Number.POSITIVE_INFINITY);
+    if (isNeeded && unfinished !== undefined)
+      throw new TaskStoreError({ code: 'task_not_finished', taskId, parent: unfinished.taskId });
+  }
+}
+
+/** Call it before the retry of a task. After that of a succeeded step, its workflow's retry reruns the later steps. */
+export async function markReopenedReaders(target: Target, run: TaskRun, options?: RequestOptions): Promise<void> {
+  const { lines, hasSucceeded } = await readReaders(target, run, options);
+  const workflows = hasSucceeded ? lines.flat().flatMap(({ taskId, kind }) => (kind === 'workflow' ? taskId : [])) : [];
+  if (workflows.length > 0) await new OnceStore(target.client, target.layout).markReopened(workflows);
+}
+
+async function readReaders(
+  target: Target,
+  run: TaskRun,
+  options: RequestOptions | undefined,
+): Promise<{ readonly lines: readonly ReaderLine[]; readonly hasSucceeded: boolean }> {
+  const { taskId, spec } = run;
+  const joiners = spec?.unique && (await new JoinStore(target.client, target.layout).listJoiners([taskId])).get(taskId);
+  const readers = [findReplayingParent(run) ?? [], joiners ?? []].flat();
+  if (readers.length === 0) return { lines: [], hasSucceeded: false };
+  const [[task], lines] = await Promise.all([
+    readFamilyOutlines(target, [taskId], options),
+    readLines(target, readers, options),
+  ]);
+  return { lines: [...lines.values()], hasSucceeded: task?.status?.outcome === 'succeeded' };
+}
+
+/** Leaves out the finished tasks that the replay of an unfinished task needs. */
+export async function dropNeeded(
+  target: Target,
+  runs: readonly TaskRun[],
+  options?: RequestOptions,
+): Promise<readonly TaskRun[]> {
+  const unique = runs.filter(({ spec }) => spec?.unique !== undefined).map(({ taskId }) => taskId);
+  const joiners = await new JoinStore(target.client, target.layout).listJoiners(unique);
+  const readers = [...runs.flatMap((run) => findReplayingParent(run) ?? []), ...[...joiners.values()].flat()];
+  const lines = await readLines(target, readers, options);
+  const isReplayedBy = (reader: TaskId | undefined, task: Parameters<typeof findNeed>[1]) => {
+    const line = reader && lines.get(reader);
+    if (line === undefined) return false;
+    return findNeed({ isFinished: !findUnfinished(line), isResumable: line[0].kind !== 'plain' }, task) === 'replay';
+  };
+  return runs.filter(
+    (run) =>
+      !isReplayedBy(findReplayingParent(run), { isOnce: run.spec?.repeat === 'once' }) &&
+      !joiners.get(run.taskId)?.some((joiner) => isReplayedBy(joiner, { isJoined: true })),
+  );
+}
+
+/** Separates the tasks whose parent is among them from the others. */
+export function splitGenerations(runs: readonly TaskRun[]): Record<'eldest' | 'descendants', readonly TaskRun[]> {
+  const zxids = new Map<TaskId | undefined, number>(runs.map(({ taskId, znode }) => [taskId, znode.stat.czxid]));
+  const hasParent = (run: TaskRun) => (zxids.get(findReplayingParent(run)) ?? Infinity) < run.znode.stat.czxid;
+  return { eldest: runs.filter((run) => !hasParent(run)), descendants: runs.filter(hasParent) };
+}
+
+/** Records at-most-once tasks with their ancestors. Call it before they or their parents are deleted. */
+export async function markOnceAncestors(
+  { client, layout }: Target,
+  runs: readonly TaskRun[],
+  options?: RequestOptions,
+): Promise<void> {
+  const parents = runs.flatMap(({ spec }) => (spec?.repeat === 'once' ? (spec.parent ?? []) : []));
+  for (const parent of new Set(parents)) await new OnceStore(client, layout).markAncestors(parent, 'deletion', options);
+}
+
+/**
+ * Plans the marks of the durable tasks and workflows whose retry would repeat or revive one of these finished tasks.
+ * Returns the operations to add to each deletion. Write them in order: the first creates a mark, and the others check it.
+ */
+export async function planIncompleteMarks(
+  target: Target,
+  deleted: readonly TaskRun[],
+  options?: RequestOptions,
+): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
+  const { client, layout } = target;
+  const taskIds = deleted.flatMap((run) => (findReplayingParent(run) === undefined ? [] : run.taskId));
+  // The parent's retry submits a deleted plain task again, which is what it would do with that failure anyway.
+  const children = (await readFamilyOutlines(target, taskIds, options)).filter(
+    ({ kind, status }) => kind !== 'plain' || status === undefined || isSettledChild(status),
+  );
+  const parents = children.flatMap(({ spec }) => spec.parent ?? []);
+  const lines = await readLines(target, parents, options);
+  const marks = [...lines.keys()].map((taskId) => layout.incomplete(taskId));
+  const exists = await existAll(client, marks, options);
+  const marked = new Set(marks.filter((_, at) => exists[at]));
+  const parts = new Map<TaskId, readonly TransactionPart[]>();
+  for (const { taskId, spec, znode } of children) {
+    const line = lines.get(spec.parent as TaskId);
+    if (line === undefined || !isReusing(line[0], znode.stat.czxid)) continue;
+    const path = layout.incomplete(line[0].taskId);
+    const mark: TransactionPart = marked.has(path) ? { op: 'check', path } : { op: 'create', path, data: null };
+    if (!marked.has(path)) await addPlainFolders(client, toMarkerFolders(layout, line[0].taskId));
+    marked.add(path);
+    // An ancestor that has been retried meanwhile needs the task.
+    parts.set(taskId, [...line.map((one) => ({ op: 'check' as const, path: layout.status(one.taskId) })), mark]);
+  }
+  return parts;
+}

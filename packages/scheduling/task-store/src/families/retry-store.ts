@@ -1,0 +1,180 @@
+import { codeOf, eachLimited } from '@reeve/base';
+import type { TransactionPart } from '@reeve/client';
+import {
+  decideStop,
+  decodeFamilyRequest,
+  hasSerialKey,
+  type PrepareRequest,
+  type ResumeRequest,
+  type Retried,
+  type TaskId,
+} from '@reeve/tasks';
+import type { PrimaryStore } from '../primary-store.ts';
+import { readAll } from '../read-records.ts';
+import { TaskChangesStore } from '../task-changes-store.ts';
+import { TaskStoreError } from '../task-store-error.ts';
+import { type AdoptionTarget, listPredecessors } from './adoption.ts';
+import { FamilyStore } from './family-store.ts';
+import { type FamilyTask, readFamilyTask } from './family-task.ts';
+
+const RETRIES_IN_FLIGHT = 16;
+/** Each conflict means that the task or its deduplication key has changed since the read. */
+const CONFLICTS_MAX = 5;
+
+/** What a request needs next. */
+export type RequestProgress =
+  /** It is deleted. */
+  | { readonly kind: 'done' }
+  /** The task may be assigned, after `resumeChildren`. */
+  | { readonly kind: 'ready' }
+  /** Examine it again when these tasks have finished, or at once if there are none. */
+  | { readonly kind: 'waiting'; readonly taskIds: readonly TaskId[] };
+
+export interface RetryStoreOptions extends AdoptionTarget {
+  readonly store: PrimaryStore;
+  readonly now: () => number;
+  /** Called for a child that keeps its outcome, because it cannot be retried. */
+  readonly onSkipped: (taskId: TaskId, reason: string) => void;
+}
+
+interface Resumption extends Pick<ResumeRequest, 'run' | 'payload'> {
+  readonly retried: Retried;
+  /** The retry is meant for the run in which this task was read. */
+  readonly parent: FamilyTask;
+}
+
+const AGAIN: RequestProgress = { kind: 'waiting', taskIds: [] };
+
+/**
+ * The primary's part of the retry of a family. Every step starts from what is stored, and every write is fenced and
+ * conditional, so a new primary simply repeats the calls.
+ */
+export class RetryStore {
+  readonly #options: RetryStoreOptions;
+  readonly #families: FamilyStore;
+
+  constructor(options: RetryStoreOptions) {
+    this.#options = options;
+    this.#families = new FamilyStore(options);
+  }
+
+  /** Carries out as much of a task's request as is possible before the task gets a worker. */
+  async examine(taskId: TaskId): Promise<RequestProgress> {
+    const { client, layout } = this.#options;
+    // The task comes first: a later retry replaces the request, and then fails the check of the task's version.
+    const [task, [stored]] = await Promise.all([
+      readFamilyTask(this.#options, taskId),
+      readAll(client, [layout.request(taskId)]),
+    ]);
+    if (stored === undefined || !('data' in stored)) return { kind: 'done' };
+    const request = decodeFamilyRequest(stored.data);
+    if (task === undefined || request?.run !== task.run) return this.#drop(taskId, task);
+    return request.do === 'prepare' ? this.#prepare(task, request) : this.#resumeStep(task, request);
+  }
+
+  /** Retries the failed children of a durable task that has its worker and its keys, and deletes its request. */
+  async resumeChildren(taskId: TaskId): Promise<RequestProgress> {
+    const parent = await readFamilyTask(this.#options, taskId);
+    if (parent?.kind !== 'durable' || parent.finishedZxid !== undefined) return this.#drop(taskId, parent);
+    const family = await this.#families.read(parent);
+    const { children } = await this.#families.listResumed({ parent, family, run: parent.run });
+    const { at = this.#options.now(), by } = parent.retried ?? {};
+    const retried = { at, ...(by !== undefined && { by }), resumedBy: { taskId, redriven: parent.run } };
+    const holders: TaskId[] = [];
+    await eachLimited(toSequences(children), RETRIES_IN_FLIGHT, async (sequence) => {
+      for (const { taskId: child, run, undoneStep } of sequence) {
+        const refusal = undoneStep === undefined ? await this.#resume(child, { run, retried, parent }) : undefined;
+        // Siblings that share a deduplication key run one after the other.
+        if (refusal?.facts.code === 'key_taken' && family.children.includes(refusal.facts.taskId))
+          return void holders.push(refusal.facts.taskId);
+        // The parent was moved or retried meanwhile, so its request is examined again.
+        if (refusal?.facts.code === 'task_contended' && refusal.facts.taskId === taskId) return;
+        const reason = refusal?.code ?? (undoneStep && 'task_not_resumable');
+        if (reason) this.#options.onSkipped(child, reason);
+      }
+    });
+    return holders.length > 0 ? { kind: 'waiting', taskIds: holders } : this.#drop(taskId, parent);
+  }
+
+  async #prepare(task: FamilyTask, { stop }: PrepareRequest): Promise<RequestProgress> {
+    const { unfinished = [], writes = [] } = stop === undefined ? {} : await this.#families.planStop(task, stop);
+    if (!(await this.#write(writes))) return AGAIN;
+    if (task.finishedZxid !== undefined) return this.#drop(task.taskId, task);
+    if (unfinished.length > 0) return { kind: 'waiting', taskIds: unfinished };
+    return task.kind === 'durable' ? { kind: 'ready' } : this.#drop(task.taskId, task);
+  }
+
+  /** A worker may ask only for a task of a workflow that is running. It learns of a refusal from the deletion of its request. */
+  async #resumeStep(task: FamilyTask, { run, resumedBy, payload }: ResumeRequest): Promise<RequestProgress> {
+    const workflow = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
+    const isRunning = workflow?.kind === 'workflow' && workflow.run === resumedBy.redriven && !workflow.finishedZxid;
+    const isOwn =
+      isRunning && [workflow.taskId, ...listPredecessors(workflow.spec)].some((id) => id === task.spec.parent);
+    if (!isOwn) return this.#drop(task.taskId, task);
+    const retried = { at: this.#options.now(), resumedBy };
+    const refusal = await this.#resume(task.taskId, {
+      run,
+      retried,
+      parent: workflow,
+      ...(task.kind === 'workflow' && { payload }),
+    });
+    if (refusal !== undefined) this.#options.onSkipped(task.taskId, refusal.code);
+    return refusal === undefined ? AGAIN : this.#drop(task.taskId, task);
+  }
+
+  /** Retries one run of a task. Does nothing if that run is over, or the task is deleted. Returns why it was refused. */
+  async #resume(taskId: TaskId, { run, retried, payload, parent }: Resumption): Promise<Refusal | undefined> {
+    const { client, layout, store } = this.#options;
+    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
+      const task = await readFamilyTask(this.#options, taskId);
+      if (task?.run !== run) return undefined;
+      try {
+        const request = toPrepareRequest(task);
+        const parts = await new TaskChangesStore(client, layout).planResume(task, { retried, request, payload });
+        const check = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
+        const [refusal] = await store.write({ items: [[check, ...parts]], toParts: (own) => own });
+        if (refusal?.part === 0) return new TaskStoreError({ code: 'task_contended', taskId: parent.taskId });
+        if (refusal === undefined) return undefined;
+      } catch (error) {
+        if (error instanceof TaskStoreError && error.code !== 'deposed') return error;
+        if (codeOf(error) === 'no_auth') return { code: 'no_auth', facts: { code: 'no_auth' } };
+        throw error;
+      }
+    }
+    return new TaskStoreError({ code: 'task_contended', taskId });
+  }
+
+  async #drop(taskId: TaskId, task: FamilyTask | undefined): Promise<RequestProgress> {
+    const { layout } = this.#options;
+    const check = task && ({ op: 'check', path: layout.task(taskId), version: task.znode.stat.version } as const);
+    const isDeleted = await this.#write([[...(check ? [check] : []), { op: 'delete', path: layout.request(taskId) }]]);
+    return isDeleted ? { kind: 'done' } : AGAIN;
+  }
+
+  /** Returns whether all writes took effect. */
+  async #write(items: readonly (readonly TransactionPart[])[]): Promise<boolean> {
+    const refusals = await this.#options.store.write({ items, toParts: (parts) => parts });
+    return refusals.every((refusal) => refusal === undefined);
+  }
+}
+
+type Refusal = TaskStoreError | { readonly code: 'no_auth'; readonly facts: { readonly code: 'no_auth' } };
+
+/** Returns the request that goes with the retry of a finished task, if the primary has anything to do before its next run. */
+export function toPrepareRequest(
+  { kind, run, status, finishedZxid = 0 }: FamilyTask,
+  { fresh }: { readonly fresh?: boolean | undefined } = {},
+): PrepareRequest | undefined {
+  const stop = status && kind !== 'plain' ? decideStop(status, { finishedZxid, fresh }) : undefined;
+  return stop === undefined && kind !== 'durable' ? undefined : { do: 'prepare', run: run + 1, ...(stop && { stop }) };
+}
+
+/** Children that have a serial key, or share a deduplication key, are retried one by one. */
+function toSequences<Child extends FamilyTask>(children: readonly Child[]): Iterable<readonly Child[]> {
+  const sequences = new Map<string, Child[]>();
+  for (const child of children) {
+    const name = hasSerialKey(child.spec) ? 'serial' : (child.spec.unique?.hash ?? child.taskId);
+    if (sequences.get(name)?.push(child) === undefined) sequences.set(name, [child]);
+  }
+  return sequences.values();
+}

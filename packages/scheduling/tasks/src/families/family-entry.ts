@@ -1,0 +1,143 @@
+/* The entries of a family record. A page `links/<bucket>/<parent>/<page>` holds a list of them, and never changes. */
+
+import { isRecord, tryParseJson } from '@reeve/base';
+import type { TransactionPart } from '@reeve/client';
+import * as z from 'zod';
+import type { NewTask, TaskError } from '../records/task.ts';
+import { isTaskId, type TaskId } from '../records/task-id.ts';
+
+/** Says which task a key stands for in a run of the parent. */
+export interface ChildLink {
+  readonly kind: 'child';
+  /** The `childKey` of a durable handler's child, or the key of a step or item. */
+  readonly key: string;
+  readonly taskId: TaskId;
+  /** The run of the parent that the task's outcome belongs to. */
+  readonly run: number;
+  /** The run that submitted or joined the task. Default: `run`. */
+  readonly submittedIn?: number;
+  /** The task's own run. Default: 0. */
+  readonly taskRun?: number;
+  /** The task belongs to another submitter or step. */
+  readonly joined?: true;
+  /** The joined task has succeeded, so its step must not run again if that task is deleted. */
+  readonly succeeded?: true;
+  /** An operator has started `taskRun`. If it has failed, the parent still retries it. */
+  readonly retried?: true;
+}
+
+/** How a step has ended in a run. Every run records the steps that it keeps, too. */
+export interface StepEnd {
+  readonly kind: 'end';
+  readonly step: string;
+  readonly run: number;
+  /** `succeeded`, `failed`, or the reason why it was skipped. */
+  readonly state: string;
+  readonly message?: string;
+  /** The earliest runs whose tasks the steps, and the clean-up steps, after this one may reuse. Default: any. */
+  readonly executedIn?: number;
+  readonly changedIn?: number;
+}
+
+/** The list of an `each` step. Its tasks know only their position in it. */
+export interface StepList {
+  readonly kind: 'list';
+  readonly step: string;
+  readonly run: number;
+  /** Absent once all items are undone, so that a later run may have another list. */
+  readonly digest?: string;
+}
+
+/** A failure that no task of the workflow shows, such as a refused submit, or a joined task that its owner may retry. */
+export interface StepFailure {
+  readonly kind: 'failure';
+  readonly step: string;
+  readonly run: number;
+  readonly key: string;
+  readonly taskId?: TaskId;
+  readonly message: string;
+  readonly started: boolean;
+  readonly isStopped?: boolean;
+  readonly diagnostics?: object;
+}
+
+/** Later steps build on the failures of the step or of its items, so a retry keeps them. */
+export interface StepTolerance {
+  readonly kind: 'tolerated';
+  readonly step: string;
+  readonly run: number;
+}
+
+/** The step starts over in this run, at the request of an operator. */
+export interface StepReset {
+  readonly kind: 'reset';
+  readonly step: string;
+  readonly run: number;
+}
+
+/** A sleep or signal step that has passed in the journal of another task. */
+export interface ForeignWait {
+  readonly kind: 'wait';
+  readonly step: string;
+  readonly run: number;
+  readonly taskId: TaskId;
+  readonly name: string;
+}
+
+/** Only clean-up steps may still start in this run. */
+export interface RunHalt {
+  readonly kind: 'halt';
+  readonly run: number;
+  /** Set by a cancellation or a timeout. */
+  readonly cause?: TaskError;
+}
+
+export type StepEntry = StepEnd | StepList | StepFailure | StepTolerance | StepReset | ForeignWait;
+export type FamilyEntry = ChildLink | StepEntry | RunHalt;
+
+const run = z.int();
+const step = z.string();
+const taskId = z.string().refine(isTaskId);
+
+/** Checks the fields that readers rely on. */
+const entry = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('child'), run, key: z.string(), taskId }),
+  z.object({ kind: z.literal('end'), run, step, state: z.string() }),
+  z.object({ kind: z.literal('list'), run, step }),
+  z.object({ kind: z.literal('failure'), run, step, key: z.string(), message: z.string() }),
+  z.object({ kind: z.literal(['tolerated', 'reset']), run, step }),
+  z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
+  z.object({ kind: z.literal('halt'), run }),
+]);
+
+/** Skips the kinds of entries that a later release has added. */
+export function decodePage(data: Uint8Array | null): readonly FamilyEntry[] {
+  const raw = tryParseJson(data);
+  return Array.isArray(raw) ? raw.filter((one) => entry.safeParse(one).success) : [];
+}
+
+/** The data of a record's folder. `submittedAt` tells its task apart from a deleted one with the same id. */
+export function encodeRecordOwner(submittedAt: number): Buffer {
+  return Buffer.from(JSON.stringify({ submittedAt }));
+}
+
+export function isRecordOwner(data: Uint8Array | null, submittedAt: number): boolean {
+  const raw = tryParseJson(data);
+  return isRecord(raw) && raw.submittedAt === submittedAt;
+}
+
+/** A page to add to a record. */
+export interface RecordPage {
+  readonly folder: string;
+  readonly name: string;
+  readonly entries: readonly FamilyEntry[];
+}
+
+/** A task to submit. The child of a workflow or durable task comes with the page that links it. */
+export interface LinkedTask extends NewTask {
+  readonly page?: RecordPage | undefined;
+}
+
+export function toPagePart({ folder, name, entries }: RecordPage): TransactionPart {
+  return { op: 'create', path: `${folder}/${name}`, data: Buffer.from(JSON.stringify(entries)) };
+}

@@ -1,0 +1,99 @@
+import type { TaskId } from '../records/task-id.ts';
+import type { ChildLink, FamilyEntry, RunHalt, StepEntry } from './family-entry.ts';
+
+/** The current run of a parent. */
+export interface RecordedRun {
+  readonly run: number;
+  /** The run that the last fresh retry began. The entries of earlier runs do not count. */
+  readonly freshRun?: number | undefined;
+}
+
+const NONE: readonly never[] = [];
+
+/** What the runs of a workflow or durable task have recorded about its children and steps. */
+export class FamilyRecord {
+  /** The parent's current run. */
+  readonly run: number;
+  readonly #entries: FamilyEntry[] = [];
+  readonly #byKey = new Map<string, ChildLink[]>();
+  readonly #byTask = new Map<TaskId, ChildLink[]>();
+  /** By kind and step. */
+  readonly #byStep = new Map<string, StepEntry[]>();
+  #halt: RunHalt | undefined;
+  #hasEarlierRuns = false;
+
+  /** @param entries in the order in which they were written */
+  constructor({ run, freshRun = Number.NEGATIVE_INFINITY }: RecordedRun, entries: readonly FamilyEntry[] = []) {
+    this.run = run;
+    // The write of an aborted attempt can land after those of the next run.
+    for (const entry of entries.toSorted((a, b) => a.run - b.run)) if (entry.run >= freshRun) this.add(entry);
+  }
+
+  get entries(): readonly FamilyEntry[] {
+    return this.#entries;
+  }
+
+  get keys(): Iterable<string> {
+    return this.#byKey.keys();
+  }
+
+  /** The halt of the current run. */
+  get halt(): RunHalt | undefined {
+    return this.#halt;
+  }
+
+  get hasEarlierRuns(): boolean {
+    return this.#hasEarlierRuns;
+  }
+
+  add(entry: FamilyEntry): void {
+    this.#entries.push(entry);
+    this.#hasEarlierRuns ||= entry.run < this.run;
+    if (entry.kind === 'child') {
+      append(this.#byKey, entry.key, entry);
+      append(this.#byTask, entry.taskId, entry);
+    } else if (entry.kind !== 'halt') append(this.#byStep, `${entry.kind} ${entry.step}`, entry);
+    else if (entry.run === this.run) this.#halt = entry;
+  }
+
+  /** Returns the record as a retry that starts these steps over would find it. */
+  toRetried(resetSteps: readonly string[] = []): FamilyRecord {
+    const run = this.run + 1;
+    return new FamilyRecord({ run }, [...this.#entries, ...toResets(resetSteps, run)]);
+  }
+
+  /** Returns the latest link of each task that a key has had since a run, newest first. */
+  listTasks(key: string, sinceRun = Number.NEGATIVE_INFINITY): readonly ChildLink[] {
+    const links = (this.#byKey.get(key) ?? NONE).filter((link) => readSubmitRun(link) >= sinceRun).reverse();
+    return links.filter((link, at) => links.findIndex(({ taskId }) => taskId === link.taskId) === at);
+  }
+
+  /** Returns the links of all keys to a task, oldest first. */
+  listLinksTo(taskId: TaskId): readonly ChildLink[] {
+    return this.#byTask.get(taskId) ?? NONE;
+  }
+
+  /** Returns the entries of one kind about a step, oldest first. */
+  list<Kind extends StepEntry['kind']>(kind: Kind, step: string): readonly Extract<StepEntry, { kind: Kind }>[] {
+    return (this.#byStep.get(`${kind} ${step}`) ?? NONE) as readonly Extract<StepEntry, { kind: Kind }>[];
+  }
+}
+
+/** The run of the parent that has submitted or joined the task. */
+export function readSubmitRun({ submittedIn, run }: ChildLink): number {
+  return submittedIn ?? run;
+}
+
+/** Returns the entries that start steps over in a run. */
+export function toResets(steps: readonly string[], run: number): readonly FamilyEntry[] {
+  return steps.map((step) => ({ kind: 'reset', step, run }));
+}
+
+/** Lists the tasks that the parent has submitted itself. */
+export function listOwnTasks(entries: readonly FamilyEntry[]): readonly TaskId[] {
+  return [...new Set(entries.flatMap((entry) => (entry.kind === 'child' && !entry.joined ? entry.taskId : [])))];
+}
+
+function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
+  if (lists.get(key)?.push(value) === undefined) lists.set(key, [value]);
+}

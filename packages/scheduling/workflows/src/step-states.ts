@@ -1,0 +1,84 @@
+import { type ChildLink, type FamilyRecord, readSubmitRun, type StepEnd } from '@reeve/tasks';
+import { findDependencies, sortTopologically } from './dependencies.ts';
+import { StepRuns } from './step-runs.ts';
+import { readKeyStep } from './step-task.ts';
+import type { StepName, Workflow } from './workflow.ts';
+
+/** Where a step stands in the current run of its workflow. */
+export interface StepState {
+  /** How it has ended in this run, or in an earlier run whose outcome this run keeps. */
+  readonly end: StepEnd | undefined;
+  /** Whether all its dependencies have such an end. Otherwise it may still have to start over. */
+  readonly isReached: boolean;
+  /** The earliest run whose tasks and waits count. */
+  readonly sinceRun: number;
+  /** The latest task of the step or of each item, without those that an earlier run has undone. They count once it is reached. */
+  readonly tasks: readonly ChildLink[];
+}
+
+/** The ends that follow from the ends of a step's dependencies alone, or that no retry changes. */
+const LASTING_STATES: ReadonlySet<string> = new Set(['succeeded', 'condition', 'not_needed', 'upstream_skipped']);
+
+/**
+ * Reads the state of each step from a record, in dependency order. It applies the rules of `StepRuns` to the recorded ends,
+ * as a replay applies them to the outcomes that it finds.
+ *
+ * @param isRetried whether an operator has retried a task since the workflow last read it
+ */
+export function findStepStates(
+  workflow: Workflow,
+  record: FamilyRecord,
+  isRetried = (_: ChildLink) => false,
+): ReadonlyMap<StepName, StepState> {
+  const dependencies = findDependencies(workflow);
+  const runs = new StepRuns({ workflow, dependencies, record });
+  const keys = groupKeys(record);
+  const undoNames = new Map(Object.entries(workflow.steps).map(([name, { undoes }]) => [undoes, name]));
+  const listLatest = (name: StepName, sinceRun: number) =>
+    (keys.get(name) ?? []).flatMap((key) => record.listTasks(key, sinceRun)[0] ?? []);
+  const findPartner = (link: ChildLink, other: StepName | undefined, sinceRun: number) =>
+    other === undefined ? undefined : record.listTasks(link.key.replace(/^[^[]*/, other), sinceRun)[0];
+  const states = new Map<StepName, StepState>();
+  for (const name of sortTopologically(dependencies)) {
+    const undoes = workflow.steps[name]?.undoes;
+    const last = record.list('end', name).at(-1);
+    const isCurrent = last?.run === record.run;
+    const sinceRun = runs.since(undoes ?? name);
+    const latest = listLatest(name, sinceRun);
+    if (undoes !== undefined) {
+      const tasks = latest.filter((undo) => undoesTask(undo, findPartner(undo, undoes, sinceRun)));
+      states.set(name, { end: isCurrent ? last : undefined, isReached: true, sinceRun, tasks });
+      continue;
+    }
+    const isReached = (dependencies.get(name) ?? []).every((other) => states.get(other)?.end !== undefined);
+    const kept = latest.filter((link) => {
+      const undo = findPartner(link, undoNames.get(name), sinceRun);
+      return (
+        link.run === record.run || undo === undefined || readSubmitRun(undo) === record.run || !undoesTask(undo, link)
+      );
+    });
+    const isLasting =
+      last !== undefined &&
+      (LASTING_STATES.has(last.state) || (last.state === 'failed' && runs.findToleratingRun(name) === last.run));
+    const isSeen = (link: ChildLink) => link.run <= (last?.run ?? 0) && !isRetried(link);
+    const isKept = isLasting && isReached && last.run >= sinceRun && kept.filter(isSeen).length === latest.length;
+    const end = isCurrent || isKept ? last : undefined;
+    if (end !== undefined) runs.recall(end);
+    states.set(name, { end, isReached, sinceRun, tasks: kept });
+  }
+  return states;
+}
+
+/** An undo says nothing about a task that has run since. */
+function undoesTask(undo: ChildLink, task: ChildLink | undefined): boolean {
+  return task === undefined || readSubmitRun(undo) >= task.run;
+}
+
+function groupKeys(record: FamilyRecord): ReadonlyMap<StepName, readonly string[]> {
+  const keys = new Map<StepName, string[]>();
+  for (const key of record.keys) {
+    const name = readKeyStep(key);
+    if (keys.get(name)?.push(key) === undefined) keys.set(name, [key]);
+  }
+  return keys;
+}

@@ -1,5 +1,6 @@
 import type { SessionId } from '@reeve/wire';
 import type { AccessList } from './access-list.ts';
+import { mix, mixBytes, mixLong, mixText } from './store/hashing.ts';
 import { ROOT, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';
 import { Znode } from './znode.ts';
 
@@ -13,15 +14,14 @@ const ZNODE_COST_BYTES = 256;
 const SUM_MODULUS = 2 ** 48;
 const PARENTS_MAX = 16_384;
 const SUM_DIGITS = 12;
-const TWO_32 = 2 ** 32;
-const { imul, floor } = Math;
 
 /**
  * Computes a digest of a tree as it was at one zxid, in small steps, while the tree keeps changing. It reads the
  * znodes themselves instead of tracking transactions, so it also notices memory that has changed without one.
  *
  * The digest is the sum of one hash per znode and session, and so does not depend on their order. A znode that is about
- * to change is hashed ahead of its turn.
+ * to change is hashed ahead of its turn. The sum also includes the store's checksum of what was written, so a member
+ * with damaged memory differs even from the members that have copied the damage from it.
  */
 export class TreeDigest {
   readonly zxid: number;
@@ -41,6 +41,7 @@ export class TreeDigest {
     this.costBytes = store.footprint(ROOT) + store.size * ZNODE_COST_BYTES;
     this.#store = store;
     this.#isHashed = new Uint8Array(store.base.end);
+    this.#add(store.checksum);
     for (const [session, timeoutMs] of sessions) this.#add(mixText(mix(1, timeoutMs), session));
   }
 
@@ -102,38 +103,4 @@ export class TreeDigest {
     this.#listHashes.set(list, hash);
     return hash;
   }
-}
-
-/** Both steps are reversible, so a change to any one word always changes the result. */
-function mix(hash: number, word: number): number {
-  const product = imul(hash ^ word, 0x9e3779b1);
-  return product ^ (product >>> 15);
-}
-
-function mixLong(hash: number, value: number): number {
-  return mix(mix(hash, value | 0), floor(value / TWO_32));
-}
-
-function mixText(hash: number, text: string): number {
-  let mixed = hash;
-  for (let at = 0; at < text.length; at += 1) mixed = mix(mixed, text.charCodeAt(at));
-  return mixed;
-}
-
-/** Hashes four words at a time, because the processor can overlap independent multiplications. */
-function mixBytes(hash: number, view: DataView, start: number, end: number): number {
-  let first = hash | 0;
-  let second = 1;
-  let third = 2;
-  let fourth = 3;
-  let at = start | 0;
-  for (; at + 16 <= end; at += 16) {
-    first = mix(first, view.getInt32(at, true));
-    second = mix(second, view.getInt32(at + 4, true));
-    third = mix(third, view.getInt32(at + 8, true));
-    fourth = mix(fourth, view.getInt32(at + 12, true));
-  }
-  let mixed = mix(mix(mix(mix(0, first), second), third), fourth);
-  for (; at < end; at += 1) mixed = mix(mixed, view.getUint8(at));
-  return mixed;
 }

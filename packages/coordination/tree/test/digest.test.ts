@@ -1,8 +1,9 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { SnapshotLoader, Tree, takeSnapshot, type Znode } from '@reeve/tree';
 import { type SessionId, Span } from '@reeve/wire';
 import fc from 'fast-check';
 import { readOnlyList } from '../src/access-list.ts';
+import { ZnodeStore } from '../src/store/znode-store.ts';
 import { anyWrite, type Step, step } from './arbitrary.ts';
 import { create, remove, Workbench } from './requests.ts';
 
@@ -32,6 +33,15 @@ function withData(data: Buffer): Tree {
   bench.do(create('/a'));
   bench.do(create('/a/b', { data }));
   return bench.tree;
+}
+
+/** Flips a bit of the data of /a/b without a write. */
+function damageMemory(tree: Tree): void {
+  const nameView = jest.spyOn(ZnodeStore.prototype, 'nameView');
+  digestOf(tree);
+  const { view, end } = (nameView.mock.contexts[0] as ZnodeStore).nameView((tree.get('/a/b') as Znode).id);
+  nameView.mockRestore();
+  view.setUint8(end, view.getUint8(end) ^ 1);
 }
 
 describe('TreeDigest', () => {
@@ -77,6 +87,19 @@ describe('TreeDigest', () => {
     );
   });
 
+  test('differs from the digest of a copy if the memory was damaged before the copy was made', () => {
+    const tree = withData(Buffer.from('intact'));
+    damageMemory(tree);
+    expect(digestOf(copyOf(tree))).not.toBe(digestOf(tree));
+  });
+
+  test('shows damage to a znode that has been overwritten since', () => {
+    const [damaged, intact] = [withData(Buffer.from('intact')), withData(Buffer.from('intact'))];
+    damageMemory(damaged);
+    for (const tree of [damaged, intact]) tree.replaceData(tree.get('/a/b') as Znode, null);
+    expect(digestOf(damaged)).not.toBe(digestOf(intact));
+  });
+
   const fields = ['mzxid', 'mtimeMs', 'pzxid', 'version', 'aversion', 'creates'] as const;
   const damages: [string, (tree: Tree, znode: Znode) => unknown][] = [
     ...fields.map((field): (typeof damages)[number] => [field, (_, znode) => (znode[field] += 1)]),
@@ -94,6 +117,6 @@ describe('TreeDigest', () => {
   });
 
   test('is the same in every release', () => {
-    expect(digestOf(withData(Buffer.from('reeve')))).toMatchInlineSnapshot(`"00037b33dcd7"`);
+    expect(digestOf(withData(Buffer.from('reeve')))).toMatchInlineSnapshot(`"00046338a5fc"`);
   });
 });

@@ -1,6 +1,7 @@
 import type { Octets, SessionId, Span, Writer } from '@reeve/wire';
 import type { AccessList } from '../access-list.ts';
 import { beginName, lifetimeAt, nameLengthAt, nameSize, nameStartAt } from './block-name.ts';
+import { mixBytes } from './hashing.ts';
 import { ListTable } from './list-table.ts';
 import { NameIndex } from './name-index.ts';
 import { blockBytes, OctetHeap } from './octet-heap.ts';
@@ -94,6 +95,7 @@ export class ZnodeStore {
   readonly #index: NameIndex;
   /** The last znode that `evacuate` has visited. */
   #evacuated: ZnodeId = 0;
+  #checksum = 0;
 
   constructor() {
     const { base } = this;
@@ -107,6 +109,11 @@ export class ZnodeStore {
   /** Number of znodes, excluding the root. */
   get size(): number {
     return this.#index.size;
+  }
+
+  /** The sum of a hash of each znode's name and data, as they were written. It does not follow damage to the memory. */
+  get checksum(): number {
+    return this.#checksum;
   }
 
   /** Whether an id below `base.end` is in use. */
@@ -249,6 +256,7 @@ export class ZnodeStore {
   /** Removes a childless znode. */
   remove(id: ZnodeId): void {
     if (this.parent(id) !== 0) this.#unlink(id);
+    this.#addToChecksum(id, -1);
     const { base } = this;
     const address = base.int(id, BASE.address);
     this.heap.release(address, this.#blockLength(id));
@@ -276,6 +284,7 @@ export class ZnodeStore {
 
   replaceData(id: ZnodeId, data: Span | null): void {
     const { base, heap } = this;
+    this.#addToChecksum(id, -1);
     const name = nameSize(this.nameLength(id));
     const before = name + Math.max(0, this.dataLength(id));
     const after = name + (data === null ? 0 : data.length);
@@ -286,6 +295,7 @@ export class ZnodeStore {
     const address = base.int(id, BASE.address);
     base.setInt(id, BASE.dataLength, data === null ? -1 : data.length);
     if (data !== null) data.copyTo(heap.bytes(address), heap.offset(address) + name);
+    this.#addToChecksum(id, 1);
   }
 
   name(id: ZnodeId): Octets {
@@ -375,6 +385,13 @@ export class ZnodeStore {
     base.setInt(id, BASE.address, address);
     base.setInt(id, BASE.dataLength, data === null ? -1 : data.length);
     base.setInt(id, BASE.listOrExtension, this.lists.take(acl));
+    this.#addToChecksum(id, 1);
+  }
+
+  #addToChecksum(id: ZnodeId, sign: 1 | -1): void {
+    const { view, start, end } = this.nameView(id);
+    const hash = mixBytes(0, view, start, end + Math.max(0, this.dataLength(id)));
+    this.#checksum = (this.#checksum + sign * hash) | 0;
   }
 
   #unlink(id: ZnodeId): void {

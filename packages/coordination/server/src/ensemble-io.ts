@@ -48,6 +48,7 @@ export class EnsembleIo {
   #timer: NodeJS.Timeout | undefined;
   #wakeAtMs = 0;
   #paused = false;
+  #isStopped = false;
   /** The messages that passed the framing, but that Zab could not decode. */
   #invalidMessages = 0;
 
@@ -156,6 +157,7 @@ export class EnsembleIo {
   }
 
   stop(): void {
+    this.#isStopped = true;
     clearTimeout(this.#timer);
     this.#peers.stop();
   }
@@ -223,6 +225,8 @@ export class EnsembleIo {
 
   /** Restarts the member from disk after a failed truncation or snapshot installation. */
   #failed(error: unknown, what: string): void {
+    // A member that stops, for example because its leader has left, closes the storage under the installation.
+    if (this.#isStopped) return;
     const fault: LogFault = { code: 'disk_failed', reason: messageOf(error) };
     this.#logger.error({ event: 'synchronisation_failed', reason: fault.reason }, `${what}; restarting from disk`);
     this.#step({ kind: 'storage_failed', fault });

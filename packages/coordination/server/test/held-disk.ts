@@ -10,6 +10,9 @@ export class HeldDisk implements Disk {
   failingToMake: 'EROFS' | undefined;
   /** The number of writes so far. */
   writes = 0;
+  /** The files whose writes `hold` blocks, and the number of writes that it has blocked. */
+  heldFiles = /./;
+  heldWrites = 0;
   readonly list = nodeDisk.list;
   readonly size = nodeDisk.size;
   readonly spaceLeft = nodeDisk.spaceLeft;
@@ -33,7 +36,10 @@ export class HeldDisk implements Disk {
       write: async (bytes, position) => {
         const copy = Buffer.from(bytes);
         this.writes += 1;
-        await this.#gate;
+        if (this.#gate !== undefined && this.heldFiles.test(path)) {
+          this.heldWrites += 1;
+          await this.#gate;
+        }
         if (this.failing !== undefined && this.failingFiles.test(path))
           throw new CodedError({ code: this.failing }, `${this.failing}: as told`);
         await file.write(copy, position);
@@ -41,7 +47,7 @@ export class HeldDisk implements Disk {
     };
   }
 
-  /** Blocks all writes until `release`. */
+  /** Blocks writes until `release`. */
   hold(): void {
     this.#gate = new Promise((resolve) => {
       this.#open = resolve;

@@ -94,6 +94,22 @@ describe("a member that cannot install its leader's snapshot", () => {
   }, 60_000);
 });
 
+test("a member that stops while it installs its leader's snapshot reports no disk failure", async () => {
+  const { membership, ensemble } = await prepareLaggingMember();
+  for (const member of ensemble.slice(0, 2)) await start(member, membership);
+  const disk = new HeldDisk();
+  disk.heldFiles = /install\.tmp/;
+  disk.hold();
+  const errors: string[] = [];
+  const logger: Logger = { ...silent, error: (facts) => void errors.push(eventOf(facts)) };
+  const late = await start(ensemble[2] as TestMember, membership, { disk, logger });
+  await eventually(() => disk.heldWrites > 0, { what: 'the installation begins', deadlineMs: 30_000 });
+  const stopped = late.stop();
+  disk.release();
+  await stopped;
+  expect(errors).toEqual([]);
+});
+
 test('a member that cannot persist its epoch does not follow until a retry succeeds', async () => {
   const membership = await membershipOf([1, 2, 3]);
   const [one, ...others] = [1, 2, 3].map((id) => ({ id, dataDirectory: temporaryDirectory() })) as [

@@ -30,7 +30,7 @@ const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
   agrees: 'agrees with the other members that were compared',
   differs: 'differs from the majority, and has stopped serving',
   disputed: 'differs from another member, and there is no majority',
-  absent: 'not compared: it is stopped, behind or of an older version',
+  absent: 'not compared: it is not serving, is behind, or runs an older version',
 };
 
 /** `reeve coordinator compare`. */
@@ -75,9 +75,14 @@ export function toComparisonView(comparison: Comparison, { members }: Pick<Ensem
 function formatComparison(view: ComparisonView, output: Pick<Output, 'colors' | 'width'>): string {
   const { colors } = output;
   const at = `at zxid ${formatZxid(view.zxid)}`;
+  const stopped = view.stopped.map(({ address }) => address).join(', ');
+  const difference =
+    stopped === ''
+      ? 'the members do not have the same data, or did not when all were last compared'
+      : `${stopped} had other data than the rest, and stopped serving`;
   const summaries = {
     same: `${colors.green('same')}: all ${view.members.length} members have the same data ${at}`,
-    different: `${colors.red('different')}: the members do not have the same data, or did not when all were last compared`,
+    different: `${colors.red('different')}: ${difference}`,
     incomplete: `${colors.yellow('incomplete')}: not every member could be compared ${at}`,
   };
   const columns = [

@@ -120,7 +120,9 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'payload-parsed-again': {
     bug: 'each replay gets another generated default in its payload',
-    patches: [remove('if (recorded !== undefined) return restore(decode(recorded), request);')],
+    patches: [
+      remove('if (recorded !== undefined) return restore(decodeRecipe(recorded.value as RecordedPayload), request);'),
+    ],
     rules: ['payload-changed'],
     plan: 'step-records.plan',
   },
@@ -175,7 +177,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'loser-consumes-signal': {
     bug: 'a wait that has lost a race consumes the next signal',
-    patches: [remove('watchRaces();')],
+    patches: [remove('watchRaces(findRaceListener);')],
     plan: 'answers.plan',
     rules: ['lost-race'],
   },
@@ -405,7 +407,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'allowed-failure-repeated': {
     bug: 'the retry of a workflow repeats a step whose failure was allowed, and every step after it',
     patches: [{ find: 'const settled = isAccepted ? [name] : [];', replace: 'const settled = [];' }],
-    profile: 'graphs',
+    plan: 'allowed-failure-kept.plan',
     rules: ['workflow'],
   },
   'tokens-not-reserved': {

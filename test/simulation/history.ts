@@ -76,6 +76,25 @@ export interface History {
   readonly calls: Call[];
 }
 
+/** A signal that a client has sent to a workflow. Its payload is its id. */
+export interface Approval {
+  readonly id: string;
+  readonly name: string;
+  readonly wait?: string;
+  /** `accepted`, `duplicate` or an error code. Absent until the call has ended. */
+  answer?: string | undefined;
+}
+
+/** One run of a workflow whose result is the payloads that its signal steps have received. */
+export interface ApprovalRun {
+  readonly taskId: string;
+  readonly run: number;
+  /** The number of its signal steps. */
+  readonly needed: number;
+  readonly approvals: Approval[];
+  received?: readonly unknown[];
+}
+
 export interface Violation {
   readonly rule: string;
   readonly message: string;

@@ -36,6 +36,7 @@ const ALL_STORIES = {
   probe: 0,
   graph: 0,
   'workflow-waits': 0,
+  approvals: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -203,6 +204,7 @@ const STORY_PROFILES = {
       { everyMs: 80, untilMs: 200, isPrompt: true, weights: { graph: 1 } },
       { everyMs: 600, weights: LINKS },
       { everyMs: 1_500, weights: EXITS, on: /^(w|primary)/ },
+      { everyMs: 150, untilMs: 200, isPrompt: true, weights: { approvals: 1 } },
     ],
   },
 } as const satisfies Record<string, Profile>;

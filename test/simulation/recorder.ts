@@ -5,7 +5,7 @@ import type { Span } from '@reeve/wire';
 import { BlobLedger } from './blobs/blob-ledger.ts';
 import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
-import type { Change, History, Moment, Violation } from './history.ts';
+import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
 
@@ -28,6 +28,7 @@ export class Recorder {
   readonly recoveryTimes: number[] = [];
   /** The ids that handlers have chosen for their children. */
   readonly ownIds = new Map<string, TaskId>();
+  readonly approvalRuns: ApprovalRun[] = [];
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import { World } from '@reeve/simulator';
 import { COLLECTION_MS, type SimulatedStore, STORE_FAULTS } from './blobs/simulated-store.ts';
+import { checkApprovals } from './checkers/approvals.ts';
 import { checkConnections, checkProbes } from './checkers/bandwidth.ts';
 import { checkHistory } from './checkers/check-history.ts';
 import { checkCounts } from './checkers/counts.ts';
@@ -62,6 +63,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   }
   for (const { rule, message } of world.violations) recorder.report({ rule, message });
   for (const violation of checkHistory(recorder.ledger, recorder.history)) recorder.report(violation);
+  for (const violation of checkApprovals(recorder.approvalRuns)) recorder.report(violation);
   for (const violation of checkFairness(recorder.history.commits)) recorder.report(violation);
   const { violations, ledger, history } = recorder;
   for (const violation of checkRates(ledger.tasks, history.commits)) recorder.report(violation);

@@ -6,7 +6,7 @@ import { checkGraphs, findGraphRoot } from './graphs.ts';
 import { checkGroups, groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
 import { checkDevices } from './resources.ts';
-import { readHandler, readJob } from './task.ts';
+import { readHandler, readJob, type Task } from './task.ts';
 
 /** The checks at the end of a run, after the faults have stopped and the cluster has had time to recover. */
 export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
@@ -23,7 +23,10 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
   for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {
     yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);
   }
-  yield* checkGroups(new Map([...tasks].filter(([, task]) => findGraphRoot(task, tasks) === undefined)));
+  // `checkApprovals` checks the workflows that wait for approvals.
+  const isApproval = (task: Task) => /^workflow:(approvals|review)$/.test(readHandler(task) ?? '');
+  const others = [...tasks].filter(([, task]) => findGraphRoot(task, tasks) === undefined && !isApproval(task));
+  yield* checkGroups(new Map(others));
   yield* checkGraphs(tasks, history.calls);
   yield* checkDevices(ledger.tasks, history.attempts);
   for (const { id, claims } of ledger.unfinished) {

@@ -33,11 +33,13 @@ export class Journals {
     const created = new Set<string>();
     for (const { op, path, data } of commit.changes) {
       if (op === 'create') created.add(path);
-      const [, , folder = '', , taskId] = path.split('/');
+      const [, , folder = '', , taskId, child] = path.split('/');
       if (!['steps', 'signals', 'streams'].includes(folder) || taskId === undefined || op === 'check') continue;
-      const claims = [...(tasks.get(taskId)?.claims.values() ?? [])];
-      // Any process may add to a task's signals. Only changing what was there before the transaction is fenced.
-      const isFenced = folder !== 'signals' || !created.has(path);
+      const isConsumed = folder === 'signals' && op === 'delete' && child !== undefined;
+      const holder = (isConsumed && findNestedReceiver(commit, taskId, tasks)) || taskId;
+      const claims = [...(tasks.get(holder)?.claims.values() ?? [])];
+      // Any process may add to a task's signals and raise the version of their folder. Only changing a signal is fenced.
+      const isFenced = folder !== 'signals' || !(created.has(path) || (child === undefined && op === 'set_data'));
       if (isFenced && workerId !== undefined && !claims.some((claim) => claim.workerId === workerId)) {
         yield { rule: 'journal-fence', taskId, message: `${workerId} wrote ${path} without holding the task` };
       }
@@ -58,6 +60,14 @@ export class Journals {
         yield { rule: 'leftover', message: `${path} was not deleted` };
     }
   }
+}
+
+/** Returns the descendant of a workflow that records a signal in this transaction. */
+function findNestedReceiver({ changes }: Commit, outer: string, tasks: ReadonlyMap<string, Task>): string | undefined {
+  const receiver = changes.find(({ data }) => (data as JournalEntry | undefined)?.signal)?.path.split('/')[4];
+  for (let id: string | undefined = receiver; id !== undefined; id = tasks.get(id)?.spec.parent)
+    if (id === outer) return receiver;
+  return undefined;
 }
 
 /** A manual retry runs an undone step or a clean-up again. The checkers of generated tasks decide whether it may. */

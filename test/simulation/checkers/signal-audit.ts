@@ -1,6 +1,8 @@
 import type { Commit, Violation } from '../history.ts';
 
 const SIGNAL = /^\/reeve\/signals\/[^/]+\/([^/]+)\/(?:[^~]+|~answer)~/;
+/** The receipt is with the task that the sender has named, also if the signal goes to a nested workflow. */
+const RECEIPT = /^\/reeve\/signals\/[^/]+\/([^/]+)\/~[\w-]{22}$/;
 const LOG = '/reeve/signal-audit';
 /** The log keeps this many entries of the SDK. */
 const KEPT = 200;
@@ -8,7 +10,11 @@ const KEPT = 200;
 /** Every signal has exactly one entry in the audit log, in the order of sending. */
 export function* checkSignalAudit(commits: readonly Commit[]): Generator<Violation> {
   const changes = commits.flatMap((commit) => commit.changes);
-  const sent = changes.flatMap(({ op, path }) => (op === 'create' && SIGNAL.exec(path)?.[1]) || []).slice(-KEPT);
+  const listCreated = ({ changes: own }: Commit, pattern: RegExp) =>
+    own.flatMap(({ op, path }) => (op === 'create' && pattern.exec(path)?.[1]) || []);
+  const sent = commits
+    .flatMap((commit) => listCreated(commit, SIGNAL).map(() => listCreated(commit, RECEIPT)[0]))
+    .slice(-KEPT);
   const log = changes.findLast(({ op, path }) => op === 'set_data' && path === LOG)?.data;
   const { entries = [] } = (log ?? {}) as { readonly entries?: readonly { readonly taskId: string }[] };
   if (entries.map(({ taskId }) => taskId).join() === sent.toReversed().join()) return;

@@ -11,7 +11,7 @@ import {
   type TaskId,
 } from '@reeve/sdk';
 import { changeTasks, getSession } from '@reeve/sdk/changing';
-import type { Call, Payload } from '../history.ts';
+import type { ApprovalRun, Call, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import { SimulationError } from '../simulation-error.ts';
@@ -65,6 +65,10 @@ export class Client {
     const { recorder, process } = this.#options;
     recorder.history.calls.push({ method: 'submit', taskId, start, end: recorder.now() });
     recorder.trace(process.name, `submit ${taskId}: ok`);
+  }
+
+  recordApprovals(run: ApprovalRun): void {
+    this.#options.recorder.approvalRuns.push(run);
   }
 
   finished(task: TaskHandle): Promise<Call> {

@@ -3,6 +3,7 @@ import { newTaskId, type SubmitHandlerOptions } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import type { Payload } from '../history.ts';
 import { LIMITS } from '../settings.ts';
+import { approvalsStory } from './approvals.ts';
 import type { Client } from './client.ts';
 import { graphStory } from './graph-story.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
@@ -202,6 +203,7 @@ export const STORIES = {
   ),
 
   graph: graphStory,
+  approvals: approvalsStory,
   'workflow-waits': workflowWaitsStory,
 
   /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */

@@ -29,7 +29,8 @@ export const workflowWaitsStory = story(
     const signal = async () => {
       await sleep(signalMs);
       await workflow.sendSignal('go').catch((error: unknown) => {
-        if (codeOf(error) !== 'task_finished' && codeOf(error) !== 'task_unknown') throw error;
+        const isStopped = cancelMs > 0 && codeOf(error) === 'wait_closed';
+        if (codeOf(error) !== 'task_finished' && codeOf(error) !== 'task_unknown' && !isStopped) throw error;
       });
     };
     await Promise.all([signal(), cancelMs > 0 && sleep(cancelMs).then(() => client.call('cancel', workflow))]);

@@ -75,15 +75,16 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
           Run now
         </GuardedButton>
       )}
-      {!status && (isWorkflow(spec.work) ? waits.length > 0 || hasSignalStep(task) : isDurable) && (
-        <GuardedButton
-          look={waits.length > 0 ? 'primary' : 'secondary'}
-          needs="submit"
-          onClick={() => setDialog('signal')}
-        >
-          Send signal…
-        </GuardedButton>
-      )}
+      {!status &&
+        (isWorkflow(spec.work) ? waits.length > 0 || hasSignalStep(spec.work as WorkflowCall) : isDurable) && (
+          <GuardedButton
+            look={waits.length > 0 ? 'primary' : 'secondary'}
+            needs="submit"
+            onClick={() => setDialog('signal')}
+          >
+            Send signal…
+          </GuardedButton>
+        )}
       {!status && (
         <GuardedButton
           data-key="c"
@@ -115,11 +116,14 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
   );
 }
 
-/** Whether a workflow's definition waits for a signal. `false` if the viewer may not read it. */
-function hasSignalStep({ spec: { work } }: TaskReport): boolean {
-  const payload = work.kind === 'handler' ? (work.payload as { workflow?: { steps?: object } } | undefined) : undefined;
+interface WorkflowCall {
+  readonly payload?: { readonly workflow?: { readonly steps?: object } } | null;
+}
+
+/** Whether a workflow's definition waits for a signal, at any depth. `false` if the viewer may not read it. */
+function hasSignalStep({ payload }: WorkflowCall = {}): boolean {
   return Object.values(payload?.workflow?.steps ?? {}).some(
-    (step?: { signal?: unknown }) => step?.signal !== undefined,
+    (step?: { signal?: unknown; task?: WorkflowCall }) => step?.signal !== undefined || hasSignalStep(step?.task ?? {}),
   );
 }
 

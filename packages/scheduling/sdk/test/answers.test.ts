@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import { JournalStore } from '@reeve/task-store';
+import { JournalStore, readBlobReferences } from '@reeve/task-store';
 import { type JournalEntry, toClosed } from '@reeve/tasks';
 import type { DurableTaskHandle, Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -37,6 +37,27 @@ async function beginWait(entry = WAIT, handler = 'flow') {
   const answer = (name = 'yes') => task.sendSignal(name, 1, { wait: 'draft' }).then(() => 'sent', codeOf);
   return { task, store, answer };
 }
+
+describe('sendSignal() to the root of nested workflows', () => {
+  const inner = { handler: 'workflow:inner', payload: { workflow: { steps: { approve: { signal: 'approve' } } } } };
+  const submit = () => reeve.workflows.submit('outer', { steps: { review: { task: inner } } });
+
+  test('keeps the blobs of the root, to which a nested journal may refer', async () => {
+    const run = await submit();
+    await run.sendSignal('approve');
+    expect((await readBlobReferences(stage.client, stage.layout, [run.taskId])).get(run.taskId)).toBe('unreadable');
+  });
+
+  test('is refused while a master of an earlier release runs', async () => {
+    const other = await Stage.open();
+    await other.reeve().then(async ({ workflows }) => {
+      const run = await workflows.submit('outer', { steps: { review: { task: inner }, own: { signal: 'own' } } });
+      await other.addPrimary('old');
+      await expect(run.sendSignal('approve')).rejects.toMatchObject({ code: 'invalid_argument' });
+      expect(await run.sendSignal('own')).toEqual({ duplicate: false });
+    });
+  });
+});
 
 describe('sendSignal() with wait', () => {
   test('accepts one of several concurrent answers, which only that wait receives', async () => {

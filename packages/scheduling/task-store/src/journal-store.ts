@@ -34,8 +34,8 @@ export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'>
   isActive(): boolean;
 }
 
-/** Each conflict means that a signal has arrived since the read. */
-const CONFLICTS_MAX = 20;
+/** Each conflict means that a signal has arrived since the read, or that a nested workflow has begun or ended a wait. */
+const CONFLICTS_MAX = 1_000;
 
 /** The attempt no longer owns the task, and nothing was written. */
 type Taken = 'taken';
@@ -147,7 +147,7 @@ export class JournalStore {
       return earlier;
     }
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
-      const inbox = await this.#readInbox(name, terms.accepts ?? signals);
+      const inbox = await this.#readInbox(name, terms.accepts ?? signals, terms.sinceRun);
       const decision = decideWait(entry, { ...inbox, now, otherwise: terms.otherwise });
       if (decision === undefined) return undefined;
       const { decided, consumed } = decision;
@@ -156,6 +156,7 @@ export class JournalStore {
       if (decided.state === 'pending' && !isOpen && this.#pending.has(name)) return decided;
       const parts: TransactionPart[] = consumed === undefined ? [] : [{ op: 'delete', path: consumed.path }];
       if (isOpen && inbox.check !== undefined) parts.push(inbox.check);
+      parts.push(...inbox.touches);
       // No operation checks that a folder is still missing. So the wait is closed first, and then the signals are read again.
       const mustClose = isOpen && inbox.check === undefined;
       this.#inDoubt.add(name);
@@ -168,7 +169,7 @@ export class JournalStore {
   }
 
   /** Also deletes the signals that no wait can receive, because they would wake the task again and again. */
-  async #readInbox(name: string, names: readonly string[]): Promise<Inbox> {
+  async #readInbox(name: string, names: readonly string[], sinceRun?: number): Promise<Inbox> {
     const { taskId, submittedAt, run } = this.#owner;
     const inbox = await this.#signals.readInbox(taskId, {
       submittedAt,
@@ -176,6 +177,7 @@ export class JournalStore {
       wait: name,
       names,
       pending: this.#pending,
+      sinceRun,
     });
     if (inbox.stale.length > 0) await this.#write(inbox.stale.map((path) => ({ op: 'delete', path })));
     return inbox;

@@ -1,75 +1,209 @@
+import { chunk } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
+  acceptsSignal,
+  type ChildLink,
+  FamilyRecord,
+  hasNestedReceivers,
   isOpenWait,
   isWorkflow,
-  type JournalRecord,
   type Layout,
+  listSignalReceivers,
   type OpenWait,
   parseAnswerName,
+  type SignalReceiver,
   type TaskId,
   type TaskSpec,
+  WAIT_PATH_SEPARATOR,
 } from '@reeve/tasks';
 import { hashEntryName } from './entry-hash.ts';
+import { FamilyStore } from './families/family-store.ts';
+import { type FamilyTask, readFamilyTask } from './families/family-task.ts';
+import { IdScan, listAllTasks } from './families/id-scan.ts';
+import { readStoredRecord } from './families/record-pages.ts';
 import { toChildren } from './journal-folders.ts';
 import { type EntryZnode, readJournalZnodes } from './read-journal.ts';
-import { toSpecResult } from './read-records.ts';
-import { runNumber } from './run-guard.ts';
+import { existAll } from './read-records.ts';
 
-/** The records that tell which waits of an unfinished task are open. Read the journal first. */
-export interface WaitRecords {
-  readonly journal: { readonly record: JournalRecord; readonly znodes: readonly EntryZnode[] } | undefined;
-  readonly spec: TaskSpec;
-  readonly run: number;
-  readonly cancel: ReadResult | undefined;
-  /** The children of the task's folder of signals. */
-  readonly children: readonly string[];
+/** A listing takes no further nested workflows once it has this many waits. */
+const WAITS_LISTED_MAX = 100;
+const WORKFLOWS_IN_FLIGHT = 20;
+
+/** An open wait, and what a sender must check to answer it. */
+export interface WaitTarget {
+  /** In a nested workflow, its name is the path from the task that was searched. */
+  readonly wait: OpenWait;
+  /** Its name in its own task. */
+  readonly ownName: string;
+  readonly znode: EntryZnode;
+  readonly task: FamilyTask;
+  /** The task's folder of signals. Its version is undefined while it is missing. */
+  readonly folder: { readonly version: number | undefined; readonly children: readonly string[] };
+}
+
+export interface WaitQuery {
   readonly now: number;
+  /** Finds only the waits and steps that accept this signal. */
+  readonly signal?: string | undefined;
+  /** Searches only the nested workflow that has the wait with this name. */
+  readonly wait?: string | undefined;
+  /** Stops searching nested workflows once it has this many waits. */
+  readonly limit?: number | undefined;
 }
 
-/** Lists the open waits of an unfinished task, oldest first. */
-export function listOpenWaits({
-  journal,
-  spec,
-  run,
-  cancel,
-  children,
-  now,
-}: WaitRecords): readonly { readonly wait: OpenWait; readonly znode: EntryZnode }[] {
-  if (journal?.record.submittedAt !== spec.submittedAt || journal.record.run !== run) return [];
-  const answered = new Set(children.map(parseAnswerName));
-  // The clean-up of a workflow may begin a wait after the cancellation.
-  const cancelZxid = cancel !== undefined && 'stat' in cancel ? cancel.stat.czxid : 0;
-  return journal.znodes.flatMap((znode) => {
-    const { entry, czxid } = znode;
-    const { signals = [], startedAt, wakeAt } = entry;
-    const isOver = czxid < cancelZxid || (wakeAt !== undefined && wakeAt <= now);
-    if (!isOpenWait(entry) || isOver || answered.has(hashEntryName(entry.name))) return [];
-    // The entry of a workflow's step has the number of its run after a space.
-    const name = isWorkflow(spec) ? (entry.name.split(' ', 1)[0] as string) : entry.name;
-    return [{ wait: { name, signals, startedAt, ...(wakeAt !== undefined && { timeoutAt: wakeAt }) }, znode }];
-  });
+/** The waits of an unfinished task and of its nested workflows. */
+export interface FoundWaits {
+  /** Its own ones first, oldest first. */
+  readonly open: readonly WaitTarget[];
+  /** The steps of a workflow that have not ended, and may yet wait for the signal. */
+  readonly ahead: readonly SignalReceiver[];
+  /** The names of its own waits that have lost a race. */
+  readonly closed: readonly string[];
 }
 
-/** Reads the open waits of a task, oldest first. @throws RecordError */
+/** Searches a task, and the workflows that its steps run, for signal waits. */
+export class WaitFinder {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+  readonly #options: RequestOptions | undefined;
+  readonly #families: FamilyStore;
+
+  constructor(client: Coordination, layout: Layout, options?: RequestOptions) {
+    this.#client = client;
+    this.#layout = layout;
+    this.#options = options;
+    const scan = new IdScan((request) => listAllTasks({ client, layout }, request));
+    this.#families = new FamilyStore({ client, layout, scan });
+  }
+
+  /** Returns undefined if the task has finished or is gone. @throws RecordError */
+  async find(taskId: TaskId, query: WaitQuery): Promise<FoundWaits | undefined> {
+    const { signal, wait, limit = WAITS_LISTED_MAX } = query;
+    const own = await this.#readOwn(taskId, query);
+    if (own === undefined) return undefined;
+    const { task, closed, decided } = own;
+    const open = own.open.filter((one) => signal === undefined || one.wait.signals.includes(signal));
+    const receivers = listSignalReceivers(task.spec.work).filter(
+      (receiver) => !decided.has(receiver.step) && (signal === undefined || acceptsSignal(receiver, signal)),
+    );
+    if (receivers.length === 0) return { open, ahead: [], closed };
+    const record = await this.#readRecord(task);
+    const hasEnded = ({ step }: SignalReceiver) => record.list('end', step).at(-1)?.run === task.run;
+    const ahead = new Map(receivers.filter((one) => !hasEnded(one)).map((one) => [one.step, one]));
+    const [wantedKey, ...path] = wait?.split(WAIT_PATH_SEPARATOR) ?? [];
+    const links = [...record.keys]
+      .filter((key) => ahead.get(toStep(key))?.isNested && (wait === undefined || key === wantedKey))
+      .flatMap((key) => record.listTasks(key).slice(0, 1));
+    const inner = { ...query, wait: wait && path.join(WAIT_PATH_SEPARATOR) };
+    // A joined workflow belongs to another submitter, and takes no signals from this one.
+    for (const { key, joined, run } of links) if (joined && run === task.run) ahead.delete(key);
+    for (const some of chunk(await this.#listUnfinished(links), WORKFLOWS_IN_FLIGHT)) {
+      if (open.length >= limit) break;
+      const results = await Promise.all(some.map((link) => this.find(link.taskId, inner)));
+      for (const [at, found] of results.entries()) {
+        const { key, run } = some[at] as ChildLink;
+        open.push(...(found?.open ?? []).map((target) => withPrefix(target, key)));
+        if (found?.ahead.length === 0 && run === task.run && ahead.get(key)?.isFanOut === false) ahead.delete(key);
+      }
+    }
+    return { open, ahead: [...ahead.values()], closed };
+  }
+
+  async #readOwn(taskId: TaskId, { now }: WaitQuery) {
+    const [client, layout, options] = [this.#client, this.#layout, this.#options];
+    // The journal comes first, so that a wait that is answered between the reads does not count as open.
+    const journal = await readJournalZnodes(client, { layout, taskId }, options);
+    const [task, [cancel, stored, listing]] = await Promise.all([
+      readFamilyTask({ client, layout }, taskId, options),
+      client.multiRead(
+        [
+          { op: 'getData', path: layout.cancel(taskId) },
+          { op: 'getData', path: layout.signalsOf(taskId) },
+          { op: 'getChildren', path: layout.signalsOf(taskId) },
+        ],
+        options,
+      ),
+    ]);
+    if (task === undefined || task.finishedZxid !== undefined) return undefined;
+    const { spec, run } = task;
+    const znodes = journal?.record.submittedAt === spec.submittedAt && journal.record.run === run ? journal.znodes : [];
+    const children = toChildren(listing as ReadResult) ?? [];
+    const folder = { version: findStat(stored)?.version, children };
+    const answered = new Set(children.map(parseAnswerName));
+    // The clean-up of a workflow may begin a wait after the cancellation.
+    const cancelZxid = findStat(cancel)?.czxid ?? 0;
+    const open = znodes.flatMap((znode): WaitTarget[] => {
+      const { entry, czxid } = znode;
+      const { signals = [], startedAt, wakeAt } = entry;
+      const isOver = czxid < cancelZxid || (wakeAt !== undefined && wakeAt <= now);
+      if (!isOpenWait(entry) || isOver || answered.has(hashEntryName(entry.name))) return [];
+      const name = toWaitName(entry.name, spec);
+      const wait = { name, signals, startedAt, ...(wakeAt !== undefined && { timeoutAt: wakeAt }) };
+      return [{ wait, ownName: name, znode, task, folder }];
+    });
+    // The entries of earlier runs stay in the journal.
+    const runZxid = run === 0 ? 0 : task.znode.stat.mzxid;
+    const ended = znodes.filter(({ entry, czxid }) => entry.state !== 'pending' && czxid > runZxid);
+    const decided = new Set(ended.map(({ entry }) => toWaitName(entry.name, spec)));
+    const closed = znodes.flatMap(({ entry }) => (entry.closed ? entry.name : []));
+    return { task, open, decided, closed };
+  }
+
+  /** A workflow that version 1.2 has suspended has no record until a worker resumes it. */
+  async #readRecord(task: FamilyTask): Promise<FamilyRecord> {
+    const [client, layout, options] = [this.#client, this.#layout, this.#options];
+    const stored = await readStoredRecord({ client, layout }, task, options);
+    if (stored === undefined && hasNestedReceivers(task.spec.work)) {
+      const [hasRun] = await existAll(client, [layout.retry(task.taskId)], options);
+      if (hasRun) return (await this.#families.read(task, options)).record;
+    }
+    return new FamilyRecord({ run: task.run, freshRun: task.retried?.freshRun }, stored?.entries);
+  }
+
+  async #listUnfinished(links: readonly ChildLink[]): Promise<readonly ChildLink[]> {
+    const own = links.filter(({ joined }) => !joined);
+    const paths = own.map(({ taskId }) => this.#layout.status(taskId));
+    const isFinished = await existAll(this.#client, paths, this.#options);
+    return own.filter((_, at) => !isFinished[at]);
+  }
+}
+
+interface WaitsOf {
+  readonly layout: Layout;
+  readonly taskId: TaskId;
+  readonly now: number;
+  /** If the caller has it, a task without waits costs one read. */
+  readonly spec?: TaskSpec;
+}
+
+/** Reads the open waits of a task and of its nested workflows, oldest first. @throws RecordError */
 export async function readOpenWaits(
   client: Coordination,
-  { layout, taskId, now }: { readonly layout: Layout; readonly taskId: TaskId; readonly now: number },
+  { layout, taskId, now, spec }: WaitsOf,
   options?: RequestOptions,
 ): Promise<readonly OpenWait[]> {
-  const journal = await readJournalZnodes(client, { layout, taskId }, options);
-  if (!journal?.znodes.some(({ entry }) => isOpenWait(entry))) return [];
-  const [task, status, cancel, listing] = await client.multiRead(
-    [
-      { op: 'getData', path: layout.task(taskId) },
-      { op: 'getChildren', path: layout.status(taskId) },
-      { op: 'getData', path: layout.cancel(taskId) },
-      { op: 'getChildren', path: layout.signalsOf(taskId) },
-    ],
-    options,
-  );
-  const found = toSpecResult(task);
-  if (found.kind !== 'found' || status?.ok === true) return [];
-  const { value: spec, version } = found;
-  const children = toChildren(listing as ReadResult) ?? [];
-  return listOpenWaits({ journal, spec, run: runNumber(version, spec), cancel, children, now }).map(({ wait }) => wait);
+  if (spec !== undefined && !isWorkflow(spec)) {
+    const journal = await readJournalZnodes(client, { layout, taskId }, options);
+    if (!journal?.znodes.some(({ entry }) => isOpenWait(entry))) return [];
+  }
+  const { open = [] } = (await new WaitFinder(client, layout, options).find(taskId, { now })) ?? {};
+  return open.toSorted((a, b) => a.znode.czxid - b.znode.czxid).map(({ wait }) => wait);
+}
+
+/** The entry of a workflow's step has the number of its run after a space. */
+function toWaitName(entryName: string, spec: TaskSpec): string {
+  return isWorkflow(spec) ? (entryName.split(' ', 1)[0] as string) : entryName;
+}
+
+/** The key of an item is `step[index]`. */
+function toStep(key: string): string {
+  return key.split('[', 1)[0] as string;
+}
+
+function withPrefix(target: WaitTarget, key: string): WaitTarget {
+  return { ...target, wait: { ...target.wait, name: `${key}${WAIT_PATH_SEPARATOR}${target.wait.name}` } };
+}
+
+function findStat(result: ReadResult | undefined) {
+  return result !== undefined && 'stat' in result ? result.stat : undefined;
 }

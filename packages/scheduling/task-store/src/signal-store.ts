@@ -2,12 +2,15 @@ import { createHash } from 'node:crypto';
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
+  acceptsSignal,
   decodeSignal,
   encodeSignal,
   encodeSignalAuditRequest,
   findFanOutKind,
   findValue,
+  isWorkflow,
   type Layout,
+  listSignalReceivers,
   type OpenWait,
   parseAnswerName,
   parseSignalName,
@@ -22,18 +25,21 @@ import {
   toAnswerName,
 } from '@reeve/tasks';
 import { hashEntryName } from './entry-hash.ts';
+import type { FamilyTask } from './families/family-task.ts';
 import { addPlainFolders } from './initialise.ts';
 import { addBucket, listFolders, toChildren } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
 import { findSuitedWorker, OldProcesses } from './old-processes.ts';
-import { listOpenWaits } from './open-waits.ts';
-import { readJournalZnodes } from './read-journal.ts';
-import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { WaitFinder, type WaitTarget } from './open-waits.ts';
+import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
+import { findSendingRun, isCurrent, readEnclosing, toTouch, touchFolder } from './step-signals.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** Every conflict means that another sender has succeeded, so a task's signals are full long before this. */
 const CONFLICTS_MAX = 10 * SIGNALS_PENDING_MAX;
+
+const ANY_VERSION = -1;
 
 const oldProcessesByClient = new WeakMap<Coordination, OldProcesses>();
 
@@ -41,7 +47,8 @@ const oldProcessesByClient = new WeakMap<Coordination, OldProcesses>();
  * `duplicate`: a signal with this name and id was sent before. `full`: too many signals are pending. `audit_full`: too
  * many audit entries wait for a primary. `fan_out`: it is a sharded task or a broadcast, which never waits for a signal.
  * `open`: none of these open waits has the signal's `wait` as its name and accepts the signal. `oldProcess`: this master or
- * worker would overlook an answer.
+ * worker would overlook an answer. `accepted`: the steps of the workflow wait only for these other signals.
+ * `steps_ended`: the steps that wait for this one are over.
  */
 export type SendResult =
   | 'sent'
@@ -50,6 +57,8 @@ export type SendResult =
   | 'full'
   | 'audit_full'
   | 'fan_out'
+  | 'steps_ended'
+  | { readonly accepted: readonly string[] }
   | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true }
   | { readonly oldProcess: string };
 
@@ -77,6 +86,20 @@ interface Sending extends OutgoingSignal {
   hasClock?: boolean;
 }
 
+/** The task that a signal is sent to, as one try has read it. */
+interface Recipient {
+  readonly taskId: TaskId;
+  readonly spec: TaskSpec;
+  readonly run: number;
+  /** The `mtime` of its folder of signals. */
+  readonly now: number;
+}
+
+/** Where a signal goes: to one wait, or without a target into the folder of its task. */
+interface Route {
+  readonly target?: WaitTarget;
+}
+
 /** The wait for which a worker reads signals. */
 interface InboxQuery extends Pick<SignalRecord, 'submittedAt'> {
   readonly run: number;
@@ -85,6 +108,8 @@ interface InboxQuery extends Pick<SignalRecord, 'submittedAt'> {
   readonly names: readonly string[];
   /** The entry names of all undecided waits. */
   readonly pending: ReadonlySet<string>;
+  /** See `WaitTerms`. */
+  readonly sinceRun?: number | undefined;
 }
 
 type ReadableSignal = StoredSignal & { readonly record: SignalRecord };
@@ -94,10 +119,12 @@ export interface Inbox {
   readonly answer: ReadableSignal | undefined;
   /** Oldest first. */
   readonly signals: readonly ReadableSignal[];
-  /** The paths of the signals that no wait can consume: those of a deleted task, and answers to a wait that is gone. */
+  /** The paths of the signals that no wait can consume: those of a deleted task or from before a rerun, and answers to a wait that is gone. */
   readonly stale: readonly string[];
   /** Fails if a signal has been sent since. Undefined if the task has no folder of signals. */
   readonly check: TransactionPart | undefined;
+  /** Tells the readers of the workflows around a nested one that its wait has ended. */
+  readonly touches: readonly TransactionPart[];
 }
 
 /** A signal that has not been consumed. */
@@ -107,6 +134,7 @@ export interface StoredSignal {
   readonly record: SignalRecord | undefined;
   /** On the coordinators' clock. */
   readonly sentAt: number;
+  readonly czxid: number;
 }
 
 /**
@@ -147,17 +175,14 @@ export class SignalStore {
     sending: Sending,
     options: RequestOptions | undefined,
   ): Promise<SendResult | undefined> {
-    const { id, sender, inbox, to, hasClock, ...signal } = sending;
+    const { id, sender, inbox, to: _, hasClock, ...signal } = sending;
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
     const inboxPath = layout.signalAuditInbox(inbox);
-    // Before the receipts: if this signal has ended the wait, the next read finds its receipt.
-    const journal = to && (await readJournalZnodes(this.#client, { layout, taskId }, options));
-    const [task, status, cancel, stored, listing, backlog] = await this.#client.multiRead(
+    const [task, status, stored, listing, backlog] = await this.#client.multiRead(
       [
         { op: 'getData', path: layout.task(taskId) },
         { op: 'getChildren', path: layout.status(taskId) },
-        { op: 'getData', path: layout.cancel(taskId) },
         { op: 'getData', path: folder },
         { op: 'getChildren', path: folder },
         { op: 'getData', path: inboxPath },
@@ -175,45 +200,113 @@ export class SignalStore {
     if (status?.ok === true) return 'finished';
     if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
     const stat = stored !== undefined && 'data' in stored ? stored.stat : undefined;
+    const run = runNumber(version, spec);
+    const route = await this.#route({ taskId, spec, run, now: stat?.mtime ?? 0 }, sending, options);
+    if (isRefusal(route)) {
+      // A concurrent call with the same id may have ended the wait during the search.
+      const [isSent] = await existAll(this.#client, [`${folder}/${receipt}`], options);
+      return isSent ? 'duplicate' : route;
+    }
+    const { target } = route;
+    const isNested = target !== undefined && target.task.taskId !== taskId;
+    // Every nested wait that opens raises the root's version, which does not concern an answer to another one.
     const parts: TransactionPart[] = [
-      stat
-        ? { op: 'setData', path: folder, data: null, version: stat.version }
-        : { op: 'create', path: folder, data: null },
+      toFolderWrite(folder, stat && (isNested ? ANY_VERSION : stat.version)),
       { op: 'check', path: layout.task(taskId), version },
     ];
-    let pending = { path: `${folder}/${signal.name}${receipt}`, data: encodeSignal({ ...signal, submittedAt }) };
-    if (to !== undefined) {
-      const run = runNumber(version, spec);
-      to.run ??= run;
-      const open = to.run === run ? listOpenWaits({ journal, spec, run, cancel, children, now: stat?.mtime ?? 0 }) : [];
-      const target = open.find(({ wait }) => wait.name === to.wait && wait.signals.includes(signal.name));
-      if (target === undefined) {
-        const hasLostRace = journal?.znodes.some(({ entry }) => entry.name === to.wait && entry.closed);
-        return { open: open.map(({ wait }) => wait), ...(hasLostRace && { hasLostRace }) };
-      }
-      // The worker records a timeout only when it runs, and the sender's own clock may be wrong.
-      if (target.wait.timeoutAt !== undefined && hasClock !== true) {
-        sending.hasClock = await this.#write(taskId, parts, options);
-        return undefined;
-      }
-      const oldProcess = await this.#findOldProcess(spec, options);
-      if (oldProcess !== undefined) return { oldProcess };
-      const { path, version: entryVersion, entry } = target.znode;
-      parts.push({ op: 'check', path, version: entryVersion });
-      const data = encodeSignal({ ...signal, submittedAt, wait: to.wait, run });
-      pending = { path: `${folder}/${toAnswerName(hashEntryName(entry.name), signal.name)}`, data };
+    // The worker records a timeout only when it runs, and the sender's own clock may be wrong.
+    if (target?.wait.timeoutAt !== undefined && hasClock !== true) {
+      sending.hasClock = await this.#write(taskId, parts, options);
+      return undefined;
     }
-    if (children.filter(to === undefined ? isPlainSignal : parseAnswerName).length >= SIGNALS_PENDING_MAX)
-      return 'full';
+    const pending = target ? target.folder.children.filter(parseAnswerName) : children.filter(isPlainSignal);
+    if (pending.length >= SIGNALS_PENDING_MAX) return 'full';
+    if (target === undefined) {
+      const data = encodeSignal({ ...signal, submittedAt, ...(isWorkflow(spec) && { sentIn: run }) });
+      parts.push({ op: 'create', path: `${folder}/${signal.name}${receipt}`, data });
+    } else {
+      if (isNested && target.folder.version === undefined)
+        await addBucket(this.#client, layout.signals, target.task.taskId);
+      parts.push(...this.#planAnswer(target, signal, { isNested }));
+    }
     if (backlog === undefined || !('data' in backlog)) await addPlainFolders(this.#client, layout.signalAuditFolders);
     else if (backlog.stat.numChildren >= SIGNAL_AUDIT_BACKLOG_MAX) return 'audit_full';
     const auditRequest = encodeSignalAuditRequest({ ...sender, taskId, name: signal.name });
     parts.push(
       { op: 'create', path: `${folder}/${receipt}`, data: null },
-      { op: 'create', ...pending },
       { op: 'create', path: `${inboxPath}/s-`, data: auditRequest, mode: 'persistent_sequential' },
     );
     return (await this.#write(taskId, parts, options)) ? 'sent' : undefined;
+  }
+
+  #route(
+    recipient: Recipient,
+    { name, to }: Sending,
+    options: RequestOptions | undefined,
+  ): Promise<Route | SendResult> {
+    if (to !== undefined) return this.#routeAnswer(recipient, { name, to }, options);
+    return isWorkflow(recipient.spec) ? this.#routeToStep(recipient, name, options) : Promise.resolve({});
+  }
+
+  async #routeAnswer(
+    { taskId, run, now }: Recipient,
+    { name, to }: { readonly name: string; readonly to: Addressee },
+    options: RequestOptions | undefined,
+  ): Promise<Route | SendResult> {
+    to.run ??= run;
+    if (to.run !== run) return { open: [] };
+    const finder = new WaitFinder(this.#client, this.#layout, options);
+    const found = await finder.find(taskId, { now, wait: to.wait, limit: Number.POSITIVE_INFINITY });
+    if (found === undefined) return 'finished';
+    const target = found.open.find(({ wait }) => wait.name === to.wait);
+    if (target?.wait.signals.includes(name)) {
+      const oldProcess = await this.#findOldProcess(target.task.spec, options);
+      return oldProcess === undefined ? { target } : { oldProcess };
+    }
+    const open = target ? [target] : ((await finder.find(taskId, { now }))?.open ?? []);
+    // The wait may have opened between the two searches.
+    const others = target ? open : open.filter(({ wait }) => wait.name !== to.wait);
+    return { open: others.map(({ wait }) => wait), ...(found.closed.includes(to.wait) && { hasLostRace: true }) };
+  }
+
+  /** A nested step that is suspended does not look into the root's folder, so the signal becomes its answer. */
+  async #routeToStep(
+    { taskId, spec, now }: Recipient,
+    signal: string,
+    options: RequestOptions | undefined,
+  ): Promise<Route | SendResult> {
+    const receivers = listSignalReceivers(spec.work);
+    if (!receivers.some((receiver) => acceptsSignal(receiver, signal)))
+      return { accepted: [...new Set(receivers.flatMap(({ signals }) => signals))] };
+    const found = await new WaitFinder(this.#client, this.#layout, options).find(taskId, { now, signal, limit: 1 });
+    if (found === undefined) return 'finished';
+    const { open, ahead } = found;
+    if (ahead.length === 0) return 'steps_ended';
+    if (!ahead.some(({ isNested }) => isNested)) return {};
+    const [target] = open;
+    const oldProcess = await this.#findOldProcess(target?.task.spec ?? spec, options);
+    if (oldProcess === undefined) return target === undefined ? {} : { target };
+    const isForOwnStep = target ? target.task.taskId === taskId : ahead.some(({ isNested }) => !isNested);
+    return isForOwnStep ? {} : { oldProcess };
+  }
+
+  #planAnswer(
+    { task, znode, folder, ownName }: WaitTarget,
+    signal: ReceivedSignal,
+    { isNested }: { readonly isNested: boolean },
+  ): readonly TransactionPart[] {
+    const { taskId, spec, run } = task;
+    const path = this.#layout.signalsOf(taskId);
+    const data = encodeSignal({ ...signal, submittedAt: spec.submittedAt, wait: ownName, run });
+    const guards: TransactionPart[] = [
+      toFolderWrite(path, folder.version),
+      { op: 'check', path: this.#layout.task(taskId), version: task.znode.stat.version },
+    ];
+    return [
+      ...(isNested ? guards : []),
+      { op: 'check', path: znode.path, version: znode.version },
+      { op: 'create', path: `${path}/${toAnswerName(hashEntryName(znode.entry.name), signal.name)}`, data },
+    ];
   }
 
   async #findOldProcess(spec: TaskSpec, options: RequestOptions | undefined): Promise<string | undefined> {
@@ -268,7 +361,13 @@ export class SignalStore {
   }
 
   /** Reads the signals for one wait. */
-  async readInbox(taskId: TaskId, { submittedAt, run, wait, names, pending }: InboxQuery): Promise<Inbox> {
+  async readInbox(taskId: TaskId, query: InboxQuery): Promise<Inbox> {
+    const { submittedAt, run, wait, names, pending, sinceRun } = query;
+    const target = { client: this.#client, layout: this.#layout };
+    const chain = sinceRun === undefined ? [] : await readEnclosing(target, taskId);
+    const [self, ...outer] = chain;
+    // From here on, a sender to any of these workflows finds the wait.
+    if (outer.length > 0) await Promise.all(chain.map((task) => touchFolder(target, task)));
     const folder = this.#layout.signalsOf(taskId);
     const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
     const [stored, listing] = await this.#client.multiRead(parts);
@@ -282,17 +381,40 @@ export class SignalStore {
     ];
     const read = await this.#readSignals(wanted.map((child) => `${folder}/${child}`));
     const isOwn = (signal: StoredSignal): signal is ReadableSignal =>
-      signal.record?.submittedAt === submittedAt && (signal.record.run ?? run) === run;
+      signal.record?.submittedAt === submittedAt &&
+      (signal.record.run ?? run) === run &&
+      (self === undefined || findSendingRun(self, signal as ReadableSignal) >= (sinceRun ?? 0));
     const own = read.filter(isOwn);
+    const signals = [
+      ...own.filter(({ record }) => record.wait === undefined),
+      ...(await this.#readOuter(chain, names)),
+    ];
     return {
       answer: own.find(({ record }) => record.wait !== undefined),
-      signals: own.filter(({ record }) => record.wait === undefined),
+      signals: signals.sort((a, b) => a.czxid - b.czxid),
+      touches: outer.map((task) => toTouch(target, task)),
       stale: [...orphans.map((child) => `${folder}/${child}`), ...read.flatMap((one) => (isOwn(one) ? [] : one.path))],
       check:
         stored !== undefined && 'data' in stored
           ? { op: 'check', path: folder, version: stored.stat.version }
           : undefined,
     };
+  }
+
+  /** Reads the signals that the first workflow of a chain may take from the others. */
+  async #readOuter(chain: readonly FamilyTask[], names: readonly string[]): Promise<readonly ReadableSignal[]> {
+    const found: ReadableSignal[] = [];
+    for (let depth = 1; depth < chain.length && names.length > 0; depth += 1) {
+      const folder = this.#layout.signalsOf((chain[depth] as FamilyTask).taskId);
+      const [children = []] = await listFolders(this.#client, [folder]);
+      const wanted = children.filter(
+        (child) => isPlainSignal(child) && names.includes(parseSignalName(child) as string),
+      );
+      const read = await this.#readSignals(wanted.map((child) => `${folder}/${child}`));
+      const readable = read.filter((signal): signal is ReadableSignal => signal.record !== undefined);
+      found.push(...readable.filter((signal) => isCurrent(chain.slice(0, depth + 1), signal)));
+    }
+    return found;
   }
 
   async #readSignals(paths: readonly string[], options?: RequestOptions): Promise<readonly StoredSignal[]> {
@@ -302,9 +424,18 @@ export class SignalStore {
       .sort((a, b) => a.result.stat.czxid - b.result.stat.czxid)
       .map(({ result, path }) => {
         const found = toRecordResult('signal', result, decodeSignal);
-        return { path, record: findValue(found), sentAt: result.stat.ctime };
+        return { path, record: findValue(found), sentAt: result.stat.ctime, czxid: result.stat.czxid };
       });
   }
+}
+
+function isRefusal(route: Route | SendResult): route is SendResult {
+  return typeof route === 'string' || 'open' in route || 'accepted' in route || 'oldProcess' in route;
+}
+
+/** @param version undefined if the folder is missing */
+function toFolderWrite(path: string, version: number | undefined): TransactionPart {
+  return version === undefined ? { op: 'create', path, data: null } : { op: 'setData', path, data: null, version };
 }
 
 function isPlainSignal(child: string): boolean {

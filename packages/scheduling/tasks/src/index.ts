@@ -5,6 +5,7 @@ export * from './deduplication/unique-key.ts';
 export * from './deduplication/unique-parts.ts';
 export * from './durable/journal.ts';
 export * from './durable/signal-audit.ts';
+export * from './durable/signal-steps.ts';
 export * from './durable/waits.ts';
 export * from './explain/explain.ts';
 export type { Throttle } from './explain/throttle-reason.ts';

@@ -26,7 +26,7 @@ export async function signalTask(
   return withReeve(context, async (reeve) => {
     const task = reeve.task(taskId);
     // Read first: once the signal is sent, the task soon stops waiting for it.
-    const { retry, assignment } = await task.describe({ signal });
+    const { retry, assignment, waits = [] } = await task.describe({ signal });
     const options = withSender({ signal, by, ...defined({ id: raw.id, wait: raw.wait }) }, { source: 'cli', by });
     const { duplicate } = await task.sendSignal(name, payload, options);
     await output.show({ taskId, name, duplicate }, () =>
@@ -34,7 +34,8 @@ export async function signalTask(
     );
     if (duplicate || raw.wait !== undefined) return EXIT_CODES.ok;
     const awaited = assignment === undefined ? retry?.suspended?.signals : undefined;
-    if (awaited !== undefined && !awaited.includes(name)) {
+    const isNested = waits.some(({ signals }) => signals.includes(name));
+    if (awaited !== undefined && !awaited.includes(name) && !isNested) {
       output.note(`The task waits for ${awaited.join(' or ')}, not for ${name}. The signal is kept for a later wait.`);
     }
     return EXIT_CODES.ok;

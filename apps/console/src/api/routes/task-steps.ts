@@ -48,14 +48,17 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     operationId: 'signalTask',
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Send a signal to a durable task or workflow',
-    description: 'Without `wait`, the signal is kept until the task waits for it.',
+    description:
+      'Without `wait`, the signal is kept until the task waits for it. A signal to a workflow also reaches the steps of its nested workflows, and is refused if no step can receive it.',
     body: z.strictObject({
       payload: z.unknown().optional().describe('Any JSON value of up to 32 MiB.'),
       id: z.string().optional().describe('Deduplication key: a task accepts one signal per name and id.'),
       wait: z
         .string()
         .optional()
-        .describe('The one wait, or workflow step, to answer. Unless it is open, the error is `wait_closed`.'),
+        .describe(
+          'The one wait, or workflow step, to answer, such as `review[2]/approve`. Unless it is open, the error is `wait_closed`.',
+        ),
       by: authorField,
     }),
     headers: KEY_HEADER,

@@ -525,7 +525,7 @@ export const taskReport = z
         }),
       )
       .optional()
-      .describe('The open signal waits, oldest first.'),
+      .describe('The open signal waits, oldest first, including those of nested workflows.'),
     hasStreams: z.literal(true).optional().describe('Present once the handler has streamed or published.'),
     progress: z.looseObject({ fraction: z.number(), note: z.string().optional() }).optional(),
     reason: reason.optional().describe('Why the task is waiting.'),

@@ -46,6 +46,8 @@ export interface DurableWaitsOptions {
   readonly order?: OutcomeOrder;
   /** Aborted when the pass has ended. Its waits then stay open for the next one. */
   readonly over?: LazySignal;
+  /** See `WaitTerms`. */
+  readonly sinceRun?: number;
 }
 
 /** The sleeps and signal waits of durable handlers and workflows. */
@@ -126,7 +128,10 @@ export class DurableWaits {
   }
 
   async #listen(entry: JournalEntry, listener: Listener, stop: AbortSignal): Promise<JournalEntry> {
-    const { entries, suspender, order, over } = this.#options;
+    const { entries, suspender, order, over, sinceRun } = this.#options;
+    // A sender must find the step of a nested workflow open before the step looks for signals at the root.
+    if (sinceRun !== undefined && !stop.aborted && !this.#isStored(entry))
+      await suspender.work(() => entries.record(entry));
     let turn = stop.aborted ? undefined : await this.#awaitFirstTurn(entry, listener, stop);
     while (!stop.aborted) {
       // An earlier outcome may win a race against this wait.
@@ -198,10 +203,10 @@ export class DurableWaits {
 
   /** Returns the entry once the handler may receive it, or undefined if it has no outcome. */
   async #decide(entry: JournalEntry, terms: WaitTerms, turn: Turn | undefined): Promise<JournalEntry | undefined> {
-    const { entries, suspender } = this.#options;
+    const { entries, suspender, sinceRun } = this.#options;
     const decided = await dropOnError(
       turn,
-      suspender.work(() => entries.receive(place(entry, turn), terms)),
+      suspender.work(() => entries.receive(place(entry, turn), { ...terms, sinceRun })),
     );
     if (decided?.state !== 'succeeded') return void turn?.drop();
     await turn?.wait();

@@ -20,7 +20,7 @@ interface StepWait {
   readonly durationMs: number | undefined;
   /** Whether a timeout in an earlier run stands. */
   readonly keepsFailure: boolean;
-  /** The earliest run whose wait may be reused. An approval in an older run was about other upstream results. */
+  /** The earliest run whose wait and signals may be used. An approval in an older run was about other upstream results. */
   readonly sinceRun: number;
   /** Interrupts the wait. */
   readonly stop: AbortSignal;
@@ -55,7 +55,8 @@ export class StepWaits {
     const stands = (entry: JournalEntry) => hasPassed(entry) || (keepsFailure && entry.state === 'succeeded');
     if (earlier !== undefined && earlier.run >= sinceRun && stands(earlier.entry)) return earlier;
     const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs };
-    const entry = await new DurableWaits({ journal, entries, suspender }).run(request, stop);
+    const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(0, sinceRun) });
+    const entry = await waits.run(request, stop);
     if (entry.state !== 'pending') return { entry, run: redriven };
     if (entries.find(entry.name) === undefined) return { entry: undefined, run: redriven };
     return { entry: await suspender.work(() => entries.record(toInterrupted(entry, journal.now()))), run: redriven };

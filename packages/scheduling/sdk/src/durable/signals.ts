@@ -12,6 +12,7 @@ import {
   type TaskId,
   type TaskStatus,
   VALUE_BYTES_MAX,
+  WAIT_PATH_SEPARATOR,
 } from '@reeve/tasks';
 import { findCleanUpEntries, isStepEntry } from '@reeve/tasks/journal';
 import { ReeveError } from '../reeve-error.ts';
@@ -85,7 +86,23 @@ export function toRefusal(
     const message = `Task ${taskId} has ${SIGNALS_PENDING_MAX} signals that it has not consumed, which is the limit.`;
     return new ReeveError({ code: 'signals_full', taskId, advice }, message);
   }
+  if (result === 'steps_ended') {
+    const advice = `"reeve workflows get ${taskId}" shows the state of each step.`;
+    const message = `No step of workflow ${taskId} can still receive the signal "${name}".`;
+    return new ReeveError({ code: 'wait_closed', taskId, advice }, message);
+  }
+  if ('accepted' in result) {
+    const steps = result.accepted.length === 0 ? 'It has no signal step.' : `Send ${quoteSome(result.accepted)}.`;
+    const advice = `${steps} To signal the durable handler of a step, use the id of that step's task.`;
+    const message = `No step of workflow ${taskId} waits for the signal "${name}".`;
+    return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
+  }
   if ('open' in result) return toWaitError(result, signal);
+  if (signal.wait === undefined || signal.wait.includes(WAIT_PATH_SEPARATOR)) {
+    const advice = 'Upgrade that process, or send the signal to the nested workflow without naming a wait.';
+    const message = `Cannot send a signal through task ${taskId} to a nested workflow, because ${result.oldProcess} is older than version 1.3.`;
+    return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
+  }
   const advice = 'Upgrade that process, or send the signal without naming a wait.';
   const message = `Cannot send a signal to one wait of task ${taskId}, because ${result.oldProcess} is older than version 1.3.`;
   return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
@@ -156,7 +173,7 @@ export async function readSteps(
   const { submittedAt } = spec.value;
   const signals = pending.flatMap(({ record, sentAt }) => {
     if (record?.submittedAt !== submittedAt) return [];
-    const { submittedAt: _, run: __, ...signal } = record;
+    const { submittedAt: _, run: __, sentIn: ___, ...signal } = record;
     return [{ ...signal, sentAt }];
   });
   const stored = journal?.record.submittedAt === submittedAt ? journal.entries : [];

@@ -11,6 +11,7 @@ import {
 import {
   CANCEL_REASON_MAX,
   type Canceller,
+  hasNestedReceivers,
   type Layout,
   type OpenWait,
   SIGNAL_BYTES_MAX,
@@ -292,14 +293,15 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
   }
 
   async #readWaits(
-    { status, retry, assignment }: TaskDescription,
+    { spec, status, retry, assignment }: TaskDescription,
     options?: CallOptions,
   ): Promise<readonly OpenWait[]> {
     const isAsleep =
       assignment === undefined && retry?.suspended !== undefined && retry.suspended.signals === undefined;
-    if (status !== undefined || (assignment ?? retry) === undefined || isAsleep) return [];
+    if (status !== undefined || (assignment ?? retry) === undefined) return [];
+    if (isAsleep && !hasNestedReceivers(spec.work)) return [];
     const { connection, layout } = this.#context;
-    const target = { layout, taskId: this.taskId, now: Date.now() };
+    const target = { layout, taskId: this.taskId, now: Date.now(), spec };
     return connection.run((client, request) => readOpenWaits(client, target, request), options);
   }
 

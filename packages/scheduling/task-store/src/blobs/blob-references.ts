@@ -5,6 +5,7 @@ import {
   decodeStatus,
   findEntryBlob,
   findPayloadBlob,
+  hasNestedReceivers,
   type Layout,
   RecordError,
   type TaskId,
@@ -36,6 +37,11 @@ export async function readBlobReferences(
       const spec = unwrapRecord(toSpecResult(task));
       if (spec === undefined) continue;
       const isDurable = folders.some((folder) => folder.ok || folder.code !== 'no_node');
+      if (isDurable && hasNestedReceivers(spec.work)) {
+        // The journals of its nested workflows may hold the signals that were sent to it.
+        found.set(taskId, 'unreadable');
+        continue;
+      }
       // Signals first, because a reference moves from there into the journal.
       const signals = isDurable ? await new SignalStore(client, layout).readPending(taskId) : [];
       const journal = isDurable ? await readJournal(client, { layout, taskId }) : undefined;

@@ -2,7 +2,7 @@ import type { JournalEntry, ReceivedSignal, SignalRecord } from '../records/task
 
 /** A signal wait that a signal with the `wait` option can answer. Times are milliseconds since the epoch. */
 export interface OpenWait {
-  /** The name of the wait, or of the workflow's step. */
+  /** The name of the wait, or of the workflow's step. In a nested workflow it is a path, such as `review[2]/approve`. */
   readonly name: string;
   /** The signal names that it accepts. */
   readonly signals: readonly string[];
@@ -16,6 +16,8 @@ export interface WaitTerms {
   readonly accepts?: readonly string[] | undefined;
   /** Ends the wait. This entry is recorded unless the wait has an answer. */
   readonly otherwise?: JournalEntry | undefined;
+  /** Set for the step of a workflow: the earliest run whose signals it takes. */
+  readonly sinceRun?: number | undefined;
 }
 
 /** A pending signal, and when it was sent. */
@@ -56,6 +58,6 @@ export function decideWait<Signal extends Candidate>(
   const consumed = answer ?? (oldest !== undefined && oldest.sentAt < wakeAt ? oldest : undefined);
   // A late signal shows that the timeout has passed, whatever this worker's clock says.
   if (consumed === undefined) return oldest === undefined && now < wakeAt ? undefined : { decided };
-  const { submittedAt: _task, run: _run, wait: _wait, ...signal } = consumed.record as SignalRecord;
+  const { submittedAt: _task, run: _run, wait: _wait, sentIn: _sentIn, ...signal } = consumed.record as SignalRecord;
   return { decided: { ...decided, signal }, consumed };
 }

@@ -107,4 +107,6 @@ export interface SignalRecord extends ReceivedSignal {
   /** For an answer, whose znode is `~answer~<hash of the entry's name>~<name>`: the wait and the run that it was sent to. */
   readonly wait?: string;
   readonly run?: number;
+  /** The run of a workflow in which it was sent. Absent for an answer, and before version 1.3. */
+  readonly sentIn?: number;
 }

@@ -400,7 +400,12 @@ export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
   journal: exactly<JournalRecord>()(journal),
   step: exactly<JournalEntry>()(step),
   signal: exactly<SignalRecord>()(
-    signal.extend({ submittedAt: z.number(), wait: z.string().exactOptional(), run: z.int().exactOptional() }),
+    signal.extend({
+      submittedAt: z.number(),
+      wait: z.string().exactOptional(),
+      run: z.int().exactOptional(),
+      sentIn: z.int().exactOptional(),
+    }),
   ),
   progress: exactly<ProgressRecord>()(progress),
   cancellation: exactly<CancellationRequest>()(

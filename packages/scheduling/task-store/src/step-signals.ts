@@ -1,0 +1,66 @@
+/* Which pending signals the signal step of a workflow may take. See ADR 67. */
+
+import type { TransactionPart } from '@reeve/client';
+import { findFanOutKind, type SignalRecord, type TaskId } from '@reeve/tasks';
+import { type FamilyTask, readFamilyTask, type Target } from './families/family-task.ts';
+import { addBucket } from './journal-folders.ts';
+import { writeOne } from './multi-write.ts';
+
+/** Deleting and resubmitting ids can form a cycle. */
+const DEPTH_MAX = 100;
+
+/** A signal and the zxid at which it was sent. */
+interface Sent {
+  readonly record: SignalRecord;
+  readonly czxid: number;
+}
+
+/** Returns a workflow, and then the unfinished workflows around it, from the inside out. */
+export async function readEnclosing(target: Target, taskId: TaskId): Promise<readonly FamilyTask[]> {
+  const chain: FamilyTask[] = [];
+  for (let next: TaskId | undefined = taskId; next !== undefined && chain.length < DEPTH_MAX; ) {
+    const task: FamilyTask | undefined = await readFamilyTask(target, next);
+    if (task?.kind !== 'workflow' || task.finishedZxid !== undefined || findFanOutKind(task.spec.work)) break;
+    chain.push(task);
+    next = task.spec.parent;
+  }
+  return chain;
+}
+
+/** Returns the run in which a task was sent a signal. For a sender of version 1.2, any earlier run counts as the first. */
+export function findSendingRun({ run, znode }: FamilyTask, { record, czxid }: Sent): number {
+  return record.run ?? record.sentIn ?? (czxid > znode.stat.mzxid ? run : 0);
+}
+
+/**
+ * Whether a nested step may take a signal that was sent to the last workflow of a chain. A retry of that workflow, or an
+ * operator's retry of one inside it, may have replaced the results that the sender has seen.
+ */
+export function isCurrent(chain: readonly FamilyTask[], signal: Sent): boolean {
+  const holder = chain.at(-1) as FamilyTask;
+  const isRetriedSince = ({ run, retried, znode }: FamilyTask) =>
+    run > 0 && retried?.resumedBy === undefined && znode.stat.mzxid > signal.czxid;
+  return (
+    signal.record.submittedAt === holder.spec.submittedAt &&
+    findSendingRun(holder, signal) === holder.run &&
+    !chain.slice(0, -1).some(isRetriedSince)
+  );
+}
+
+/** Raises the version of a task's folder of signals, which fails the write of a sender that has read it before. */
+export function toTouch({ layout }: Target, { taskId }: FamilyTask): TransactionPart {
+  return { op: 'setData', path: layout.signalsOf(taskId), data: null };
+}
+
+/** Like `toTouch`, and creates the folder if it is missing. */
+export async function touchFolder(target: Target, task: FamilyTask): Promise<void> {
+  const { client, layout } = target;
+  if ((await writeOne(client, [toTouch(target, task)])) === undefined) return;
+  await addBucket(client, layout.signals, task.taskId);
+  const refusal = await writeOne(client, [
+    { op: 'check', path: layout.task(task.taskId) },
+    { op: 'create', path: layout.signalsOf(task.taskId), data: null },
+  ]);
+  // A sender may have read the folder since another writer created it.
+  if (refusal?.part === 1) await writeOne(client, [toTouch(target, task)]);
+}

@@ -171,6 +171,17 @@ describe('the undo of a step', () => {
     expect(service.effects).toEqual(['reserve', 'ship']);
   });
 
+  test('that has failed is named at once if the retry ends before its step', async () => {
+    const service = createService('ship', 'refund(charge 3)');
+    const first = await run(book(service));
+    service.down = ['reserve'];
+    const ended = await retry(book(service), first);
+    expect(ended.error?.message).toMatch(
+      /the undo of step "charge" did not complete: that step belongs to an earlier run/,
+    );
+    expect([ended.attempts, cleanUpOf(ended)]).toEqual([2, ['undo charge']]);
+  });
+
   test('that a replay cannot reach is named, and the others still run', async () => {
     const { act, undo, effects } = createService();
     let passes = 0;

@@ -80,7 +80,7 @@ export class Replay {
   readonly waits: DurableWaits;
   readonly gate: Gate | undefined;
   readonly undoesFor: Replay | undefined;
-  /** Present after a manual retry that has inherited a clean-up or a caught failure. */
+  /** Present after a manual retry that has inherited a clean-up, a caught failure or a step to undo. */
   readonly earlierRuns: EarlierRuns | undefined;
   readonly repeatedCleanUps: RepeatedCleanUps | undefined;
   readonly history = new CallHistory();

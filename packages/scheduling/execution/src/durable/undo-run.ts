@@ -4,9 +4,18 @@
  */
 import { messageOf } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
-import { INTERRUPTION_ENTRY, isLastUndoAttempt, listStepsToUndo, parseUndoName } from '@reeve/tasks/journal';
+import {
+  INTERRUPTION_ENTRY,
+  isHandlerStep,
+  isInherited,
+  isLastUndoAttempt,
+  listStepsToUndo,
+  parseUndoName,
+  toUndoName,
+} from '@reeve/tasks/journal';
 import { failed } from '../attempt/attempt-result.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
+import { RESERVED_PREFIX } from './arguments.ts';
 import { ClosedGate } from './closed-gate.ts';
 import type { DurableSteps } from './durable-steps.ts';
 import type { Journal } from './journal.ts';
@@ -48,7 +57,8 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   });
   const replayed = await first.run(handler);
   if (first.replay.isHandingOver) return { kind: 'suspended', conditions: { until: journal.now() } };
-  const missing = targets.findIndex(({ name }) => !first.steps.hasUndo(name));
+  const bypassed = findBypassed(first.replay, targets);
+  const missing = targets.findIndex((entry) => !first.steps.hasUndo(entry.name) && !bypassed.has(entry));
   // The order matters more than promptness, as long as another attempt may reach the missing step.
   const due = missing === -1 || isLastUndoAttempt(entries) ? targets : targets.slice(0, missing);
   const second = openPass({
@@ -64,9 +74,36 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
       const undo = first.steps.findUndo(entry.name);
       if (undo !== undefined)
         await second.replay.expose(second.replay.track('work', () => second.steps.undo(entry, undo)));
+      else if (bypassed.has(entry)) await second.replay.suspender.work(() => recordBypassed(second.replay, entry));
     }
   });
   return end.kind === 'returned' && missing !== -1 ? { kind: 'failed', error: toUnreachedError(replayed) } : end;
+}
+
+/**
+ * The steps of an earlier run that this run has not come to, because it ended sooner or took another branch. If the replay
+ * has got as far as the run, another one would miss them too.
+ */
+function findBypassed(replay: Replay, targets: readonly JournalEntry[]): ReadonlySet<JournalEntry> {
+  const unreached = replay.entries.all.filter(
+    ({ name }) => !name.startsWith(RESERVED_PREFIX) && !replay.hasClaimed(name),
+  );
+  const isOfThisRun = (entry: JournalEntry) => isHandlerStep(entry) && !isInherited(entry, replay.earlierRuns);
+  return new Set(unreached.some(isOfThisRun) ? [] : targets.filter(({ name }) => !replay.hasClaimed(name)));
+}
+
+async function recordBypassed({ entries, journal }: Replay, { name: undoes }: JournalEntry): Promise<void> {
+  const now = journal.now();
+  const error = { code: 'step_failed', message: 'that step belongs to an earlier run, and this run did not reach it' };
+  await entries.record({
+    name: toUndoName(undoes),
+    kind: 'step',
+    state: 'failed',
+    undoes,
+    error,
+    startedAt: now,
+    finishedAt: now,
+  });
 }
 
 /** A cancellation neither interrupts an undo, nor the replay of a handler that did not receive it. */

@@ -68,6 +68,12 @@ export function findEarlierRuns(entries: readonly JournalEntry[]): EarlierRuns |
   return entries.find(({ name }) => name === EARLIER_RUNS_ENTRY)?.value as EarlierRuns | undefined;
 }
 
+/** Whether a manual retry has kept the entry of a step from an earlier run. */
+export function isInherited({ order, startedAt }: JournalEntry, earlier: EarlierRuns | undefined): boolean {
+  if (earlier === undefined) return false;
+  return order === undefined ? startedAt <= earlier.endedAt : order <= earlier.lastOrder;
+}
+
 /** The clean-up steps of this run, and those of earlier runs that this run has not come to. */
 export function listCleanUp(entries: readonly JournalEntry[]): CleanUpSteps {
   const end = findRunEnd(entries);

@@ -81,7 +81,8 @@ function describeEarlierRuns(
   const suspected = [...listed.suspected, ...guessCleanUp(entries)].filter((order) => kept.has(order));
   const earlier = findEarlierRuns(entries);
   const children = [...new Set([...(earlier?.children ?? []), ...(findRunEnd(entries)?.cleanUpChildren ?? [])])];
-  if (cleanUp.length + suspected.length + doubtful.length + children.length === 0) return [];
+  const keepsUndo = resumed.some(({ undoable }) => undoable === true);
+  if (cleanUp.length + suspected.length + doubtful.length + children.length === 0 && !keepsUndo) return [];
   const own = entries.filter(({ name }) => parseUndoName(name) === undefined);
   const orders = own.flatMap(({ order }) => order ?? []);
   const discarded = [...(earlier?.discarded ?? []), ...orders.filter((order) => !kept.has(order))];

@@ -300,6 +300,44 @@ describe('a hand-written clean-up', () => {
     expect(await run(flow, { retries: 1 })).toMatchObject({ error: { code: 'clean_up_skipped' }, children: [] });
   });
 
+  test('fails a replay that would go on without it, if its attempt has ended inside the block', async () => {
+    const { act, take } = createService('refund');
+    const check = failOnce();
+    const flow: Flow = async ({ step }) => {
+      try {
+        await step('reserve', act('reserve'));
+        check();
+        await step('charge', act('charge'));
+      } catch (error) {
+        await step('release', act('release'));
+        await step('refund', act('refund'), { retries: 1, backoff: '1h' });
+        throw error;
+      }
+    };
+    const ended = await run(flow);
+    expect([ended.error?.code, take(), cleanUpOf(ended)]).toEqual([
+      'clean_up_skipped',
+      ['reserve', 'release'],
+      ['release'],
+    ]);
+    expect((await retry(flow, ended)).outcome).toBe('succeeded');
+  });
+
+  test('does not keep code from changing once the handler has left a finally block', async () => {
+    const flow =
+      (names: string[]): Flow =>
+      async ({ step, waitForSignal }) => {
+        try {
+          for (const name of names) await step(name, () => 1);
+        } finally {
+          await step('unlock', () => 1);
+        }
+        await waitForSignal('go');
+      };
+    const { steps } = await run(flow(['a']));
+    expect((await run(flow(['new', 'a']), { steps, signals: [{ name: 'go' }] })).outcome).toBe('succeeded');
+  });
+
   test('does not keep code from changing once an automatic retry has got past the error', async () => {
     const check = failOnce();
     const flow =

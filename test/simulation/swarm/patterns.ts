@@ -210,7 +210,8 @@ const COMPENSATIONS: readonly Pattern[] = [
       50 retry-task`,
   },
   {
-    plan: `0 submit durable=1 retries={1|2} backoffMs=100 ({try rethrows=1|finally} (seq (step {|undo=1}) (work failures={1|2}) {(step)|(child)|(sleep ms=20)}) (step))`,
+    plan: `0 submit durable=1 retries={1|2} backoffMs=100 ({try rethrows=1|finally} (seq (step {|undo=1}) (work failures={1|2}) {(step)|(child)|(sleep ms=20)}) (step) {|(step ms=900)})
+      {||400 ${WORKER_EXIT}}`,
   },
   {
     plan: `0 submit durable=1 {(step)|(race (step) (sleep ms=4000))} (step ms=900 shielded=1 {|undo=1})

@@ -18,6 +18,7 @@ export function* checkCompensation(subject: Subject, evidence: Evidence): Genera
   yield* checkUndoOrder(subject);
   yield* checkRetriedSteps(subject, evidence);
   yield* checkAutomaticRetries(subject, evidence);
+  yield* checkCutOffCleanUps(subject);
   yield* checkLateCancellation(subject, evidence);
 }
 
@@ -188,7 +189,11 @@ function* checkAutomaticRetries(subject: Subject, { calm }: Evidence): Generator
   const isLeftBehind = (call: ContextCall, pass: Pass) =>
     pass.start.position > positionOf(call.end) && !pass.calls.some(({ name }) => name === call.name);
   const isRefused = run.status?.error?.code === 'clean_up_skipped';
-  if (isRefused && !cleanUp.some((call) => passes.some((pass) => isLeftBehind(call, pass))))
+  const begun = listCalls(passes.slice(0, -1)).filter(
+    ({ kind, handles }) => kind === 'step' && handles?.code === 'own',
+  );
+  const isCutOff = begun.some(({ name }) => !passes.at(-1)?.calls.some((call) => call.name === name));
+  if (isRefused && !isCutOff && !cleanUp.some((call) => passes.some((pass) => isLeftBehind(call, pass))))
     yield ['outcome', `failed with clean_up_skipped, although it had left no clean-up behind`];
   if (!calm.covers(subject)) return;
   for (const pass of passes) {
@@ -198,6 +203,23 @@ function* checkAutomaticRetries(subject: Subject, { calm }: Evidence): Generator
     const passed = cleanUp.find((call) => isLeftBehind(call, pass));
     if (hasGoneOn && passed !== undefined && !pass.calls.some(({ isCleanUp }) => isCleanUp))
       yield ['clean-up-passed', `fence ${pass.fence} went on without the clean-up step ${passed.name}`];
+  }
+}
+
+/** The same holds, whatever the faults, if a pass has ended during a step that reacted to an error outside steps. */
+function* checkCutOffCleanUps({ passes, run }: Subject): Generator<Finding> {
+  for (const { calls, executions, fence } of passes) {
+    const open = calls.find(
+      ({ kind, handles, end }) => kind === 'step' && handles?.code === 'own' && end === undefined,
+    );
+    if (open === undefined || calls.some(({ error }) => error)) continue;
+    if (!executions.some(({ name }) => name === open.name)) continue;
+    const later = passes.filter((pass) => pass.fence > fence);
+    if (later.some((pass) => pass.calls.some(({ name, isCleanUp }) => name === open.name || isCleanUp))) continue;
+    const hasGoneOn =
+      listExecutions(later).some(({ step }) => step !== undefined) || run.status?.outcome === 'succeeded';
+    if (later.length > 0 && hasGoneOn)
+      yield ['clean-up-passed', `went on without the clean-up step ${open.name}, which fence ${fence} had begun`];
   }
 }
 

@@ -74,9 +74,7 @@ export function findReplayPauseMs(
     );
   };
   // So does a retry that runs undone steps again, and an automatic one that leaves a clean-up behind.
-  const hasThrown = own
-    .slice(0, -1)
-    .some(({ error, calls }) => error && calls.some(({ handles }) => handles?.code === 'own'));
+  const hasThrown = own.slice(0, -1).some(({ calls }) => calls.some(({ handles }) => handles?.code === 'own'));
   return hasThrown || earlier.some((run) => hasGoneOn(run) || run.undoFrom < NEVER) ? REPLAY_PAUSE_MS : 0;
 }
 

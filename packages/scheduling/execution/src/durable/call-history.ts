@@ -86,6 +86,22 @@ export class CallHistory {
     return place;
   }
 
+  isInBlock(call: PastCall): boolean {
+    const place = this.findPlace(call);
+    return place === 'clean-up' || place === 'catch';
+  }
+
+  /** Whether the handler has called nothing outside `catch` and `finally` blocks since the last failure before `call`. */
+  followsFailure({ lastFailure }: PastCall): boolean {
+    const failedAt = lastFailure?.endedAt;
+    if (failedAt === undefined) return false;
+    return ![...this.#calls].some((call) => call.startedAt > failedAt && this.findPlace(call) === 'plain');
+  }
+
+  hasEnded(step: string): boolean {
+    return [...this.#calls].some((call) => call.step === step && call.endedAt !== undefined);
+  }
+
   /** A member of the context has to call it directly, because `findPlace` skips a fixed number of frames. */
   begin({ step, child }: { readonly step?: string; readonly child?: string } = {}): PastCall {
     this.#time += 1;
@@ -117,11 +133,11 @@ export class CallHistory {
     const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
     const named = thrown === undefined ? [] : this.#findCleanUp(fatal[0]?.endedAt);
     const isFatal = new Set<PastCall | undefined>(fatal);
-    const isCertain = (call: PastCall) => this.#isInBlock(call) && isFatal.has(call.lastFailure);
+    const isCertain = (call: PastCall) => this.isInBlock(call) && isFatal.has(call.lastFailure);
     const guarded = mayBeRetried
-      ? [...[...this.#calls].filter((call) => call.step && this.#isInBlock(call)), ...named]
+      ? [...[...this.#calls].filter((call) => call.step && this.isInBlock(call)), ...named]
       : [];
-    const key = named.find((call) => mayBeRetried && call.child !== undefined && this.#isInBlock(call))?.child;
+    const key = named.find((call) => mayBeRetried && call.child !== undefined && this.isInBlock(call))?.child;
     const effects = [...this.#calls].filter(({ step, child, errors }) =>
       step === undefined ? child !== undefined && !errors : hasEffect(step),
     );
@@ -162,11 +178,6 @@ export class CallHistory {
       // A `catch` block that does not throw, and in which the fatal failure occurred, is a fallback.
       return place === 'clean-up' || fatalAt === undefined;
     });
-  }
-
-  #isInBlock(call: PastCall): boolean {
-    const place = this.findPlace(call);
-    return place === 'clean-up' || place === 'catch';
   }
 
   /** The failed calls that `error` reports, oldest first. */

@@ -1,6 +1,6 @@
 import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
-import { describeKeptSteps, type FinalFailure, findFinalFailure } from '@reeve/tasks/journal';
+import { describeKeptSteps, type FinalFailure, findFinalFailure, OPEN_BLOCK_ENTRY } from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
@@ -97,7 +97,7 @@ export class DurableAttempt {
       findStep: () => this.#replay && StepExecution.findCaller(this.#replay),
       findOutcome: () => (this.#replay?.over.aborted === false ? this.#replay.order.lastDelivered : undefined),
       isBehind: () => this.#replay?.order.isRecordedAfter(this.#replay.order.lastDelivered) === true,
-      hasFailure: () => this.#entries.all.some(({ state }) => state === 'failed'),
+      hasFailure: () => this.#entries.all.some(({ name, state }) => state === 'failed' && name !== OPEN_BLOCK_ENTRY),
       fail: (failure) =>
         failure.error.code === 'stream_limit'
           ? this.#replay?.reachLimit(failure.error)

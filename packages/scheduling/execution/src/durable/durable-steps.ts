@@ -95,6 +95,9 @@ export class DurableSteps {
     if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
     if (step !== undefined && !(step.isCancellable && replay.isCancelled) && replay.gate?.isOpen === false)
       await replay.gate.enter();
+    const blockWrite =
+      step !== undefined && !replay.overOrCancelled.aborted && replay.openBlock.onStep(name, request.past);
+    if (blockWrite) await blockWrite;
     const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
     if (!call.isCancellable) void this.#reportCleanUp(entry);
     if (entry.state === 'pending' || isInterrupted(entry)) return replay.interruption.hold(call, entry);

@@ -16,6 +16,7 @@ import { Interruption } from './interruption.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
+import { OpenBlock } from './open-block.ts';
 import { OrderLog } from './order-log.ts';
 import { OutcomeOrder } from './outcome-order.ts';
 import { Rejections, WatchedPromise } from './rejections.ts';
@@ -85,6 +86,7 @@ export class Replay {
   readonly repeatedCleanUps: RepeatedCleanUps | undefined;
   readonly history = new CallHistory();
   readonly interruption: Interruption = new Interruption(this);
+  readonly openBlock: OpenBlock = new OpenBlock(this);
   readonly runningSteps = new Set<StepExecution>();
   /** The names of the steps that a cancellation does not interrupt, while they run or wait for a retry. */
   readonly protectedSteps = new Set<string>();
@@ -123,6 +125,7 @@ export class Replay {
     this.onCall = options.onCall;
     const onSuspend = (conditions: WakeConditions) => {
       if (!this.#isHandingOver) void this.waits.closeUnreached();
+      this.openBlock.close();
       this.#finish({ kind: 'suspended', conditions });
     };
     this.suspender = new Suspender({ journal, timeoutAt, onSuspend, runsUserCode: true, onIdle });

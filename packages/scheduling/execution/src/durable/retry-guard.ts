@@ -3,6 +3,7 @@ import type { JournalEntry } from '@reeve/tasks';
 import { findRunEnd, isHandlerStep, type RunEnd, toChildLabel } from '@reeve/tasks/journal';
 import { awaitReplayed, type Gate } from './gate.ts';
 import { misuse } from './misuse-error.ts';
+import type { BlockRecord } from './open-block.ts';
 import type { Replay } from './replay.ts';
 import { EMPTY_RUN_END, writeRunEnd } from './run-end.ts';
 
@@ -10,35 +11,38 @@ const NAMES_MAX = 5;
 
 /**
  * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
- * has thrown must reach the steps of those blocks again before it does anything new.
+ * has thrown, or was cut off in such a block, must reach the steps of those blocks again before it does anything new.
  */
 export class RetryGuard implements Gate {
   isOpen = false;
   readonly #replay: Replay;
   readonly #end: RunEnd;
+  readonly #block: BlockRecord;
   #checked: Promise<void> | undefined;
 
   /**
-   * Returns undefined unless the handler threw in an earlier attempt, after a clean-up.
+   * Returns undefined unless an earlier attempt threw after a clean-up, or ended during one.
    *
    * @param mayLackRecord whether an attempt may have thrown on a worker of version 1.2, which records nothing about that
    */
   static create(replay: Replay, { mayLackRecord }: { readonly mayLackRecord: boolean }): RetryGuard | undefined {
     const { all } = replay.entries;
-    const end = findRunEnd(all) ?? (mayLackRecord ? assumeRunEnd(all) : undefined);
-    const isNeeded = end !== undefined && (end.guarded.length > 0 || end.guardedChild !== undefined);
+    const end = findRunEnd(all) ?? (mayLackRecord ? assumeRunEnd(all) : undefined) ?? EMPTY_RUN_END;
+    const isNeeded = guardsCalls(end) || replay.openBlock.record.steps.length > 0;
     return isNeeded ? new RetryGuard(replay, end) : undefined;
   }
 
   private constructor(replay: Replay, end: RunEnd) {
     this.#replay = replay;
     this.#end = end;
+    this.#block = replay.openBlock.record;
   }
 
   get hasDiverged(): boolean {
+    const submits = this.#replay.history.children.length;
     return (
-      this.#listMissingChildren().length > 0 &&
-      this.#replay.history.children.length > (this.#end.guardedChild?.index ?? 0)
+      (this.#listMissingChildren().length > 0 && submits > (this.#end.guardedChild?.index ?? 0)) ||
+      (this.#block.steps.some((name) => !this.#replay.hasClaimed(name)) && submits > this.#block.submits)
     );
   }
 
@@ -56,25 +60,29 @@ export class RetryGuard implements Gate {
     const replay = this.#replay;
     const orders = new Set<number | undefined>(this.#end.guarded);
     const steps = replay.entries.all.filter((entry) => isHandlerStep(entry) && orders.has(entry.order));
-    const listMissingSteps = () => steps.filter(({ name }) => !replay.hasClaimed(name));
-    const listMissing = () => [
-      ...listMissingSteps().map(({ name }) => name),
-      ...this.#listMissingChildren().map(toChildLabel),
-    ];
+    const names = [...new Set([...steps.map(({ name }) => name), ...this.#block.steps])];
+    const listMissingSteps = () => names.filter((name) => !replay.hasClaimed(name));
+    const listMissing = () => [...listMissingSteps(), ...this.#listMissingChildren().map(toChildLabel)];
     await awaitReplayed(replay, () => listMissing().length === 0);
     const leftBehind = listMissing();
     if (leftBehind.length === 0) {
       // Later replays may run changed code, which is free to leave steps out.
-      await replay.suspender.work(() => writeRunEnd(replay, EMPTY_RUN_END));
+      if (guardsCalls(this.#end)) await replay.suspender.work(() => writeRunEnd(replay, EMPTY_RUN_END));
       this.isOpen = true;
       return;
     }
     const known = new Set(this.#end.cleanUp);
-    const suspected = listMissingSteps().flatMap(({ order = 0 }) => (known.has(order) ? [] : order));
-    await replay.suspender.work(() => writeRunEnd(replay, { ...this.#end, suspected }));
+    const missed = listMissingSteps().flatMap((name) => replay.entries.find(name)?.order ?? []);
+    const suspected = missed.filter((order) => !known.has(order));
+    const reached = [...new Set([...this.#end.reached, ...missed])];
+    await replay.suspender.work(() => writeRunEnd(replay, { ...this.#end, suspected, reached }));
     replay.fail(misuse('clean_up_skipped', describe(leftBehind)));
     return new Promise(() => {});
   }
+}
+
+function guardsCalls({ guarded, guardedChild }: RunEnd): boolean {
+  return guarded.length > 0 || guardedChild !== undefined;
 }
 
 /** If the attempt has cleaned up, its last outcome is a step of that clean-up. An unfinished entry shows that it did not throw. */

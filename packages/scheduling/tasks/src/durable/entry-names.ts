@@ -12,6 +12,9 @@ export const INTERRUPTION_ENTRY = `${ORDER_PREFIX}of the interruption`;
 /** Its value is a `RunEnd`. */
 export const RUN_END_ENTRY = `${ORDER_PREFIX}of the end`;
 
+/** Names the steps of the `catch` or `finally` block that the handler is in. */
+export const OPEN_BLOCK_ENTRY = `${ORDER_PREFIX}of the open block`;
+
 /** Its value is an `EarlierRuns`. */
 export const EARLIER_RUNS_ENTRY = `${ORDER_PREFIX}of earlier runs`;
 

@@ -48,8 +48,23 @@ export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<F
     yield ['outcome', `ended as lost after ${run.claims.length} assignments`];
   if (kind === 'fan-out') return;
   if (status?.error?.errorCode === 'task_deadlock' && isDeadlocked(subject, subject.to, evidence)) return;
+  if (status?.error?.code === 'step_changed' && hasChangedChild(subject, evidence)) return;
   if (status?.outcome === 'succeeded') yield* checkSuccess(subject, status);
   if (status?.outcome === 'failed') yield* checkFailure(subject, { status, failures: failures + 1 });
+}
+
+/**
+ * Whether a manual retry has run an undone step again, and then passed another payload to a child that it has kept. That of a
+ * generated child says whether it is attached, which it is not after a cancellation.
+ */
+function hasChangedChild({ identity, passes, from }: Subject, { subjects, submissions }: Evidence): boolean {
+  const earlier = subjects.filter((other) => other.identity === identity && other.from < from);
+  const listJobs = (some: readonly Pass[]) => submissions.flatMap(({ pass, job }) => (pass && some.includes(pass) ? job : []));
+  const kept = listJobs(earlier.flatMap((run) => run.passes));
+  return (
+    earlier.some(({ undoFrom }) => undoFrom < NEVER) &&
+    listJobs(passes).some((job) => kept.some(({ name, isAttached }) => name === job.name && isAttached !== job.isAttached))
+  );
 }
 
 function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> {

@@ -31,6 +31,9 @@ export interface ChildCall<T> {
 
 type Stored = { readonly value: unknown } | { readonly facts: ReeveFacts; readonly message: string };
 
+/** From `at`, each replay of a manual retry draws the same conclusion about whether the failure is new. */
+type StoredFailure = Stored & Pick<Fetched<unknown>, 'at'>;
+
 interface Outcome extends Omit<Fetched<unknown>, 'value'> {
   readonly stored: Stored;
 }
@@ -71,8 +74,10 @@ export class ChildOutcomes {
     const failure = this.#storedBytes === 0 ? undefined : entries.find(toFailureName(key));
     if (failure?.state === 'failed') {
       await order.replay(failure);
+      const recorded = failure.value as StoredFailure;
+      if (recorded.at !== undefined) this.#replay.repeatedCleanUps?.onChildResult(recorded.at);
       this.#onFailure(failure, child);
-      return unwrap(failure.value as Stored);
+      return unwrap(recorded);
     }
     const logged = orderLog.find(key);
     const recordedTurn = logged === undefined ? undefined : order.claim(logged);
@@ -133,10 +138,11 @@ export class ChildOutcomes {
     const { turn, isInferred } = admission;
     if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(stored);
     if (replay.over.aborted) return undefined;
-    const bytes = mayChange ? measureJson(stored) : 0;
+    const value: StoredFailure = at === undefined ? stored : { ...stored, at };
+    const bytes = mayChange ? measureJson(value) : 0;
     if (mayChange && bytes <= ENTRY_BYTES_MAX && this.#storedBytes + bytes <= STORED_BYTES_MAX) {
       this.#storedBytes += bytes;
-      const entry = { name: toFailureName(key), kind: 'step', state: 'failed', value: stored } as const;
+      const entry = { name: toFailureName(key), kind: 'step', state: 'failed', value } as const;
       await suspender.work(() => replay.entries.record({ ...entry, order: turn.order, startedAt: journal.now() }));
     } else if (!isInferred || kind === 'change') await suspender.work(() => replay.orderLog.add(key, turn.order));
     return turn;

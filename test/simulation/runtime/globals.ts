@@ -15,7 +15,7 @@ import timersPromises from 'node:timers/promises';
 import tls from 'node:tls';
 import { Registry } from 'prom-client';
 import { SimulationError } from '../simulation-error.ts';
-import { currentProcess, EPOCH_MS, requireProcess } from './process.ts';
+import { currentProcess, EPOCH_MS, outsideProcess, requireProcess } from './process.ts';
 import { SimSocket } from './socket.ts';
 
 class SimTimer {
@@ -117,6 +117,9 @@ function forbid(moduleName: string, module: object, names = Object.keys(module))
     const apply = (_: unknown, self: unknown, args: unknown[]): unknown => {
       const caller = currentProcess();
       if (caller === undefined) return Reflect.apply(original, self, args);
+      // A worker reads the code of its handlers, which is the same in every run.
+      if (args[0] instanceof URL && args[0].href === import.meta.url)
+        return outsideProcess(() => Reflect.apply(original, self, args));
       const error = new SimulationError('real_io', `${caller.name} called ${moduleName}.${name}, which is real I/O.`);
       void Promise.reject(error);
       throw error;

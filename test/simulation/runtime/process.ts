@@ -28,11 +28,12 @@ export function leaveProcess(): void {
 }
 
 /** Runs code of the simulator itself, which may do real I/O, in the middle of a process's event. */
-export function outsideProcess(callback: () => void): void {
+export function outsideProcess<T>(callback: () => T): T {
   const interrupted = current;
   current = undefined;
-  callback();
+  const result = callback();
   current = interrupted;
+  return result;
 }
 
 export interface ProcessOptions {

@@ -59,11 +59,14 @@ export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<F
  */
 function hasChangedChild({ identity, passes, from }: Subject, { subjects, submissions }: Evidence): boolean {
   const earlier = subjects.filter((other) => other.identity === identity && other.from < from);
-  const listJobs = (some: readonly Pass[]) => submissions.flatMap(({ pass, job }) => (pass && some.includes(pass) ? job : []));
+  const listJobs = (some: readonly Pass[]) =>
+    submissions.flatMap(({ pass, job }) => (pass && some.includes(pass) ? job : []));
   const kept = listJobs(earlier.flatMap((run) => run.passes));
   return (
     earlier.some(({ undoFrom }) => undoFrom < NEVER) &&
-    listJobs(passes).some((job) => kept.some(({ name, isAttached }) => name === job.name && isAttached !== job.isAttached))
+    listJobs(passes).some((job) =>
+      kept.some(({ name, isAttached }) => name === job.name && isAttached !== job.isAttached),
+    )
   );
 }
 

@@ -124,13 +124,13 @@ function findFunctionStart(text: string, frame: Frame): number {
 
 /** Reads each script once, also if that fails. */
 function loadScripts(frames: readonly Frame[]): void {
-  const hashes = frames.map((frame) => frame.getScriptHash());
-  if (hashes.every((hash) => scripts.has(hash))) return;
+  if (frames.every((frame) => scripts.has(frame.getScriptHash()))) return;
   const kept = [...scripts.values()].reduce((sum, { text = '' }) => sum + text.length, 0);
   if (scripts.size >= SCRIPTS_MAX || kept > KEPT_CHARACTERS_MAX) scripts.clear();
-  const missing = new Set(hashes.filter((hash) => !scripts.has(hash)));
+  const files = frames.map((frame) => [frame.getScriptHash(), frame.getFileName() ?? ''] as const);
+  const missing = new Map(files.filter(([hash]) => !scripts.has(hash)));
   const sources = readScripts(missing);
-  for (const hash of missing) scripts.set(hash, toScript(sources.get(hash)));
+  for (const hash of missing.keys()) scripts.set(hash, toScript(sources.get(hash)));
 }
 
 function toScript(source: ScriptSource | undefined): Script {

@@ -193,6 +193,20 @@ describe('a caller who submits a workflow', () => {
     }
   });
 
+  test.each<[string, readonly string[], object, number]>([
+    ['a handler, without "submit"', ['operate'], { handler: 'work' }, 403],
+    ['a command, without "commands"', ['operate', 'submit'], { argv: ['true'] }, 403],
+    ['a handler', ['operate', 'submit'], { handler: 'work' }, 200],
+  ])('needs the same rights to correct it in a retry: %s', async (_, may, task, status) => {
+    const taskId = await run('corrected', 0);
+    const { key } = await it.ask<{ key: string }>('/tokens', { name: `key-${newTaskId()}`, may });
+    const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
+    const body = JSON.stringify({ workflow: { steps: { ...workflow.steps, added: { task } } } });
+    expect(await it.send(`/api/v1/workflows/${taskId}/retry`, { method: 'POST', headers, body })).toMatchObject({
+      status,
+    });
+  });
+
   test('cannot submit a step to the notification queue', async () => {
     const steps = { tell: { task: { handler: 'reeve.notify', queue: 'reeve-notify' } } };
     expect(await it.ask('/workflows', { name: 'tell', workflow: { steps } })).toMatchObject({ code: 'not_allowed' });

@@ -231,14 +231,14 @@ export class Interpreter {
     ).catch((error: unknown) => this.#rethrow(error));
   }
 
-  /** An application derives such an id from its data, so it is the same until the work starts over. */
+  /** An application derives such an id from its data, so it is the same until the work starts over or the payload changes. */
   #findOwnId(child: Job): TaskId {
     const { recorder, job, pass } = this.#options;
     const { runs = [] } = recorder.ledger.tasks.get(pass.taskId) ?? {};
     const retries = recorder.history.calls.filter(({ method, taskId }) => method === 'retry' && taskId === pass.taskId);
     const startsOver = ({ start }: Run) =>
       !job.args.durable || retries.findLast((call) => call.start.position < start.position)?.isFresh === true;
-    const key = `${pass.taskId} ${runs.findLast(startsOver)?.start.zxid} ${child.name}`;
+    const key = `${pass.taskId} ${runs.findLast(startsOver)?.start.zxid} ${child.name} ${child.isAttached}`;
     const taskId = recorder.ownIds.get(key) ?? newTaskId();
     recorder.ownIds.set(key, taskId);
     return taskId;

@@ -49,9 +49,17 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
     // `checkCompensation` requires that of a child whose failure the handler has caught and built on.
     if (mayKeepFailure(previous, child)) continue;
+    // The child may follow an undone step. The retry of an ancestor could not be refused for that before the undo had ended.
+    if (previous.undoFrom < NEVER && hasRetriedAncestor(subject, previous.to)) continue;
     if (isWithParent || (child.to <= previous.to && ['failed', 'lost', 'expired'].includes(outcome)))
       yield ['child-not-retried', `was retried without its child ${child.task.id}, which ended as ${outcome}`];
   }
+}
+
+function hasRetriedAncestor({ parent }: Subject, beforeMs: number): boolean {
+  return (
+    parent !== undefined && ((parent.run.isRetry && parent.from < beforeMs) || hasRetriedAncestor(parent, beforeMs))
+  );
 }
 
 /** A retry is refused while another task holds the deduplication key of a descendant that it has to rerun. */

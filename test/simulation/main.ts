@@ -54,7 +54,7 @@ interface Job {
   readonly args: string;
 }
 
-const print = (line: string) => outsideProcess(() => process.stdout.write(`${line}\n`));
+const print = (line: string): void => void outsideProcess(() => process.stdout.write(`${line}\n`));
 
 function parseCount(option: string, text: string | undefined, fallback: number): number {
   if (text === undefined) return fallback;

@@ -3,7 +3,7 @@ import { onAbort } from '@reeve/base/signals';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
-import { type EarlierRuns, findEarlierRuns, toNextPosition } from '@reeve/tasks/journal';
+import { type EarlierRuns, findEarlierRuns, listUnexpectedOutcomes, toNextPosition } from '@reeve/tasks/journal';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
@@ -135,7 +135,7 @@ export class Replay {
     this.repeatedCleanUps = this.earlierRuns && new RepeatedCleanUps(this, this.earlierRuns);
     this.order = new OutcomeOrder({
       recorded: [...entries.all.flatMap(({ order }) => order ?? []), ...this.orderLog.numbers],
-      skipped: [...listSkipped(entries), ...(this.earlierRuns?.discarded ?? [])],
+      skipped: [...listSkipped(entries), ...listUnexpectedOutcomes(entries.all)],
       onSkip: (numbers) => this.#inBackground(() => recordSkipped(entries, { numbers, now: journal.now() })),
       afterMicrotasks: pace.afterMicrotasks,
       pause: (signal) => this.suspender.work(() => this.pause(signal)),

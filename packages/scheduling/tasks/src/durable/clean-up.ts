@@ -68,6 +68,19 @@ export function findEarlierRuns(entries: readonly JournalEntry[]): EarlierRuns |
   return entries.find(({ name }) => name === EARLIER_RUNS_ENTRY)?.value as EarlierRuns | undefined;
 }
 
+/**
+ * The numbers of the outcomes that a manual retry does not wait for: those that it has discarded, and those of the clean-up
+ * with which the earlier runs ended, which it reaches only if it needs it again.
+ */
+export function listUnexpectedOutcomes(entries: readonly JournalEntry[]): readonly number[] {
+  const earlier = findEarlierRuns(entries);
+  if (earlier === undefined) return [];
+  const named = new Set([...earlier.cleanUp, ...earlier.suspected]);
+  const work = entries.map(({ order = 0 }) => (order <= earlier.lastOrder && !named.has(order) ? order : 0));
+  const lastWork = Math.max(...work);
+  return [...earlier.discarded, ...[...named].filter((order) => order > lastWork)];
+}
+
 /** Whether a manual retry has kept the entry of a step from an earlier run. */
 export function isInherited({ order, startedAt }: JournalEntry, earlier: EarlierRuns | undefined): boolean {
   if (earlier === undefined) return false;

@@ -40,7 +40,7 @@ export interface Frame {
   readonly repeatsBefore: number;
 }
 
-export const isUnsuccessful = ({ is }: StepState) => ['failed', 'allowed', 'stopped', 'blocked'].includes(is);
+const isUnsuccessful = ({ is }: StepState) => ['failed', 'allowed', 'stopped', 'blocked'].includes(is);
 export const isSkipped = ({ is }: StepState) => ['stopped', 'blocked', 'untaken', 'unneeded'].includes(is);
 export const isDue = ({ is }: StepState) => !['open', 'blocked', 'untaken', 'unneeded'].includes(is);
 export const listItems = ({ kind }: GraphNode) => (kind === 'each' ? ['0', '1'] : ['']);

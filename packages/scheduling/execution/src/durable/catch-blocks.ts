@@ -7,7 +7,7 @@ interface Range {
   readonly end: number;
 }
 
-export interface CatchBlock extends Range {
+interface CatchBlock extends Range {
   /** An error can leave the block after each call before this offset: it is a `finally` block, or a `throw` follows. */
   readonly throwsUntil: number;
   /** The block can wait for each call before this offset: an `await` or `return` follows. */

@@ -49,6 +49,17 @@ describe('a wait that has lost a race', () => {
       ({ waitForSignal, sleep }) =>
         Promise.race([waitForSignal('a', APPROVE).then(Boolean), (async () => sleep('s', '1h'))()]),
     ],
+    [
+      'a callback that sets only its own variables',
+      ({ waitForSignal, sleep }) => {
+        const read = (signal: unknown) => {
+          const answer = { signal: undefined as unknown };
+          answer.signal = signal;
+          return answer;
+        };
+        return Promise.race([waitForSignal('a', APPROVE).then(read), sleep('s', '1h')]);
+      },
+    ],
     ['an async function', (context) => Promise.race([ask(context, 'a'), context.sleep('s', '1h')])],
     [
       'nested async functions that return the wait after a step',
@@ -151,6 +162,46 @@ describe('a wait that has lost a race', () => {
       }
     };
     expect((await run(flow, { signals: [{ name: 'approve', wait, after: '60h' }] })).result).toBe(2);
+  });
+
+  test.each([
+    ['1d', ['release']],
+    ['9d', []],
+  ] as const)(
+    'warns, and runs its finally block if its timeout of %s passes before the task ends',
+    async (timeout, ran) => {
+      const flow: Flow = async ({ waitForSignal, sleep, step }) => {
+        const hold = async () => {
+          try {
+            return await waitForSignal('a', { ...APPROVE, timeout });
+          } finally {
+            await step('release', () => {});
+          }
+        };
+        await Promise.race([hold(), sleep('patience', '1h')]);
+        await sleep('between', '2d');
+        return (await waitForSignal('b', APPROVE))?.payload;
+      };
+      const { result, steps, log } = await run(flow, { signals });
+      expect([result, steps.flatMap(({ kind, name }) => (kind === 'step' ? name : []))]).toEqual(['yes', ran]);
+      expect(log.match(/has lost a race/g)).toHaveLength(1);
+    },
+  );
+
+  test.each(['then', 'finally'] as const)('stays open if its %s() callback sets a variable', async (method) => {
+    const flow: Flow = async ({ waitForSignal, sleep }) => {
+      let isDone = false;
+      const approval = waitForSignal('approve')[method](() => {
+        isDone = true;
+      });
+      await Promise.race([approval, sleep('patience', '1h')]);
+      for (let poll = 0; !isDone && poll < 3; poll += 1) await sleep(`poll ${poll}`, '45m');
+      return isDone;
+    };
+    expect(await run(flow, { signals })).toMatchObject({
+      result: true,
+      log: expect.stringContaining('sets a variable'),
+    });
   });
 
   test('stays open while other code awaits it', async () => {

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler, type StepContext } from '@reeve/sdk';
 import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
@@ -172,6 +172,170 @@ describe('a manual retry', () => {
     const { run, retry, effects } = createTask(flow, 'ship', 'ship');
     await retry(await run());
     expect(effects).toEqual(['release', 'refund', 'release', 'refund']);
+  });
+});
+
+describe('a caught failure in a handler that throws an error of its own', () => {
+  const inCatch: Flow = ({ step }, act) => step('card', act('card')).catch(() => step('paypal', act('paypal')));
+  const inLoop: Flow = async ({ step }, act) => {
+    for (const name of ['card', 'paypal']) {
+      try {
+        return await step(name, act(name));
+      } catch {}
+    }
+  };
+
+  test.each([
+    ['a catch block', inCatch],
+    ['a loop', inLoop],
+  ])('stays failed while a retry repeats other work, with a fallback in %s', async (_, pay) => {
+    const flow: Flow = async (context, act) => {
+      await pay(context, act);
+      await context.step('ticket', act('ticket')).catch(() => Promise.reject(new Error('no ticket')));
+      act('print')();
+    };
+    const { run, retry, effects } = createTask(flow, 'card', 'ticket', 'ticket', 'print');
+    expect((await retry(await retry(await run()), { retries: 1 })).outcome).toBe('succeeded');
+    expect(effects).toEqual(['paypal', 'ticket', 'print']);
+  });
+
+  test('stays failed, with a warning, if its fallback has succeeded and the retry gets no further', async () => {
+    const flow: Flow = async (context, act) => {
+      await inCatch(context, act);
+      throw new Error('no address');
+    };
+    const { run, retry, effects } = createTask(flow, 'card');
+    expect((await retry(await run())).log).toContain('A retry keeps the failure of');
+    expect(effects).toEqual(['paypal']);
+  });
+
+  test('runs again in the same retry if the handler throws the same error after the other steps have succeeded', async () => {
+    const flow: Flow = async ({ step }, act) => {
+      let failed = 0;
+      for (const name of ['a', 'b', 'c']) await step(name, act(name)).catch(() => (failed += 1));
+      if (failed > 0) throw new Error(`${failed} failed`);
+    };
+    const { run, retry, effects } = createTask(flow, 'a', 'c');
+    expect([(await retry(await run())).outcome, effects]).toEqual(['succeeded', ['b', 'c', 'a']]);
+  });
+});
+
+describe('the idempotency key of a repeated clean-up', () => {
+  /** Returns the number of the key with which each run has called the refund. */
+  async function listKeys(...failures: string[]): Promise<readonly number[]> {
+    const keys: string[] = [];
+    const flow: Flow = async ({ step }, act) => {
+      const refund = ({ idempotencyKey }: StepContext) => {
+        keys.push(idempotencyKey);
+        if (keys.length === 2) act('second refund')();
+      };
+      try {
+        for (const name of ['charge', 'ticket', 'ship']) await step(name, act(name));
+      } catch (error) {
+        await step('refund', refund);
+        await step('audit', act('audit'));
+        throw error;
+      }
+    };
+    const { run, retry } = createTask(flow, ...failures);
+    await retry(await retry(await run()));
+    return keys.map((key) => keys.indexOf(key));
+  }
+
+  test.each([
+    [
+      ['ticket', 'ticket', 'ticket'],
+      [0, 0, 0],
+    ],
+    [
+      ['ticket', 'ticket', 'ship'],
+      [0, 0, 2],
+    ],
+    [
+      ['ticket', 'ship', 'ship'],
+      [0, 1, 1],
+    ],
+    [
+      ['ticket', 'ticket', 'second refund', 'ship'],
+      [0, 0, 2],
+    ],
+  ])('is new only after a step has succeeded: the failures %j give the keys %j', async (failures, keys) => {
+    expect(await listKeys(...failures)).toEqual(keys);
+  });
+});
+
+describe('a clean-up outside catch blocks', () => {
+  const attempt = async ({ step }: DurableHandlerContext, act: Act) => {
+    await step('reserve', act('reserve'));
+    act('check')();
+    await step('charge', act('charge'));
+  };
+  const settle = (...args: Parameters<Flow>) =>
+    attempt(...args).then(
+      () => undefined,
+      (error: Error) => error,
+    );
+
+  describe.each<[string, Flow]>([
+    [
+      'a branch that throws',
+      async (context, act) => {
+        const [result] = await Promise.allSettled([attempt(context, act)]);
+        if (result.status === 'rejected') {
+          await context.step('release', act('release'));
+          throw result.reason;
+        }
+      },
+    ],
+    [
+      'the code after an early return',
+      async (context, act) => {
+        const error = await settle(context, act);
+        if (error === undefined) return;
+        await context.step('release', act('release'));
+        throw error;
+      },
+    ],
+    [
+      'a branch that tests the error',
+      async (context, act) => {
+        const error = await settle(context, act);
+        if (error) await context.step('release', act('release'));
+        if (error) throw error;
+      },
+    ],
+  ])('in %s', (_, flow) => {
+    test('is named, and not repeated', async () => {
+      const { run, retry, effects } = createTask(flow, 'charge', 'charge');
+      const first = await run();
+      expect([first, await retry(first)].map(cleanUpOf)).toEqual([['release'], ['release']]);
+      expect(effects.filter((effect) => effect === 'release')).toHaveLength(1);
+    });
+
+    test('fails an automatic retry that would go on without it', async () => {
+      expect((await createTask(flow, 'check').run({ retries: 1 })).error?.code).toBe('clean_up_skipped');
+    });
+  });
+
+  test('is named if it follows the failed step that a helper throws', async () => {
+    const flow: Flow = async (context, act) => {
+      const error = await settle(context, act);
+      await context.step('release', act('release'));
+      await Promise.reject(error);
+    };
+    expect(cleanUpOf(await createTask(flow, 'charge').run())).toEqual(['release']);
+  });
+
+  test('does not include a parallel branch', async () => {
+    const flow: Flow = async ({ step }, act) => {
+      const branch = async () => {
+        for (const name of ['b1', 'b2']) await step(name, act(name));
+        await step('b3', act('b3'));
+      };
+      const [result] = await Promise.allSettled([step('a', act('a')), branch()]);
+      if (result.status === 'rejected') throw result.reason;
+    };
+    expect(cleanUpOf(await createTask(flow, 'a').run())).toEqual([]);
   });
 });
 

@@ -71,8 +71,9 @@ function findNestedReceiver({ changes }: Commit, outer: string, tasks: ReadonlyM
 }
 
 /** A manual retry runs an undone step or a clean-up again. The checkers of generated tasks decide whether it may. */
-function isRenewed({ generation = 0 }: JournalEntry, entry: JournalEntry | undefined): boolean {
-  return (entry?.generation ?? 0) > generation;
+function isRenewed({ generation = 0, startedAt }: JournalEntry, entry: JournalEntry | undefined): boolean {
+  if (entry?.generation === undefined) return false;
+  return entry.generation > generation || (entry.generation === generation && entry.startedAt > startedAt);
 }
 
 function toValue(entry: JournalEntry | undefined): string {

@@ -18,6 +18,7 @@ async function listPlaces(body: string, padding = ''): Promise<readonly CallPlac
 }
 
 const TWO_STEPS = 'const both = async () => { await step(); await step(); };';
+const QUEUE = 'const queue = (job) => new Promise((resolve) => setImmediate(() => resolve(job())));';
 
 describe.each([
   ['a small script', ''],
@@ -33,6 +34,8 @@ describe.each([
     ['await fail().catch(async (error) => { await step(); return Promise.reject(error); });', ['clean-up']],
     ['return step().then(() => step(), () => 1).finally(() => step());', ['plain', 'plain', 'clean-up']],
     ['await fail().then(() => fail().then(() => 1),\n async function () { await 0; await step(); },\n);', ['catch']],
+    [`${QUEUE} await queue(() => step());`, ['plain']],
+    [`${QUEUE} try { await fail(); } catch (error) { await queue(() => step()); throw error; }`, ['clean-up']],
     ['// } catch (error) {\nconst text = [`finally {`, /catch {/]; await 0; await step();', ['plain']],
   ])('places the calls of: %s', async (body, expected) => {
     expect(await listPlaces(body, padding)).toEqual(expected);

@@ -6,6 +6,7 @@ import { isDeadlocked } from './deadlocks.ts';
 import {
   type Caller,
   findBeginMs,
+  findClosedMs,
   findEndMs,
   findJoinPauseMs,
   findPendingSignalMs,
@@ -135,7 +136,7 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
     evidence.calm.covers({ from: timeOf(first?.start), to: timeOf(call.end) })
   )
     yield ['wait-early', `${kind} ${name} ended ${formatMs(dueMs - timeOf(call.end))} early`];
-  if (kind === 'signal' && findPendingSignalMs(call, caller) < dueMs - SLACK_MS)
+  if (kind === 'signal' && findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call)) - SLACK_MS)
     yield ['signal', `wait ${name} timed out, although its signal had arrived`];
 }
 

@@ -17,6 +17,7 @@ export function* checkCompensation(subject: Subject, evidence: Evidence): Genera
   yield* checkUndos(subject, evidence);
   yield* checkUndoOrder(subject);
   yield* checkRetriedSteps(subject, evidence);
+  yield* checkCleanUpKeys(subject, evidence);
   yield* checkAutomaticRetries(subject, evidence);
   yield* checkCutOffCleanUps(subject);
   yield* checkLateCancellation(subject, evidence);
@@ -154,7 +155,8 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
         yield ['clean-up-skipped', `the clean-up step ${call.name} did not run again`];
     }
   }
-  if (final.error.code !== 'step_failed') return;
+  const isOwn = final.error.code === 'own';
+  if (final.error.code !== 'step_failed' && !isOwn) return;
   const fatalAt = Math.min(
     ...final.calls.map(({ error, end }) => (isDeepStrictEqual(error, final.error) ? positionOf(end) : NEVER)),
   );
@@ -167,7 +169,8 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
         positionOf(end) < call.start.position &&
         call.start.position < fatalAt,
     );
-  for (const { taskIds = [] } of final.calls.filter((call) => call.error?.code === 'task_failed' && isBuiltOn(call))) {
+  const children = isOwn ? [] : final.calls.filter((call) => call.error?.code === 'task_failed' && isBuiltOn(call));
+  for (const { taskIds = [] } of children) {
     const rerun = evidence.subjects.find(
       ({ task, parent, from }) =>
         taskIds.includes(task.id) && parent?.task === last.task && last.to < from && from <= subject.from,
@@ -175,9 +178,39 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
     if (rerun !== undefined)
       yield ['both-branches', `child ${rerun.task.id} ran again, although the handler had gone on from its failure`];
   }
+  // An error of the handler's own may stem from a caught failure, but only another such error shows that.
+  const doubtedAt = positionOf(subject.passes.find(({ error }) => isOwn && error?.code === 'own')?.end);
   for (const { name } of final.calls.filter((call) => call.error?.code === 'step_failed' && isBuiltOn(call))) {
-    if (own.some((one) => one.name === name) && !isCleanUpIn(last, name))
+    if (own.some((one) => one.name === name && one.start.position < doubtedAt) && !isCleanUpIn(last, name))
       yield ['both-branches', `step ${name} ran again, although the handler had gone on from its failure`];
+  }
+}
+
+/** A repeated clean-up has a new idempotency key if other work has succeeded since it last ran, and the old one if none has run. */
+function* checkCleanUpKeys(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const last = listEarlierRuns(subject, evidence).at(-1);
+  if (last === undefined || !evidence.calm.covers({ from: last.from, to: subject.to })) return;
+  for (const { executions, calls } of subject.passes) {
+    for (const { name, step, start, instruction } of executions) {
+      const previous = listExecutions(last.passes).findLast((one) => one.name === name);
+      const call = calls.find((one) => one.name === name && one.kind === 'step');
+      if (call?.handles === undefined || instruction.args.undo || step?.attempt !== 1) continue;
+      if (previous?.outcome !== 'succeeded' || previous.abort !== undefined || !isCleanUpIn(last, name)) continue;
+      const isNew = ({ value }: ContextCall) => listExecutions(subject.passes).some((one) => one.value === value);
+      const before = calls.filter((one) => one.start.position < call.start.position && one.kind !== 'decision');
+      const work = before.filter((one) => positionOf(one.end) < call.start.position && !isCleanUpIn(last, one.name));
+      const keepsKey = previous.step?.idempotencyKey === step.idempotencyKey;
+      if (keepsKey && work.some((one) => hasSucceeded(one) && one.handles === undefined && isNew(one)))
+        yield ['clean-up-skipped', `the clean-up step ${name} kept its key, although there was new work to reverse`];
+      const hasOnlyFailed =
+        before.every((one) => one.kind === 'step' && positionOf(one.end) < call.start.position && !one.isCleanUp) &&
+        listExecutions([...last.passes, ...subject.passes])
+          .filter((one) => positionOf(one.end) > positionOf(previous.end) && one.start.position < start.position)
+          .every(({ outcome, abort }) => outcome === 'failed' && abort === undefined);
+      const hasChildren = evidence.submissions.some(({ pass }) => pass?.taskId === subject.task.id);
+      if (!keepsKey && hasOnlyFailed && !hasChildren && !call.isCleanUp)
+        yield ['idempotency-key', `the clean-up step ${name} got a new key, although there was nothing new to reverse`];
+    }
   }
 }
 

@@ -206,11 +206,11 @@ export function findSettleMs(call: ContextCall, caller: Caller): number {
   if (kind === 'step') return Math.max(start.atMs, findStepDueMs(call, caller));
   const durationMs = kind === 'sleep' ? (instruction.args.ms ?? 0) : (toSignalTimeoutMs(instruction) ?? NEVER);
   const signalMs = kind === 'signal' ? findPendingSignalMs(call, caller) : NEVER;
-  const settleMs = Math.max(start.atMs, Math.min(findBeginMs(call, caller) + durationMs, signalMs));
-  return findClosedMs(call) < settleMs + SLACK_MS ? NEVER : settleMs;
+  const takenMs = findClosedMs(call) < Math.max(start.atMs, signalMs) + SLACK_MS ? NEVER : signalMs;
+  return Math.max(start.atMs, Math.min(findBeginMs(call, caller) + durationMs, takenMs));
 }
 
-/** When a signal wait lost a race. From then on it need not take a signal or time out. */
+/** When a signal wait lost a race. From then on it need not take a signal, but still times out. */
 export function findClosedMs({ kind, races = [] }: ContextCall): number {
   return kind === 'signal' ? Math.min(NEVER, ...races.map(({ end }) => timeOf(end))) : NEVER;
 }

@@ -51,7 +51,7 @@ const step = z
       .describe('A step of a catch or finally block, or an undo that has not succeeded.'),
     generation: z
       .int()
-      .min(1)
+      .min(0)
       .optional()
       .describe('How often a manual retry has given the step a new idempotency key.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),

@@ -1,11 +1,14 @@
 import { types } from 'node:util';
 import type { TaskId } from '@reeve/tasks';
 import type { GuardedChild } from '@reeve/tasks/journal';
-import { type CallPlace, captureTrace, findPlace } from './call-place.ts';
+import { type CallPlace, captureTrace, findPlace, findSurroundings, type Surroundings } from './call-place.ts';
+import { toHash } from './order-log.ts';
 
 /** A parent may have tens of thousands of children. Only the first submits keep their stack trace. */
 const TRACED_SUBMITS_MAX = 2_000;
 const CAUSES_MAX = 1_000;
+/** The first frame may be that of a helper such as `assert`. */
+const ORIGIN_FRAMES = 2;
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
 const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 'RangeError', 'SyntaxError']);
 
@@ -44,10 +47,12 @@ export interface StepRoles {
   readonly guardedChild: GuardedChild | undefined;
   /** The failed steps that the handler has caught, and then had further effects. */
   readonly caught: readonly string[];
-  /** The same for children. Empty if the cause is unknown, because a retry has to decide about them before it begins. */
+  /** Those of them that may have caused `ownError`. A failure whose fallback has succeeded is not in doubt. */
+  readonly doubtful: readonly string[];
+  /** The caught failures of children. None is in doubt, because a retry has to decide about them before it begins. */
   readonly caughtChildren: readonly ChildFailure[];
-  /** Whether the handler's error names no failed call, and may yet stem from one. */
-  readonly isCauseUnknown: boolean;
+  /** Present if the handler's error names no failed call, and may yet stem from one. */
+  readonly ownError: { readonly thrownAt: string } | undefined;
 }
 
 interface Ending {
@@ -98,6 +103,15 @@ export class CallHistory {
     return ![...this.#calls].some((call) => call.startedAt > failedAt && this.findPlace(call) === 'plain');
   }
 
+  /** Whether both calls stand in `catch` or `finally` blocks, and follow the same failure. */
+  isBeside(other: PastCall, call: PastCall): boolean {
+    return other.lastFailure === call.lastFailure && this.isInBlock(other);
+  }
+
+  listStepsBefore({ startedAt }: PastCall): readonly PastCall[] {
+    return [...this.#calls].filter((call) => call.step !== undefined && call.startedAt < startedAt);
+  }
+
   hasEnded(step: string): boolean {
     return [...this.#calls].some((call) => call.step === step && call.endedAt !== undefined);
   }
@@ -131,13 +145,16 @@ export class CallHistory {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
     const isCauseUnknown = thrown !== undefined && fatal.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
     const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
-    const named = thrown === undefined ? [] : this.#findCleanUp(fatal[0]?.endedAt);
+    const named =
+      thrown === undefined ? [] : [...this.#findCleanUp(fatal[0]?.endedAt), ...this.#findReactions(fatal[0]?.endedAt)];
     const isFatal = new Set<PastCall | undefined>(fatal);
     const isCertain = (call: PastCall) => this.isInBlock(call) && isFatal.has(call.lastFailure);
     const guarded = mayBeRetried
       ? [...[...this.#calls].filter((call) => call.step && this.isInBlock(call)), ...named]
       : [];
-    const key = named.find((call) => mayBeRetried && call.child !== undefined && this.isInBlock(call))?.child;
+    const key = named.find(
+      (call) => mayBeRetried && call.child !== undefined && this.findPlace(call) !== 'unknown',
+    )?.child;
     const effects = [...this.#calls].filter(({ step, child, errors }) =>
       step === undefined ? child !== undefined && !errors : hasEffect(step),
     );
@@ -146,7 +163,14 @@ export class CallHistory {
       0,
     );
     const caught = this.#failures.filter(({ endedAt = 0 }) => endedAt < lastEffectAt);
-    const children = isCauseUnknown ? [] : [...this.#childFailures].filter(([, at]) => at < lastEffectAt);
+    const fallbacks = isCauseUnknown
+      ? effects.filter((call) => call.lastFailure && this.findPlace(call) === 'catch')
+      : [];
+    const replaced = new Set(fallbacks.map(({ lastFailure }) => lastFailure));
+    const isDoubtful = (failure: PastCall | undefined) => isCauseUnknown && !(failure && replaced.has(failure));
+    const children = [...this.#childFailures].filter(
+      ([, at]) => at < lastEffectAt && !isDoubtful(this.#failures.find(({ endedAt = 0 }) => endedAt > at)),
+    );
     return {
       cleanUp: toNames(named.filter(isCertain)),
       suspected: toNames(named.filter((call) => !isCertain(call))),
@@ -155,8 +179,26 @@ export class CallHistory {
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
       caught: toNames(caught),
       caughtChildren: children.map(([failure]) => failure),
-      isCauseUnknown,
+      doubtful: toNames(caught.filter(isDoubtful)),
+      ownError: isCauseUnknown ? { thrownAt: findOrigin(thrown.error) } : undefined,
     };
+  }
+
+  /**
+   * The calls outside blocks that may have cleaned up: the last ones, if they stand in a branch that leads to a `throw`, and
+   * those with which the handler has followed the fatal failure. Parallel branches and further turns of a loop are ordinary work.
+   */
+  #findReactions(fatalAt: number | undefined): readonly PastCall[] {
+    const calls = [...this.#calls].filter((call) => call.trace !== undefined && this.findPlace(call) === 'plain');
+    const surround = (call: PastCall): Surroundings => findSurroundings(call.trace as Error);
+    if (fatalAt === undefined) return calls.slice(calls.findLastIndex((call) => !surround(call).isInFailureBranch) + 1);
+    const later = calls.filter(({ startedAt }) => startedAt > fatalAt);
+    if (later.length === 0) return [];
+    const begun = new Set(calls.flatMap((call) => (call.startedAt < fatalAt ? surround(call).loops : [])));
+    return later.filter((call) => {
+      const { isInFailureBranch, isSequential, loops } = surround(call);
+      return isInFailureBranch || (isSequential && !loops.some((loop) => begun.has(loop)));
+    });
   }
 
   /**
@@ -208,6 +250,13 @@ function listCauses(error: unknown): Set<unknown> {
     }
   }
   return causes;
+}
+
+/** Identifies the code that has created the error. Its message may contain counts that differ from run to run. */
+function findOrigin(error: unknown): string {
+  const stack = read(error, 'stack');
+  const frames = typeof stack === 'string' ? stack.split('\n').filter((line) => /^\s+at (?!.*\bnode:)/.test(line)) : [];
+  return toHash(frames.slice(0, ORIGIN_FRAMES).join());
 }
 
 function toCause(error: unknown): unknown {

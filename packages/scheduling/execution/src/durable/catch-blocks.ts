@@ -1,11 +1,8 @@
 /** Finds the code that handles errors in a script: `catch` and `finally` blocks, and the callbacks that stand for them. */
 import { type AnyNode, type Options, Parser } from 'acorn';
+import { findFailureBranches } from './failure-branches.ts';
 import type { ScriptSource } from './script-source.ts';
-
-interface Range {
-  readonly start: number;
-  readonly end: number;
-}
+import { isFunction, listNames, type Range, toMemberName, walk } from './syntax-tree.ts';
 
 interface CatchBlock extends Range {
   /** An error can leave the block after each call before this offset: it is a `finally` block, or a `throw` follows. */
@@ -18,6 +15,9 @@ export interface Outline {
   readonly blocks: readonly CatchBlock[];
   /** Expressions such as `await book().catch(() => cleanUp())`. Once `cleanUp` has resumed, its stack lacks the callback. */
   readonly ambiguousAwaits: readonly Range[];
+  /** Conditional code that leads to a `throw`, as in `if (error) { await release(); throw error; }`. */
+  readonly failureBranches: readonly Range[];
+  readonly loops: readonly Range[];
 }
 
 type Kind = 'catch' | 'finally';
@@ -29,8 +29,12 @@ interface Callback {
 
 /** A parse blocks the event loop, and its tree takes thirty times the size of the text. */
 export const PARSED_CHARACTERS_MAX = 512 * 1024;
+/** A scan keeps no tree, but blocks the event loop for up to a second or two per MiB on a busy machine. */
+const SCANNED_CHARACTERS_MAX = 4 * 1024 * 1024;
 const LOOK_BEHIND_CHARACTERS = 16 * 1024;
 const LOOK_BEHIND_CALLS = 5;
+
+const LOOPS = /^(For|While|DoWhile)/;
 
 const OPTIONS: Options = {
   ecmaVersion: 'latest',
@@ -47,6 +51,31 @@ export function outlineScript({ text, isModule }: ScriptSource): Outline | undef
     return toOutline(Parser.parse(text, { ...OPTIONS, sourceType: isModule ? 'module' : 'script' }), 0);
   } catch {
     return undefined;
+  }
+}
+
+/** Lists the outermost functions of a large script that are small enough to outline. Returns none if it cannot be scanned. */
+export function listOuterFunctions({ text, isModule }: ScriptSource): readonly Range[] {
+  if (text.length > SCANNED_CHARACTERS_MAX) return [];
+  const functions: Range[] = [];
+  const { finishNode } = Parser.prototype as unknown as { finishNode(node: AnyNode, type: string): AnyNode };
+  class Scanner extends Parser {
+    finishNode(node: AnyNode, type: string): AnyNode {
+      finishNode.call(this, node, type);
+      if (!isFunction(node)) return node;
+      const { start, end } = node;
+      if (end - start < PARSED_CHARACTERS_MAX) {
+        while ((functions.at(-1)?.start ?? -1) >= start) functions.pop();
+        functions.push({ start, end });
+      }
+      return Object.assign(node, { body: undefined });
+    }
+  }
+  try {
+    Scanner.parse(text, { ...OPTIONS, sourceType: isModule ? 'module' : 'script' });
+    return functions;
+  } catch {
+    return [];
   }
 }
 
@@ -86,22 +115,55 @@ function outlineExpression(
   }
 }
 
+/** Whether the function with this source text assigns to a variable that it does not declare, or to a property of one. */
+export function assignsOutside(source: string): boolean {
+  const locals = new Set<string>();
+  const targets: AnyNode[] = [];
+  try {
+    walk(ExpressionParser.parseFirst(source), (node) => {
+      if (node.type === 'AssignmentExpression') targets.push(node.left);
+      if (node.type === 'UpdateExpression') targets.push(node.argument);
+      const declared = node.type === 'VariableDeclarator' ? [node.id] : 'params' in node ? node.params : [];
+      for (const name of declared.flatMap(listNames)) locals.add(name);
+    });
+  } catch {
+    return false;
+  }
+  return targets.some((target) => isOutside(target, locals));
+}
+
+/** The result of a call is no variable. Coverage tools insert counters such as `coverage().s[0]++`. */
+function isOutside(target: AnyNode, locals: ReadonlySet<string>): boolean {
+  if (target.type === 'MemberExpression') return isOutside(target.object, locals);
+  if (target.type === 'CallExpression') return false;
+  return target.type === 'ThisExpression' || listNames(target).some((name) => !locals.has(name));
+}
+
 /** @param offset the position of the parsed text in its script */
 function toOutline(root: AnyNode, offset: number): Outline {
   const blocks: Callback[] = [];
   const callbacks: Callback[] = [];
   const ambiguousAwaits: Range[] = [];
+  const failureBranches: Range[] = [];
+  const loops: Range[] = [];
   walk(root, (node) => {
     if (node.type === 'CatchClause') blocks.push({ node, kind: 'catch' });
     if (node.type === 'TryStatement' && node.finalizer) blocks.push({ node: node.finalizer, kind: 'finally' });
-    if (node.type === 'AwaitExpression' && hasDelegatingCallback(node.argument))
-      ambiguousAwaits.push({ start: node.start + offset, end: node.end + offset });
+    if (node.type === 'AwaitExpression' && hasDelegatingCallback(node.argument)) ambiguousAwaits.push(node);
+    if (LOOPS.test(node.type)) loops.push(node);
+    failureBranches.push(...findFailureBranches(node));
     const callback = findCallback(node);
     if (callback !== undefined) callbacks.push(callback);
   });
   const inline = callbacks.filter(({ node }) => isFunction(node));
   const named = root.type === 'Program' ? findNamedCallbacks(root, callbacks) : [];
-  return { blocks: [...blocks, ...inline, ...named].map((block) => toBlock(block, offset)), ambiguousAwaits };
+  const shift = ({ start, end }: Range) => ({ start: start + offset, end: end + offset });
+  return {
+    blocks: [...blocks, ...inline, ...named].map((block) => toBlock(block, offset)),
+    ambiguousAwaits: ambiguousAwaits.map(shift),
+    failureBranches: failureBranches.map(shift),
+    loops: loops.map(shift),
+  };
 }
 
 /** The argument of `.catch()` or `.finally()`, the second one of `.then()`, or the method that `await using` calls. */
@@ -173,22 +235,4 @@ function toBlock({ node: block, kind }: Callback, offset: number): CatchBlock {
     throwsUntil: throwsUntil + offset,
     awaitsUntil: awaitsUntil + offset,
   };
-}
-
-function isFunction(node: AnyNode | undefined): boolean {
-  return node?.type.includes('Function') === true;
-}
-
-function toMemberName(node: AnyNode): string | undefined {
-  return node.type === 'MemberExpression' && node.property.type === 'Identifier' ? node.property.name : undefined;
-}
-
-/** Visits parents first. It leaves out the names of properties, which refer to no variable. */
-function walk(node: AnyNode, visit: (node: AnyNode) => unknown): void {
-  if (visit(node) === 'skip') return;
-  const isComputed = 'computed' in node && node.computed;
-  for (const [field, value] of Object.entries(node)) {
-    if (typeof value !== 'object' || (!isComputed && (field === 'key' || field === 'property'))) continue;
-    for (const child of Array.isArray(value) ? value : [value]) if (typeof child?.type === 'string') walk(child, visit);
-  }
 }

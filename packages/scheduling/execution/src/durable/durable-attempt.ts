@@ -20,7 +20,7 @@ import { type RaceListener, watchRaces } from './races.ts';
 import { resolvePayload } from './recorded-payload.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { RetryGuard } from './retry-guard.ts';
-import { findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.ts';
+import { describeReplacedFailures, findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.ts';
 import { StepExecution } from './step-execution.ts';
 import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
 import { describeUnreachedWork } from './unreached-work.ts';
@@ -187,8 +187,10 @@ export class DurableAttempt {
     const isGuarded = mayBeRetried && !(end.error instanceof StepFailedError);
     const roles = findStepRoles(replay, end, { mayBeRetried: isGuarded });
     const record = async (): Promise<ReplayEnd> => {
-      if (mayBeRetried && roles.isCauseUnknown && (await reopenDoubtfulFailures(replay)))
+      if (mayBeRetried && roles.ownError !== undefined && (await reopenDoubtfulFailures(replay, roles)))
         return { kind: 'suspended', conditions: { until: this.#journal.now() } };
+      const replaced = describeReplacedFailures(roles);
+      if (replaced !== undefined) replay.warn(replaced);
       if (mayBeRetried) await this.#children?.outcomes.forgetFinalFailure();
       await recordRunEnd(replay, { roles, isRequired: isGuarded && this.#isFromOldWorker });
       return end;
@@ -221,6 +223,7 @@ export class DurableAttempt {
       attemptSignal: attempt.signal,
       timeoutAt: this.#timeoutAt,
       onCall: this.#hooks?.onCall,
+      warn: (message) => attempt.logger.warn(message),
       onIdle: host.isIsolated ? undefined : () => attempt.beginWait(),
     });
     const { run: firstRun, retry } = this.#loaded;

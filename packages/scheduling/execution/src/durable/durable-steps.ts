@@ -136,7 +136,9 @@ export class DurableSteps {
     const recorded = replay.entries.open(name, 'step', purpose);
     const fresh = { name, kind: 'step', state: 'pending', startedAt: replay.journal.now() } as const;
     if (recorded === undefined) return fresh;
-    if (replay.repeatedCleanUps?.repeatsStep(recorded, past)) return toReopened(fresh, (recorded.generation ?? 0) + 1);
+    const isRedone = recorded.state === 'pending' && options?.undo !== undefined;
+    const generation = isRedone ? undefined : replay.repeatedCleanUps?.findGeneration(recorded, past);
+    if (generation !== undefined) return toReopened(fresh, generation);
     return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
   }
 
@@ -254,8 +256,8 @@ export class DurableSteps {
   #execute(execution: StepExecution, { step, entry }: { step: Step; entry: JournalEntry }): Promise<StepEnd> {
     const { taskId, run: firstRun } = this.#options;
     const { run } = step;
-    const { name, failures = 0, generation } = entry;
-    const subject = generation === undefined ? 'step' : `step.${generation}`;
+    const { name, failures = 0, generation = 0 } = entry;
+    const subject = generation === 0 ? 'step' : `step.${generation}`;
     const context: StepContext = {
       get idempotencyKey() {
         return createHash('sha256').update(`${taskId} ${firstRun} ${subject} ${name}`).digest('hex').slice(0, 32);

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { onAbort } from '@reeve/base/signals';
+import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WaitTerms } from '@reeve/tasks';
 import { isOpenWait, toClosed } from '@reeve/tasks/waits';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
@@ -46,6 +47,8 @@ export interface DurableWaitsOptions {
   readonly order?: OutcomeOrder;
   /** Aborted when the pass has ended. Its waits then stay open for the next one. */
   readonly over?: LazySignal;
+  /** Writes to the task's log. */
+  readonly warn?: (message: string) => void;
   /** See `WaitTerms`. */
   readonly sinceRun?: number;
 }
@@ -55,6 +58,8 @@ export class DurableWaits {
   readonly losers: LoserSearch;
   readonly #options: DurableWaitsOptions;
   readonly #listeners = new SignalListeners();
+  /** The waits whose loss this pass has reported. */
+  readonly #reported = new Set<string>();
 
   constructor(options: DurableWaitsOptions) {
     this.#options = options;
@@ -139,8 +144,12 @@ export class DurableWaits {
       await this.losers.inspect(listener.interest);
       if (over?.aborted) return entry;
       const terms = this.#listeners.watch(listener);
+      const wasClosed = entries.find(entry.name)?.closed === true;
       const decided = await this.#receive(entry, terms, turn);
+      if (decided?.signal !== undefined && listener.interest?.outlivesRace)
+        this.#options.warn?.(describeKeptOpen(entry));
       if (decided !== undefined) return decided;
+      if (terms.accepts === undefined && terms.timesOut && !wasClosed) this.#reportLoss(entry);
       const wanted = terms.accepts === undefined ? toClosed(entry) : entry;
       if (!this.#isStored(wanted)) await suspender.work(() => entries.record(wanted));
       turn = await this.#awaitTurn(entry, terms, stop);
@@ -151,6 +160,15 @@ export class DurableWaits {
     }
     const otherwise = toInterrupted(entry, this.#options.journal.now());
     return (await this.#decide(entry, { accepts: [], otherwise }, turn ?? order?.reserve())) ?? otherwise;
+  }
+
+  #reportLoss({ name, wakeAt }: JournalEntry): void {
+    if (this.#reported.has(name)) return;
+    this.#reported.add(name);
+    const unless = wakeAt === undefined ? '' : ', or its timeout passes before the task ends';
+    this.#options.warn?.(
+      `The wait ${quoteValue(name)} has lost a race and takes no signal. The code that follows it, including finally blocks, runs only if the handler awaits it again${unless}. To keep it listening, pass keepOpen: true.`,
+    );
   }
 
   /** A signal that was sent while the task was not running takes its place among the other events of that time. */
@@ -170,9 +188,10 @@ export class DurableWaits {
   }
 
   /** Resolves when the wait may be decided, or its terms have changed. */
-  async #awaitTurn(entry: JournalEntry, { accepts, changed }: Terms, stop: AbortSignal): Promise<Turn | undefined> {
+  async #awaitTurn(entry: JournalEntry, terms: Terms, stop: AbortSignal): Promise<Turn | undefined> {
     const { journal, suspender, order } = this.#options;
     const { name, signals, wakeAt } = entry;
+    const { accepts, timesOut, changed } = terms;
     let turn: Turn | undefined;
     const ended = new AbortController();
     const subscriptions = [
@@ -185,20 +204,29 @@ export class DurableWaits {
     ];
     const until = wakeAt === undefined ? {} : { until: wakeAt };
     if (!stop.aborted && !changed.aborted) {
-      if (accepts === undefined) await once(ended.signal, 'abort');
-      else {
+      if (accepts !== undefined) {
         const waiting = journal.wait({ ...until, signals: accepts, answerTo: name }, ended.signal);
         await suspender.wait({ ...until, signals }, waiting);
-      }
+      } else if (timesOut && wakeAt !== undefined) await this.idle({ until: wakeAt }, ended.signal);
+      else await once(ended.signal, 'abort');
     }
     for (const unsubscribe of subscriptions) unsubscribe();
     return stop.aborted ? turn : (turn ?? order?.reserve());
   }
 
-  /** A wait that has lost a race is closed. It receives only an answer that was accepted before that. */
-  async #receive(entry: JournalEntry, { accepts }: Terms, turn: Turn | undefined): Promise<JournalEntry | undefined> {
+  /** A wait that has lost a race is closed. It receives only an answer that was accepted before that, or its timeout. */
+  async #receive(
+    entry: JournalEntry,
+    { accepts, timesOut }: Terms,
+    turn: Turn | undefined,
+  ): Promise<JournalEntry | undefined> {
     if (accepts !== undefined) return this.#decide(entry, { accepts }, turn);
-    return this.#decide(entry, { accepts: [], otherwise: toClosed(entry) }, turn);
+    const now = this.#options.journal.now();
+    const isDue = timesOut && now >= (entry.wakeAt ?? Number.POSITIVE_INFINITY);
+    const otherwise: JournalEntry = isDue
+      ? { ...place(entry, turn), state: 'succeeded', finishedAt: now }
+      : toClosed(entry);
+    return this.#decide(entry, { accepts: [], otherwise }, turn);
   }
 
   /** Returns the entry once the handler may receive it, or undefined if it has no outcome. */
@@ -217,6 +245,10 @@ export class DurableWaits {
     const stored = this.#options.entries.find(name);
     return stored !== undefined && stored.closed === closed && String(stored.signals) === String(signals);
   }
+}
+
+function describeKeptOpen({ name }: JournalEntry): string {
+  return `The wait ${quoteValue(name)} has taken a signal after losing a race, because its callback sets a variable. If it should close when it loses, return the value from the callback instead.`;
 }
 
 function place(entry: JournalEntry, turn: Turn | undefined): JournalEntry {

@@ -1,10 +1,13 @@
 import type { JournalEntry } from '@reeve/tasks';
-import type { EarlierRuns } from '@reeve/tasks/journal';
+import { type EarlierRuns, isHandlerStep, isInherited } from '@reeve/tasks/journal';
 import type { CallHistory, PastCall } from './call-history.ts';
+import { isInterrupted } from './durable-waits.ts';
+import type { JournalEntries } from './journal-entries.ts';
 
 /** The members of `Replay` that this file uses. */
 interface RetryPass {
   readonly history: CallHistory;
+  readonly entries: JournalEntries;
   readonly order: { readonly lastDelivered: number };
   readonly isCleaningUp: boolean;
 }
@@ -24,6 +27,8 @@ export class RepeatedCleanUps {
   readonly #named: ReadonlySet<number>;
   /** The highest number of an outcome at the time when the handler last received a result of an earlier run. */
   #lastOld: number;
+  /** Whether a child has succeeded in this run. */
+  #hasChildSucceeded = false;
 
   constructor(pass: RetryPass, earlier: EarlierRuns) {
     this.#pass = pass;
@@ -33,7 +38,40 @@ export class RepeatedCleanUps {
     this.#lastOld = earlier.lastOrder;
   }
 
-  repeatsStep({ order = 0 }: JournalEntry, call: PastCall): boolean {
+  /**
+   * Returns the generation with which a recorded step begins anew, or undefined if its record stands. A clean-up keeps its
+   * idempotency key unless there is something new to reverse, so that a provider does not refund one charge twice.
+   */
+  findGeneration(entry: JournalEntry, call: PastCall): number | undefined {
+    const { state, order = this.#earlier.lastOrder, generation = 0 } = entry;
+    // An earlier run has begun to repeat it, perhaps with a key that was already used.
+    if (state === 'pending' && isRepeated(entry) && isInherited(entry, this.#earlier))
+      return this.#hasEffectSince(order, call) ? generation + 1 : undefined;
+    if (!this.#repeatsStep(entry, call)) return undefined;
+    return this.#hasEffectSince(order, call) ? generation + 1 : generation;
+  }
+
+  /** Whether work other than a clean-up has had, or may have had, an effect after the outcome with this number. */
+  #hasEffectSince(since: number, call: PastCall): boolean {
+    const { history, entries, isCleaningUp } = this.#pass;
+    const { children, submits = 0 } = this.#earlier;
+    const submitted = history.children.filter((key) => !children.includes(key)).length;
+    // A cancellation may have interrupted a child that this run has retried.
+    if (this.#hasChildSucceeded || submitted > (isCleaningUp ? 0 : submits)) return true;
+    const hasEffect = (entry: JournalEntry) => {
+      const { order = 0, state, failedTries = [] } = entry;
+      if (order <= since || !isHandlerStep(entry) || this.#named.has(order) || isRepeated(entry)) return false;
+      return state === 'succeeded' || failedTries.some(({ error }) => error.code === 'timed_out');
+    };
+    const isCutOff = (other: PastCall) => {
+      const entry = entries.find(other.step ?? '');
+      const isUnfinished = entry === undefined || entry.state === 'pending' || isInterrupted(entry);
+      return isUnfinished && (other.endedAt !== undefined || !history.isBeside(other, call));
+    };
+    return entries.all.some(hasEffect) || history.listStepsBefore(call).some(isCutOff);
+  }
+
+  #repeatsStep({ order = 0 }: JournalEntry, call: PastCall): boolean {
     if (!this.#named.has(order) || !this.#isReacting) return false;
     const place = this.#pass.history.findPlace(call);
     if (!this.#certain.has(order)) return place === 'clean-up';
@@ -58,8 +96,9 @@ export class RepeatedCleanUps {
   }
 
   /** Call it when the handler receives the outcome of a child. */
-  onChildResult(finishedAt: number): void {
+  onChildResult(finishedAt: number, { mayHaveSucceeded }: { readonly mayHaveSucceeded: boolean }): void {
     if (finishedAt < this.#earlier.endedAt) this.#onOldResult();
+    else this.#hasChildSucceeded ||= mayHaveSucceeded;
   }
 
   #onOldResult(): void {
@@ -69,4 +108,9 @@ export class RepeatedCleanUps {
   get #isReacting(): boolean {
     return this.#pass.isCleaningUp || this.#pass.order.lastDelivered > this.#lastOld;
   }
+}
+
+/** A step that was undone has a generation too, and is marked as `undoable` when it runs. */
+function isRepeated({ generation, undoable }: JournalEntry): boolean {
+  return generation !== undefined && undoable === undefined;
 }

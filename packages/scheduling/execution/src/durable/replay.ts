@@ -53,6 +53,8 @@ export interface ReplayOptions {
   readonly attemptSignal: AbortSignal;
   readonly timeoutAt: number | undefined;
   readonly onCall: ((name: string) => void) | undefined;
+  /** Writes to the task's log. */
+  readonly warn: (message: string) => void;
   /** Frees the attempt's slot until the returned function is called. */
   readonly onIdle: (() => () => void) | undefined;
   readonly createGate?: ((replay: Replay) => Gate | undefined) | undefined;
@@ -75,6 +77,7 @@ export class Replay {
   readonly host: AttemptHost;
   readonly pace: Pace;
   readonly onCall: ReplayOptions['onCall'];
+  readonly warn: ReplayOptions['warn'];
   readonly suspender: Suspender;
   readonly orderLog: OrderLog;
   readonly order: OutcomeOrder;
@@ -123,6 +126,7 @@ export class Replay {
     this.host = options.host;
     this.pace = pace;
     this.onCall = options.onCall;
+    this.warn = options.warn;
     const onSuspend = (conditions: WakeConditions) => {
       if (!this.#isHandingOver) void this.waits.closeUnreached();
       this.openBlock.close();

@@ -1,5 +1,6 @@
 /** Records what a manual retry has to know about the end of a run, and applies that in the next run. */
 import { isDeepStrictEqual } from 'node:util';
+import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import {
   findRunEnd,
@@ -16,6 +17,7 @@ import type { Replay, ReplayEnd } from './replay.ts';
 /** Keeps the entry well below the size limit. */
 const SETTLED_CHILDREN_MAX = 2_000;
 const CLEAN_UP_CHILDREN_MAX = 100;
+const NAMES_MAX = 5;
 
 export const EMPTY_RUN_END: RunEnd = {
   cleanUp: [],
@@ -23,7 +25,7 @@ export const EMPTY_RUN_END: RunEnd = {
   reached: [],
   caught: [],
   settledChildren: [],
-  isCauseUnknown: false,
+  doubtful: [],
   guarded: [],
   cleanUpChildren: [],
 };
@@ -41,7 +43,7 @@ export function findStepRoles(
     return state === 'succeeded' && (isSuccess || !undoable) && order < (interruptedAt ?? Number.POSITIVE_INFINITY);
   };
   const roles = history.findRoles({ thrown: end.kind === 'threw' ? end : undefined, mayBeRetried, hasEffect });
-  return interruptedAt === undefined ? roles : { ...roles, suspected: [], isCauseUnknown: false };
+  return interruptedAt === undefined ? roles : { ...roles, suspected: [], doubtful: [], ownError: undefined };
 }
 
 /** Writes nothing if a retry needs to know nothing. @param isRequired whether a missing record would be mistaken for one of version 1.2 */
@@ -54,7 +56,7 @@ export async function recordRunEnd(
   const previous = findRunEnd(entries.all) ?? EMPTY_RUN_END;
   const reached = new Set(toOrders(history.steps));
   // This attempt may have ended sooner than the one before.
-  const merge = (kind: 'cleanUp' | 'suspected' | 'caught') => [
+  const merge = (kind: 'cleanUp' | 'suspected' | 'caught' | 'doubtful') => [
     ...previous[kind].filter((order) => previous.reached.includes(order) && !reached.has(order)),
     ...toOrders(roles[kind]),
   ];
@@ -65,6 +67,7 @@ export async function recordRunEnd(
     cleanUp: merge('cleanUp'),
     suspected: merge('suspected'),
     caught: [...merge('caught'), ...children.map(({ order }) => order)],
+    doubtful: merge('doubtful'),
     guarded: [...new Set([...previous.guarded, ...toOrders(roles.guarded)])],
     cleanUpChildren: [
       ...previous.cleanUpChildren.filter((key) => !history.children.includes(key)),
@@ -83,7 +86,8 @@ export async function recordRunEnd(
     ...lists,
     settledChildren,
     reached: allReached,
-    isCauseUnknown: roles.isCauseUnknown,
+    submits: history.children.length - roles.cleanUpChildren.length,
+    ...(roles.ownError && { thrownAt: roles.ownError.thrownAt }),
     ...(guardedChild && { guardedChild }),
   };
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
@@ -95,18 +99,30 @@ export async function writeRunEnd({ entries, journal }: Replay, value: RunEnd): 
 }
 
 /**
- * Call it when the handler has thrown an error of its own. If a manual retry has got no further than the last run, a caught
- * failure must be the cause. Reopens those steps, and returns whether there were any.
+ * Call it when the handler has thrown an error of its own. If a manual retry has got no further than the last run, although
+ * all its steps have succeeded, a caught failure must be the cause. Reopens those steps, and returns whether there were any.
  */
-export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay): Promise<boolean> {
+export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, roles: StepRoles): Promise<boolean> {
   if (earlierRuns === undefined) return false;
   const steps = entries.all.filter(isHandlerStep);
-  if (steps.some(({ order = 0 }) => order > earlierRuns.lastOrder)) return false;
+  const ran = steps.filter(({ order = 0 }) => order > earlierRuns.lastOrder);
+  // Another pass would leave a new clean-up behind, of which no retry has warned.
+  const cleanUp = new Set([...roles.cleanUp, ...roles.suspected]);
+  if (ran.some(({ name, state }) => state === 'failed' || cleanUp.has(name))) return false;
+  if (ran.length > 0 && roles.ownError?.thrownAt !== earlierRuns.thrownAt) return false;
   const doubtful = steps.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order));
   await Promise.all(
     doubtful.map((entry) => entries.record({ ...toReopened(entry, entry.generation), ...pickUndoable(entry) })),
   );
   return doubtful.length > 0;
+}
+
+/** Returns a warning if the handler's error may stem from a failure that no manual retry runs again. */
+export function describeReplacedFailures({ ownError, caught, doubtful }: StepRoles): string | undefined {
+  const names = ownError === undefined ? [] : caught.filter((name) => !doubtful.includes(name));
+  if (names.length === 0) return undefined;
+  const list = names.slice(0, NAMES_MAX).map(quoteValue).join(', ') + (names.length > NAMES_MAX ? ' and more' : '');
+  return `A retry keeps the failure of ${list}, because a step of its catch block has taken its place. If that failure has caused the handler's error, pass it as the error's "cause", or retry the task with --fresh.`;
 }
 
 export function pickUndoable({ undoable }: JournalEntry): Pick<JournalEntry, 'undoable'> {

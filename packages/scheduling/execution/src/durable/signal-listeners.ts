@@ -13,6 +13,8 @@ export interface Listener {
 export interface Terms {
   /** The names of the signals without a `wait` that it takes. Undefined while it has lost a race. */
   readonly accepts: readonly string[] | undefined;
+  /** False if it has lost a race and no code follows it, so that its timeout need not resume the task. */
+  readonly timesOut: boolean;
   /** Aborted when these terms have changed. */
   readonly changed: AbortSignal;
 }
@@ -51,7 +53,8 @@ export class SignalListeners {
   watch(listener: Listener): Terms {
     const watch = { accepts: this.#listAccepted(listener), controller: new AbortController() };
     this.#watches.set(listener, watch);
-    return { accepts: watch.accepts, changed: watch.controller.signal };
+    const timesOut = watch.accepts !== undefined || listener.interest?.hasContinuation === true;
+    return { accepts: watch.accepts, timesOut, changed: watch.controller.signal };
   }
 
   #update(): void {

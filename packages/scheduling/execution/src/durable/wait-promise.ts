@@ -1,3 +1,4 @@
+import { assignsOutside } from './catch-blocks.ts';
 import { leadsToEndedRace } from './race-trace.ts';
 import { WatchedPromise } from './rejections.ts';
 
@@ -14,10 +15,33 @@ export class Interest {
   /** What its source calls with the value. For `await` and `Promise.all`, it resolves a native promise. */
   #callback: Callback | undefined;
   #leadsToEndedRace = false;
+  #setsVariable: boolean | undefined;
+  /** The function that the handler has passed to `then` or `finally`. */
+  reaction: unknown;
 
   /** Whether every subscriber leads to a race that has ended. A new subscriber makes it false again. */
   get isLost(): boolean {
+    return this.#isUnawaited && !this.#isPolled;
+  }
+
+  /** Whether it has lost a race, and is kept open by a callback that sets a variable. */
+  get outlivesRace(): boolean {
+    return (this.#isUnawaited && this.#isPolled) || [...this.#derived].some((one) => one.outlivesRace);
+  }
+
+  /** Whether code runs when it settles. The direct loser of a race has none. */
+  get hasContinuation(): boolean {
+    return this.#derived.size > 0;
+  }
+
+  get #isUnawaited(): boolean {
     return this.#subscribers === undefined ? this.#leadsToEndedRace : this.#subscribers === 0;
+  }
+
+  /** After `wait.then(() => (isDone = true))`, the handler can read the outcome without any promise. */
+  get #isPolled(): boolean {
+    this.#setsVariable ??= typeof this.reaction === 'function' && assignsOutside(String(this.reaction));
+    return this.#setsVariable;
   }
 
   /** Whether it has lost through a native promise, whose new subscribers only `inspect` notices. */
@@ -84,7 +108,14 @@ export class WaitPromise<T> extends WatchedPromise<T> {
     onError?: ((error: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     const derived = super.then(onValue, onError) as WaitPromise<A | B>;
+    derived.interest.reaction = onValue;
     this.interest.addDerived(derived.interest, onValue);
+    return derived;
+  }
+
+  override finally(onSettled?: (() => void) | null): Promise<T> {
+    const derived = super.finally(onSettled) as WaitPromise<T>;
+    derived.interest.reaction = onSettled;
     return derived;
   }
 

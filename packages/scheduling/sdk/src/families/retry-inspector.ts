@@ -243,5 +243,5 @@ export function describeCleanUps(root: TaskId, cleanUps: readonly CleanUpStep[])
   });
   const list = `${names.join(', ')}${cleanUps.length > NAMED_MAX ? ' and more' : ''}`;
   const subject = cleanUps.length === 1 ? `The clean-up step ${list} has` : `The clean-up steps ${list} have`;
-  return `${subject} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them. To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`;
+  return `${subject} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again. To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`;
 }

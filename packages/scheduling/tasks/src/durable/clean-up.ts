@@ -16,7 +16,7 @@ const GUESSED_STEPS_MAX = 10;
 export interface CleanUpSteps {
   /** They ran in reaction to the failure that the handler threw, or to a cancellation or limit. */
   readonly cleanUp: readonly number[];
-  /** They may have been a clean-up: the cause of the handler's error, or their place in its code, is unknown. */
+  /** They may have been a clean-up: they stand outside blocks, or the cause of the handler's error or their place is unknown. */
   readonly suspected: readonly number[];
 }
 
@@ -28,8 +28,12 @@ export interface RunEnd extends CleanUpSteps {
   readonly caught: readonly number[];
   /** The children behind those failures, which a retry of the task leaves as they are. */
   readonly settledChildren: readonly TaskId[];
-  /** Whether the handler threw an error of its own, which one of `caught` may have caused. */
-  readonly isCauseUnknown: boolean;
+  /** Those of `caught` that may have made the handler throw an error of its own. */
+  readonly doubtful: readonly number[];
+  /** Identifies the code that has created that error. */
+  readonly thrownAt?: string;
+  /** The number of children that the handler has submitted outside its clean-up. */
+  readonly submits?: number;
   /** The steps that the next attempt has to reach before it does anything new. */
   readonly guarded: readonly number[];
   readonly guardedChild?: GuardedChild;
@@ -45,7 +49,7 @@ export interface GuardedChild {
 }
 
 /** What a manual retry has inherited. */
-export interface EarlierRuns extends CleanUpSteps {
+export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
   /** The number of runs since the first one that has left this record. */
   readonly count: number;
   /** The time of their last record. */
@@ -56,6 +60,8 @@ export interface EarlierRuns extends CleanUpSteps {
   readonly discarded: readonly number[];
   /** The keys of the children that their clean-ups have submitted. */
   readonly children: readonly string[];
+  /** The number of other children that preceded the oldest of their clean-up steps. */
+  readonly submits?: number;
   /** The caught failures that run again if the handler gets no further with them. */
   readonly doubtful: readonly number[];
 }

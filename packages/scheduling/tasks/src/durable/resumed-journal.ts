@@ -20,11 +20,6 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const end = findRunEnd(entries);
   const undone = listUndoneSteps(entries);
   const caught = new Set<number | undefined>(end?.caught);
-  const isFailure = ({ name, state, order }: JournalEntry) =>
-    state === 'failed' && order !== undefined && parseUndoName(name) === undefined;
-  const repeatsWork = undone.size > 0 || entries.some((entry) => isFailure(entry) && !caught.has(entry.order));
-  // A retry that repeats nothing else first tries to get further with the caught failures as they are.
-  if (end?.isCauseUnknown === true && repeatsWork) caught.clear();
   const undoneSteps = entries.filter(({ name }) => undone.has(name));
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
@@ -36,8 +31,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     if (entry.undoable === true) return [{ ...toReopened(entry, generation), undoable: true }];
     return generation === undefined ? [] : [toReopened(entry, generation)];
   });
-  const doubtful = end?.isCauseUnknown === true && !repeatsWork ? end.caught : [];
-  return [...resumed, ...describeEarlierRuns(entries, { resumed, doubtful })];
+  return [...resumed, ...describeEarlierRuns(entries, resumed)];
 }
 
 /**
@@ -73,8 +67,9 @@ function hasOvertaken({ order, startedAt, finishedAt = startedAt }: JournalEntry
 
 function describeEarlierRuns(
   entries: readonly JournalEntry[],
-  { resumed, doubtful }: { readonly resumed: readonly JournalEntry[]; readonly doubtful: readonly number[] },
+  resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
+  const { doubtful = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
   const kept = new Set(resumed.map(({ order }) => order));
   const listed = listCleanUp(entries);
   const cleanUp = listed.cleanUp.filter((order) => kept.has(order));
@@ -82,7 +77,12 @@ function describeEarlierRuns(
   const earlier = findEarlierRuns(entries);
   const children = [...new Set([...(earlier?.children ?? []), ...(findRunEnd(entries)?.cleanUpChildren ?? [])])];
   const keepsUndo = resumed.some(({ undoable }) => undoable === true);
-  if (cleanUp.length + suspected.length + doubtful.length + children.length === 0 && !keepsUndo) return [];
+  const hasUnfinishedRepeat = entries.some(
+    (entry) => isHandlerStep(entry) && entry.generation !== undefined && entry.state !== 'succeeded',
+  );
+  if (cleanUp.length + suspected.length + doubtful.length + children.length === 0 && !keepsUndo && !hasUnfinishedRepeat)
+    return [];
+  const inheritsCleanUp = [...cleanUp, ...suspected].some((order) => order <= (earlier?.lastOrder ?? 0));
   const own = entries.filter(({ name }) => parseUndoName(name) === undefined);
   const orders = own.flatMap(({ order }) => order ?? []);
   const discarded = [...(earlier?.discarded ?? []), ...orders.filter((order) => !kept.has(order))];
@@ -95,7 +95,9 @@ function describeEarlierRuns(
     lastOrder: Math.max(0, ...orders),
     discarded: discarded.slice(-DISCARDED_MAX),
     children: children.slice(-CHILDREN_MAX),
+    submits: inheritsCleanUp ? (earlier?.submits ?? 0) : submits,
     doubtful,
+    ...(thrownAt !== undefined && { thrownAt }),
   };
   return [{ name: EARLIER_RUNS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: endedAt }];
 }

@@ -64,7 +64,7 @@ export interface JournalEntry {
   readonly undoes?: string;
   /** Marks a step of a `catch` or `finally` block, or an undo that has not succeeded. Set by `steps()`, and not stored. */
   readonly cleanUp?: true;
-  /** How often a manual retry has given the step a new idempotency key. */
+  /** How often a manual retry has given the step a new idempotency key. 0 if it has repeated the step with its first key. */
   readonly generation?: number;
   /** The signal names that a wait accepts. */
   readonly signals?: readonly string[];

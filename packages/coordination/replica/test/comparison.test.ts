@@ -98,6 +98,7 @@ describe('the comparison of replicas', () => {
     ensemble.pass(2 * ROUND_MS);
     expect([leader, intact, late].map(standing)).toEqual(['leader', 'follower', 'follower']);
     expect(verdicts(ensemble)).toEqual(['disputed', 'disputed', 'disputed']);
+    expect(late.replica.status().comparison.isDisputed).toBe(true);
   });
 
   test('keeps disputed members from taking snapshots until they agree again', () => {

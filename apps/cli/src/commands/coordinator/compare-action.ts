@@ -29,7 +29,7 @@ export interface ComparisonView extends Comparison {
 const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
   agrees: 'agrees with the other members that were compared',
   differs: 'differs from the majority, and has stopped serving',
-  disputed: 'differs from another member, and there is no majority',
+  disputed: 'has its own data, which differs from that of another member; there is no majority',
   absent: 'not compared: it is not serving, is behind, or runs an older version',
 };
 
@@ -95,7 +95,10 @@ function formatComparison(view: ComparisonView, output: Pick<Output, 'colors' | 
 }
 
 function describeVerdict({ verdict, isCopy }: ComparedMember): string {
-  return verdict !== 'differs' && isCopy ? "has copied a leader's data, and so does not count" : VERDICTS[verdict];
+  if (!isCopy || verdict === 'differs') return VERDICTS[verdict];
+  return verdict === 'disputed'
+    ? "differs from another member, and may have copied a leader's damage"
+    : "has copied a leader's data, and so does not count";
 }
 
 function noLeader(): CliError {

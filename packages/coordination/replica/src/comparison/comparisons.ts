@@ -60,6 +60,8 @@ export class Comparisons {
   #dueMs: number | undefined;
   #hasDiverged = false;
   #standing: Standing;
+  /** A copy keeps its standing in a dispute, but has to report it too. */
+  #hasDiffered = false;
 
   constructor(options: ComparisonsOptions) {
     this.#options = options;
@@ -77,7 +79,8 @@ export class Comparisons {
   }
 
   get status(): ComparisonStatus {
-    return { rounds: this.#rounds, result: this.#result, isDisputed: this.isDisputed, digests: this.#digests };
+    const isDisputed = this.isDisputed || this.#hasDiffered;
+    return { rounds: this.#rounds, result: this.#result, isDisputed, digests: this.#digests };
   }
 
   linkOpened(peer: MemberId, revision: number = REVISIONS.original): void {
@@ -121,6 +124,7 @@ export class Comparisons {
    * spread it, and otherwise leaves the files as a true record of what the member serves.
    */
   judged({ isConfirmed }: { readonly isConfirmed: boolean }): void {
+    this.#hasDiffered = !isConfirmed;
     if (isConfirmed) return this.#setStanding('trusted');
     if (this.#standing !== 'trusted') return;
     this.#setStanding('disputed');

@@ -51,12 +51,12 @@ const THIRD_PARTY = [
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
 const DETAILS = Object.entries({
   'e2e/chaos': ['chaos'],
-  'e2e/cli': ['live-settings', 'shell-completion', 'windows'],
+  'e2e/cli': ['live-settings', 'secrets', 'shell-completion', 'windows'],
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
   ],
-  'e2e/coordinator': ['membership', 'restore-ensemble'],
+  'e2e/coordinator': ['membership', 'memory-full', 'restore-ensemble'],
   'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'process-metrics', 'three-machines'],
   'e2e/fleets': ['fleet-hosts', 'fleet-releases', 'fleet-scaling'],
   'e2e/history': ['history-process'],
@@ -71,7 +71,7 @@ const DETAILS = Object.entries({
   interop: [
     ...['client-session', 'collections', 'counter-contention', 'discovery', 'ensemble-admin', 'history'],
     ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
-    ...['partitioner', 'tls'],
+    ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
   ],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 

@@ -167,6 +167,13 @@ describe('explainWaiting()', () => {
     expect(explainWaiting({ ...plain, ...different, throttle }, [worker], NOW).code).toBe(code);
   });
 
+  test('counts only new workers for a parent with a record', () => {
+    const current = { record: workerOf({ slots: 1, features: ['families'] }), assigned: 1 };
+    const explain = (...workers: BusyWorker[]) => explainWaiting({ ...plain, hasLinks: true }, workers, NOW);
+    expect(explain(idle)).toEqual({ code: 'handler_not_loaded', message: expect.stringContaining('version 1.3') });
+    expect(explain(idle, current).code).toBe('slots_busy');
+  });
+
   test('blames resources only if no worker with a free slot has them', () => {
     const needs = { gpu: 1 };
     const free = { record: workerOf({ resources: needs }), assigned: 0 };

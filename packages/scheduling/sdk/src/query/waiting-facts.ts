@@ -1,6 +1,14 @@
 import type { Coordination } from '@reeve/client';
-import { existAll, SignalStore } from '@reeve/task-store';
-import { type BusyWorker, explainWaiting, type TaskId, type WaitingReason, type WaitingTask } from '@reeve/tasks';
+import { existAll, listFolders, SignalStore } from '@reeve/task-store';
+import {
+  type BusyWorker,
+  bucketOf,
+  explainWaiting,
+  hasFeature,
+  type TaskId,
+  type WaitingReason,
+  type WaitingTask,
+} from '@reeve/tasks';
 import { Throttles } from '../rates/throttles.ts';
 import { type HeldResources, readHeldResources } from './held-resources.ts';
 import { KeyLoads } from './key-loads.ts';
@@ -26,15 +34,18 @@ export interface WaitingFacts {
   readonly held: HeldResources;
   /** The suspended tasks whose signal or children have arrived. */
   readonly woken: ReadonlySet<OwnRecords>;
+  /** The tasks that have a family record. Empty if all workers can continue one. */
+  readonly recorded: ReadonlySet<OwnRecords>;
   /** For each worker, the number of its tasks that have a waiting child. */
   readonly parents: ReadonlyMap<string, number>;
 }
 
 /** Stands in for the facts that need reads of single tasks, when a whole kind of task is explained. */
-export const NO_TASK_FACTS: Pick<WaitingFacts, 'keys' | 'held' | 'woken' | 'parents'> = {
+export const NO_TASK_FACTS: Pick<WaitingFacts, 'keys' | 'held' | 'woken' | 'recorded' | 'parents'> = {
   keys: { findLimits: () => ({ fullKey: undefined, share: undefined, heldByAncestors: undefined }) },
   held: new Map(),
   woken: new Set(),
+  recorded: new Set(),
   parents: new Map(),
 };
 
@@ -50,18 +61,19 @@ export async function readWaitingFacts(
   const { layout, request } = scan;
   const specs = tasks.map(({ spec }) => spec);
   const settings = await readPausesAndLimits(client, layout, request);
-  const [keys, throttles, held, woken] = await Promise.all([
+  const [keys, throttles, held, woken, recorded] = await Promise.all([
     KeyLoads.read(client, layout, { specs, queueLimits: settings.limits, request }),
     Throttles.read(client, layout, { specs, primary: known.primary, request }),
     readHeldResources(client, scan, { specs, workers: known.workers }),
     findWoken(client, scan, tasks),
+    findRecorded(client, scan, { tasks, workers: known.workers }),
   ]);
-  return { ...known, settings, keys, throttles, held, woken };
+  return { ...known, settings, keys, throttles, held, woken, recorded };
 }
 
 /** Returns the function that explains why a task waits at `now`. */
 export function buildExplainer(facts: WaitingFacts, now: number): (task: OwnRecords) => WaitingReason {
-  const { primary, settings, keys, throttles, woken, parents, held } = facts;
+  const { primary, settings, keys, throttles, woken, recorded, parents, held } = facts;
   const workers = facts.workers.flatMap(({ workerId, record, assigned }): BusyWorker[] =>
     record === undefined ? [] : [{ record, assigned, parents: parents.get(workerId) ?? 0, held: held.get(workerId) }],
   );
@@ -73,9 +85,22 @@ export function buildExplainer(facts: WaitingFacts, now: number): (task: OwnReco
       ...keys.findLimits(task.spec, task.retry),
       throttle: throttles.find(task.spec, now),
       isWoken: woken.has(task),
+      hasLinks: recorded.has(task),
     };
     return explainWaiting({ ...task, ...found }, workers, now);
   };
+}
+
+/** Lists buckets instead of probing each task, because most waiting tasks have no record. */
+async function findRecorded(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  { tasks, workers }: Pick<WaitingFacts, 'workers'> & { readonly tasks: readonly StoredTask[] },
+): Promise<ReadonlySet<StoredTask>> {
+  if (workers.every(({ record }) => record === undefined || hasFeature(record, 'families'))) return new Set();
+  const folders = [...new Set(tasks.map(({ taskId }) => bucketOf(taskId)))].map((name) => `${layout.links}/${name}`);
+  const parents = new Set((await listFolders(client, folders, request)).flatMap((names) => names ?? []));
+  return new Set(tasks.filter(({ taskId }) => parents.has(taskId)));
 }
 
 /** A task that is woken keeps its retry record until it has run, so the record alone would hide why it does not start. */

@@ -87,7 +87,14 @@ describe('status --check', () => {
     ['warning', 1, 'disk full', ['history is not archiving: disk full']],
   ])('is %s with %i history processes and the problem %s', (status, length, problem, problems) => {
     const history = { servers: Array.from({ length }, () => ({}) as never), problem };
-    expect(checkOverview(healthy, undefined, history)).toEqual({ status, problems });
+    expect(checkOverview(healthy, undefined, { history })).toEqual({ status, problems });
+  });
+
+  test('warns about roles that an earlier release has applied', () => {
+    expect(checkOverview(healthy, undefined, { hasOutdatedRights: true })).toEqual({
+      status: 'warning',
+      problems: [expect.stringContaining('reeve access apply')],
+    });
   });
 
   test.each([

@@ -1,7 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import { AccessError } from './access-error.ts';
-import type { RoleHolders } from './rights.ts';
+import { RIGHTS_REVISION, type RoleHolders } from './rights.ts';
 
 const VERSION = 1;
 
@@ -10,6 +10,8 @@ export interface AccessRecord {
   readonly roles: RoleHolders;
   /** Until the roles are in effect, the namespace is open to everyone. */
   readonly state: 'planned' | 'in effect';
+  /** The `RIGHTS_REVISION` that was last applied completely. A CLI of version 1.2 drops it when it applies its own rights. */
+  readonly rights?: number;
 }
 
 /** The record of a namespace in which no role was ever granted. */
@@ -20,6 +22,7 @@ const identities = z.array(z.string()).exactOptional();
 const schema = z.object({
   v: z.literal(VERSION),
   state: z.enum(['planned', 'in effect']),
+  rights: z.int().exactOptional(),
   roles: z.object({
     operator: identities,
     master: identities,
@@ -29,6 +32,11 @@ const schema = z.object({
   }),
 });
 
+/** Whether roles are in effect with the ACLs of an earlier release. */
+export function hasOutdatedRights({ state, rights = 0 }: AccessRecord): boolean {
+  return state === 'in effect' && rights < RIGHTS_REVISION;
+}
+
 export function encodeAccess(record: AccessRecord): Buffer {
   return Buffer.from(JSON.stringify({ v: VERSION, ...record }));
 }
@@ -36,7 +44,10 @@ export function encodeAccess(record: AccessRecord): Buffer {
 /** @throws AccessError `access_unreadable` */
 export function decodeAccess(data: Uint8Array | null): AccessRecord {
   const parsed = schema.safeParse(tryParseJson(data));
-  if (parsed.success) return { state: parsed.data.state, roles: parsed.data.roles };
+  if (parsed.success) {
+    const { v: _, ...record } = parsed.data;
+    return record;
+  }
   const issue = z.prettifyError(parsed.error);
   throw new AccessError({ code: 'access_unreadable', issue }, `Cannot read the access record: ${issue}`);
 }

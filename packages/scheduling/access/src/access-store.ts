@@ -6,7 +6,7 @@ import { accessPath, summaryPath } from './access-path.ts';
 import { type AccessRecord, decodeAccess, encodeAccess, NO_ROLES } from './access-record.ts';
 import { adviceOnRole } from './missing-role.ts';
 import { readAccess } from './read-access.ts';
-import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
+import { buildAcl, classifyPath, RIGHTS_REVISION, type RoleHolders } from './rights.ts';
 import { maskIdentity, type Role } from './roles.ts';
 
 const UPDATES_IN_FLIGHT = 16;
@@ -108,13 +108,13 @@ export class AccessStore {
     await this.#verifyOperator(roles, options);
     await this.#makeFolders(roles, options);
     // From here on, clients create znodes with restricted ACLs.
-    await this.#change((record) => ({ ...record, state: 'in effect' }), options);
+    const started = await this.#change((record) => ({ ...record, state: 'in effect' }), options);
     let looked = 0;
     let changed = 0;
     const refused = new Set<string>();
     for (let pass = 1; pass <= PASSES_MAX; pass += 1) {
       const before = changed;
-      if ((await this.#restrictRecord(roles, options)) === 'changed') changed += 1;
+      if ((await this.#restrictRecord({ ...started, roles }, options)) === 'changed') changed += 1;
       for await (const paths of walkZnodes(this.#client, this.#root, options)) {
         for (let at = 0; at < paths.length; at += BATCH_SIZE) {
           const some = paths.slice(at, at + BATCH_SIZE);
@@ -128,6 +128,10 @@ export class AccessStore {
       // Another pass catches znodes created by clients that had not seen the change yet, and concurrent grants.
       if (changed === before) break;
       ({ roles } = await this.read(options));
+    }
+    if (started.rights !== RIGHTS_REVISION) {
+      const applied = await this.#change((record) => ({ ...record, rights: RIGHTS_REVISION }), options);
+      await this.#restrictRecord(applied, options);
     }
     const [first] = refused;
     return { looked, changed, ...(first !== undefined && { refused: { znodes: refused.size, first } }) };
@@ -154,9 +158,10 @@ export class AccessStore {
   }
 
   /** Viewers get the summary before they lose the record. Its second write notifies those that gain the record. */
-  async #restrictRecord(roles: RoleHolders, options: RequestOptions): Promise<AclUpdate> {
+  async #restrictRecord(record: AccessRecord, options: RequestOptions): Promise<AclUpdate> {
+    const { roles } = record;
     const masked = Object.entries(roles).map(([role, identities]) => [role, identities.map(maskIdentity)]);
-    const data = encodeAccess({ state: 'in effect', roles: Object.fromEntries(masked) });
+    const data = encodeAccess({ ...record, roles: Object.fromEntries(masked) });
     const [path, acl] = [summaryPath(this.#root), buildAcl(roles, 'access-summary')];
     await this.#client.create(path, data, { ...options, acl }).catch(unlessCode('node_exists'));
     const update = await this.#updateAcl(accessPath(this.#root), roles, options);

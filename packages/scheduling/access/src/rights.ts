@@ -28,6 +28,9 @@ const BUCKET_FOLDERS = [
  */
 type Rights = Partial<Record<Exclude<Role, 'operator'>, string>>;
 
+/** Raise it when `RIGHTS` changes for existing znodes, so that `status --check` asks for `access apply`. */
+export const RIGHTS_REVISION = 1;
+
 /**
  * The permissions on the znodes of a namespace, by path pattern: `*` is one segment, `**` any number. Unlisted znodes
  * are read-only. Masters write only scheduling state, and workers nothing that decides who runs what.

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { AccessRules, AccessStore, openAt, ROLES, type Role, withRoleCheck } from '@reeve/access';
+import { AccessRules, AccessStore, hasOutdatedRights, openAt, ROLES, type Role, withRoleCheck } from '@reeve/access';
 import { type Client, connect, createClient } from '@reeve/client';
 import { FleetPaths } from '@reeve/fleets';
 import { SchedulePaths } from '@reeve/schedules';
@@ -221,6 +221,19 @@ describe('roles', () => {
     const acl = [{ perms: 1, id: { scheme: 'world', id: 'anyone' } }];
     await (clients.get('submitter') as Client).create(`${ROOT}/locks/mine`, null, { acl });
     expect(await refused()).toBe(before + 1);
+  });
+
+  test('are outdated, also for a viewer, from an apply() of version 1.2 until the next one', async () => {
+    const operator = clients.get('operator') as Client;
+    const stores = [operator, clients.get('viewer') as Client].map((client) => new AccessStore(client, ROOT));
+    const areOutdated = () => Promise.all(stores.map((store) => store.read().then(hasOutdatedRights)));
+    for (const path of [`${ROOT}/access`, `${ROOT}/access-summary`]) {
+      const { rights: _, ...record } = JSON.parse(String((await operator.getData(path)).data));
+      await operator.setData(path, Buffer.from(JSON.stringify(record)));
+    }
+    expect(await areOutdated()).toEqual([true, true]);
+    await stores[0]?.apply();
+    expect(await areOutdated()).toEqual([false, false]);
   });
 
   test('always leave an operator', async () => {

@@ -45,23 +45,30 @@ export async function checkStatus(context: Context, level: CheckLevel): Promise<
   const [found, ensemble] = await Promise.all([overviewOrFailure(context), ensembleOrNothing(context)]);
   signal.throwIfAborted();
   const verdict =
-    'failure' in found ? checkFailure(found.failure, ensemble) : checkOverview(found.overview, ensemble, found.history);
+    'failure' in found ? checkFailure(found.failure, ensemble) : checkOverview(found.overview, ensemble, found);
   const overview = 'overview' in found ? found.overview : undefined;
   await output.show({ ...verdict, overview, ensemble }, () => monitorLine(verdict, overview));
   return verdict.status === 'warning' && level === 'critical' ? EXIT_CODES.ok : STATUS_EXIT_CODES[verdict.status];
 }
 
+/** What the check reads besides the overview. */
+interface NamespaceState {
+  readonly history?: Pick<HistoryState, 'servers' | 'problem'> | undefined;
+  /** Whether roles are in effect with the ACLs of an earlier release. */
+  readonly hasOutdatedRights?: boolean;
+}
+
 async function overviewOrFailure(
   context: Context,
-): Promise<
-  { readonly overview: Overview; readonly history: HistoryState | undefined } | { readonly failure: unknown }
-> {
+): Promise<(NamespaceState & { readonly overview: Overview }) | { readonly failure: unknown }> {
   const ask = { signal: context.signal, timeoutMs: QUERY_MS_MAX };
   const { readHistoryState } = await import('./read-history-state.ts');
-  const read = (reeve: Reeve) => Promise.all([reeve.status(ask), readHistoryState(reeve, ask)]);
+  const { readOutdatedRights } = await import('./read-outdated-rights.ts');
+  const read = (reeve: Reeve) =>
+    Promise.all([reeve.status(ask), readHistoryState(reeve, ask), readOutdatedRights(reeve, ask)]);
   try {
-    const [overview, history] = await withReeve(context, read, { connectTimeoutMs: CONNECT_MS_MAX });
-    return { overview, history };
+    const [overview, history, hasOutdatedRights] = await withReeve(context, read, { connectTimeoutMs: CONNECT_MS_MAX });
+    return { overview, history, hasOutdatedRights };
   } catch (failure) {
     return { failure };
   }
@@ -85,12 +92,12 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 
 /**
  * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
- * unhealthy, a worker is lost, history is down, or some tasks have no suitable worker.
+ * unhealthy, a worker is lost, history is down, roles have to be applied again, or some tasks have no suitable worker.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [] }: Overview,
   ensemble?: EnsembleView,
-  history?: Pick<HistoryState, 'servers' | 'problem'>,
+  { history, hasOutdatedRights }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
@@ -104,6 +111,7 @@ export function checkOverview(
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
     ...(history === undefined ? [] : listHistoryProblems(history)),
+    ...(hasOutdatedRights ? ['the roles were not fully applied by this version; run "reeve access apply"'] : []),
   ];
   const problems = [...new Set([...critical, ...warnings])];
   if (critical.length > 0) return { status: 'critical', problems };

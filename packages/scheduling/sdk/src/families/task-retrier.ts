@@ -9,7 +9,7 @@ import {
   TaskChangesStore,
   toPrepareRequest,
 } from '@reeve/task-store';
-import { listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
+import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { CleanUpStep } from '../results/task-handle.ts';
@@ -17,7 +17,7 @@ import type { FamilySession } from './family-session.ts';
 import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } from './retry-inspector.ts';
 
 const CHECKS_IN_FLIGHT = 16;
-const TASKS_PER_CALL = 1_000;
+const PATHS_PER_CALL = 1_000;
 
 export interface RetryRequest extends CallOptions {
   readonly retried: Retried;
@@ -57,8 +57,10 @@ export class TaskRetrier {
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
     const prepare = root && family?.children.length ? toPrepareRequest(root, { fresh }) : undefined;
-    if (prepare !== undefined || resumed.length > 0) await this.#requirePrimary(taskId, options);
-    await this.#admitMasters(resumed, options);
+    if (prepare !== undefined || resumed.length > 0) {
+      await this.#requirePrimary(taskId, options);
+      await this.#admitMasters(taskId, resumed, options);
+    }
     const steps = fresh ? [] : (changes.resetSteps ?? []);
     const pages = root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
     const work = root?.spec.work;
@@ -152,13 +154,12 @@ export class TaskRetrier {
     );
   }
 
-  /** With roles, the ACL that a process of version 1.2 gives a task does not let the primary retry it. */
-  async #admitMasters(tasks: Inspection['resumed'], options: CallOptions): Promise<void> {
+  /** With roles, the ACLs that a process of version 1.2 sets let the primary neither retry a task nor delete a request. */
+  async #admitMasters(root: TaskId, tasks: Inspection['resumed'], options: CallOptions): Promise<void> {
     const { connection, layout } = this.#session;
-    for (const some of chunk(tasks, TASKS_PER_CALL)) {
-      const paths = some.map(({ taskId }) => layout.task(taskId));
-      await connection.run((client, request) => new AccessStore(client, layout.root).update(paths, request), options);
-    }
+    const paths = [`${layout.requests}/${bucketOf(root)}`, ...tasks.map(({ taskId }) => layout.task(taskId))];
+    for (const some of chunk(paths, PATHS_PER_CALL))
+      await connection.run((client, request) => new AccessStore(client, layout.root).update(some, request), options);
   }
 
   /** An older master would run the parent without its children. */

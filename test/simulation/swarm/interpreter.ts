@@ -3,7 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import { type AttemptContext, newTaskId, type TaskHandle, type TaskId } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import { toUndoName } from '@reeve/tasks/journal';
-import type { Run } from '../checkers/task.ts';
+import { type Run, readJob } from '../checkers/task.ts';
 import type { Moment } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import { EPOCH_MS } from '../runtime/process.ts';
@@ -218,12 +218,16 @@ export class Interpreter {
     return this.#submit(successor, { detach: true });
   }
 
-  #submit(child: Job, { detach }: { readonly detach: boolean }): Promise<TaskHandle | undefined> {
+  #submit(given: Job, { detach }: { readonly detach: boolean }): Promise<TaskHandle | undefined> {
     const { context, job, pass, recorder } = this.#options;
+    const id = given.args.ownId ? this.#findOwnId(given) : undefined;
+    // An id requires the same payload each time, but `isAttached` differs between a clean-up and the normal path.
+    const stored = id && recorder.ledger.tasks.get(id);
+    const child = (stored && !stored.isDeleted && readJob(stored)) || given;
     const options = {
       ...buildOptions(child.args, child.lineage),
       childKey: child.name,
-      ...(child.args.ownId && { id: this.#findOwnId(child) }),
+      ...(id && { id }),
       ...(job.args.durable && { detach }),
     };
     return recordSubmission(recorder, { job: child, pass }, () =>
@@ -231,14 +235,14 @@ export class Interpreter {
     ).catch((error: unknown) => this.#rethrow(error));
   }
 
-  /** An application derives such an id from its data, so it is the same until the work starts over or the payload changes. */
+  /** An application derives such an id from its data, so it is the same until the work starts over. */
   #findOwnId(child: Job): TaskId {
     const { recorder, job, pass } = this.#options;
     const { runs = [] } = recorder.ledger.tasks.get(pass.taskId) ?? {};
     const retries = recorder.history.calls.filter(({ method, taskId }) => method === 'retry' && taskId === pass.taskId);
     const startsOver = ({ start }: Run) =>
       !job.args.durable || retries.findLast((call) => call.start.position < start.position)?.isFresh === true;
-    const key = `${pass.taskId} ${runs.findLast(startsOver)?.start.zxid} ${child.name} ${child.isAttached}`;
+    const key = `${pass.taskId} ${runs.findLast(startsOver)?.start.zxid} ${child.name}`;
     const taskId = recorder.ownIds.get(key) ?? newTaskId();
     recorder.ownIds.set(key, taskId);
     return taskId;

@@ -475,6 +475,8 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     trace: undefined,
     by: undefined,
     position: undefined,
+    // A child is detached if its parent submits it while cleaning up, and the parent's retry submits it on its normal path.
+    attached: undefined,
     // Earlier releases do not store it.
     explicit: undefined,
   };

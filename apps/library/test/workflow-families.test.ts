@@ -223,7 +223,7 @@ describe('the retry of a workflow from a step', () => {
     expect(ran).toEqual(['pay', 'pay']);
   });
 
-  test('is refused, like that of its task, while an unfinished workflow has joined the task', async () => {
+  test('gets a new task while an unfinished workflow has joined the old one, which cannot be retried', async () => {
     const { reeve, ran } = await start();
     const pay = { task: { handler: 'step', payload: 'pay', unique: 'k', queue: 'held' } };
     const owner = await reeve.workflows.submit('order', { steps: { pay } });
@@ -233,12 +233,14 @@ describe('the retry of a workflow from a step', () => {
     await reeve.queues.resume('held');
     await owner.result();
     const refusal = { code: 'task_not_finished' };
-    await expect(reeve.workflows.retry(owner.taskId, { from: 'pay' })).rejects.toMatchObject(refusal);
     const { steps } = await reeve.workflows.get(owner.taskId);
     await expect(reeve.task(steps[0]?.taskId as string).retry()).rejects.toMatchObject(refusal);
+    await reeve.workflows.retry(owner.taskId, { from: 'pay' });
+    await owner.result();
     await joiner.sendSignal('go');
     await joiner.result();
-    expect(ran).toEqual(['pay']);
+    expect(ran).toEqual(['pay', 'pay']);
+    expect((await reeve.workflows.get(joiner.taskId)).steps[0]?.taskId).toBe(steps[0]?.taskId);
   });
 });
 
@@ -303,7 +305,7 @@ describe('the retry of a workflow', () => {
     expect(await reeve.tasks.retry({ state: 'failed' })).toMatchObject({ done: 0 });
   });
 
-  test('reruns the clean-up of a failed step that was retried by hand, once', async () => {
+  test('reruns the clean-up of a failed step that was retried by hand, once per retry of its task', async () => {
     const broken = new Set(['pay']);
     const steps = {
       pay: { task: task('pay') },
@@ -314,6 +316,7 @@ describe('the retry of a workflow', () => {
     expect(await retry(await findFirst())).toEqual(['pay']);
     expect(await retry()).toEqual(['report']);
     expect(await retry(await findFirst())).toEqual(['pay']);
+    expect(await retry()).toEqual(['report']);
     expect(await retry()).toEqual([]);
   });
 

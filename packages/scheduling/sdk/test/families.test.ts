@@ -9,6 +9,7 @@ import {
   PrimaryStore,
   RetryStore,
   readFamilyTask,
+  readStoredRecord,
   TaskChangesStore,
   UniqueStore,
   type UniqueTask,
@@ -27,6 +28,7 @@ let service: ChildTasks;
 let primary: RetryStore;
 let keys = 0;
 let scans = 0;
+let terms = 0;
 const attempts = new Map<string, AbortSignal>();
 
 const FAILED = { outcome: 'failed' } as const;
@@ -35,11 +37,16 @@ beforeAll(async () => {
   stage = await Stage.open();
   reeve = await stage.reeve();
   service = new ChildTasks({ client: stage.client, root: stage.layout.root, connect: 'test' });
+  await takeOver();
+});
+
+async function takeOver(features = ['families']) {
   const { client, layout } = stage;
-  const record = { masterId: 'test', host: 'box', pid: 8, since: 0 };
+  terms += 1;
+  const record = { masterId: 'test', host: 'box', pid: 8, since: terms, features };
   const store = await PrimaryStore.takeOver(client, { layout, record, candidatePath: layout.masters });
   primary = new RetryStore({ ...toTarget(), store, now: Date.now, onSkipped: () => {} });
-});
+}
 
 function toTarget() {
   const { client, layout } = stage;
@@ -347,6 +354,13 @@ describe('a change that another client overtakes', () => {
   });
 });
 
+test('a child with its own id is found again after a submit in a clean-up', async () => {
+  const [parent, id] = [await addDurable(), newTaskId()];
+  const request = { do: 'submit', task: { handler: 'job', id }, mark: undefined } as const;
+  await ask(parent, { ...request, attached: false });
+  expect(await ask(parent, { ...request, attached: true }, 1)).toMatchObject({ kind: 'done', value: { taskId: id } });
+});
+
 test('children that are submitted together share a page, and a replay adds none', async () => {
   const parent = await addDurable();
   const submitAll = (attempt: AbortSignal) =>
@@ -384,6 +398,47 @@ test('a step that joins a unique task is recorded with both tasks, also after a 
   expect(await readEntries(workflow)).toMatchObject([{ key: 'a', taskId: holder.taskId, joined: true }]);
   const joiners = await new JoinStore(stage.client, stage.layout).listJoiners([holder.taskId]);
   expect([...joiners.values()]).toEqual([[workflow]]);
+});
+
+describe('a record from before a rollback', () => {
+  /** Submits a child as a worker of version 1.2 does, without a link. */
+  async function addUnrecorded(parent: TaskId, add: () => Promise<TaskId>): Promise<TaskId> {
+    const folder = stage.layout.linksOf(parent);
+    const known = await stage.client.getChildren(folder);
+    await takeOver([]);
+    const child = await add();
+    for (const page of await stage.client.getChildren(folder))
+      if (!known.includes(page)) await stage.client.delete(`${folder}/${page}`);
+    await takeOver();
+    await takeOver();
+    return child;
+  }
+
+  test('gets the steps that a worker of version 1.2 has run, once', async () => {
+    const workflow = await addWorkflow();
+    const a = await submitStep(workflow, 'a');
+    const b = await addUnrecorded(workflow, () => submitStep(workflow, 'b'));
+    await stage.finish([a, b]);
+    await stage.finish([workflow], FAILED);
+    expect((await reeve.workflows.get(workflow)).steps).toMatchObject([{ state: 'succeeded' }, { state: 'succeeded' }]);
+    await retry(workflow);
+    await ask(workflow, { do: 'open_record' }, 1);
+    await takeOver();
+    const task = await readFamilyTask(toTarget(), workflow);
+    expect(await readStoredRecord(toTarget(), task as NonNullable<typeof task>)).toMatchObject({
+      entries: [{ taskId: a }, { taskId: b }],
+      isComplete: true,
+    });
+  });
+
+  test('lets a retry reach the child that a worker of version 1.2 has submitted', async () => {
+    const parent = await addDurable();
+    await addChild(parent, {});
+    const child = await addUnrecorded(parent, () => addChild(parent, FAILED));
+    await stage.finish([parent], FAILED);
+    await retry(parent);
+    expect(await stateOf(child)).toBe('waiting');
+  });
 });
 
 describe('the retry of a workflow', () => {

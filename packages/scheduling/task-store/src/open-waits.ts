@@ -149,11 +149,11 @@ export class WaitFinder {
     return { task, open, decided, closed };
   }
 
-  /** A workflow that version 1.2 has suspended has no record until a worker resumes it. */
+  /** A workflow that version 1.2 has suspended has no complete record until a worker resumes it. */
   async #readRecord(task: FamilyTask): Promise<FamilyRecord> {
     const [client, layout, options] = [this.#client, this.#layout, this.#options];
     const stored = await readStoredRecord({ client, layout }, task, options);
-    if (stored === undefined && hasNestedReceivers(task.spec.work)) {
+    if (stored?.isComplete !== true && hasNestedReceivers(task.spec.work)) {
       const [hasRun] = await existAll(client, [layout.retry(task.taskId)], options);
       if (hasRun) return (await this.#families.read(task, options)).record;
     }

@@ -19,6 +19,7 @@ import {
   findValue,
   type HistoryGap,
   HistoryLayout,
+  hasFeature,
   type Layout,
   type PrimaryRecord,
   type RecordResult,
@@ -30,7 +31,7 @@ import {
   type WorkerRecord,
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
-import { listRecordZnodes } from './families/record-pages.ts';
+import { listRecordZnodes, toFamiliesSince } from './families/record-pages.ts';
 import { appendGap, toArchivedZxid } from './history-store.ts';
 import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
@@ -112,9 +113,13 @@ export class PrimaryStore {
     client: Coordination,
     { layout, record, candidatePath }: TakeOverOptions,
   ): Promise<PrimaryStore> {
+    const familiesSince = hasFeature(record, 'families')
+      ? (toFamiliesSince((await readAll(client, [layout.primary]))[0]) ?? record.since)
+      : 0;
+    const data = encodePrimary(familiesSince === 0 ? record : { ...record, familiesSince });
     const results = await client.multi([
       { op: 'check', path: candidatePath },
-      { op: 'setData', path: layout.primary, data: encodePrimary(record) },
+      { op: 'setData', path: layout.primary, data },
     ]);
     const stat = results[1]?.stat;
     if (stat === undefined) throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
@@ -252,7 +257,8 @@ export class PrimaryStore {
       views.flatMap((view) => (view.phase === 'absent' && view[flag] ? view.taskId : []));
     const records = await listRecordZnodes({ client: this.#client, layout }, select('hasLinks'), options);
     const items = [...records, ...select('hasRequest').map((taskId) => layout.request(taskId))];
-    await this.write({ items, toParts: (path) => [{ op: 'delete', path }], ordered: true }, options);
+    // A CLI of version 1.2 that applies roles makes these znodes read-only. They stay until the roles are applied again.
+    await this.write({ items, toParts: (path) => [{ op: 'delete', path }], ordered: true, skipsDenied: true }, options);
   }
 
   #planJournalDeletes(views: readonly TaskView[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {

@@ -27,7 +27,7 @@ interface ReportSources {
   readonly options: CallOptions;
   /** Returns the tasks that a record links. Default: they are read from the coordinator. */
   readonly findTasks?: (taskIds: readonly TaskId[]) => Promise<readonly ChildTask[]>;
-  /** Called only for a workflow without a record. */
+  /** Called only for a workflow without a complete record. */
   readonly listChildren: (parent: TaskId) => Promise<readonly ChildTask[]>;
   /** Called only for a workflow with sleep or signal steps. */
   readonly readSteps: (parent: TaskId) => Promise<TaskSteps>;
@@ -66,7 +66,7 @@ export async function readDefinition({
   }
 }
 
-/** Reads the task again, because the number of its run tells which entries are current. */
+/** Returns undefined without a complete record. Reads the task again, because its run tells which entries are current. */
 export function readRecord(
   { connection, layout }: FamilySession,
   taskId: TaskId,
@@ -77,7 +77,7 @@ export function readRecord(
   return connection.run(async (client, request) => {
     const task = await readFamilyTask({ client, layout }, taskId, request);
     const stored = task && (await readStoredRecord({ client, layout }, task, request));
-    if (task === undefined || stored === undefined) return undefined;
+    if (task === undefined || stored?.isComplete !== true) return undefined;
     const { run, retried, spec, status } = task;
     return {
       record: new FamilyRecord({ run, freshRun: retried?.freshRun }, stored.entries),

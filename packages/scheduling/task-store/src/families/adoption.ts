@@ -62,12 +62,37 @@ interface Checkpoint extends Partial<Pick<RunHalt, 'run' | 'cause'>> {
 }
 
 /** Infers the record of a parent that has none. Writes nothing. */
-export function inferEntries(
+export async function inferEntries(
   target: AdoptionTarget,
   parent: FamilyTask,
   options?: RequestOptions,
 ): Promise<readonly FamilyEntry[]> {
-  return parent.kind === 'workflow' ? inferSteps(target, parent, options) : inferChildren(target, parent, options);
+  if (parent.kind === 'workflow') return inferSteps(target, parent, options);
+  return inferChildren(target, { parent, hasRecord: false }, options);
+}
+
+/** Infers the entries that a record lacks, because a worker of version 1.2 has run its parent after a rollback. */
+export async function inferMissing(
+  target: AdoptionTarget,
+  { parent, entries }: { readonly parent: FamilyTask; readonly entries: readonly FamilyEntry[] },
+  options?: RequestOptions,
+): Promise<readonly FamilyEntry[]> {
+  if (parent.kind !== 'workflow') {
+    const linked = new Set(listOwnTasks(entries));
+    const links = await inferChildren(target, { parent, hasRecord: true }, options);
+    return links.filter(({ taskId }) => !linked.has(taskId));
+  }
+  const latestRuns = new Map<string, number>();
+  const readLatestRun = (entry: FamilyEntry) => latestRuns.get(toSubject(entry)) ?? Number.NEGATIVE_INFINITY;
+  for (const entry of entries) latestRuns.set(toSubject(entry), Math.max(entry.run, readLatestRun(entry)));
+  return (await inferSteps(target, parent, options)).filter((entry) => entry.run > readLatestRun(entry));
+}
+
+/** Names what an entry is about. An entry of a later run with the same subject supersedes it. */
+function toSubject(entry: FamilyEntry): string {
+  if (entry.kind === 'halt') return entry.kind;
+  if (entry.kind === 'child') return `child ${entry.key} ${entry.taskId}`;
+  return `${entry.kind} ${entry.kind === 'failure' ? entry.key : entry.step}`;
 }
 
 /** The failed tasks whose work a nested workflow continues. A root has none, or a submitter could read any workflow. */
@@ -124,13 +149,13 @@ export async function forgetSteps(
  */
 async function inferChildren(
   target: AdoptionTarget,
-  parent: FamilyTask,
+  { parent, hasRecord }: { readonly parent: FamilyTask; readonly hasRecord: boolean },
   options?: RequestOptions,
-): Promise<readonly FamilyEntry[]> {
+): Promise<readonly ChildLink[]> {
   const { client, layout, scan } = target;
   const [stored] = await readAll(client, [layout.stepsOf(parent.taskId)], options);
   const journal = findValue(toRecordResult('journal', stored, decodeJournal));
-  const isRecent = journal?.hasSchema !== undefined;
+  const isRecent = !hasRecord && journal?.hasSchema !== undefined;
   if (isRecent && (await new OldProcesses('families').readWorkers(client, layout, options)).size === 0) return [];
   const candidates = await readFamilyOutlines(target, await scan.listCandidates(parent.taskId, options), options);
   return candidates

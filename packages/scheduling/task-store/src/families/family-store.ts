@@ -17,9 +17,9 @@ import {
 import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
 import { type EntryZnode, readJournalZnodes } from '../read-journal.ts';
 import { readAll } from '../read-records.ts';
-import { type AdoptionTarget, inferEntries, listPredecessors } from './adoption.ts';
+import { type AdoptionTarget, inferEntries, inferMissing, listPredecessors } from './adoption.ts';
 import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
-import { createRecord, type PageWriter, readStoredRecord } from './record-pages.ts';
+import { completeRecord, createRecord, findRecord, type PageWriter, readStoredRecord } from './record-pages.ts';
 
 /** The record of a parent. */
 export interface Family {
@@ -58,28 +58,36 @@ export class FamilyStore {
     this.#target = target;
   }
 
-  /** Reads the record of a parent, or infers it if there is none. */
+  /** Reads the record of a parent, and infers what is not recorded. */
   async read(parent: FamilyTask, options?: RequestOptions): Promise<Family> {
     const stored = await readStoredRecord(this.#target, parent, options);
-    return toFamily(parent, stored?.entries ?? (await inferEntries(this.#target, parent, options)), stored?.writer);
+    if (stored === undefined) return toFamily(parent, await inferEntries(this.#target, parent, options), undefined);
+    const { entries, writer, isComplete } = stored;
+    const missing = isComplete ? [] : await inferMissing(this.#target, { parent, entries }, options);
+    return toFamily(parent, entries.concat(missing), writer);
   }
 
   /**
-   * Reads the record for an attempt of its parent, after creating it if there is none. A durable task starts with an empty
-   * one, because its replay submits every child again.
+   * Reads the record for an attempt of its parent, after creating or completing it. Nothing is inferred for a durable
+   * task, because its replay submits every child again.
    */
   async open(
     parent: FamilyTask,
     { isFirstAttempt, ...options }: RequestOptions & { readonly isFirstAttempt: boolean },
   ): Promise<Family & { readonly writer: PageWriter }> {
     const target = this.#target;
-    let stored = await readStoredRecord(target, parent, options);
+    const { taskId, kind } = parent;
+    const { stored, owner } = await findRecord(target, parent, options);
     if (stored === undefined) {
       const isNew = isFirstAttempt && parent.run === 0 && listPredecessors(parent.spec).length === 0;
-      const entries = isNew || parent.kind !== 'workflow' ? [] : await inferEntries(target, parent, options);
-      stored = await createRecord(target, { ...parent, entries }, options);
+      const entries = isNew || kind !== 'workflow' ? [] : await inferEntries(target, parent, options);
+      const writer = await createRecord(target, { taskId, owner, entries }, options);
+      return { ...toFamily(parent, entries, writer), writer };
     }
-    return { ...toFamily(parent, stored.entries, undefined), writer: stored.writer };
+    const { entries, writer, isComplete } = stored;
+    const missing = isComplete || kind !== 'workflow' ? [] : await inferMissing(target, { parent, entries }, options);
+    if (!isComplete) await completeRecord(target, { taskId, owner, pages: writer.toPages(missing) }, options);
+    return { ...toFamily(parent, entries.concat(missing), writer), writer };
   }
 
   /**

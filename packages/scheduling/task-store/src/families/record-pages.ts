@@ -3,17 +3,21 @@ import { measureJson } from '@reeve/base';
 import type { ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodePage,
+  decodePrimary,
+  decodeRecordOwner,
   encodeRecordOwner,
   type FamilyEntry,
-  isRecordOwner,
+  findValue,
+  hasFeature,
   type Layout,
+  type RecordOwner,
   type RecordPage,
   type TaskId,
   toPagePart,
 } from '@reeve/tasks';
 import { addBucket, listFolders, toChildren } from '../journal-folders.ts';
 import { writeMulti, writeOne } from '../multi-write.ts';
-import { readAll } from '../read-records.ts';
+import { readAll, toRecordResult } from '../read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import type { FamilyTask, Target } from './family-task.ts';
 
@@ -57,34 +61,70 @@ export interface StoredRecord {
   /** Of all runs, oldest first. */
   readonly entries: readonly FamilyEntry[];
   readonly writer: PageWriter;
+  /** False if a primary of version 1.2 may have given the task to a worker that records nothing. */
+  readonly isComplete: boolean;
+}
+
+/** Identifies the unbroken series of primaries that know records, from `layout.primary`. Undefined under any other primary. */
+export function toFamiliesSince(primary: ReadResult | undefined): number | undefined {
+  if (primary === undefined || !('data' in primary) || !primary.data?.length) return 0;
+  const record = findValue(toRecordResult('primary', primary, decodePrimary));
+  return record && hasFeature(record, 'families') ? (record.familiesSince ?? 0) : undefined;
 }
 
 /** Returns undefined if the task has no record, or its creation was interrupted. */
 export async function readStoredRecord(
+  target: Target,
+  task: Pick<FamilyTask, 'taskId' | 'spec'>,
+  options?: RequestOptions,
+): Promise<StoredRecord | undefined> {
+  return (await findRecord(target, task, options)).stored;
+}
+
+/** Like `readStoredRecord`. Also returns the owner to store with a record that is created or completed next. */
+export async function findRecord(
   { client, layout }: Target,
   { taskId, spec }: Pick<FamilyTask, 'taskId' | 'spec'>,
   options?: RequestOptions,
-): Promise<StoredRecord | undefined> {
+): Promise<{ readonly stored?: StoredRecord; readonly owner: RecordOwner }> {
   const folder = layout.linksOf(taskId);
   const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
-  const [owner, listing] = await client.multiRead(parts, options);
+  const [head, listing, primary] = await client.multiRead([...parts, { op: 'getData', path: layout.primary }], options);
+  const owner = { submittedAt: spec.submittedAt, familiesSince: toFamiliesSince(primary) };
   const names = toChildren(listing as ReadResult)?.toSorted();
-  if (names === undefined || owner === undefined || !('data' in owner)) return undefined;
-  if (!isRecordOwner(owner.data, spec.submittedAt)) return undefined;
+  const known = head !== undefined && 'data' in head ? decodeRecordOwner(head.data) : undefined;
+  if (names === undefined || known?.submittedAt !== spec.submittedAt) return { owner };
   const paths = names.map((name) => `${folder}/${name}`);
   const pages = await readAll(client, paths, options);
   const entries = pages.flatMap((page) => ('data' in page ? decodePage(page.data) : []));
-  return { entries, writer: new PageWriter(layout, taskId, names) };
+  const isComplete = owner.familiesSince !== undefined && owner.familiesSince === known.familiesSince;
+  return { stored: { entries, writer: new PageWriter(layout, taskId, names), isComplete }, owner };
+}
+
+interface RecordWrite {
+  readonly taskId: TaskId;
+  readonly owner: RecordOwner;
+}
+
+/** Adds the pages that a record lacks, and then marks it as complete. */
+export async function completeRecord(
+  target: Target,
+  { taskId, owner, pages }: RecordWrite & { readonly pages: readonly RecordPage[] },
+  options?: RequestOptions,
+): Promise<void> {
+  const { client, layout } = target;
+  await writePages(target, pages, options);
+  await writeOne(client, [{ op: 'setData', path: layout.linksOf(taskId), data: encodeRecordOwner(owner) }], options);
 }
 
 /** Creates a record, or replaces what is left of one. Its owner is written last, so readers never see a part of it. */
 export async function createRecord(
   target: Target,
-  { taskId, spec, entries }: Pick<FamilyTask, 'taskId' | 'spec'> & Pick<StoredRecord, 'entries'>,
+  { taskId, owner, entries }: RecordWrite & Pick<StoredRecord, 'entries'>,
   options?: RequestOptions,
-): Promise<StoredRecord> {
+): Promise<PageWriter> {
   const { client, layout } = target;
-  const [path, data] = [layout.linksOf(taskId), encodeRecordOwner(spec.submittedAt)];
+  const [path, data] = [layout.linksOf(taskId), encodeRecordOwner(owner)];
   const writer = new PageWriter(layout, taskId, []);
   const pages = writer.toPages(entries);
   for (let tries = 0; tries < CREATE_TRIES; tries += 1) {
@@ -93,12 +133,12 @@ export async function createRecord(
       await addBucket(client, layout.links, taskId);
       continue;
     }
-    if (refusal === undefined && pages.length === 0) return { entries, writer };
+    if (refusal === undefined && pages.length === 0) return writer;
     const [leftovers = []] = await listFolders(client, [path], options);
     const items = leftovers.map((name): TransactionPart => ({ op: 'delete', path: `${path}/${name}` }));
     await writeMulti(client, { items, toParts: (part) => [part] }, options);
     await writePages(target, pages, options);
-    if ((await writeOne(client, [{ op: 'setData', path, data }], options)) === undefined) return { entries, writer };
+    if ((await writeOne(client, [{ op: 'setData', path, data }], options)) === undefined) return writer;
   }
   throw new TaskStoreError({ code: 'task_contended', taskId });
 }

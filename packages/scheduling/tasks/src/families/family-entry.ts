@@ -1,6 +1,6 @@
 /* The entries of a family record. A page `links/<bucket>/<parent>/<page>` holds a list of them, and never changes. */
 
-import { isRecord, tryParseJson } from '@reeve/base';
+import { tryParseJson } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import * as z from 'zod';
 import type { NewTask, TaskError } from '../records/task.ts';
@@ -99,6 +99,8 @@ const run = z.int();
 const step = z.string();
 const taskId = z.string().refine(isTaskId);
 
+const owner = z.object({ submittedAt: z.number(), familiesSince: z.number().optional() });
+
 /** Checks the fields that readers rely on. */
 const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('child'), run, key: z.string(), taskId }),
@@ -116,14 +118,21 @@ export function decodePage(data: Uint8Array | null): readonly FamilyEntry[] {
   return Array.isArray(raw) ? raw.filter((one) => entry.safeParse(one).success) : [];
 }
 
-/** The data of a record's folder. `submittedAt` tells its task apart from a deleted one with the same id. */
-export function encodeRecordOwner(submittedAt: number): Buffer {
-  return Buffer.from(JSON.stringify({ submittedAt }));
+/** The data of a record's folder. */
+export interface RecordOwner {
+  /** Tells its task apart from a deleted one with the same id. */
+  readonly submittedAt: number;
+  /** The `familiesSince` of the primary under which the record was last known to be complete. */
+  readonly familiesSince?: number | undefined;
 }
 
-export function isRecordOwner(data: Uint8Array | null, submittedAt: number): boolean {
-  const raw = tryParseJson(data);
-  return isRecord(raw) && raw.submittedAt === submittedAt;
+export function encodeRecordOwner({ submittedAt, familiesSince }: RecordOwner): Buffer {
+  return Buffer.from(JSON.stringify({ submittedAt, familiesSince }));
+}
+
+/** Returns undefined for a record whose creation was interrupted. */
+export function decodeRecordOwner(data: Uint8Array | null): RecordOwner | undefined {
+  return owner.safeParse(tryParseJson(data)).data;
 }
 
 /** A page to add to a record. */

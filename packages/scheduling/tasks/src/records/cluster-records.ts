@@ -72,6 +72,8 @@ export interface PrimaryRecord {
   readonly knows?: 'batches';
   /** The features that it supports. Masters of earlier releases list none. */
   readonly features?: readonly string[];
+  /** When the last primary without the feature `families` was replaced. Absent if there was none. */
+  readonly familiesSince?: number;
   /** Present while the terms of this master keep failing. */
   readonly failing?: PrimaryFailure;
 }

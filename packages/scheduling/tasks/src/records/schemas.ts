@@ -296,6 +296,7 @@ const primary = z.object({
   rank: count.exactOptional(),
   knows: z.literal('batches').exactOptional(),
   features: z.array(z.string()).exactOptional(),
+  familiesSince: z.number().exactOptional(),
   failing: z.object({ terms: count, reason: z.string() }).exactOptional(),
 });
 

@@ -108,11 +108,11 @@ describe.each([
     expect(await retry()).toEqual(['succeeded', 'reserve', 'charge', 'ship', 'label']);
   });
 
-  test('continues after a failed undo, and completes that before it runs the step again', async () => {
+  test('continues after a failed undo, and completes that before it runs any step', async () => {
     const { finish, retry } = await start(workflow, 'ship', 'refund');
     expect((await finish()).slice(-3)).toEqual(undone(1));
-    expect(await retry({}, 'refund')).toEqual(['failed', 'reserve', 'refund(charge1)', 'release(reserve2)']);
-    expect(await retry()).toEqual(['succeeded', 'reserve', 'refund(charge1)', 'charge', 'ship', 'label']);
+    expect(await retry({}, 'refund')).toEqual(['failed', 'refund(charge1)']);
+    expect(await retry()).toEqual(['succeeded', 'refund(charge1)', 'reserve', 'charge', 'ship', 'label']);
   });
 });
 
@@ -150,6 +150,15 @@ test('--from and --fresh start over, and --from rejects an undo step', async () 
   await expect(retry({ from: 'refund' })).rejects.toMatchObject({ code: 'invalid_argument' });
   expect((await retry({ from: 'charge' }, 'ship')).slice(0, 4)).toEqual(['failed', 'reserve', 'charge', 'ship']);
   expect(await retry({ fresh: true })).toEqual(['succeeded', 'reserve', 'mail', 'charge', 'ship', 'label']);
+});
+
+test('a corrected definition cannot lose an undo that has run', async () => {
+  const { charge, ship, refund } = { ...order, charge: { task: act('charge') } };
+  const { finish, retry } = await start({ steps: { charge, ship, refund } }, 'ship');
+  await finish();
+  const workflow = { steps: { charge, ship, payBack: refund } };
+  await expect(retry({ workflow })).rejects.toMatchObject({ code: 'invalid_argument' });
+  expect(await retry({ workflow, from: 'charge' })).toEqual(['succeeded', 'charge', 'ship']);
 });
 
 test('each item that began is undone with its own result, and the retry may have another list', async () => {

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Call } from '../history.ts';
-import { type Graph, type GraphNode, isWait, listDependencies } from '../workloads/graph-shape.ts';
+import { type Graph, type GraphNode, isWait, listDependencies, toUndoName } from '../workloads/graph-shape.ts';
 import { type Frame, GraphModel, isDue, isSkipped, listItems, type StepState, type World } from './graph-model.ts';
 import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
@@ -66,8 +66,16 @@ function* checkEnd(run: Run, context: Context): Generator<string> {
   const frame = model.findFrame(steps, endOf(run));
   const worlds = model.listWorlds(frame);
   const { outcome } = run.status ?? {};
-  if (!worlds.some((world) => canEnd(frame, world, outcome)))
+  if (!worlds.some((world) => canEnd(frame, world, readEnd(run, frame, model))))
     yield `a run of ${frame.path || 'the workflow'} ${outcome} with these steps: ${describe(worlds)}`;
+}
+
+/** A run that cannot complete an earlier undo stops its steps, as a cancellation does. */
+function readEnd(run: Run, frame: Frame, model: GraphModel): string | undefined {
+  const isStopped = frame.graph.nodes
+    .flatMap((node) => listItems(node).flatMap((item) => model.listRuns(frame, toUndoName(node.name), item)))
+    .some((undo) => undo.isRetry && startOf(undo) > startOf(run) && undo.status?.outcome !== 'succeeded');
+  return isStopped && run.status?.outcome === 'failed' ? 'cancelled' : run.status?.outcome;
 }
 
 function canEnd({ graph }: Frame, world: World, outcome: string | undefined): boolean {
@@ -96,7 +104,7 @@ function* checkReport(call: Call, context: Context): Generator<string> {
   if (calls.some((other) => other.method === 'delete' && startsWithin(endOf(run), to)(other))) return;
   if ([...context.stepRuns.values()].flat().some(startsWithin(endOf(run), to))) return;
   const frame = model.findFrame([], endOf(run));
-  const worlds = model.listWorlds(frame).filter((world) => canEnd(frame, world, run.status?.outcome));
+  const worlds = model.listWorlds(frame).filter((world) => canEnd(frame, world, readEnd(run, frame, model)));
   const isShown = (world: World) => [...world].every(([name, state]) => matches(shown.get(name), state));
   if (worlds.length > 0 && !worlds.some(isShown))
     yield `get() showed ${text} after a run that ${run.status?.outcome} with ${describe(worlds)}`;

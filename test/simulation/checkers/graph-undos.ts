@@ -16,6 +16,8 @@ interface Pair {
   readonly laterUndos: readonly Run[];
   /** Whether its workflow has started the step over between two positions. */
   readonly wasReset: (from: number, to: number) => boolean;
+  /** Whether an operator has given up its undos between two positions. Undefined in a nested workflow. */
+  readonly wasPassed: ((from: number, to: number) => boolean) | undefined;
 }
 
 const toPath = (nodes: readonly GraphNode[]) => nodes.map(({ name }) => `/${name}`).join('');
@@ -33,6 +35,7 @@ export function* checkUndoSteps(graph: Graph, subject: Subject): Generator<strin
     yield* checkUndos(pair);
     yield* checkRepeats(pair);
     yield* checkFailedRuns(pair, subject);
+    yield* checkSucceededRuns(pair);
   }
 }
 
@@ -45,10 +48,12 @@ function* listPairs(
   const { root, calls, stepRuns } = subject;
   const path = toPath(outer.nodes);
   const read = (name: string, item = '') => stepRuns.get(`${path}/${name}#${item}`) ?? [];
-  const restarts = root.runs.filter((run) => {
-    const call = calls.findLast((one) => one.method === 'retry' && startOf(one) < startOf(run));
-    return call?.isFresh === true || call?.fromStep !== undefined;
-  });
+  const listRestarts = (isMeant: (fromStep: string) => boolean) =>
+    root.runs.filter((run) => {
+      const call = calls.findLast((one) => one.method === 'retry' && startOf(one) < startOf(run));
+      return call?.isFresh === true || (call?.fromStep !== undefined && isMeant(call.fromStep));
+    });
+  const restarts = listRestarts(() => true);
   for (const node of nodes) {
     const upstream = listUpstream(graph, node);
     const reruns = [
@@ -60,6 +65,7 @@ function* listPairs(
     const later = nodes.filter((other) => listUpstream(graph, other).includes(node));
     // A clean-up, and every step after it, may start over in any run.
     const resets = [...(followsCleanUp ? root.runs : restarts), ...reruns, ...listUndoRuns(stepRuns, outer.nodes, 0)];
+    const passes = listRestarts((fromStep) => fromStep === node.name);
     for (const item of node.undo ? listItems(node) : []) {
       yield {
         name: `${path}/${node.name}#${item}`,
@@ -68,6 +74,7 @@ function* listPairs(
         owners: stepRuns.get(`${path}#`) ?? [],
         laterUndos: later.flatMap((other) => listItems(other).flatMap((one) => read(toUndoName(other.name), one))),
         wasReset: (from, to) => resets.some(startsWithin(from, to)),
+        wasPassed: path === '' ? (from, to) => passes.some(startsWithin(from, to)) : undefined,
       };
     }
   }
@@ -95,6 +102,18 @@ function* checkRepeats({ name, work, undos, wasReset }: Pair): Generator<string>
     if (run.isRetry) yield `${name} resumed its task after it was undone`;
     const isComplete = undo.status?.outcome === 'succeeded' && endOf(undo) < startOf(run);
     if (!isComplete && !wasReset(startOf(undo), startOf(run))) yield `${name} ran again before its undo had succeeded`;
+  }
+}
+
+function* checkSucceededRuns({ name, undos, owners, wasPassed }: Pair): Generator<string> {
+  for (const owner of owners.filter(({ status }) => status?.outcome === 'succeeded')) {
+    const undo = findLatest(undos.filter(hasBegun), endOf(owner));
+    if (
+      undo !== undefined &&
+      undo.status?.outcome !== 'succeeded' &&
+      wasPassed?.(startOf(undo), endOf(owner)) === false
+    )
+      yield `a run succeeded although the undo of ${name} had not`;
   }
 }
 

@@ -477,6 +477,69 @@ describe('a retry', () => {
   });
 });
 
+describe('the retry of a workflow whose fallback was not undone', () => {
+  const steps = {
+    card: { task },
+    void: { task, undoes: 'card' },
+    wallet: { task, fallbackFor: 'card' },
+    refund: { task, undoes: 'wallet' },
+    ship: { task, afterAny: ['card', 'wallet'] },
+  };
+
+  /** In the first run the card fails, the wallet pays and the shipment fails. */
+  function prepare(fates: Record<string, Fate> = {}): World {
+    const world = new World(fates);
+    for (const key of ['card', 'ship']) world.addEarlier([0, key, 'failed']);
+    for (const key of ['wallet', 'void']) world.addEarlier([0, key, 'succeeded']);
+    world.record.entries.push({ kind: 'tolerated', step: 'card', run: 0 });
+    world.redriven = 1;
+    return world;
+  }
+
+  test.each([
+    ['is then skipped', {}, undefined, ['refund@0', 'card', 'ship']],
+    ['then starts over', { card: 'fails' }, 'card', ['refund@0', 'card', 'wallet', 'ship']],
+    ['--from names', {}, 'wallet', ['card', 'ship']],
+  ] as const)('first completes the undo, unless told otherwise, of a step that %s', async (_, fates, from, awaited) => {
+    const world = prepare(fates);
+    world.addEarlier([0, 'refund', 'failed']);
+    if (from) world.record.entries.push({ kind: 'reset', step: from, run: 1 });
+    expect(await world.begin({ version: 3, steps }).outcome).toMatchObject({ kind: 'succeeded' });
+    expect(world.awaited).toEqual(awaited);
+  });
+
+  test.each([{}, { allowFailure: true }])('starts no step if the undo fails again: %j', async (more) => {
+    const world = prepare({ 'refund@0': 'fails' });
+    world.addEarlier([0, 'refund', 'failed']);
+    const all = { ...steps, wallet: { ...steps.wallet, ...more } };
+    expect(await world.begin({ version: 3, onFailure: 'continue', steps: all }).outcome).toMatchObject({
+      error: { message: expect.stringContaining('--from wallet'), steps: { refund: { state: 'failed' } } },
+    });
+    expect(world.asked).toEqual([]);
+  });
+
+  test('does not go on without a step whose undo could not start', async () => {
+    const world = new World({ card: 'fails', ship: 'fails', refund: 'refused' });
+    const status = (outcome: TaskStatus['outcome']) => ({ outcome, attempts: 1, finishedAt: 0 });
+    for (const key of ['card', 'ship']) world.left.set(key, { kind: 'plain', run: 0, status: status('failed') });
+    for (const key of ['wallet', 'void']) world.left.set(key, { kind: 'plain', run: 0, status: status('succeeded') });
+    await world.begin({ version: 3, steps }).outcome;
+
+    const retry = Object.assign(new World({ refund: 'refused' }), {
+      record: world.record,
+      left: world.left,
+      redriven: 1,
+    });
+    const message = expect.stringMatching(/still in place.*--from wallet/);
+    expect(await retry.begin({ version: 3, steps }).outcome).toMatchObject({ error: { message } });
+    expect(retry.asked).not.toContain('ship');
+
+    retry.redriven = 2;
+    retry.record.entries.push({ kind: 'reset', step: 'wallet', run: 2 });
+    expect(await retry.begin({ version: 3, steps }).outcome).toMatchObject({ kind: 'succeeded' });
+  });
+});
+
 test('the ends of a chain of steps share the writes of its submits', async () => {
   const world = new World();
   await world.begin({ steps: { a: { task }, b: { task, after: 'a' }, c: { task, after: 'b' } } }).outcome;

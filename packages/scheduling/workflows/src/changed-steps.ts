@@ -1,25 +1,62 @@
-import { type AnyStep, hasBranching, isRecord, type StepName, type Workflow } from './workflow.ts';
+import { toWaitMs } from './step-settings.ts';
+import { splitPayload } from './task-template.ts';
+import {
+  type AnyStep,
+  hasBranching,
+  isRecord,
+  type SignalStep,
+  type SleepStep,
+  type StepName,
+  type Workflow,
+} from './workflow.ts';
 
-/** These decide how many items run at once or may fail, and not what a task does. */
-const IGNORED_KEYS: ReadonlySet<string> = new Set(['parallel', 'failuresMax']);
-
-/**
- * Lists the steps of a corrected definition that have to start over, because they are new or changed. An undo step is never
- * among them: its earlier tasks show what has been undone.
- */
-export function listChangedSteps(before: Workflow, after: Workflow): readonly StepName[] {
-  // The other format gives references to a skipped step another meaning.
-  const isSameFormat = hasBranching(before) === hasBranching(after);
-  const isSame = (name: StepName, step: AnyStep) =>
-    Object.hasOwn(before.steps, name) && toText(before.steps[name] as AnyStep) === toText(step);
-  return Object.entries(after.steps).flatMap(([name, step]) =>
-    step.undoes !== undefined || (isSameFormat && isSame(name, step)) ? [] : name,
-  );
+/** What a corrected definition changes. */
+export interface Correction {
+  /** The definition to store. */
+  readonly workflow: Workflow;
+  /** The steps that start over. An undo step is never among them: its earlier tasks show what has been undone. */
+  readonly changed: readonly StepName[];
 }
 
+/** Compares two definitions by their meaning. An unchanged step keeps its stored task, because only an equal payload resumes. */
+export function applyCorrection(before: Workflow, after: Workflow): Correction {
+  // The other format gives references to a skipped step another meaning.
+  const isSameFormat = hasBranching(before) === hasBranching(after);
+  const changed: StepName[] = [];
+  const steps = Object.entries(after.steps).map(([name, step]) => {
+    const old = isSameFormat && Object.hasOwn(before.steps, name) ? before.steps[name] : undefined;
+    if (old !== undefined && toText(old) === toText(step)) return [name, old.task ? { ...step, task: old.task } : step];
+    if (step.undoes === undefined) changed.push(name);
+    return [name, step];
+  });
+  return { workflow: { ...after, steps: Object.fromEntries(steps) }, changed };
+}
+
+/** `parallel` and `failuresMax` decide how many items run at once or may fail, and not what a task does. */
 function toText(step: AnyStep): string {
-  const compared = Object.entries(step).filter(([key]) => !IGNORED_KEYS.has(key));
   const sortKeys = (_: string, value: unknown) =>
     isRecord(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
-  return JSON.stringify(Object.fromEntries(compared), sortKeys);
+  return JSON.stringify({ ...toCanonical(step), parallel: undefined, failuresMax: undefined }, sortKeys);
+}
+
+/** Gives all spellings of a step one form. */
+function toCanonical(step: AnyStep): object {
+  const { after, afterAny, run = 'succeeded', allowFailure = false, task } = step;
+  const [{ sleep }, { signal, timeout }] = [step as SleepStep, step as SignalStep];
+  const toSet = (names: string | readonly string[] = []) => [...new Set([names].flat())].sort();
+  return {
+    ...{ ...step, run, allowFailure, after: toSet(after), afterAny: toSet(afterAny), signal: toSet(signal) },
+    sleep: toWaitMs(sleep) ?? sleep,
+    timeout: toWaitMs(timeout) ?? timeout,
+    task: task && toCanonicalTask(task),
+  };
+}
+
+function toCanonicalTask(task: Readonly<Record<string, unknown>>): object {
+  const { payload, nested } = splitPayload(task);
+  if (nested === undefined) return task;
+  const inner = nested as unknown as Workflow;
+  const steps = Object.fromEntries(Object.entries(inner.steps).map(([name, step]) => [name, toCanonical(step)]));
+  const workflow = { ...inner, steps, onFailure: inner.onFailure ?? 'stop', version: hasBranching(inner) };
+  return { ...task, payload: { ...(payload as object), workflow } };
 }

@@ -1,4 +1,4 @@
-export { listChangedSteps } from './changed-steps.ts';
+export { applyCorrection } from './changed-steps.ts';
 export * from './check.ts';
 export * from './condition.ts';
 export * from './dependencies.ts';
@@ -6,6 +6,7 @@ export * from './fan-out-run.ts';
 export { listHints } from './hints.ts';
 export * from './items.ts';
 export * from './outline.ts';
+export { findUndoConflict, listUndoKeys, listUnstartedUndos, type UndoKeys } from './owed-undos.ts';
 export * from './passed-clean-ups.ts';
 export * from './reference.ts';
 export { buildRerunTest, listOutdatedTasks } from './reruns.ts';

@@ -61,11 +61,17 @@ export function inferRecord({ workflow, status, children, entries }: Traces): Fa
       status,
       hasMovedOn: movedOn.has(name),
     });
-    if (end !== undefined) record.add({ kind: 'end', step: name, run: 0, ...end });
+    const isAllowed = mayFail && !seemsStopped(tasks, status);
+    if (end !== undefined) record.add({ kind: 'end', step: name, run: 0, ...end, ...(isAllowed && { isAllowed }) });
     const started = waits.has(name) || tasks.some(({ startedAt }) => startedAt !== undefined);
-    outcomes.set(name, toOutcome(end?.state ?? skip ?? 'stopped', { started, isAllowed: mayFail }));
+    outcomes.set(name, toOutcome(end?.state ?? skip ?? 'stopped', { started, isAllowed }));
   }
   return record;
+}
+
+/** For a step without a recorded end: whether its workflow has cancelled one of its tasks. */
+export function seemsStopped(tasks: readonly ChildTask[], status: Traces['status']): boolean {
+  return status !== undefined && status.outcome !== 'succeeded' && tasks.some(({ state }) => state === 'cancelled');
 }
 
 /** Returns the outcome that a recorded state stands for, without its result. */

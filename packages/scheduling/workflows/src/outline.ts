@@ -1,6 +1,6 @@
 import type { ChildLink, FamilyRecord, JournalEntry, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
 import type { ChildTask } from './child-task.ts';
-import { inferRecord, toOutcome } from './inferred-record.ts';
+import { inferRecord, seemsStopped, toOutcome } from './inferred-record.ts';
 import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
 import { describeSkip, type Skip, StepRules } from './step-rules.ts';
 import { findStepStates, type StepState } from './step-states.ts';
@@ -18,7 +18,7 @@ export interface StepSummary {
   readonly afterAny?: readonly StepName[];
   /** For a fallback, the step that it replaces. */
   readonly fallbackFor?: StepName;
-  /** Set if its failure does not fail the workflow, because it has `allowFailure` or a fallback. */
+  /** Set if its failure does not fail the workflow, because it has `allowFailure` or a fallback. Not if the workflow has stopped it. */
   readonly mayFail?: true;
   /** For an undo step, the step that it undoes. */
   readonly undoes?: StepName;
@@ -97,19 +97,21 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
     const hasStarted = state.tasks.some(({ run }) => run === record.run);
     const [skip, undone] = [rules.findSkip(name, outcomes), undoes === undefined ? undefined : summaries.get(undoes)];
     const verdict = judge({ step, end, tasks, hasStarted, wait, skip, undone, status });
+    const isStopped = verdict.state === 'failed' && (end ? !end.isAllowed : seemsStopped(tasks, status));
+    const mayFail = rules.mayFail(name) && !isStopped;
     const summary: StepSummary = {
       name,
       after: rules.dependencies.get(name) ?? [],
       ...(afterAny && { afterAny }),
       ...(fallbackFor && { fallbackFor }),
-      ...(rules.mayFail(name) && { mayFail: true }),
+      ...(mayFail && { mayFail }),
       ...(undoes && { undoes }),
       ...summarizeTasks(verdict.state === 'skipped' ? [] : tasks, verdict.state),
       ...(verdict.state === wait?.state && wait),
       ...verdict,
     };
     summaries.set(name, summary);
-    const failure = { started: summary.startedAt !== undefined, isAllowed: rules.mayFail(name) };
+    const failure = { started: summary.startedAt !== undefined, isAllowed: mayFail };
     outcomes.set(name, toOutcome(summary.why ?? (summary.state === 'succeeded' ? 'succeeded' : 'failed'), failure));
     if (verdict.state === 'succeeded' && undone !== undefined) summaries.set(undone.name, { ...undone, undone: true });
   }

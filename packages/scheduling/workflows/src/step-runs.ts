@@ -69,6 +69,7 @@ export class StepRuns {
       step: name,
       run: record.run,
       state: outcome.kind === 'skipped' ? outcome.why : outcome.kind,
+      ...(outcome.kind === 'failed' && outcome.isAllowed === true && { isAllowed: true }),
       ...(executedIn > ANY_RUN && { executedIn }),
       ...(changedIn > ANY_RUN && { changedIn }),
     };

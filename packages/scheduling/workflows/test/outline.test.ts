@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { TaskId } from '@reeve/tasks';
+import { FamilyRecord, type TaskId } from '@reeve/tasks';
 import { type ChildTask, type OutlineOptions, type Step, summarizeSteps } from '../src/index.ts';
 
 const task = { handler: 'do' };
@@ -104,6 +104,20 @@ test.each([
   ];
   const [summary] = summarizeSteps({ workflow: { steps: { all: { task, each: [1, 2] } } }, status: failed, children });
   expect(summary).toEqual({ name: 'all', after: [], state, tasks: expect.anything(), startedAt: 2, ...expected });
+});
+
+test.each([
+  ['a forced cancellation has stopped', 'cancelled', undefined, undefined],
+  ['had failed before a forced cancellation', 'failed', undefined, true],
+  ['the workflow has stopped', 'cancelled', {}, undefined],
+  ['an operator had cancelled', 'cancelled', { isAllowed: true }, true],
+] as const)('summarizeSteps() tells whether the failure is allowed of a step that %s', (_, state, end, mayFail) => {
+  const lint = child('lint', state);
+  const record = new FamilyRecord({ run: 0 }, [{ kind: 'child', key: 'lint', taskId: lint.taskId, run: 0 }]);
+  if (end) record.add({ kind: 'end', step: 'lint', run: 0, state: 'failed', ...end });
+  const workflow = { version: 3, steps: { lint: { task, allowFailure: true } } };
+  const [summary] = summarizeSteps({ workflow, record, status: { outcome: 'cancelled' }, children: [lint] });
+  expect([summary?.state, summary?.mayFail]).toEqual(['failed', mayFail]);
 });
 
 describe('summarizeSteps() of a failed run with an undo step', () => {

@@ -1,15 +1,18 @@
-import type { TaskId, TaskStatus } from '@reeve/tasks';
+import type { StepFailure, TaskId, TaskStatus } from '@reeve/tasks';
 import {
   buildTask,
   buildUndoScope,
   digestValue,
   findUndoState,
   type Item,
+  listUndoKeys,
   listUndoPairs,
+  listUnstartedUndos,
   mayHaveBegun,
-  type PastTask,
+  PARALLEL_DEFAULT,
   resolveUndoParallel,
   type Scope,
+  type SkipReason,
   StepError,
   type StepName,
   type StepOutcome,
@@ -17,6 +20,7 @@ import {
   selectItems,
   type TagNames,
   taskKey,
+  type UndoKeys,
   type UndoPair,
   type UndoState,
   type Workflow,
@@ -50,6 +54,10 @@ export class UndoSteps {
   readonly #options: UndoStepsOptions;
   /** By the undone step, in the order in which they run. */
   readonly #pairs: ReadonlyMap<StepName, UndoPair>;
+  /** By the undone step: the undos of earlier runs that have failed again in this one. */
+  readonly #failedAgain = new Map<StepName, readonly TaskFailure[]>();
+  /** By the undone step: an undo that an earlier run could not start. */
+  readonly #unstarted = new Map<StepName, StepFailure>();
 
   constructor(options: UndoStepsOptions) {
     this.#options = options;
@@ -82,12 +90,59 @@ export class UndoSteps {
     return lists.slice(undoneAt + 1).flatMap(({ digest }) => digest ?? []);
   }
 
-  /** Completes an undo of an earlier run, so that its step can run again. @throws StepError if it fails again */
-  async complete(name: StepName, undo: PastTask): Promise<void> {
-    const { outcome, error } = await this.#options.tasks.completePast(undo);
-    if (outcome === 'succeeded') return;
-    const message = `Cannot run it again, because its undo step ${this.#pairs.get(name)?.name} (task ${undo.taskId}) has failed again: ${error?.message ?? outcome}. To run it regardless, retry with --from ${name}.`;
-    throw new StepError({ code: 'value_invalid' }, message);
+  /**
+   * Completes the undos that earlier runs have begun, also those of steps that this run skips or starts over. Idempotent within
+   * a run. Rejects only if the attempt is aborted.
+   */
+  async completeEarlier(): Promise<void> {
+    const { runLog, tasks } = this.#options;
+    const { record } = runLog;
+    for (const pair of record.hasEarlierRuns ? this.pairs : []) {
+      // No step has a result yet that a reference could read.
+      const parallel = pair.step.parallel ?? pair.undone.parallel ?? PARALLEL_DEFAULT;
+      const undos = await fanOut(listUndoKeys(pair, record), {
+        parallel: typeof parallel === 'number' ? parallel : 1,
+        mayStart: () => true,
+        run: (keys) => this.#catch(keys.key, () => this.#complete(keys)),
+      });
+      this.#failedAgain.set(
+        pair.undoneName,
+        undos.filter((undo) => undo.kind === 'failed'),
+      );
+      for (const failure of listUnstartedUndos(pair, record)) {
+        const later = await tasks.history.listPast({ key: failure.key, sinceRun: failure.run }, record.run - 1);
+        if (later.some(mayHaveBegun)) continue;
+        this.#unstarted.set(pair.undoneName, failure);
+        break;
+      }
+    }
+  }
+
+  /** Returns why the run cannot go on: the work of a step is neither in place nor gone. */
+  findIncomplete(name: StepName): TaskFailure | undefined {
+    const [undo] = this.#failedAgain.get(name) ?? [];
+    if (undo === undefined) return undefined;
+    const task = undo.taskId === undefined ? '' : ` (task ${undo.taskId})`;
+    const message = `Cannot run it again, because its undo step ${undo.key}${task} has failed again: ${undo.message}. To run it regardless, retry with --from ${name}.`;
+    return failedToStart(name, message);
+  }
+
+  /** Returns why a step whose dependencies have finished can neither be skipped nor start over: its work would be left behind. */
+  findAbandoned(name: StepName, skip: SkipReason | undefined): TaskFailure | undefined {
+    const undo = this.#unstarted.get(name);
+    if (undo === undefined || skip === 'upstream_failed') return undefined;
+    if ((skip === undefined || skip === 'stopped') && this.#options.runs.since(name) <= undo.run) return undefined;
+    const message = `Its earlier work is still in place, because its undo step ${undo.key} could not start: ${undo.message} Reverse that work yourself, and retry with --from ${name}.`;
+    return failedToStart(name, message);
+  }
+
+  async #complete({ key, undoneKey, sinceRun }: UndoKeys): Promise<TaskUndo> {
+    const { tasks, runLog } = this.#options;
+    const undos = await tasks.history.listPast({ key, sinceRun }, runLog.record.run - 1);
+    if (undos.every(({ status }) => status?.outcome === 'succeeded')) return { kind: 'absent' };
+    const own = await tasks.history.listPast({ key: undoneKey, sinceRun }, runLog.record.run);
+    const { incomplete } = findUndoState({ tasks: own, undos });
+    return incomplete ? toTaskUndo(key, incomplete.taskId, await tasks.completePast(incomplete)) : { kind: 'absent' };
   }
 
   /** Undoes every task of a step that has begun. Idempotent within a run. Rejects only if the attempt is aborted. */
@@ -96,9 +151,15 @@ export class UndoSteps {
       pair.undone.each === undefined
         ? [await this.#catch(pair.name, () => this.#undoTask(pair, undefined))]
         : await this.#undoItems(pair);
-    const failures = undos.filter((undo) => undo.kind === 'failed');
+    const { runLog } = this.#options;
+    const earlier = this.#failedAgain.get(pair.undoneName) ?? [];
+    const earlierKeys = new Set(earlier.map(({ key }) => key));
+    const added = undos.filter((undo) => undo.kind === 'failed').filter(({ key }) => !earlierKeys.has(key));
+    // No task shows the next run that these are due.
+    for (const failure of added) if (!failure.started && !runLog.findFailure(failure.key)) runLog.saveFailure(failure);
+    const failures = [...earlier, ...added];
     const has = (kind: TaskUndo['kind']) => undos.some((undo) => undo.kind === kind);
-    if (has('failed'))
+    if (failures.length > 0)
       return { failures, outcome: { kind: 'failed', started: failures.some(({ started }) => started) } };
     if (has('undone')) return { failures, outcome: { kind: 'succeeded' } };
     return { failures, outcome: { kind: 'skipped', why: has('kept') ? 'condition' : 'not_needed' } };
@@ -136,7 +197,7 @@ export class UndoSteps {
     const { tasks, runs, runLog, tagNames } = this.#options;
     const key = taskKey(name, item?.index);
     const { standing, incomplete } = await this.#readState(pair, item);
-    if (incomplete !== undefined) return toTaskUndo(key, incomplete.taskId, await tasks.completePast(incomplete));
+    if (incomplete !== undefined) return toTaskUndo(key, incomplete.taskId, await tasks.awaitPast(incomplete));
     if (standing === undefined) {
       // The work of a joined task belongs to its submitter, and a retry reuses it.
       const lookup = { key: taskKey(undoneName, item?.index), sinceRun: runs.since(undoneName) };

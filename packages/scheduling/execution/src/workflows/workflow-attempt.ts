@@ -32,7 +32,6 @@ import {
   toDiagnostics,
   toStepRecords,
   toStepResult,
-  type UndoState,
   type WaitStep,
   type WorkflowRun,
   WorkflowState,
@@ -130,6 +129,8 @@ export class WorkflowAttempt {
 
   /** Resolves when all steps have finished. Rejects if the attempt is aborted. */
   async run(): Promise<AttemptResult> {
+    await this.#undos.completeEarlier();
+    for (const { undoneName } of this.#undos.pairs) this.#stopFor(this.#undos.findIncomplete(undoneName));
     await this.#advance();
     const result = this.#conclude();
     const [undoFailure] = result.kind === 'succeeded' ? [] : await this.#undo();
@@ -190,6 +191,14 @@ export class WorkflowAttempt {
     return firstFailures;
   }
 
+  /** Neither `onFailure` nor `allowFailure` lets a run continue past work that should have been undone. */
+  #stopFor(failure: TaskFailure | undefined): void {
+    if (failure === undefined) return;
+    this.#firstFailure ??= failure;
+    this.#logFailures([failure]);
+    if (!this.isHalted) this.#halt();
+  }
+
   #halt(): void {
     this.#stopSteps();
     const cause = this.#cancelCause;
@@ -207,8 +216,10 @@ export class WorkflowAttempt {
     await this.#runLog.saved();
     const started: Promise<void>[] = [];
     for (const ready of this.#state.takeReady()) {
-      const { name, skip } = ready;
+      const { name, step } = ready;
       this.#runs.begin(name);
+      this.#stopFor(this.#undos.findAbandoned(name, ready.skip));
+      const skip = ready.skip ?? (this.#isStopped(step) ? 'stopped' : undefined);
       if (skip === undefined) started.push(this.#runStep(ready));
       else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
       else {
@@ -385,9 +396,7 @@ export class WorkflowAttempt {
     let task: FinishedTask;
     let toleratedIn: number | undefined;
     try {
-      const lookup = this.#undos.isUndoable(name)
-        ? await this.#prepareRedo(name, step, item)
-        : this.#toLookup(name, item);
+      const lookup = this.#undos.isUndoable(name) ? await this.#prepareRedo(name, item) : this.#toLookup(name, item);
       toleratedIn = this.#findToleratingRun(name, lookup);
       task = await this.#tasks.run({
         ...lookup,
@@ -458,20 +467,19 @@ export class WorkflowAttempt {
     return run > ANY_RUN && run >= Math.max(sinceRun, link?.run ?? ANY_RUN) ? run : undefined;
   }
 
-  /** A step that is half undone can neither be reused nor run again, so its undo is completed first. @throws StepError */
-  async #prepareRedo(name: StepName, step: Step, item: Item | undefined): Promise<TaskLookup> {
-    const { incomplete, ...lookup } = await this.#lookup(name, item);
-    if (incomplete === undefined) return lookup;
-    await this.#undos.complete(name, incomplete);
-    if (!this.#isStopped(step)) return lookup;
-    throw new StepError({ code: 'value_invalid' }, `Not started: ${SKIP_MESSAGES.stopped}.`);
+  /** A clean-up step also starts after a halt. If it is half undone, it can neither be reused nor run again. @throws StepError */
+  #prepareRedo(name: StepName, item: Item | undefined): Promise<TaskLookup> {
+    const failure = this.#undos.findIncomplete(name);
+    if (failure === undefined || !isCleanupStep(this.#options.run.workflow.steps[name] as AnyStep))
+      return this.#lookup(name, item);
+    throw new StepError({ code: 'value_invalid' }, failure.message);
   }
 
   /** Leaves out the tasks that have been undone. */
-  async #lookup(name: StepName, item: Item | undefined): Promise<TaskLookup & Pick<UndoState, 'incomplete'>> {
+  async #lookup(name: StepName, item: Item | undefined): Promise<TaskLookup> {
     const lookup = this.#toLookup(name, item);
-    const { sinceRun = lookup.sinceRun, incomplete } = (await this.#undos.recall(name, item)) ?? {};
-    return { ...lookup, sinceRun: Math.max(sinceRun, lookup.sinceRun), incomplete };
+    const { sinceRun = lookup.sinceRun } = (await this.#undos.recall(name, item)) ?? {};
+    return { ...lookup, sinceRun: Math.max(sinceRun, lookup.sinceRun) };
   }
 
   #toLookup(name: StepName, item: Item | undefined): TaskLookup {
@@ -484,7 +492,7 @@ export class WorkflowAttempt {
     return cancelsTasks && this.isHalted ? 'cancel' : 'run';
   }
 
-  #isStopped(step: Step): boolean {
+  #isStopped(step: AnyStep): boolean {
     return this.isHalted && !isCleanupStep(step);
   }
 

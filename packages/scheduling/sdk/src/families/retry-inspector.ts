@@ -29,6 +29,8 @@ export const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
 export interface WorkflowChanges {
   /** The steps that start over. */
   readonly resetSteps?: readonly string[] | undefined;
+  /** The one of them that the operator has named. */
+  readonly from?: string | undefined;
   /** The corrected definition. */
   readonly workflow?: Workflow | undefined;
 }
@@ -169,24 +171,39 @@ export class RetryInspector {
     {
       parent,
       family,
-      resetSteps,
-      ...changes
+      resetSteps = [],
+      from,
+      workflow: corrected,
     }: { readonly parent: FamilyTask; readonly family: Family } & WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
-    const { findPassedCleanUps, findStepStates, readStoredRun } = await import('@reeve/workflows');
+    const { findPassedCleanUps, findStepStates, findUndoConflict, readStoredRun } = await import('@reeve/workflows');
     const stored = readStoredRun(parent.spec.work)?.workflow;
     if (stored === undefined) return NOTHING;
     const record = family.record.toRetried(resetSteps);
     const tasks = await this.#readTasks(client, family, request);
-    const children = [...findStepStates(changes.workflow ?? stored, record).values()].flatMap((state) => {
+    const children = [...findStepStates(corrected ?? stored, record).values()].flatMap((state) => {
       return (state.end === undefined ? state.tasks : []).flatMap(({ taskId }) => {
         const task = tasks.get(taskId);
         const isResumed = task?.status !== undefined && task.kind !== 'plain' && !isSettledChild(task.status);
         return isResumed ? [{ task, by: state.isReached ? ('workflow' as const) : ('maybe' as const) }] : [];
       });
     });
-    return { children, cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))) };
+    const readUndo = (taskId: TaskId) => {
+      const task = tasks.get(taskId);
+      if (!hasBegun(task)) return undefined;
+      return task?.status?.outcome === 'succeeded' ? 'succeeded' : 'incomplete';
+    };
+    const conflict =
+      corrected && findUndoConflict({ stored, corrected, record: family.record, resetSteps, from, readUndo });
+    return {
+      children,
+      cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))),
+      refusal:
+        conflict === undefined
+          ? undefined
+          : new ReeveError({ code: 'invalid_argument', taskId: parent.taskId }, conflict),
+    };
   }
 
   /** The retry of a workflow starts an undone step over. Retried by its own id, the step would keep the reversed work. */

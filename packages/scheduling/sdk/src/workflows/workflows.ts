@@ -112,11 +112,12 @@ export class Workflows {
       );
     const workflow = corrected === undefined ? undefined : (await checkDefinition(name, corrected)).workflow;
     if (from !== undefined) requireStep(workflow ?? stored, from);
-    const { listChangedSteps, readStoredRun } = await import('@reeve/workflows');
+    const { applyCorrection, readStoredRun } = await import('@reeve/workflows');
     // Another client may have corrected the definition since it was read.
     const change = ({ spec }: FamilyTask) => {
-      const changed = workflow ? listChangedSteps(readStoredRun(spec.work)?.workflow ?? stored, workflow) : [];
-      return { workflow, resetSteps: [...new Set([from ?? [], changed].flat())] };
+      const correction = workflow && applyCorrection(readStoredRun(spec.work)?.workflow ?? stored, workflow);
+      const resetSteps = [...new Set([from ?? [], correction?.changed ?? []].flat())];
+      return { workflow: correction?.workflow, resetSteps, from };
     };
     return this.#options.task(taskId).retryWith(change, options) as RetryPromise;
   }

@@ -34,6 +34,8 @@ export interface StepEnd {
   /** `succeeded`, `failed`, or the reason why it was skipped. */
   readonly state: string;
   readonly message?: string;
+  /** The workflow has continued past the failure. */
+  readonly isAllowed?: true;
   /** The earliest runs whose tasks the steps, and the clean-up steps, after this one may reuse. Default: any. */
   readonly executedIn?: number;
   readonly changedIn?: number;

@@ -57,21 +57,21 @@ describe.each([
   ['a workflow', order],
   ['a nested workflow', nest(order)],
 ])('after the list task of %s was retried by its id', (_, steps) => {
-  test('a retry runs the failed items of the same list', async () => {
+  test('a retry runs all items of the same list again', async () => {
     const { run, world, rerunList } = await fail(steps, 'bob');
     await rerunList();
     await run.retry();
     await run.result();
-    expect(world.ran).toEqual(['bob', 'ship']);
+    expect(world.ran.toSorted()).toEqual(['ann', 'bob', 'ship']);
   });
 
-  test('a retry refuses another list', async () => {
+  test('a retry runs all items of another list', async () => {
     const { run, world, rerunList } = await fail(steps, 'bob');
     world.list = ['bob'];
     await rerunList();
     await run.retry();
-    await expect(run.result()).rejects.toThrow('retry with --from charge');
-    expect(world.ran).toEqual([]);
+    await run.result();
+    expect(world.ran).toEqual(['bob', 'ship']);
   });
 
   test('a bulk retry does not repeat the at-most-once steps after it', async () => {

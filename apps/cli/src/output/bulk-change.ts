@@ -26,7 +26,7 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
 
 /** Summarizes the tasks that a bulk change would affect. */
 export function countsText(
-  { tasks, leftOut: { once, children, rerun, cleanedUp }, by }: ChangeCounts,
+  { tasks, leftOut: { once, children, rerun, cleanedUp, handled }, by }: ChangeCounts,
   { colors, width }: Output,
 ): string {
   const left = [
@@ -36,7 +36,12 @@ export function countsText(
     ...(cleanedUp === 0
       ? []
       : [
-          `Skipped ${count(cleanedUp, 'task')} whose clean-up has run; pass --fresh to start over, or --include-cleaned-up to resume`,
+          `Skipped ${count(cleanedUp, 'task')} whose clean-up, or a parent's, has run; pass --include-cleaned-up to resume, or start the task that cleaned up over with --fresh`,
+        ]),
+    ...(handled === 0
+      ? []
+      : [
+          `Skipped ${count(handled, 'child task')} whose parent has used a fallback, continued without them or undone its work; retry the parent, or pass an id to retry one anyway`,
         ]),
     ...(children === 0 ? [] : [`Skipped ${count(children, 'child task')} covered by the retry of a parent task`]),
     ...(rerun === 0 ? [] : [`Skipped ${count(rerun, 'task')} replaced by a rerun; pass an id to retry one anyway`]),

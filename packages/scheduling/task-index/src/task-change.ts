@@ -30,6 +30,8 @@ export interface ChangeCounts {
     readonly rerun: number;
     /** Tasks whose retry would pass a hand-written clean-up, and their descendants. They are retried only on request. */
     readonly cleanedUp: number;
+    /** Children that their parent has replaced, or around which it has undone its work, and their descendants. */
+    readonly handled: number;
   };
   /** Grouped by handler or command, and queue. Largest first. */
   readonly by: readonly TaskGroup[];
@@ -80,7 +82,7 @@ export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
-  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0 };
+  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0 };
 
   constructor(choice: ChangeChoice) {
     this.#choice = choice;

@@ -9,7 +9,7 @@ export { type CancelledTask, CascadeStore } from './cascade-store.ts';
 export * from './change-zxid.ts';
 export { findCleanUpTasks } from './clean-up-tasks.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
-export { forgetSteps, listPredecessors, withPredecessorsOf } from './families/adoption.ts';
+export { type AdoptionTarget, forgetSteps, listPredecessors, withPredecessorsOf } from './families/adoption.ts';
 export { type Family, FamilyStore, isResumedFor } from './families/family-store.ts';
 export { type FamilyTask, readFamilyOutlines, readFamilyTask } from './families/family-task.ts';
 export { IdScan, listAllTasks } from './families/id-scan.ts';

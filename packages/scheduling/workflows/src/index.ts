@@ -3,6 +3,7 @@ export * from './check.ts';
 export * from './condition.ts';
 export * from './dependencies.ts';
 export * from './fan-out-run.ts';
+export * from './handled-steps.ts';
 export { listHints } from './hints.ts';
 export * from './items.ts';
 export * from './outline.ts';

@@ -224,8 +224,8 @@ function CleanUpChoice({ value, skipped, onChange }: CleanUpChoiceProps) {
 
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
-  const { once, children, rerun, cleanedUp } = preview.leftOut;
-  if (shown.length === 0 && (rerun + cleanedUp > 0 || preview.archived !== undefined)) return null;
+  const { once, children, rerun, cleanedUp, handled } = preview.leftOut;
+  if (shown.length === 0 && (rerun + cleanedUp + handled > 0 || preview.archived !== undefined)) return null;
   if (shown.length === 0 && once > 0) return <p>All matching tasks would repeat at-most-once work.</p>;
   if (shown.length === 0)
     return <p>{children > 0 ? 'The retry of a parent task covers all matching tasks.' : 'No tasks match.'}</p>;
@@ -255,6 +255,12 @@ function LeftOut({ preview }: { readonly preview: ChangePreview }) {
   return (
     <>
       {leftOut.rerun > 0 && <p>Leaves out {countText(leftOut.rerun, 'task')} replaced by a rerun.</p>}
+      {leftOut.handled > 0 && (
+        <p>
+          Leaves out {countText(leftOut.handled, 'child task')} whose parent has used a fallback, continued without them
+          or undone its work. Retry the parent, or open a task to retry it anyway.
+        </p>
+      )}
       {archived && (
         <p>Leaves out {which}. To run an archived task again as a new task, select or open it in the list.</p>
       )}

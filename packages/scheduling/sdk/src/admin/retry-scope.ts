@@ -12,7 +12,10 @@ import {
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
+import type { ParentReaction } from '@reeve/workflows';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { shareScan } from '../families/family-session.ts';
+import { readReactions } from '../families/parent-reactions.ts';
 import { ignoreChanged, RetryInspector } from '../families/retry-inspector.ts';
 import { readRecord } from '../workflows/workflow-report.ts';
 
@@ -47,6 +50,7 @@ interface Selection {
  * Finds the selected tasks that a bulk retry must leave out. A retried task submits or resumes its children, so its
  * descendants must not be retried as well, and it would start their at-most-once work again. A task that has been
  * rerun as a new task must not run again with its old payload, and one whose clean-up has run must not resume unasked.
+ * A child must not run on its own once an ancestor has replaced it, or has undone the work around it.
  */
 export class RetryScope {
   readonly #session: ReeveSession;
@@ -119,12 +123,61 @@ export class RetryScope {
       if (!cleanedUp.has(taskId) && !followsCleanUp(taskId)) continue;
       leaveOut(taskId, this.#isCovered(taskId, { finishedAt, retried: new Set() }) ? 'children' : 'cleanedUp');
     }
-    for (const [taskId, finishedAt] of this.#children) {
-      const spec = this.#members.get(taskId)?.spec;
-      if (spec === undefined || !retried.has(taskId)) continue;
-      if (this.#isCovered(taskId, { finishedAt, retried })) leftOut.set(taskId, { reason: 'children', spec });
-    }
+    for (const [taskId, reason] of await this.#findLeftOutChildren(retried, signal)) leaveOut(taskId, reason);
     return leftOut;
+  }
+
+  /** Of the tasks that are still to be retried, returns those that an ancestor covers or has reacted to. */
+  async #findLeftOutChildren(
+    retried: ReadonlySet<TaskId>,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<TaskId, LeftOutTask['reason']>> {
+    const [covered, alone] = [[] as TaskId[], [] as TaskId[]];
+    for (const [taskId, finishedAt] of this.#children)
+      if (retried.has(taskId)) (this.#isCovered(taskId, { finishedAt, retried }) ? covered : alone).push(taskId);
+    const reactions = await this.#readReactions(alone, signal);
+    const findReaction = (taskId: TaskId): ParentReaction | undefined => {
+      const found = this.#listLine(taskId).map((one) => reactions.get(one));
+      if (found.includes('handled')) return 'handled';
+      return found.includes('cleanedUp') && !this.#selection.includeCleanedUp ? 'cleanedUp' : undefined;
+    };
+    const reasons = new Map<TaskId, LeftOutTask['reason']>();
+    for (const taskId of alone) {
+      const reaction = findReaction(taskId);
+      if (reaction !== undefined) reasons.set(taskId, reaction);
+    }
+    // The ancestor that was to cover a task may have just been left out.
+    for (const taskId of covered) {
+      const inherited = this.#listLine(taskId).map((one) => reasons.get(one));
+      reasons.set(taskId, inherited.find((reason) => reason !== undefined) ?? 'children');
+    }
+    return reasons;
+  }
+
+  /** Reads the reaction of its parent for each of the tasks, and for each of their ancestors. */
+  async #readReactions(taskIds: readonly TaskId[], signal: AbortSignal): Promise<ReadonlyMap<TaskId, ParentReaction>> {
+    const families = new Map<TaskId, Map<TaskId, TaskSpec>>();
+    for (const taskId of new Set(taskIds.flatMap((one) => this.#listLine(one)))) {
+      const spec = this.#members.get(taskId)?.spec;
+      if (spec?.parent === undefined) continue;
+      if (!this.#members.get(spec.parent)?.isWorkflow && spec.attached !== true) continue;
+      families.set(spec.parent, (families.get(spec.parent) ?? new Map()).set(taskId, spec));
+    }
+    const toTarget = shareScan(this.#session);
+    const reactions = new Map<TaskId, ParentReaction>();
+    await eachLimited(families, SEARCHES_IN_FLIGHT, async ([parent, children]) => {
+      const found = await this.#session.connection.run(
+        (client, request) => readReactions(toTarget(client), { parent, children }, request),
+        { signal },
+      );
+      for (const [taskId, reaction] of found) if (reaction !== undefined) reactions.set(taskId, reaction);
+    });
+    return reactions;
+  }
+
+  /** Returns the task and its ancestors. */
+  #listLine(taskId: TaskId): readonly TaskId[] {
+    return [taskId, ...Array.from(this.#ancestors(taskId), ([one]) => one)];
   }
 
   /** Whether a rerun has replaced the task or one of its ancestors since `findLeftOut`. */
@@ -163,9 +216,8 @@ export class RetryScope {
   }
 
   #isReplaced(taskId: TaskId): boolean {
-    const line = [taskId, ...Array.from(this.#ancestors(taskId), ([one]) => one)];
     // The topmost parent may be deleted, and still named by its rerun.
-    return line.some(
+    return this.#listLine(taskId).some(
       (one) => this.#originals.has(one) || this.#originals.has(this.#members.get(one)?.spec.parent ?? one),
     );
   }

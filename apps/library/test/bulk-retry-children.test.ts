@@ -1,0 +1,121 @@
+import { randomUUID } from 'node:crypto';
+import { beforeAll, expect, test } from '@jest/globals';
+import { durableHandler, handler, type Reeve, type TaskHandle, type WorkflowDefinition } from '@reeve/sdk';
+import { atTestEnd } from '@reeve/testkit';
+import { startReeve } from '../src/testing.ts';
+
+type Steps = WorkflowDefinition['steps'];
+
+const pass = { handler: 'pass' };
+const fail = { handler: 'fail' };
+const nest = (steps: Steps) => ({ handler: 'workflow:inner', payload: { workflow: { steps } } });
+const NONE = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0 };
+
+const undone = {
+  charge: { task: { ...pass, repeat: 'once' } },
+  ship: { after: 'charge', task: fail },
+  refund: { undoes: 'charge', task: pass },
+} as const;
+const cleanedUp = { ...undone, refund: { after: 'ship', run: 'failed', task: { ...pass, repeat: 'once' } } } as const;
+const items = { each: [1, 2], failuresMax: 2, task: fail };
+
+let reeve: Reeve;
+
+beforeAll(async () => {
+  const saga = durableHandler({
+    run: async (plan: string, { step, submit }) => {
+      if (plan === 'undo') await step('charge', () => 1, { undo: () => {} });
+      const child = await submit('fail', null, { childKey: 'card', ...(plan === 'detached' && { detach: true }) });
+      try {
+        await child.result();
+      } catch (error) {
+        if (plan === 'child') await (await submit('pass', null, { childKey: 'wallet' })).result();
+        if (['step', 'detached', 'clean-up'].includes(plan)) await step('other', () => 1);
+        if (['undo', 'clean-up', 'throw'].includes(plan)) throw error;
+      }
+    },
+  });
+  const plain = handler({ run: async (_, { submit }) => void (await (await submit('fail')).finished()) });
+  const handlers = { saga, plain, pass: () => {}, fail: () => Promise.reject(new TypeError('broken')) };
+  const started = await startReeve({ handlers, onError: () => {} });
+  atTestEnd(started.stop);
+  reeve = started.reeve;
+});
+
+/** Runs a family to its end, and returns a preview of a bulk retry within it. */
+async function run(submit: (options: { tags: Record<string, string> }) => Promise<TaskHandle>) {
+  const tags = { test: randomUUID() };
+  await (await submit({ tags })).finished();
+  return async (filter = {}, options = {}) => {
+    const { tasks, leftOut } = await reeve.tasks.retry({ tags, ...filter }, { ...options, dryRun: true });
+    return { tasks, ...leftOut };
+  };
+}
+
+const runSteps = (steps: Steps) =>
+  run((options) => reeve.workflows.submit('order', { version: 3, steps }, undefined, options));
+
+test.each<[string, Steps, object]>([
+  [
+    'a step that its fallback replaced',
+    { card: { task: fail }, wallet: { fallbackFor: 'card', task: pass } },
+    { handled: 1 },
+  ],
+  [
+    'a replaced nested workflow',
+    { card: { task: nest({ pay: { task: fail } }) }, wallet: { fallbackFor: 'card', task: pass } },
+    { handled: 2 },
+  ],
+  ['a step after an undo', undone, { once: 1, handled: 1 }],
+  [
+    'a nested step after an undo',
+    { ...undone, ship: { after: 'charge', task: nest({ pack: { task: fail } }) } },
+    { once: 1, handled: 2 },
+  ],
+  ['a step after a clean-up', cleanedUp, { once: 1, cleanedUp: 1 }],
+  [
+    'an allowed failure that a clean-up answered',
+    { card: { allowFailure: true, task: fail }, wallet: { after: 'card', run: 'failed', task: pass } },
+    { cleanedUp: 1 },
+  ],
+])('a bulk retry leaves out %s', async (_, steps, leftOut) => {
+  const preview = await runSteps(steps);
+  expect(await preview()).toEqual({ ...NONE, tasks: 0, ...leftOut });
+  expect(await preview({ handler: 'fail' }, { fresh: true, includeOnce: true })).toMatchObject({ tasks: 0 });
+});
+
+test.each<[string, Steps, number]>([
+  ['the items within failuresMax', { items, tidy: { after: 'items', run: 'finished', task: pass } }, 2],
+  ['the items of a step that needed no fallback', { items, other: { fallbackFor: 'items', task: pass } }, 2],
+  ['an allowed failure', { mail: { allowFailure: true, task: fail }, ship: { after: 'mail', task: pass } }, 1],
+  ['the step of a workflow that only failed', { ship: { task: fail } }, 1],
+  ['a failed undo, but not the step', { ...undone, refund: { undoes: 'charge', task: fail } }, 1],
+  ['a failed clean-up, but not the step', { ...undone, refund: { after: 'ship', run: 'failed', task: fail } }, 1],
+])('a bulk retry selects %s', async (_, steps, tasks) => {
+  expect(await (await runSteps(steps))({ handler: 'fail' })).toMatchObject({ tasks });
+});
+
+test('includeCleanedUp selects a step after a clean-up, but only its id retries one after an undo', async () => {
+  const options = { includeCleanedUp: true };
+  expect(await (await runSteps(cleanedUp))({}, options)).toMatchObject({ tasks: 1 });
+  expect(await (await runSteps(undone))({}, options)).toMatchObject({ tasks: 0, handled: 1 });
+  const [ship] = (await reeve.tasks.list({ handler: 'fail' }, { limit: 1 })).tasks;
+  await expect(reeve.task(ship?.taskId ?? '').retry()).resolves.toMatchObject({ taskId: ship?.taskId });
+});
+
+test.each([
+  ['step', { handled: 1 }],
+  ['child', { handled: 1 }],
+  ['undo', { handled: 1 }],
+  ['clean-up', { cleanedUp: 1 }],
+  ['ignore', { tasks: 1 }],
+  ['throw', { tasks: 1 }],
+  ['detached', { tasks: 1 }],
+])('a bulk retry of the failed child of a durable parent with the plan %s gives %j', async (plan, counts) => {
+  const preview = await run((options) => reeve.submit('saga', plan, options));
+  expect(await preview({ handler: 'fail' })).toEqual({ ...NONE, tasks: 0, ...counts });
+});
+
+test('a bulk retry selects the failed child of a plain parent that succeeded', async () => {
+  expect(await (await run((options) => reeve.submit('plain', null, options)))()).toEqual({ ...NONE, tasks: 1 });
+});

@@ -1,0 +1,84 @@
+import type { RequestOptions } from '@reeve/client';
+import {
+  type AdoptionTarget,
+  FamilyStore,
+  type FamilyTask,
+  readFamilyOutlines,
+  readFamilyTask,
+  readJournalZnodes,
+} from '@reeve/task-store';
+import { findRunEnd, isSettledChild, listUndoneSteps, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { findCleanUpSteps, isHandlerStep, ORDER_PREFIX } from '@reeve/tasks/journal';
+import type { ParentReaction } from '@reeve/workflows';
+
+type Reactions = ReadonlyMap<TaskId, ParentReaction | undefined>;
+
+interface Relatives {
+  readonly parent: TaskId;
+  readonly children: ReadonlyMap<TaskId, TaskSpec>;
+}
+
+/** Reads how a parent has reacted to some of its children. A plain handler records nothing, and so has no reactions. */
+export async function readReactions(
+  target: AdoptionTarget,
+  { parent: taskId, children }: Relatives,
+  request: RequestOptions,
+): Promise<Reactions> {
+  const parent = await readFamilyTask(target, taskId, request);
+  if (parent === undefined || parent.kind === 'plain') return new Map();
+  if (parent.kind === 'durable') return readDurableReactions(target, { parent, children }, request);
+  const { buildReactionFinder, readStoredRun } = await import('@reeve/workflows');
+  const workflow = readStoredRun(parent.spec.work)?.workflow;
+  if (workflow === undefined) return new Map();
+  const { record } = await new FamilyStore(target).read(parent, request);
+  const find = buildReactionFinder(workflow, { record, hasSucceeded: parent.status?.outcome === 'succeeded' });
+  return new Map([...children].map(([child, { tags = {} }]) => [child, find(tags)]));
+}
+
+/**
+ * A journal does not say which work stands in for which child. Any step or child that follows a failure may do so, for every
+ * child that existed when the handler received that failure.
+ */
+async function readDurableReactions(
+  target: AdoptionTarget,
+  { parent, children }: Pick<Relatives, 'children'> & { readonly parent: FamilyTask },
+  request: RequestOptions,
+): Promise<Reactions> {
+  const znodes = await readEntries(target, parent.taskId, request);
+  const entries = znodes.map(({ entry }) => entry);
+  const family = await new FamilyStore(target).read(parent, request);
+  const tasks = await readFamilyOutlines(target, [...new Set([...family.children, ...children.keys()])], request);
+  const lastWorkZxid = findLatest([
+    ...znodes.flatMap(({ entry, mzxid }) => (isHandlerStep(entry) ? mzxid : [])),
+    ...tasks.map(({ znode }) => znode.stat.czxid),
+  ]);
+  const failures = znodes.filter(({ entry }) => entry.state === 'failed' && entry.name.startsWith(ORDER_PREFIX));
+  const answeredZxid = findLatest(failures.flatMap(({ mzxid }) => (mzxid < lastWorkZxid ? mzxid : [])));
+  const hasSucceeded = parent.status?.outcome === 'succeeded';
+  const hasUndone = !hasSucceeded && listUndoneSteps(entries).size > 0;
+  const hasCleanedUp = !hasSucceeded && findCleanUpSteps(entries).length > 0;
+  const end = findRunEnd(entries);
+  const [settled, cleanUpKeys] = [new Set(end?.settledChildren), new Set(end?.cleanUpChildren)];
+  const find = ({ taskId, spec, status, znode }: FamilyTask): ParentReaction | undefined => {
+    if (spec.attached !== true || cleanUpKeys.has(spec.childKey ?? '')) return undefined;
+    const hasFailed = status !== undefined && status.outcome !== 'succeeded';
+    if (hasUndone || settled.has(taskId) || (hasFailed && isSettledChild(status))) return 'handled';
+    if (hasCleanedUp) return 'cleanedUp';
+    return hasFailed && znode.stat.czxid < answeredZxid ? 'handled' : undefined;
+  };
+  return new Map(tasks.flatMap((task) => (children.has(task.taskId) ? [[task.taskId, find(task)]] : [])));
+}
+
+/** One unreadable journal must not end a bulk retry. */
+async function readEntries({ client, layout }: AdoptionTarget, taskId: TaskId, request: RequestOptions) {
+  try {
+    return (await readJournalZnodes(client, { layout, taskId }, request))?.znodes ?? [];
+  } catch (error) {
+    if (error instanceof RecordError) return [];
+    throw error;
+  }
+}
+
+function findLatest(zxids: readonly number[]): number {
+  return zxids.reduce((latest, zxid) => Math.max(latest, zxid), 0);
+}

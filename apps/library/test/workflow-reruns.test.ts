@@ -57,21 +57,14 @@ describe.each([
   ['a workflow', order],
   ['a nested workflow', nest(order)],
 ])('after the list task of %s was retried by its id', (_, steps) => {
-  test('a retry runs all items of the same list again', async () => {
+  test('a retry refuses to repeat the at-most-once items after it', async () => {
     const { run, world, rerunList } = await fail(steps, 'bob');
     await rerunList();
-    await run.retry();
-    await run.result();
-    expect(world.ran.toSorted()).toEqual(['ann', 'bob', 'ship']);
-  });
-
-  test('a retry runs all items of another list', async () => {
-    const { run, world, rerunList } = await fail(steps, 'bob');
-    world.list = ['bob'];
-    await rerunList();
-    await run.retry();
-    await run.result();
-    expect(world.ran).toEqual(['bob', 'ship']);
+    await expect(run.retry()).rejects.toMatchObject({
+      code: 'task_not_resumable',
+      message: expect.stringContaining('--from charge'),
+    });
+    expect(world.ran).toEqual([]);
   });
 
   test('a bulk retry does not repeat the at-most-once steps after it', async () => {
@@ -80,6 +73,16 @@ describe.each([
     await rerunList();
     expect(await reeve.tasks.retry({ handler: 'workflow:order' })).toMatchObject({ done: 0, leftOut: { once: 1 } });
   });
+});
+
+test('a retry runs the items of a list that was retried by its id, if they may be repeated', async () => {
+  const charge = { each: { $from: 'list' }, task: { handler: 'step' } };
+  const { run, world, rerunList } = await fail({ ...order, charge }, 'bob');
+  world.list = ['ann'];
+  await rerunList();
+  await run.retry();
+  await run.result();
+  expect(world.ran).toEqual(['ann', 'ship']);
 });
 
 test.each([

@@ -10,7 +10,14 @@ import {
   requireResumable,
   TaskStoreError,
 } from '@reeve/task-store';
-import { type HandlerCall, hasUndoSteps, isSettledChild, listOwnTasks, type TaskId } from '@reeve/tasks';
+import {
+  type ChildLink,
+  type HandlerCall,
+  hasUndoSteps,
+  isSettledChild,
+  listOwnTasks,
+  type TaskId,
+} from '@reeve/tasks';
 import { findCleanUpSteps } from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
@@ -182,7 +189,17 @@ export class RetryInspector {
     if (stored === undefined) return NOTHING;
     const record = family.record.toRetried(resetSteps);
     const tasks = await this.#readTasks(client, family, request);
-    const children = [...findStepStates(corrected ?? stored, record).values()].flatMap((state) => {
+    const states = findStepStates(corrected ?? stored, record);
+    const isRetried = ({ taskId, taskRun = 0 }: ChildLink) => (tasks.get(taskId)?.run ?? 0) > taskRun;
+    const afterRetriesById = findStepStates(corrected ?? stored, record, isRetried);
+    const [repeated] =
+      [...states].find(
+        ([name, state]) =>
+          state.isReached &&
+          afterRetriesById.get(name)?.isReached === false &&
+          state.tasks.some(({ taskId }) => hasRunOnce(tasks.get(taskId))),
+      ) ?? [];
+    const children = [...states.values()].flatMap((state) => {
       return (state.end === undefined ? state.tasks : []).flatMap(({ taskId }) => {
         const task = tasks.get(taskId);
         const isResumed = task?.status !== undefined && task.kind !== 'plain' && !isSettledChild(task.status);
@@ -201,7 +218,7 @@ export class RetryInspector {
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))),
       refusal:
         conflict === undefined
-          ? undefined
+          ? repeatedOnceError(parent.taskId, repeated)
           : new ReeveError({ code: 'invalid_argument', taskId: parent.taskId }, conflict),
     };
   }
@@ -237,6 +254,19 @@ export class RetryInspector {
 
 function hasBegun(task: FamilyTask | undefined): boolean {
   return task !== undefined && (task.status?.attempts !== 0 || task.run > 0);
+}
+
+function hasRunOnce(task: FamilyTask | undefined): boolean {
+  return task?.spec.repeat === 'once' && task.status?.outcome === 'succeeded';
+}
+
+/** The steps after one that was retried by its id start over. Whoever retried a report did not ask for a second charge. */
+function repeatedOnceError(taskId: TaskId, step: string | undefined): ReeveError | undefined {
+  if (step === undefined) return undefined;
+  return new ReeveError(
+    { code: 'task_not_resumable', taskId },
+    `The retry of workflow ${taskId} would repeat its at-most-once step ${JSON.stringify(step)}, because a step before it was retried by its id. To repeat it, retry with --from ${step}, or for a nested workflow with --from and the step that contains it.`,
+  );
 }
 
 function toRefusal(error: unknown): Error {

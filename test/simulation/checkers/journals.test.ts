@@ -60,7 +60,7 @@ test.each([
   [2, 1],
 ])('the audit checker, given %d entries for one signal, reports %d violations', (count, violations) => {
   const changes: readonly Change[] = [
-    { op: 'create', path: `/reeve/signals/00/${ID}/~hash` },
+    { op: 'create', path: `/reeve/signals/00/${ID}/~${'h'.repeat(22)}` },
     { op: 'create', path: `/reeve/signals/00/${ID}/go~hash` },
     { op: 'set_data', path: '/reeve/signal-audit', data: { entries: Array(count).fill({ taskId: ID }) } },
   ];

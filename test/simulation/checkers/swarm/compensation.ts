@@ -235,7 +235,7 @@ function* checkAutomaticRetries(subject: Subject, { calm }: Evidence): Generator
       (pass === passes.at(-1) && run.status?.outcome === 'succeeded');
     const passed = cleanUp.find((call) => isLeftBehind(call, pass));
     if (hasGoneOn && passed !== undefined && !pass.calls.some(({ isCleanUp }) => isCleanUp))
-      yield ['clean-up-passed', `fence ${pass.fence} went on without the clean-up step ${passed.name}`];
+      yield ['clean-up-passed', `fence ${pass.fence} continued without the clean-up step ${passed.name}`];
   }
 }
 
@@ -252,7 +252,7 @@ function* checkCutOffCleanUps({ passes, run }: Subject): Generator<Finding> {
     const hasGoneOn =
       listExecutions(later).some(({ step }) => step !== undefined) || run.status?.outcome === 'succeeded';
     if (later.length > 0 && hasGoneOn)
-      yield ['clean-up-passed', `went on without the clean-up step ${open.name}, which fence ${fence} had begun`];
+      yield ['clean-up-passed', `continued without the clean-up step ${open.name}, which fence ${fence} had begun`];
   }
 }
 

@@ -50,7 +50,7 @@ export class OpenBlock {
     return this.#write({ steps: [...steps, name].slice(-STEPS_MAX), submits: history.children.length });
   }
 
-  /** Call it when the handler goes on, or is suspended. Later replays may run changed code, which is free to add steps. */
+  /** Call it when the handler continues, or is suspended. Later replays may run changed code, which is free to add steps. */
   close(): void {
     const { steps } = this.record;
     if (steps.length > 0 && steps.every((step) => this.#pass.history.hasEnded(step)))

@@ -39,7 +39,7 @@ export class RepeatedCleanUps {
   }
 
   /**
-   * Returns the generation with which a recorded step begins anew, or undefined if its record stands. A clean-up keeps its
+   * Returns the generation with which a recorded step starts over, or undefined if its record stands. A clean-up keeps its
    * idempotency key unless there is something new to reverse, so that a provider does not refund one charge twice.
    */
   findGeneration(entry: JournalEntry, call: PastCall): number | undefined {

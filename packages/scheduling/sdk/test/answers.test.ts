@@ -42,7 +42,7 @@ describe('sendSignal() to the root of nested workflows', () => {
   const inner = { handler: 'workflow:inner', payload: { workflow: { steps: { approve: { signal: 'approve' } } } } };
   const submit = () => reeve.workflows.submit('outer', { steps: { review: { task: inner } } });
 
-  test('keeps the blobs of the root, to which a nested journal may refer', async () => {
+  test('keeps the blobs of a root without a record, to which a nested journal may refer', async () => {
     const run = await submit();
     await run.sendSignal('approve');
     expect((await readBlobReferences(stage.client, stage.layout, [run.taskId])).get(run.taskId)).toBe('unreadable');

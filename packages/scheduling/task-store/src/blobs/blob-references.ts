@@ -7,9 +7,12 @@ import {
   findPayloadBlob,
   hasNestedReceivers,
   type Layout,
+  listOwnTasks,
   RecordError,
   type TaskId,
 } from '@reeve/tasks';
+import { type FamilyTask, readFamilyOutlines, type Target } from '../families/family-task.ts';
+import { readStoredRecord } from '../families/record-pages.ts';
 import { readJournal } from '../read-journal.ts';
 import { readOutlines } from '../read-pages.ts';
 import { toRecordResult, toSpecResult, unwrapRecord } from '../read-records.ts';
@@ -37,26 +40,47 @@ export async function readBlobReferences(
       const spec = unwrapRecord(toSpecResult(task));
       if (spec === undefined) continue;
       const isDurable = folders.some((folder) => folder.ok || folder.code !== 'no_node');
-      if (isDurable && hasNestedReceivers(spec.work)) {
-        // The journals of its nested workflows may hold the signals that were sent to it.
-        found.set(taskId, 'unreadable');
-        continue;
-      }
-      // Signals first, because a reference moves from there into the journal.
-      const signals = isDurable ? await new SignalStore(client, layout).readPending(taskId) : [];
-      const journal = isDurable ? await readJournal(client, { layout, taskId }) : undefined;
+      const journals = isDurable ? await readJournalReferences({ client, layout }, { taskId, spec }) : [];
       const references = [
         findPayloadBlob(spec.work),
         unwrapRecord(toRecordResult('status', status, decodeStatus))?.resultBlob,
         unwrapRecord(toRecordResult('checkpoint', checkpoint, decodeCheckpoint))?.stateBlob,
-        ...signals.map(({ record }) => record?.payloadBlob),
-        ...(journal?.entries ?? []).map(findEntryBlob),
       ].filter((blob) => blob !== undefined);
-      found.set(taskId, signals.some(({ record }) => record === undefined) ? 'unreadable' : references);
+      found.set(taskId, journals === 'unreadable' ? journals : [...references, ...journals]);
     } catch (error) {
       if (!(error instanceof RecordError)) throw error;
       found.set(taskId, 'unreadable');
     }
   }
   return found;
+}
+
+/**
+ * Reads the references of a task's signals and journal. A signal to a workflow can end up with a nested one, so those count too.
+ * Each place is read before the places to which a signal moves from there.
+ */
+async function readJournalReferences(
+  target: Target,
+  root: Pick<FamilyTask, 'taskId' | 'spec'>,
+): Promise<readonly BlobReference[] | 'unreadable'> {
+  const { client, layout } = target;
+  const references: (BlobReference | undefined)[] = [];
+  const holders = new Map([[root.taskId, root]]);
+  for (const holder of holders.values()) {
+    const { taskId } = holder;
+    const signals = await new SignalStore(client, layout).readPending(taskId);
+    if (signals.some(({ record }) => record === undefined)) return 'unreadable';
+    const journal = await readJournal(client, { layout, taskId });
+    references.push(
+      ...signals.map(({ record }) => record?.payloadBlob),
+      ...(journal?.entries ?? []).map(findEntryBlob),
+    );
+    // The outline of a large nested workflow lacks its definition.
+    if (holder === root && !hasNestedReceivers(root.spec.work)) break;
+    const stored = await readStoredRecord(target, holder);
+    if (stored?.isComplete !== true && holder === root) return 'unreadable';
+    for (const child of await readFamilyOutlines(target, listOwnTasks(stored?.entries ?? [])))
+      if (child.kind === 'workflow' && !holders.has(child.taskId)) holders.set(child.taskId, child);
+  }
+  return references.filter((blob) => blob !== undefined);
 }

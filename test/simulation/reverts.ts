@@ -168,8 +168,8 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     patches: [
       remove(' || answered.has(hashEntryName(entry.name))'),
       {
-        find: "{ op: 'create', ...pending },",
-        replace: "{ op: 'create', ...pending, path: pending.path + '~' + receipt },",
+        find: 'toAnswerName(hashEntryName(znode.entry.name), signal.name)',
+        replace: "toAnswerName(hashEntryName(znode.entry.name), signal.name) + '~' + Math.floor(Math.random() * 1e9)",
       },
     ],
     plan: 'answers.plan',

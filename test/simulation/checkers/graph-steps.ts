@@ -63,6 +63,9 @@ function* checkStart({ node, item, run }: Start, { model, steps }: Context): Gen
 function* checkEnd(run: Run, context: Context): Generator<string> {
   const { model, steps } = context;
   if (isForcedOrLost(run, context) || !hasBegun(run)) return;
+  // A cancellation that reaches the worker together with the assignment ends the run as it ends a waiting one.
+  const { attempts, startedAt } = run.status ?? {};
+  if (run.status?.outcome === 'cancelled' && attempts === 1 && startedAt === undefined) return;
   const frame = model.findFrame(steps, endOf(run));
   const worlds = model.listWorlds(frame);
   const { outcome } = run.status ?? {};

@@ -14,7 +14,7 @@ import {
 } from '@reeve/execution';
 import { handlersOf } from '@reeve/sdk/handlers';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { TaskId, Work } from '@reeve/tasks';
+import { FamilyRecord, type TaskId, type Work } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { createProcessPool } from '../src/executors/process-pool.ts';
 import { AMPLE_GRACE_MS, build, fixture } from './pool-harness.ts';
@@ -77,8 +77,12 @@ class Probe {
 
   /** Plays the single step of a workflow. Its task id is its behaviour. */
   async child(request: ChildRequest): Promise<ChildAnswer> {
+    if (request.do === 'open_record') return { kind: 'done', value: new FamilyRecord({ run: 0 }, []) };
+    if (request.do === 'list_stopping') return { kind: 'done', value: [] };
     if (request.do === 'submit_step' && 'handler' in request.task) {
-      return { kind: 'done', value: { taskId: request.task.handler, how: 'submitted' } };
+      const taskId = request.task.handler;
+      const link = { kind: 'child', key: request.mark.key, taskId, run: 0 };
+      return { kind: 'done', value: { taskId, how: 'submitted', link } };
     }
     if (request.do === 'cancel') this.stepCancelled.resolve();
     if (request.do !== 'finished') return { kind: 'done' };

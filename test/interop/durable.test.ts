@@ -65,6 +65,7 @@ describe('durable handlers in real processes on Apache ZooKeeper', () => {
     const cancelled = { outcome: 'cancelled', cancellation: { by: 'ada' } };
     expect(await Promise.all([task.finished(), child.finished()])).toMatchObject([cancelled, cancelled]);
     await task.retry();
+    await suspendedFor(child, 'awaiting_signal');
     await child.sendSignal('approve', 'bob');
     await task.sendSignal('ship', 'by sea');
     expect(await task.result()).toEqual({ answer: 'bob', payload: 'by sea' });

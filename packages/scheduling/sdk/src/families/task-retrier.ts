@@ -1,6 +1,8 @@
 import { AccessStore } from '@reeve/access';
 import { chunk, eachLimited } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
 import {
+  existAll,
   type Family,
   type FamilyTask,
   forgetSteps,
@@ -18,12 +20,15 @@ import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } 
 
 const CHECKS_IN_FLIGHT = 16;
 const PATHS_PER_CALL = 1_000;
+const CHILDREN_WAIT_MS = { first: 5, pauseMax: 200, total: 2_000 } as const;
 
 export interface RetryRequest extends CallOptions {
   readonly retried: Retried;
   readonly fresh?: boolean | undefined;
   /** Refuses a run that finished later. */
   readonly finishedUntil?: number | undefined;
+  /** Waits briefly for the primary to retry the children of a durable task. */
+  readonly awaitsChildren?: boolean;
   /** For a workflow: returns what the retry changes, given the run that it retries. */
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
 }
@@ -49,7 +54,7 @@ export class TaskRetrier {
    * @throws ReeveError `task_not_resumable` or `key_taken`, and then nothing is retried
    */
   async retry(taskId: TaskId, request: RetryRequest): Promise<readonly CleanUpStep[]> {
-    const { retried, fresh = false, finishedUntil, change, ...options } = request;
+    const { retried, fresh = false, finishedUntil, change, awaitsChildren, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
     const changes = (root && change?.(root)) ?? {};
     const { resumed, cleanUps } =
@@ -74,7 +79,31 @@ export class TaskRetrier {
       (client, call) => new TaskChangesStore(client, layout).redrive(taskId, { ...call, ...write }),
       options,
     );
+    if (awaitsChildren) await this.#awaitChildren(taskId, resumed, options);
     return cleanUps;
+  }
+
+  /**
+   * A program may signal or await a child as soon as the retry resolves. The primary retries it only when its parent gets a
+   * worker, so the wait is limited. It never fails, because the retry itself has succeeded.
+   */
+  async #awaitChildren(root: TaskId, resumed: Inspection['resumed'], options: CallOptions): Promise<void> {
+    const { connection, layout } = this.#session;
+    const children = resumed.flatMap(({ taskId, by }) => (by === 'primary' ? taskId : []));
+    if (children.length === 0) return;
+    const paths = [root, ...children].slice(0, PATHS_PER_CALL).map((taskId) => layout.request(taskId));
+    const isPending = () =>
+      connection
+        .run((client, request) => existAll(client, paths, request), { ...options, timeoutMs: CHILDREN_WAIT_MS.total })
+        .then(
+          (found) => found.includes(true),
+          () => false,
+        );
+    for (let waitedMs = 0; waitedMs < CHILDREN_WAIT_MS.total && (await isPending()); ) {
+      const pauseMs = Math.min(Math.max(CHILDREN_WAIT_MS.first, waitedMs), CHILDREN_WAIT_MS.pauseMax);
+      await sleep(pauseMs);
+      waitedMs += pauseMs;
+    }
   }
 
   /** Throws what `retry` would throw for the state of the family, and writes nothing. */

@@ -1,7 +1,7 @@
 /* Generated workflows: a hand-written clean-up runs in each run that needs it, and no retry passes it silently. */
 
 import { type Graph, type GraphNode, isWait, listUpstream, mayFail } from '../workloads/graph-shape.ts';
-import { endOf, hasBegun, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import { endOf, hasBegun, hasStarted, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 /** Checks the outermost workflow. */
@@ -47,7 +47,7 @@ function* checkRuns(node: GraphNode, before: readonly GraphNode[], subject: Subj
   for (const [at, run] of root.runs.entries()) {
     const isDuring = startsWithin(startOf(run), endOf(run));
     const { outcome } = run.status ?? {};
-    if ((outcome !== 'failed' && outcome !== 'cancelled') || !hasBegun(run)) continue;
+    if ((outcome !== 'failed' && outcome !== 'cancelled') || !hasStarted(run)) continue;
     if (calls.some((call) => call.isForced && isDuring(call))) continue;
     const isNeeded = before.some(
       (other) =>

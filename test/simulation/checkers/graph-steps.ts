@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Call } from '../history.ts';
 import { type Graph, type GraphNode, isWait, listDependencies, toUndoName } from '../workloads/graph-shape.ts';
 import { type Frame, GraphModel, isDue, isSkipped, listItems, type StepState, type World } from './graph-model.ts';
-import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import { endOf, hasStarted, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 interface Context extends Subject {
@@ -62,10 +62,7 @@ function* checkStart({ node, item, run }: Start, { model, steps }: Context): Gen
 
 function* checkEnd(run: Run, context: Context): Generator<string> {
   const { model, steps } = context;
-  if (isForcedOrLost(run, context) || !hasBegun(run)) return;
-  // A cancellation that reaches the worker together with the assignment ends the run as it ends a waiting one.
-  const { attempts, startedAt } = run.status ?? {};
-  if (run.status?.outcome === 'cancelled' && attempts === 1 && startedAt === undefined) return;
+  if (isForcedOrLost(run, context) || !hasStarted(run)) return;
   const frame = model.findFrame(steps, endOf(run));
   const worlds = model.listWorlds(frame);
   const { outcome } = run.status ?? {};
@@ -103,7 +100,7 @@ function* checkReport(call: Call, context: Context): Generator<string> {
     return;
   }
   // The steps of such a run have no final states, and a retry by id changes them afterwards.
-  if (isForcedOrLost(run, context) || !hasBegun(run)) return;
+  if (isForcedOrLost(run, context) || !hasStarted(run)) return;
   if (calls.some((other) => other.method === 'delete' && startsWithin(endOf(run), to)(other))) return;
   if ([...context.stepRuns.values()].flat().some(startsWithin(endOf(run), to))) return;
   const frame = model.findFrame([], endOf(run));

@@ -11,7 +11,7 @@ export interface PrefetchLimits {
 /** A large task is prefetched only if the worker's queue, filled with tasks of that size, stays within this limit. */
 const PREFETCH_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Whether a task of this size may be queued behind so many others that wait for a slot. */
+/** Whether a task of this size may be prefetched, given the number of tasks that wait for a slot. */
 export function fitsPrefetch(bytes: number, queued: number): boolean {
   return (queued + 1) * bytes <= PREFETCH_BYTES_MAX;
 }

@@ -260,7 +260,7 @@ function hasRunOnce(task: FamilyTask | undefined): boolean {
   return task?.spec.repeat === 'once' && task.status?.outcome === 'succeeded';
 }
 
-/** The steps after one that was retried by its id start over. Whoever retried a report did not ask for a second charge. */
+/** The steps after one that was retried by its id start over, which must not repeat an at-most-once step unasked. */
 function repeatedOnceError(taskId: TaskId, step: string | undefined): ReeveError | undefined {
   if (step === undefined) return undefined;
   return new ReeveError(

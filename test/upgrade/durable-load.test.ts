@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { TaskStatus } from '@reeve/sdk';
-import { findRateFaults, findStepFaults, type StepEffect } from './durable-load.ts';
+import { findRateFaults } from './durable-load.ts';
+import { findStepFaults, type StepEffect } from './effects.ts';
 
 const startedAt = (...times: number[]) => times.map((result) => ({ outcome: 'succeeded', result }) as TaskStatus);
 const ran = (name: string, worker = 'a', idempotencyKey = name) => ({ taskId: 't', name, worker, idempotencyKey });
@@ -22,5 +23,6 @@ test.each<[string, StepEffect[], number]>([
   ['reports a step that changed its idempotency key', [...ONCE, ran('charge', 'killed', 'other')], 1],
   ['reports a step that never ran', ONCE.slice(1), 1],
 ])('findStepFaults() %s', (_, effects, count) => {
-  expect(findStepFaults('t', effects, (worker) => worker === 'killed')).toHaveLength(count);
+  const order = { taskId: 't', names: ONCE.map(({ name }) => name) };
+  expect(findStepFaults(order, effects, (worker) => worker === 'killed')).toHaveLength(count);
 });

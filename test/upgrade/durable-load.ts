@@ -1,8 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Reeve, TaskStatus } from '@reeve/sdk';
+import { findStepFaults, readEffects, type WasInterrupted } from './effects.ts';
 
 const ROUND_MS = 3_000;
 /** Each order is approved this many rounds after its submit, by then usually while it is suspended. */
@@ -20,15 +19,6 @@ export interface DurableLoadOptions {
   readonly programs: readonly Reeve[];
   /** The directory where steps record their effects. */
   readonly directory: string;
-}
-
-/** One execution of a step, as the step itself recorded it. */
-export interface StepEffect {
-  readonly taskId: string;
-  readonly name: string;
-  readonly idempotencyKey: string;
-  /** The worker incarnation that ran it. */
-  readonly worker: string;
 }
 
 interface Round {
@@ -54,12 +44,8 @@ export class DurableLoad {
     return this.#rounds.flatMap(({ orders, metered }) => [...orders, ...metered]);
   }
 
-  /**
-   * Stops submitting, waits for every task, and returns the violations.
-   *
-   * @param wasInterrupted whether a worker incarnation may have stopped between a step's effect and its record
-   */
-  async finish(reader: Reeve, wasInterrupted: (worker: string) => boolean): Promise<readonly string[]> {
+  /** Stops submitting, waits for every task, and returns the violations. */
+  async finish(reader: Reeve, wasInterrupted: WasInterrupted): Promise<readonly string[]> {
     this.#isRunning = false;
     await this.#sending;
     const finished = (taskId: string) => reader.task(taskId).finished({ timeoutMs: FINISH_DEADLINE_MS });
@@ -73,7 +59,8 @@ export class DurableLoad {
     }
     const effects = readEffects(this.#options.directory);
     const orders = this.#rounds.flatMap((round) => round.orders);
-    return [...faults, ...orders.flatMap((taskId) => findStepFaults(taskId, effects, wasInterrupted))];
+    const findFaults = (taskId: string) => findStepFaults({ taskId, names: ORDER_STEPS }, effects, wasInterrupted);
+    return [...faults, ...orders.flatMap(findFaults)];
   }
 
   async #run(): Promise<void> {
@@ -117,26 +104,4 @@ export function findRateFaults(statuses: readonly TaskStatus[], submittedAt: num
   const toEarliestMs = (index: number) => ((index + 1 - METERED.burst) * 1_000) / METERED.perSecond;
   const isEarly = delaysMs.some((delayMs, index) => delayMs + RATE_TOLERANCE_MS < toEarliestMs(index));
   return isEarly ? [`tasks exceeded their rate limit: they started after ${delaysMs.join(', ')} ms`] : [];
-}
-
-/** Checks that each step of an order ran once, plus at most once for each interrupted worker, with one idempotency key. */
-export function findStepFaults(
-  taskId: string,
-  effects: readonly StepEffect[],
-  wasInterrupted: (worker: string) => boolean,
-): readonly string[] {
-  return ORDER_STEPS.flatMap((name) => {
-    const runs = effects.filter((effect) => effect.taskId === taskId && effect.name === name);
-    const interrupted = new Set(runs.map(({ worker }) => worker).filter(wasInterrupted));
-    const keys = new Set(runs.map(({ idempotencyKey }) => idempotencyKey));
-    if (keys.size === 1 && runs.length <= 1 + interrupted.size) return [];
-    return [`step ${name} of order ${taskId} ran ${runs.length} times: ${JSON.stringify(runs)}`];
-  });
-}
-
-function readEffects(directory: string): readonly StepEffect[] {
-  return readdirSync(directory)
-    .filter((name) => name.endsWith('.steps'))
-    .flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n').slice(0, -1))
-    .map((line) => JSON.parse(line) as StepEffect);
 }

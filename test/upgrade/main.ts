@@ -2,12 +2,16 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '@reeve/base';
 import { buildOfCommit, endTest, thisBuild } from '@reeve/testkit';
 import { formatReport } from './report.ts';
-import { upgrade } from './upgrade.ts';
+import { type UpgradeOptions, upgrade } from './upgrade.ts';
 
 /** The released commits, newest first. */
 const RELEASES = ['2a66ed6', 'a84e5ab', '2065e32', '2649407'];
-/** The releases before durable tasks, rate limits and history. */
-const BASIC_RELEASES = ['2065e32', '2649407'];
+/** The releases that cannot run the whole load. */
+const FEATURES: Readonly<Record<string, UpgradeOptions['features']>> = {
+  a84e5ab: 'durable',
+  '2065e32': 'basic',
+  '2649407': 'basic',
+};
 
 const USAGE = `npm run test:upgrade [-- --from COMMIT]
 
@@ -27,7 +31,7 @@ async function main(): Promise<void> {
   for (const commit of values.from) {
     say(`Building ${commit}, unless it is cached`);
     const released = await buildOfCommit(commit);
-    const features = BASIC_RELEASES.includes(released.name) ? 'basic' : 'durable';
+    const features = FEATURES[released.name] ?? 'families';
     const report = await upgrade({ released, today: thisBuild, features, say });
     say(`\nFrom ${released.name}:\n${formatReport(report)}`);
     if (report.faults.length > 0) process.exitCode = 1;

@@ -19,6 +19,7 @@ import type { Member } from '../e2e/fleet.ts';
 import { Cluster } from './cluster.ts';
 import { DurableLoad } from './durable-load.ts';
 import { exchange } from './exchange.ts';
+import { FamilyLoad } from './family-load.ts';
 import { HistoryProcess } from './history-process.ts';
 import { type Finished, Load } from './load.ts';
 import type { Step, UpgradeReport } from './report.ts';
@@ -28,8 +29,8 @@ import { orderlyFaultsOf } from './verdict.ts';
 export interface UpgradeOptions {
   readonly released: ReeveBuild;
   readonly today: ReeveBuild;
-  /** With `durable`, the cluster also runs durable tasks, rate limits and history. */
-  readonly features: 'basic' | 'durable';
+  /** With `durable`, the cluster also runs durable tasks, rate limits and history; with `families`, workflows too. */
+  readonly features: 'basic' | 'durable' | 'families';
   /** Called at the start of each step. */
   readonly say: (line: string) => void;
 }
@@ -43,11 +44,13 @@ const farBehind = { writes: 24, data: Buffer.alloc(512 * 1024, 'far behind') } a
 
 /** Upgrades a cluster under load, rolls it back, and then kills each process of a mixed-version cluster. */
 export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport> {
-  const handlers = fileURLToPath(new URL(HANDLERS[options.features], import.meta.url));
+  const handlers = fileURLToPath(
+    new URL(HANDLERS[options.features === 'basic' ? 'basic' : 'durable'], import.meta.url),
+  );
   const cluster = await Cluster.start(options.released, handlers);
   const client = await openSession({ servers: cluster.connect });
   const today = await connect({ connect: cluster.connect });
-  const programs = [today, await connectBy(options.released, cluster.connect)];
+  const programs = [today, await connectBy(options.released, cluster.connect)] as const;
   const run = new Upgrade({ ...options, cluster, client, programs, reader: today });
   const report = await run.run();
   await Promise.all([client.close(), cluster.close(), ...programs.map((program) => program.close())]);
@@ -65,7 +68,7 @@ interface UpgradeContext extends UpgradeOptions {
   readonly cluster: Cluster;
   readonly client: Client;
   readonly reader: Reeve;
-  readonly programs: readonly Reeve[];
+  readonly programs: readonly [today: Reeve, released: Reeve];
 }
 
 class Upgrade {
@@ -81,28 +84,15 @@ class Upgrade {
 
   constructor(context: UpgradeContext) {
     this.#context = context;
-    if (context.features === 'durable') this.#history = new HistoryProcess(context.cluster.connect);
+    if (context.features !== 'basic') this.#history = new HistoryProcess(context.cluster.connect);
   }
 
   async run(): Promise<UpgradeReport> {
-    const { released, today, cluster, client } = this.#context;
+    const { released, cluster, client } = this.#context;
     const { cutShort } = cluster;
     await this.#history?.start(released);
     await this.#underLoad(
-      async () => {
-        await this.#failOver();
-        await this.#exchange();
-        await this.#replaceCoordinators(today);
-        await this.#exchange();
-        await this.#replaceMembers(await cluster.backupsFirst(), today);
-        await this.#replaceHistory(today);
-        await this.#replaceMembers(cluster.workers, today);
-        await this.#exchange();
-        await this.#replaceMembers(cluster.workers, released);
-        await this.#replaceHistory(released);
-        await this.#replaceMembers(await cluster.backupsFirst(), released);
-        await this.#replaceCoordinators(released);
-      },
+      (families) => this.#upgradeAndRollBack(families),
       (task) => orderlyFaultsOf(task, cutShort),
     );
     await this.#underLoad(() => this.#killMixed(), faultsOf);
@@ -111,23 +101,64 @@ class Upgrade {
     return { steps: this.#steps, tasks: this.#tasks, cutShort, faults: this.#faults };
   }
 
+  async #upgradeAndRollBack(families: FamilyLoad | undefined): Promise<void> {
+    const { released, today, cluster, programs } = this.#context;
+    const [, releasedProgram] = programs;
+    const forReleasedWorkers = await this.#hold(families, programs);
+    const forCurrentWorkers = await this.#hold(families, programs);
+    await this.#failOver();
+    await this.#exchange();
+    await this.#replaceCoordinators(today);
+    await this.#exchange();
+    await this.#replaceMembers(await cluster.backupsFirst(), today);
+    await this.#replaceHistory(today);
+    await forReleasedWorkers(`families resume on workers of ${released.name}`);
+    await this.#replaceMembers(cluster.workers, today);
+    await forCurrentWorkers(`families resume on ${today.name} workers`);
+    await this.#exchange();
+    // A current client refuses to retry a family under released masters.
+    const forRollback = await this.#hold(families, [releasedProgram]);
+    await this.#replaceMembers(cluster.workers, released);
+    await this.#replaceHistory(released);
+    await this.#replaceMembers(await cluster.backupsFirst(), released);
+    await this.#replaceCoordinators(released);
+    await forRollback('families resume after the rollback');
+  }
+
+  /** Has the released client submit failing and waiting families. Returns a step in which each of `resumers` continues its share. */
+  async #hold(families: FamilyLoad | undefined, resumers: readonly Reeve[]): Promise<(what: string) => Promise<void>> {
+    if (families === undefined) return async () => {};
+    const [, submitter] = this.#context.programs;
+    const resumes = await Promise.all(resumers.map(() => families.hold(submitter)));
+    return (what) =>
+      this.#step(what, async () => {
+        await Promise.all(resumes.map((resume, at) => resume(resumers[at] as Reeve)));
+      });
+  }
+
   /** Runs `act` under load, waits for all tasks, and checks each one. */
-  async #underLoad(act: () => Promise<void>, judge: (task: Finished) => readonly string[]): Promise<void> {
+  async #underLoad(
+    act: (families: FamilyLoad | undefined) => Promise<void>,
+    judge: (task: Finished) => readonly string[],
+  ): Promise<void> {
     const { programs, client, reader, cluster, features } = this.#context;
     const load = new Load({
       programs,
       directory: this.#directory,
       random: seededRandom(TEST_SEED + this.#tasks.length),
     });
-    const durable = features === 'durable' ? new DurableLoad({ programs, directory: this.#directory }) : undefined;
+    const shared = { programs, directory: this.#directory };
+    const durable = features === 'basic' ? undefined : new DurableLoad(shared);
+    const families = features === 'families' ? new FamilyLoad(shared) : undefined;
     await sleep(REST_MS);
-    await act();
+    await act(families);
     // The gap of the last step ends with the next finished task, which must not belong to the next load.
     await sleep(REST_MS);
     this.#faults.push(...(await load.stop()));
     const wasInterrupted = (worker: string) => cluster.cutShort.has(worker) || this.#killed.has(worker);
-    this.#faults.push(...((await durable?.finish(reader, wasInterrupted)) ?? []));
-    this.#durableTaskIds.push(...(durable?.taskIds ?? []));
+    const others = [durable, families].filter((other) => other !== undefined);
+    this.#faults.push(...(await Promise.all(others.map((other) => other.finish(reader, wasInterrupted)))).flat());
+    this.#durableTaskIds.push(...others.flatMap(({ taskIds }) => taskIds));
     const { tasks, faults } = await load.finished(client, reader);
     this.#tasks.push(...tasks);
     this.#faults.push(...faults, ...tasks.flatMap(judge));

@@ -32,10 +32,11 @@ export interface TaskGroups {
 /** Maximum number of groups returned. */
 const GROUPS_MAX = 1_000;
 
-/** Indexed by group: its task count, and its oldest and newest rows. */
+/** Indexed by group: its task count, its first and last submission times, and its newest row. */
 interface Tallies {
   readonly tasks: Uint32Array;
-  readonly first: Uint32Array;
+  readonly firstAt: Float64Array;
+  readonly lastAt: Float64Array;
   readonly last: Uint32Array;
   /** The non-empty groups, ordered by their oldest task. */
   readonly found: number[];
@@ -44,9 +45,9 @@ interface Tallies {
 /** Groups and counts the matching tasks by one to three keys. */
 export function groupTasks(rows: IndexRows, filter: IndexFilter, by: readonly GroupKey[]): TaskGroups {
   const { ofCell, size } = assignGroups(rows, rows.cells.among(cellMask(rows, filter)), by);
-  const [tasks, first, last] = [new Uint32Array(size), new Uint32Array(size), new Uint32Array(size)];
-  const tallies: Tallies = { tasks, first, last, found: [] };
-  const groups = { cell: rows.columns.cell, ofCell };
+  const [tasks, last] = [new Uint32Array(size), new Uint32Array(size)];
+  const tallies: Tallies = { tasks, firstAt: new Float64Array(size), lastAt: new Float64Array(size), last, found: [] };
+  const groups = { rows, ofCell };
   for (const block of selectRows(rows, filter).oldestFirst()) countInto(tallies, block, groups);
   return {
     groups: largestGroups(tallies).map((group) => toGroup(rows, { ...tallies, group }, by)),
@@ -55,19 +56,23 @@ export function groupTasks(rows: IndexRows, filter: IndexFilter, by: readonly Gr
 }
 
 function countInto(
-  { tasks, first, last, found }: Tallies,
+  { tasks, firstAt, lastAt, last, found }: Tallies,
   block: Uint32Array,
-  { cell, ofCell }: { readonly cell: Uint32Array; readonly ofCell: Uint32Array },
+  { rows, ofCell }: { readonly rows: IndexRows; readonly ofCell: Uint32Array },
 ): void {
+  const { cell } = rows.columns;
   for (let at = 0; at < block.length; at += 1) {
     const row = block[at] as number;
     const group = ofCell[cell[row] as number] as number;
     const before = tasks[group] as number;
     tasks[group] = before + 1;
+    if (before === 0) found.push(group);
+    // The rows are in the order of their ids, and a child's id has the time of its parent's.
+    const time = rows.submittedAtOf(row);
+    if (before === 0 || time < (firstAt[group] as number)) firstAt[group] = time;
+    if (time < (lastAt[group] as number)) continue;
+    lastAt[group] = time;
     last[group] = row;
-    if (before > 0) continue;
-    first[group] = row;
-    found.push(group);
   }
 }
 
@@ -88,8 +93,8 @@ function toGroup(rows: IndexRows, tallies: Tallies & { readonly group: number },
     ...(Object.fromEntries(values) as Partial<TaskGroup>),
     ...(cause && { error: { code: cause.code, message: cause.message } }),
     tasks: tallies.tasks[group] as number,
-    firstAt: rows.timeOf(tallies.first[group] as number),
-    lastAt: rows.timeOf(last),
+    firstAt: tallies.firstAt[group] as number,
+    lastAt: tallies.lastAt[group] as number,
     latest: rows.idOf(last),
   };
 }

@@ -513,6 +513,11 @@ describe('children in a TaskIndex', () => {
     expect(index.ids(filter)).toEqual(taskIds);
   });
 
+  test('groupTasks() goes by the submission time of a child', () => {
+    const [all] = groupTasks(index.rows, { since: NOW + 1 }, []).groups;
+    expect(all).toMatchObject({ tasks: 2, firstAt: NOW + 5_000, lastAt: NOW + 9_000, latest: child });
+  });
+
   test('get() reports the key and the submission time of a child', () => {
     const { childKey, tags, submittedAt } = index.get(child) ?? {};
     expect([childKey, tags, submittedAt]).toEqual(['a\n=b', { a: 'b' }, NOW + 9_000]);

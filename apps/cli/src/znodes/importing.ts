@@ -5,6 +5,7 @@ import { OPEN_ACL } from '@reeve/wire';
 import type { ConflictChoice } from './conflict-choice.ts';
 import type { ExportedZnode } from './export-format.ts';
 import { inOrder } from './in-order.ts';
+import { readDataLength } from './walk.ts';
 
 /** The planned action for one znode. `conflict` means that it exists, differs, and is left unchanged. */
 export type ImportAction = 'create' | 'overwrite' | 'unchanged' | 'conflict';
@@ -44,7 +45,11 @@ export async function* planImport(options: ImportOptions, znodes: readonly Expor
     const existing = await withRetry(options, path, () => readExisting(options.client, path));
     return { path, znode, existing };
   };
-  const reads = readInSizedBatches(znodes, { read, measure: ({ existing }) => existing?.data?.length ?? 0 });
+  const measure = (exported: ExportedZnode) => {
+    const path = destinationPath(options.root, exported.path);
+    return withRetry(options, path, () => readDataLength(options.client, path));
+  };
+  const reads = readInSizedBatches(znodes, { read, measure });
   const conflictAction = options.conflicts === 'overwrite' ? 'overwrite' : 'conflict';
   for await (const { path, znode, existing } of reads) {
     if (existing === undefined) yield { path, action: 'create', znode };

@@ -1,4 +1,4 @@
-import { codeOf, readInSizedBatches } from '@reeve/base';
+import { codeOf, ignoreCodes, readInSizedBatches } from '@reeve/base';
 import type { Acl, Coordination, Stat, Znode } from '@reeve/client';
 import { childPath } from '@reeve/wire';
 
@@ -56,13 +56,18 @@ async function* walkFrom(client: Coordination, options: WalkOptions, step: Step)
       const child = childPath(path, name);
       return { name, path: child, read: await readOne(client, options, { path: child, level }) };
     },
-    measure: (child) => child.read?.znode?.data?.length ?? 0,
+    measure: async (name) => (options.read === 'stat' ? 0 : await readDataLength(client, childPath(path, name))),
   });
   for await (const child of children) {
     if (child.read === undefined) continue;
     const last = child.name === names.at(-1) ? ('last' as const) : ('inner' as const);
     yield* walkFrom(client, options, { path: child.path, level, lasts: [...lasts, last], read: child.read });
   }
+}
+
+/** Returns 0 for a znode that is missing or not readable. */
+export async function readDataLength(client: Coordination, path: string): Promise<number> {
+  return (await client.exists(path).catch(ignoreCodes('no_auth')))?.dataLength ?? 0;
 }
 
 type Position = Pick<Visited, 'path' | 'level'>;

@@ -77,8 +77,13 @@ export class NoticeController implements Controller {
     this.#latest = (this.#latest ?? this.#load()).then(async () => {
       const names = choose().flatMap((taskId) => [...(this.#due.get(taskId) ?? [])]);
       const { client, layout } = this.#options;
-      while (names.length > 0)
-        await this.#notify(names.splice(0, Math.min(COMPLETIONS_MAX, countTasksPerRead(client, layout.statuses))));
+      while (names.length > 0) {
+        const marks = await this.#read(
+          names.slice(0, Math.min(COMPLETIONS_MAX, countTasksPerRead(client, layout.statuses))),
+        );
+        names.splice(0, marks.length);
+        await this.#notify(marks);
+      }
     });
     return this.#latest;
   }
@@ -112,10 +117,10 @@ export class NoticeController implements Controller {
     }
   }
 
-  async #notify(names: readonly string[]): Promise<void> {
+  async #notify(marks: readonly DueMark[]): Promise<void> {
     const { store } = this.#options;
     const writes: MarkWrite[] = [];
-    for (const mark of await this.#read(names)) {
+    for (const mark of marks) {
       this.#forget(mark.name);
       // The task was retried. Wait for that run, which may already have finished since the read.
       if (mark.spec?.kind === 'found' && mark.status?.kind === 'missing') this.#await(mark.name);
@@ -133,6 +138,7 @@ export class NoticeController implements Controller {
     for (const { name } of stale) this.#await(name);
   }
 
+  /** If the results are larger than expected, only the first markers are returned. */
   async #read(names: readonly string[]): Promise<readonly DueMark[]> {
     const { client, layout } = this.#options;
     const tasks = new TaskStore(client, layout);
@@ -144,8 +150,8 @@ export class NoticeController implements Controller {
     );
     // In this order, an unchanged version of the spec proves that the status belongs to the same run.
     const specs = await tasks.readSpecOutlines(taskIds);
-    const statuses = await tasks.readStatuses(taskIds);
-    return marks.map(({ name, taskId, hash }, at) => {
+    const statuses = await tasks.readFirstStatuses(taskIds);
+    return marks.slice(0, statuses.length).map(({ name, taskId, hash }, at) => {
       const url = urls[at];
       const subscription =
         hash !== undefined && url !== undefined && 'data' in url ? { hash, url: String(url.data) } : undefined;

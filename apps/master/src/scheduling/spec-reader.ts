@@ -55,10 +55,11 @@ export class SpecReader {
     });
   }
 
+  /** Reads specs without their large payloads. */
   async readSpecs(taskIds: readonly TaskId[]): Promise<readonly RecordResult<TaskSpec>[]> {
     const specs = new Map<TaskId, RecordResult<TaskSpec>>(await this.#findUnchanged(taskIds));
     const unread = taskIds.filter((taskId) => !specs.has(taskId));
-    const found = await new TaskStore(this.#client, this.#layout).readSpecs(unread);
+    const found = await new TaskStore(this.#client, this.#layout).readSpecOutlines(unread);
     const isLarge = this.taskBytes >= KEPT_BYTES_MIN;
     for (const [at, taskId] of unread.entries()) {
       specs.set(taskId, found[at] as RecordResult<TaskSpec>);

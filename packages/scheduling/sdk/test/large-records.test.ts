@@ -1,4 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
+import { Client } from '@reeve/client';
 import { readOutlines, readPages, TaskChangesStore, TaskStore } from '@reeve/task-store';
 import { findValue, Layout, type TaskId, toRequirements } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
@@ -80,7 +81,48 @@ test('list() returns large tasks whole, and remove() deletes them', async () => 
   expect((await store.readSpecs(taskIds)).filter(({ kind }) => kind !== 'missing')).toEqual([]);
 });
 
-test('HistoryClient.getOutlines() requests large runs in parts of about 8 MiB, and drops their values', async () => {
+/** Returns a function that sums the data which all clients have received in bulk reads since. */
+function countReadBytes(): () => Promise<number> {
+  const { mock } = jest.spyOn(Client.prototype, 'multiRead');
+  const start = mock.results.length;
+  return async () => {
+    const replies = await Promise.all(
+      mock.results.slice(start).map(({ value }) => value as ReturnType<Client['multiRead']>),
+    );
+    return replies.flat().reduce((sum, result) => sum + ('data' in result ? (result.data?.length ?? 0) : 0), 0);
+  };
+}
+
+test('list() reads a bounded part of large tasks for a short page, and continues in order', async () => {
+  const { stage, taskIds } = await submitLarge();
+  const reeve = await stage.reeve();
+  const sumBytes = countReadBytes();
+  const { tasks, next } = await reeve.list({ limit: 2 });
+  expect(await sumBytes()).toBeLessThan(2 * MIB);
+  const rest = await reeve.list({ before: next });
+  expect([...tasks, ...rest.tasks].map(({ taskId }) => taskId)).toEqual(taskIds.toReversed());
+});
+
+test.each(['before', 'after'])('watch() reads a bounded part of large results written %s it is armed', async (when) => {
+  const { stage, taskIds } = await submitLarge();
+  const finishAll = async () => {
+    for (const taskId of taskIds) await stage.finish([taskId], { result: LARGE });
+  };
+  const reeve = await stage.reeve();
+  if (when === 'before') await finishAll();
+  const sumBytes = countReadBytes();
+  const finished: TaskId[] = [];
+  for await (const change of reeve.watch({ taskIds })) {
+    if (change.kind === 'armed' && when === 'after') await finishAll();
+    if (change.kind !== 'finished') continue;
+    expect(change.status.result).toBe(LARGE);
+    expect((await sumBytes()) - finished.length * LARGE.length).toBeLessThan(6 * MIB);
+    if (finished.push(change.taskId) === taskIds.length) break;
+  }
+  expect(finished).toEqual(taskIds);
+});
+
+test('HistoryClient.getOutlines() requests large runs in parts of at most 8 MiB, and drops their values', async () => {
   const history = new HistoryClient({} as ReconnectingClient, new Layout());
   const counts: number[] = [];
   jest.spyOn(history, 'call').mockImplementation(async (_, body) => {
@@ -90,6 +132,6 @@ test('HistoryClient.getOutlines() requests large runs in parts of about 8 MiB, a
     return { runs: taskIds.map((taskId) => ({ taskId, run: 0, spec: specOf({ work: WORK }), status })) };
   });
   const runs = await history.getOutlines(Array.from({ length: 50 }, (_, at) => idOf(at + 1)));
-  expect([counts, runs.size]).toEqual([[16, 21, 13], 50]);
+  expect([counts, runs.size]).toEqual([[16, 16, 16, 2], 50]);
   expect(JSON.stringify([...runs.values()]).length).toBeLessThan(LARGE.length);
 });

@@ -33,7 +33,7 @@ export * from './primary-store.ts';
 export { readJournal, readJournalZnodes } from './read-journal.ts';
 export { readOutlines, readPages } from './read-pages.ts';
 export { existAll, readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
-export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes, TASKS_PER_FIRST_READ } from './read-sizes.ts';
+export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './read-sizes.ts';
 export { RerunStore } from './rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
 export { SignalAuditStore } from './signal-audit-store.ts';

@@ -6,7 +6,7 @@ const TASKS_PER_READ_MAX = 500;
 /** A shorter list is read atomically, outside the client's window, and does not update the estimate. */
 const TASKS_PER_READ_MIN = 10;
 /** While the size of the records is unknown. */
-export const TASKS_PER_FIRST_READ = 60;
+const TASKS_PER_FIRST_READ = 60;
 
 /** Returns the size of the records that the client has recently read from these folders together, or 0 if it has read none. */
 export function estimateTaskBytes(client: Coordination, ...folders: readonly string[]): number {

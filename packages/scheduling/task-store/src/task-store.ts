@@ -32,6 +32,7 @@ import { findBatched } from './batch-store.ts';
 import { writeMulti } from './multi-write.ts';
 import { readOutlines } from './read-pages.ts';
 import { readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
+import { BYTES_PER_READ } from './read-sizes.ts';
 import { specBytes } from './spec-bytes.ts';
 import { StreamStore } from './stream-store.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -196,6 +197,16 @@ export class TaskStore {
     return (await readAll(this.#client, paths, options)).map((result) =>
       toRecordResult('status', result, decodeStatus),
     );
+  }
+
+  /** Like `readStatuses`, but only for as many of the first tasks as fit into about 1 MiB, and at least one. */
+  async readFirstStatuses(
+    taskIds: readonly TaskId[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<TaskStatus>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.status(taskId));
+    const results = await readAll(this.#client, paths, { ...options, bytesMax: BYTES_PER_READ });
+    return results.map((result) => toRecordResult('status', result, decodeStatus));
   }
 
   /** Reads the retry record of each task. It is missing if there was no earlier attempt. */

@@ -150,13 +150,15 @@ export class ConfigWatcher {
 
   async #readDirtyHeads(): Promise<ReadonlyMap<string, Head | undefined>> {
     if (this.#scopeListDirty) await this.#listScopes();
+    const { client, layout } = this.#options;
     const scopes = [...this.#dirtyScopes];
     this.#dirtyScopes.clear();
     try {
       const heads = new Map<string, Head | undefined>();
+      // A head contains a whole change, so it can have the size of a transaction.
       const reads = readInSizedBatches(scopes, {
         read: (scope) => this.#readHead(scope),
-        measure: ({ bytes }) => bytes,
+        measure: async (scope) => (await client.exists(layout.scope(scope)))?.dataLength ?? 0,
       });
       for await (const { scope, head } of reads) heads.set(scope, head);
       return heads;
@@ -178,13 +180,10 @@ export class ConfigWatcher {
     for (const scope of found ?? []) if (!configState.revisions.has(scope)) this.#dirtyScopes.add(scope);
   }
 
-  /** A head contains a whole change, so it can have the size of a transaction. */
-  async #readHead(
-    scope: string,
-  ): Promise<{ readonly scope: string; readonly head: Head | undefined; readonly bytes: number }> {
+  async #readHead(scope: string): Promise<{ readonly scope: string; readonly head: Head | undefined }> {
     const path = this.#options.layout.scope(scope);
     const found = await this.#armedRead<Znode>(path, (options) => this.#options.client.getData(path, options));
-    return { scope, head: found && decodeHead(path, found.data), bytes: found?.data?.length ?? 0 };
+    return { scope, head: found && decodeHead(path, found.data) };
   }
 
   /** Reads a znode and watches it, even if it does not exist. */

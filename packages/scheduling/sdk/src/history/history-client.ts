@@ -1,4 +1,4 @@
-import { measureJson } from '@reeve/base';
+import { chunk } from '@reeve/base';
 import type { ArchivedRun, HistoryCalls } from '@reeve/task-index';
 import { existAll, type HistoryState, HistoryStore } from '@reeve/task-store';
 import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskErasure, type TaskId, withInput } from '@reeve/tasks';
@@ -8,10 +8,8 @@ import { ReeveError } from '../reeve-error.ts';
 import { QuerySlots } from './query-slots.ts';
 import { sendHistoryCall } from './send-history-call.ts';
 
-/** The most runs per request, and the number in the first, while their size is unknown. */
-const IDS_PER_GET = 100;
-const IDS_PER_FIRST_GET = 16;
-const BYTES_PER_GET = 8 * 1024 * 1024;
+/** The specs and statuses of this many runs have at most 8 MiB, like a page of a list. */
+const IDS_PER_GET = 16;
 /** An erasure is checked this often and this many times. After that it completes in the background. */
 const ERASURE_POLL_MS = 40;
 const ERASURE_POLLS_MAX = 50;
@@ -89,14 +87,10 @@ export class HistoryClient {
     return runs;
   }
 
-  /** Sizes each request from the runs of the previous one. */
   async *#scan(taskIds: readonly TaskId[], options?: HistoryCallOptions): AsyncGenerator<ArchivedRun> {
-    for (let start = 0, count = IDS_PER_FIRST_GET; start < taskIds.length; ) {
-      const found = await this.call('get', { taskIds: taskIds.slice(start, start + count) }, options);
+    for (const some of chunk(taskIds, IDS_PER_GET)) {
+      const found = await this.call('get', { taskIds: some }, options);
       if (found === undefined) return;
-      start += count;
-      const largest = Math.max(1, ...found.runs.map((run) => measureJson(run)));
-      count = Math.min(IDS_PER_GET, Math.ceil(BYTES_PER_GET / largest));
       yield* found.runs;
     }
   }

@@ -5,7 +5,7 @@ import { bucketOf, buckets, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { findLateTasks } from './late-tasks.ts';
 import { MembershipReader } from './membership-reader.ts';
-import { type ReadRecords, readUnread } from './read-unread.ts';
+import { readFirstTasks, readUnread, type WholeRecords } from './read-unread.ts';
 import { type Running, scanAssignments, scanBuckets } from './task-scan.ts';
 
 /** The number of tasks per read. */
@@ -24,13 +24,7 @@ interface Candidates {
 
 interface ToRead extends Candidates {
   readonly request: RequestOptions;
-  readonly keepsRecords?: boolean;
-}
-
-/** Indexed tasks, and the ids of the specs that were read. */
-interface Batch extends ReadRecords {
-  readonly index: TaskIndex;
-  readonly taskIds: readonly TaskId[];
+  readonly records?: WholeRecords;
 }
 
 /** Reads the candidates for a filter into a series of small indexes, so that memory stays bounded. */
@@ -81,14 +75,41 @@ export class MatchingTasks {
     open: Candidates['open'] = new Set(),
   ): Promise<TaskIndex> {
     const { connection } = this.#session;
-    const batch = await connection.run((client, request) => this.readBatch(client, { taskIds, open, request }), {
-      signal,
-    });
-    return batch.index;
+    return await connection.run(
+      async (client, request) => {
+        const running = await this.#readWantedRunning(client, request);
+        return this.#index(client, { taskIds, open, request }, running);
+      },
+      { signal },
+    );
   }
 
-  /** Like `read`, within a running operation. */
-  async readBatch(client: Coordination, { taskIds, open, request, keepsRecords }: ToRead): Promise<Batch> {
+  /** Like `read`, within a running operation, and only for the first tasks, whose whole records it returns too. */
+  async readFirst(
+    client: Coordination,
+    taskIds: readonly TaskId[],
+    request: RequestOptions,
+  ): Promise<{ readonly index: TaskIndex; readonly records: WholeRecords }> {
+    const running = await this.#readWantedRunning(client, request);
+    const records = await readFirstTasks(client, { taskIds, layout: this.#session.layout, request });
+    const index = await this.#index(
+      client,
+      { taskIds: [...records.keys()], open: new Set(), request, records },
+      running,
+    );
+    return { index, records };
+  }
+
+  /** Call it before reading statuses. Otherwise a task that finishes between the two reads would appear to be waiting. */
+  async #readWantedRunning(client: Coordination, request: RequestOptions): Promise<Running> {
+    return this.#wants.open ? await this.readRunning(client, request) : new Map();
+  }
+
+  async #index(
+    client: Coordination,
+    { taskIds, open, request, records }: ToRead,
+    running: Running,
+  ): Promise<TaskIndex> {
     await this.#loadReleases(client, request);
     const { layout } = this.#session;
     const index = new TaskIndex();
@@ -98,15 +119,14 @@ export class MatchingTasks {
       else index.endedSomehow(taskId);
       if (this.#wants.open && this.#needsRetryRecords) index.triedBefore(taskId);
     }
-    const running = this.#wants.open ? await this.readRunning(client, request) : new Map<TaskId, string>();
     const unread = index.takeUnread(taskIds.length);
-    const records = await readUnread(client, { index, unread, layout, request, keepsRecords });
+    await readUnread(client, { index, unread, layout, request, records });
     for (const taskId of taskIds) {
       const workerId = running.get(taskId);
       if (workerId !== undefined && index.stateOf(taskId) === 'waiting') index.assigned(taskId, { workerId }, 0);
     }
     for (const [workerId, release] of this.#releases ?? []) index.learnRelease(workerId, release);
-    return { index, taskIds: unread.map(({ taskId }) => taskId), ...records };
+    return index;
   }
 
   /** Preselects the tasks of some buckets by finished state and submit time, without reading them. */

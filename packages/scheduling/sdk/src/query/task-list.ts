@@ -1,12 +1,12 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import type { IndexFilter } from '@reeve/task-index';
-import { countTasksPerRead } from '@reeve/task-store';
+import type { IndexFilter, TaskIndex } from '@reeve/task-index';
 import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { BUCKET_GROUPS, MatchingTasks } from './matching-tasks.ts';
+import type { WholeRecords } from './read-unread.ts';
 import type { TaskFilter, TaskState } from './task-filter.ts';
 
 /** Filters and pagination for `reeve.list()`. */
@@ -69,12 +69,10 @@ export interface PageQuery extends PageOptions {
 
 /** Lists tasks by scanning the buckets, without involving a master. */
 export class TaskLister {
-  readonly #session: ReeveSession;
   readonly #query: PageQuery;
   readonly #matching: MatchingTasks;
 
   constructor(session: ReeveSession, query: PageQuery) {
-    this.#session = session;
     this.#query = query;
     this.#matching = new MatchingTasks(session, query.filter);
   }
@@ -84,14 +82,14 @@ export class TaskLister {
     const limit = checkedLimit(this.#query.limit ?? LIMIT_DEFAULT);
     const taskIds = await this.#newestIds(client, request);
     const tasks: TaskSummary[] = [];
-    const { layout } = this.#session;
     for (let start = 0; start < taskIds.length; ) {
-      const some = taskIds.slice(
-        start,
-        start + Math.min(READ_BATCH, countTasksPerRead(client, layout.tasks, layout.statuses)),
+      const { index, records } = await this.#matching.readFirst(
+        client,
+        taskIds.slice(start, start + READ_BATCH),
+        request,
       );
-      start += some.length;
-      for (const task of await this.#readMatches(client, some, request)) {
+      start += records.size;
+      for (const task of this.#listMatches(index, records)) {
         if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
         tasks.push(task);
       }
@@ -110,26 +108,18 @@ export class TaskLister {
     return newest.take();
   }
 
-  async #readMatches(client: Coordination, taskIds: readonly TaskId[], request: RequestOptions) {
-    const { index, ...read } = await this.#matching.readBatch(client, {
-      taskIds,
-      open: new Set(),
-      request,
-      keepsRecords: true,
-    });
+  #listMatches(index: TaskIndex, records: WholeRecords): readonly TaskSummary[] {
     const matches = new Set(index.ids(this.#query.filter));
-    return taskIds.flatMap((taskId): readonly TaskSummary[] => {
+    return [...records].flatMap(([taskId, { spec, status }]): readonly TaskSummary[] => {
       const task = matches.has(taskId) ? index.get(taskId) : undefined;
       if (task === undefined) return [];
-      const at = read.taskIds.indexOf(taskId);
-      const [spec, status] = [read.specs[at], read.statuses[at]];
-      const problem = [spec, status].find((record) => record?.kind === 'unreadable')?.error.message;
+      const problem = [spec, status].find((record) => record.kind === 'unreadable')?.error.message;
       return [
         {
           taskId,
           state: task.state,
-          ...(spec?.kind === 'found' && { spec: spec.value }),
-          ...(status?.kind === 'found' && { status: status.value }),
+          ...(spec.kind === 'found' && { spec: spec.value }),
+          ...(status.kind === 'found' && { status: status.value }),
           ...(task.state === 'running' && task.worker && { workerId: task.worker.workerId }),
           ...(problem !== undefined && { problem }),
         },

@@ -1,14 +1,7 @@
 import { BoundedQueue, deferred } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import {
-  countTasksPerRead,
-  readAll,
-  readBatchAt,
-  StreamStore,
-  TASKS_PER_FIRST_READ,
-  TaskStore,
-} from '@reeve/task-store';
-import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
+import { BYTES_PER_READ, readAll, readBatchAt, StreamStore, TaskStore } from '@reeve/task-store';
+import { findValue, type Layout, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -44,10 +37,12 @@ export interface FeedOptions extends WatchOptions {
 
 type Armed = Extract<TaskChange, { readonly kind: 'armed' }>;
 type Unread = RawChange | ProgressTold | BatchGiven | Armed | Omit<PublishedChange, 'published'>;
+/** The records of as many of the requested tasks as fit into one read. A task without a readable one has `undefined`. */
+type Page<T> = ReadonlyMap<TaskId, T | undefined>;
 
 /** The maximum number of changes buffered for the caller. */
 const UNREAD_MAX = 100_000;
-/** The number of changes whose statuses are read in one request. */
+/** The most changes whose records are read together. */
 const BATCH_MAX = 500;
 
 /** Streams task changes in commit order, across sessions. */
@@ -62,8 +57,6 @@ export class ChangeFeed {
   readonly #progress: ProgressReader | undefined;
   readonly #unread = new BoundedQueue<Unread>(UNREAD_MAX);
   /** The pending calls of `flush`, each with the number of changes that precede it. */
-  /** The most changes per batch that need a record, which follows the size of recent results. */
-  #readsMax = TASKS_PER_FIRST_READ;
   readonly #flushes: { readonly after: number; readonly resolve: () => void }[] = [];
   #received = 0;
   #overflow = false;
@@ -85,7 +78,7 @@ export class ChangeFeed {
       for (;;) {
         const armed = await this.#arm(call);
         try {
-          yield* await this.#complete([{ kind: 'armed', at: Date.now() }], call);
+          yield* this.#catchUp({ kind: 'armed', at: Date.now() }, call);
           yield* this.#drain(armed, call);
         } finally {
           await armed.disarm();
@@ -162,7 +155,7 @@ export class ChangeFeed {
       this.#wake = deferred();
       call.check();
       if (this.#overflow) throw overflow();
-      yield* await this.#complete(this.#take(), call);
+      yield* this.#complete(this.#take(), call);
     }
   }
 
@@ -173,33 +166,40 @@ export class ChangeFeed {
 
   #take(): readonly Unread[] {
     const taken: Unread[] = [];
-    let reads = 0;
     for (let change = this.#unread.take(); change !== undefined; change = this.#unread.take()) {
       taken.push(change);
-      if (change.kind === 'finished' || change.kind === 'published') reads += 1;
-      if (taken.length === BATCH_MAX || reads === this.#readsMax) break;
+      if (taken.length === BATCH_MAX) break;
     }
     return taken;
   }
 
   /**
-   * Adds the statuses of finished tasks. Drops the change of a task that has been retried since, which has no status.
+   * Adds the statuses of finished tasks, and the current state to the last `published` change of each task. Drops the change
+   * of a task that has been retried since, which has no status. Holds one page of each kind of record at a time.
    */
-  async #complete(changes: readonly Unread[], call: Call): Promise<readonly (TaskChange | PublishedChange)[]> {
-    const finished = changes.flatMap((change) => (change.kind === 'finished' ? [change.taskId] : []));
-    const statuses = await this.#readStatuses(finished, call);
-    const states = await this.#readPublished(changes, call);
-    const complete: (TaskChange | PublishedChange)[] = [];
-    for (const change of changes) {
-      const status = change.kind === 'finished' ? statuses.get(change.taskId) : undefined;
-      if (change.kind === 'progress_told') complete.push(...(await this.#readProgress(change, call)));
-      else if (change.kind === 'batch_given') complete.push(...(await this.#assignedBy(change, call)));
-      else if (change.kind === 'published') complete.push(...(states.get(change) ?? []));
-      else if (change.kind !== 'finished') complete.push(change);
-      else if (status !== undefined) complete.push({ ...change, status });
-      if (change.kind === 'armed') complete.push(...(await this.#catchUp(change, call)));
+  async *#complete(changes: readonly Unread[], call: Call): AsyncGenerator<TaskChange | PublishedChange> {
+    const lastWrites = new Map(
+      changes.flatMap((one) => (one.kind === 'published' ? [[one.taskId, one] as const] : [])),
+    );
+    const kept = changes.filter((change) => change.kind !== 'published' || lastWrites.get(change.taskId) === change);
+    const listTasks = (kind: 'finished' | 'published', from: number) =>
+      kept.slice(from).flatMap((change) => (change.kind === kind ? [change.taskId] : []));
+    let statuses: Page<TaskStatus> = new Map();
+    let states: Page<PublishedChange['published']> = new Map();
+    for (const [at, change] of kept.entries()) {
+      if (change.kind === 'finished') {
+        if (!statuses.has(change.taskId)) statuses = await this.#readStatuses(listTasks('finished', at), call);
+        const status = statuses.get(change.taskId);
+        if (status !== undefined) yield { ...change, status };
+      } else if (change.kind === 'published') {
+        if (!states.has(change.taskId)) states = await this.#readStates(listTasks('published', at), call);
+        const published = states.get(change.taskId);
+        if (published !== undefined) yield { ...change, published };
+      } else if (change.kind === 'progress_told') yield* await this.#readProgress(change, call);
+      else if (change.kind === 'batch_given') yield* await this.#assignedBy(change, call);
+      else if (change.kind === 'armed') yield* this.#catchUp(change, call);
+      else yield change;
     }
-    return complete;
   }
 
   async #assignedBy({ path, workerId, at }: BatchGiven, call: Call): Promise<readonly TaskChange[]> {
@@ -215,61 +215,58 @@ export class ChangeFeed {
     return record === undefined || this.#progress === undefined ? [] : this.#progress.changesIn(record, workerId);
   }
 
-  /** Returns the current state of each task, for the last of its `published` changes. */
-  async #readPublished(
-    changes: readonly Unread[],
-    call: Call,
-  ): Promise<ReadonlyMap<Unread, readonly PublishedChange[]>> {
-    const written = changes.filter((change) => change.kind === 'published');
-    if (written.length === 0) return new Map();
-    const last = [...new Map(written.map((change) => [change.taskId, change])).values()];
-    const paths = last.map(({ taskId }) => this.#layout.published(taskId));
-    return this.#connection.repeat(call, async (client) => {
-      const results = await readAll(client, paths, call.request);
-      return new Map(
-        last.map((change, at) => {
-          const published = new StreamStore(this.#layout, change.taskId).toState(results[at]);
-          return [change, published === undefined ? [] : [{ ...change, published }]];
-        }),
-      );
-    });
-  }
-
-  /** Reads the states last, so that a finished task has its final one. */
-  async #catchUp(armed: Armed, call: Call): Promise<readonly (TaskChange | PublishedChange)[]> {
-    const finished = await this.#readAlreadyFinished(armed, call);
-    const taskIds = this.#options.published === true ? [...(this.#taskIds ?? [])] : [];
-    const states = await this.#readPublished(
-      taskIds.map((taskId) => ({ kind: 'published', taskId, at: armed.at })),
-      call,
-    );
-    return [...[...states.values()].flat(), ...finished];
-  }
-
-  /** Reports tasks that finished before the watch was set, for which no event will arrive. */
-  async #readAlreadyFinished({ at }: Armed, call: Call): Promise<readonly TaskChange[]> {
-    const open = [...(this.#taskIds ?? [])].filter((taskId) => !this.#finished.has(taskId));
-    const statuses = await this.#readStatuses(open, call);
-    // Skip tasks whose event arrived during the read. That event reports them, in order.
-    const ended = [...statuses].filter(([taskId]) => !this.#finished.has(taskId));
-    return ended.map(([taskId, status]) => {
-      this.#finished.add(taskId);
-      return { kind: 'finished', taskId, at, status };
-    });
-  }
-
-  async #readStatuses(taskIds: readonly TaskId[], call: Call): Promise<ReadonlyMap<TaskId, TaskStatus>> {
-    const found = new Map<TaskId, TaskStatus>();
-    if (taskIds.length === 0) return found;
-    const readings = await this.#connection.repeat(call, async (client) => {
-      const statuses = await new TaskStore(client, this.#layout).readStatuses(taskIds, call.request);
-      this.#readsMax = countTasksPerRead(client, this.#layout.statuses);
-      return statuses;
-    });
-    for (const [at, reading] of readings.entries()) {
-      if (reading.kind === 'found') found.set(taskIds[at] as TaskId, reading.value);
+  /**
+   * Reports `armed`, and then the tasks that finished before the watch was set, for which no event will arrive. It reads the
+   * state of a task after its status, so that a finished task has its final one.
+   */
+  async *#catchUp(armed: Armed, call: Call): AsyncGenerator<TaskChange | PublishedChange> {
+    const taskIds = [...(this.#taskIds ?? [])];
+    const open = taskIds.filter((taskId) => !this.#finished.has(taskId));
+    const reported = taskIds.filter((taskId) => this.#finished.has(taskId));
+    let page = await this.#takeAlreadyFinished(open, armed, call);
+    yield armed;
+    yield* this.#readCurrentStates(reported, armed, call);
+    for (; page.taskIds.length > 0; page = await this.#takeAlreadyFinished(open, armed, call)) {
+      yield* this.#readCurrentStates(page.taskIds, armed, call);
+      yield* page.finished;
     }
-    return found;
+  }
+
+  /** Removes one page of tasks from `open`, and returns them with the changes of those that have finished. */
+  async #takeAlreadyFinished(open: TaskId[], { at }: Armed, call: Call) {
+    const statuses = await this.#readStatuses(open, call);
+    const finished = [...statuses].flatMap(([taskId, status]): readonly TaskChange[] => {
+      // Skip tasks whose event arrived during the read. That event reports them, in order.
+      if (status === undefined || this.#finished.has(taskId)) return [];
+      this.#finished.add(taskId);
+      return [{ kind: 'finished', taskId, at, status }];
+    });
+    return { taskIds: open.splice(0, statuses.size), finished };
+  }
+
+  #readCurrentStates(taskIds: readonly TaskId[], { at }: Armed, call: Call) {
+    const wanted = this.#options.published === true ? taskIds : [];
+    const changes = wanted.map((taskId): Unread => ({ kind: 'published', taskId, at }));
+    return this.#complete(changes, call);
+  }
+
+  async #readStatuses(taskIds: readonly TaskId[], call: Call): Promise<Page<TaskStatus>> {
+    if (taskIds.length === 0) return new Map();
+    const found = await this.#connection.repeat(call, (client) =>
+      new TaskStore(client, this.#layout).readFirstStatuses(taskIds, call.request),
+    );
+    return new Map(found.map((status, at) => [taskIds[at] as TaskId, findValue(status)]));
+  }
+
+  async #readStates(taskIds: readonly TaskId[], call: Call): Promise<Page<PublishedChange['published']>> {
+    const paths = taskIds.map((taskId) => this.#layout.published(taskId));
+    const options = { ...call.request, bytesMax: BYTES_PER_READ };
+    const results = await this.#connection.repeat(call, (client) => readAll(client, paths, options));
+    return new Map(
+      taskIds
+        .slice(0, results.length)
+        .map((taskId, at) => [taskId, new StreamStore(this.#layout, taskId).toState(results[at])]),
+    );
   }
 }
 

@@ -12,7 +12,7 @@ import type {
 } from '@reeve/scheduler';
 import { SubmitLinger, surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
-import { countSlots, type PathKind, type RecordResult, type WorkerRecord } from '@reeve/tasks';
+import { countSlots, type PathKind, type RecordResult, type UniqueRecord, type WorkerRecord } from '@reeve/tasks';
 import { type BeforeDelete, type Controller, type EventType, isTaskState } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
@@ -97,6 +97,7 @@ export class Scheduler {
   #assigns = 0;
   #reads = 0;
   #uncountedReads = 0;
+  #isLoadingKeys = false;
   #isLoadingWorkers = false;
   #nextPass: NodeJS.Immediate | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -200,6 +201,7 @@ export class Scheduler {
     this.#assign();
     // Specs found in the cache can be assigned immediately.
     if (this.#read()) this.#assign();
+    this.#loadKeys();
     this.#runRepairs();
     this.#runControllers();
     let dueAt = this.#state.dueAt ?? NEVER;
@@ -219,6 +221,19 @@ export class Scheduler {
         this.#uncountedReads -= 1;
       });
     }
+  }
+
+  /** Reads the debounce keys that the last plans have asked for, so that their tasks need not wait for all uncounted ones. */
+  #loadKeys(): void {
+    if (this.#isLoadingKeys) return;
+    const hashes = this.#state.takeUnreadKeys(TASKS_PER_READ);
+    if (hashes.length === 0) return;
+    this.#isLoadingKeys = true;
+    this.#run(async () => {
+      const records = await this.#store.readKeys(hashes);
+      for (const [at, hash] of hashes.entries()) this.#state.learnKey(hash, records[at] as RecordResult<UniqueRecord>);
+      this.#isLoadingKeys = false;
+    });
   }
 
   #assign(): void {

@@ -10,6 +10,7 @@ import {
   type TaskRequirements,
   type TaskSpec,
   toTaskProgress,
+  type UniqueRecord,
   type WorkerRecord,
 } from '@reeve/tasks';
 import { PendingTask, type StoredSpec } from './backlog/pending-task.ts';
@@ -269,6 +270,16 @@ export class SchedulerState implements ClusterStateListener {
     this.#gates.concurrency.learned(view);
     // The resources of its worker may be known now.
     this.#workerLoads.get(view.workerId)?.markChanged();
+  }
+
+  /** Takes the hashes of the debounce keys whose records must be read to learn which uncounted tasks can hold them. */
+  takeUnreadKeys(countMax: number): readonly string[] {
+    return this.#gates.concurrency.takeUnreadKeys(countMax);
+  }
+
+  /** Applies the record of a key from `takeUnreadKeys`. */
+  learnKey(hash: string, record: RecordResult<UniqueRecord>): void {
+    this.#gates.concurrency.learnKey(hash, record);
   }
 
   /** Handles a rejected assignment: the task waits again, at least `until`, unless it has changed meanwhile. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { TaskId, TaskSpec } from '@reeve/tasks';
+import type { TaskId, TaskSpec, UniqueRecord } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -17,12 +17,17 @@ function inherit(extra: Readonly<Record<number, Partial<TaskSpec>>> = {}): FakeT
   return tree;
 }
 
-/** Reads some batches of ten tasks, and returns the tasks that start meanwhile. */
-function readSome(tree: FakeTree, batches: number): readonly TaskId[] {
+/** Reads some batches of ten tasks, and returns the tasks that start meanwhile. `key` is the record of the debounce key. */
+function readSome(tree: FakeTree, batches: number, key?: UniqueRecord): readonly TaskId[] {
   const started: TaskId[] = [];
   for (let batch = 0; batch < batches; batch += 1) {
     for (const task of tree.state.takeUnread(10, Number.POSITIVE_INFINITY))
       tree.state.learnTask(task, tree.recordsOf(task));
+    for (const hash of tree.state.takeUnreadKeys(10))
+      tree.state.learnKey(
+        hash,
+        key ? { kind: 'found', value: key, czxid: 1, ctime: 1, version: 0 } : { kind: 'missing' },
+      );
     for (const { taskId } of tree.state.plan(limits, 10).decisions) {
       started.push(taskId);
       tree.assign(taskId, 'w');
@@ -78,51 +83,80 @@ describe('a new primary with an unread backlog', () => {
 describe('a new primary that has not read the running and retried tasks of other queues', () => {
   const DEBOUNCED = idOf(1_000);
 
-  /** Task 250 is a running task with the debounce key. */
-  function inheritRunning(): FakeTree {
+  const RIVAL = idOf(250);
+  const BACKOFF = { attempts: 1, workersLost: 0, notBefore: 0 };
+
+  /** With `rival`, one of the running tasks has the debounce key. */
+  function inheritRunning(rival?: TaskId): FakeTree {
     const tree = new FakeTree();
     tree.worker('busy', { queues: ['imports'] });
     for (let n = 1; n <= BACKLOG; n += 1) {
-      tree.submit(idOf(n), n === 250 ? debounced('none') : { queue: 'imports' });
+      tree.submit(idOf(n), idOf(n) === rival ? debounced('none') : { queue: 'imports' });
       tree.assign(idOf(n), 'busy');
-      if (n % 2 === 1) tree.retry(idOf(n), 'busy', { attempts: 1, workersLost: 0, notBefore: 0 });
+      if (n % 2 === 1) tree.retry(idOf(n), 'busy', BACKOFF);
     }
     tree.takeOver();
     tree.worker('w');
     return tree;
   }
 
-  test('starts a debounced task that has no predecessor', () => {
-    const tree = inheritRunning();
-    tree.submit(DEBOUNCED, { ...debounced('none'), keys: ['serial:debounce/b'] });
-    expect(readSome(tree, 2)).toEqual([DEBOUNCED]);
-  });
-
-  test.each([['after it was read'], ['before it is read']])(
-    'starts a debounced task once its running predecessor finishes, %s',
-    (when) => {
-      const tree = inheritRunning();
-      tree.submit(DEBOUNCED, debounced(idOf(250)));
-      expect(readSome(tree, 2)).toEqual([]);
-      const uncounted = tree.state.takeUncounted(1);
-      expect(uncounted.map(({ taskId }) => taskId)).toEqual([idOf(250)]);
-      if (when === 'after it was read') for (const task of uncounted) tree.state.learnQueue(task, tree.recordsOf(task));
-      expect(readSome(tree, 1)).toEqual([]);
-      tree.finish(idOf(250), 'busy');
-      expect(readSome(tree, 1)).toEqual([DEBOUNCED]);
-    },
-  );
-
-  test('holds back a debounced task that was retried by hand, because a newer task may be running', () => {
-    const tree = inheritRunning();
-    tree.submit(DEBOUNCED, debounced('none'));
-    for (let batch = 0; batch < 2; batch += 1) {
-      for (const task of tree.state.takeUnread(10, Number.POSITIVE_INFINITY)) {
-        const { spec, ...records } = tree.recordsOf(task);
-        tree.state.learnTask(task, { ...records, ...(spec && { spec: { ...spec, version: 1 } }) });
-      }
+  describe.each<[string, (tree: FakeTree) => void]>([
+    ['is new', () => {}],
+    [
+      'has failed once',
+      (tree) => {
+        tree.assign(DEBOUNCED, 'w');
+        tree.retry(DEBOUNCED, 'w', BACKOFF);
+      },
+    ],
+    [
+      'was handed back',
+      (tree) => {
+        for (const task of tree.state.takeUnread(10, 0)) tree.state.learnTask(task, tree.recordsOf(task));
+        for (const task of tree.state.takeUnread(10, 0)) tree.state.learnTask(task, tree.recordsOf(task));
+        tree.assign(DEBOUNCED, 'w');
+        tree.deleted(tree.layout.assignment('w', DEBOUNCED));
+      },
+    ],
+  ])('and a debounced task that %s', (_, prepare) => {
+    function submit(rival?: TaskId): FakeTree {
+      const tree = inheritRunning(rival);
+      tree.submit(DEBOUNCED, debounced('none'));
+      prepare(tree);
+      return tree;
     }
-    expect(tree.cluster.task(DEBOUNCED)?.pending?.requirements).toBeDefined();
-    expect(readSome(tree, 1)).toEqual([]);
+
+    test.each<[string, UniqueRecord]>([
+      ['no predecessor', { taskId: DEBOUNCED, after: 'none' }],
+      ['only the task itself', { taskId: DEBOUNCED, after: DEBOUNCED }],
+      ['a predecessor that is gone', { taskId: DEBOUNCED, after: idOf(999) }],
+    ])('starts it if its key names %s', (_, key) => {
+      expect(readSome(submit(), 3, key)).toEqual([DEBOUNCED]);
+    });
+
+    test.each<[string, UniqueRecord, 'read' | 'unread']>([
+      ['predecessor', { taskId: DEBOUNCED, after: RIVAL }, 'read'],
+      ['predecessor', { taskId: DEBOUNCED, after: RIVAL }, 'unread'],
+      ['holder', { taskId: RIVAL, after: 'none' }, 'read'],
+    ])('starts it once the running %s of its key has finished (%#)', (_, key, spec) => {
+      const tree = submit(RIVAL);
+      expect(readSome(tree, 3, key)).toEqual([]);
+      const uncounted = tree.state.takeUncounted(1);
+      expect(uncounted.map(({ taskId }) => taskId)).toEqual([RIVAL]);
+      if (spec === 'read') for (const task of uncounted) tree.state.learnQueue(task, tree.recordsOf(task));
+      expect(readSome(tree, 1)).toEqual([]);
+      tree.finish(RIVAL, 'busy');
+      expect(readSome(tree, 1)).toEqual([DEBOUNCED]);
+    });
+
+    test.each<UniqueRecord>([{ taskId: DEBOUNCED }, { taskId: DEBOUNCED, after: 'unknown' }])(
+      'holds it back until all are read if its key is %j',
+      (key) => {
+        const tree = submit();
+        expect(readSome(tree, 3, key)).toEqual([]);
+        tree.count();
+        expect(readSome(tree, 1)).toEqual([DEBOUNCED]);
+      },
+    );
   });
 });

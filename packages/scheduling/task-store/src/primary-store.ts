@@ -11,6 +11,7 @@ import {
   decodeCancellation,
   decodeRetry,
   decodeStatus,
+  decodeUnique,
   decodeWorker,
   encodeAssignment,
   encodeCancellation,
@@ -28,6 +29,7 @@ import {
   type TaskId,
   type TaskSpec,
   type TaskStatus,
+  type UniqueRecord,
   type WorkerRecord,
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
@@ -334,10 +336,10 @@ export class PrimaryStore {
     await this.write({ items: left.map((workerId) => this.#layout.assignmentsOf(workerId)), toParts }, options);
   }
 
-  /** Reads the unread records of waiting tasks in bulk. */
+  /** Reads the unread records of waiting tasks in bulk. Without `bytesMax`, large specs lose their payloads. */
   async readTasks(
     tasks: readonly PendingTask[],
-    { hasSpec, bytesMax = Number.POSITIVE_INFINITY, ...options }: ReadTasksOptions = {},
+    { hasSpec, bytesMax, ...options }: ReadTasksOptions = {},
   ): Promise<readonly TaskRecords[]> {
     // Capture what is unread now, because the tasks may change before the replies arrive.
     const paths: string[] = [];
@@ -347,7 +349,9 @@ export class PrimaryStore {
       if (retryUnread) paths.push(this.#layout.retry(taskId));
       return { spec, retry: retryUnread };
     });
-    const results = await readAll(this.#client, paths, { ...options, bytesMax });
+    const results = await (bytesMax === undefined
+      ? readOutlines(this.#client, paths, options)
+      : readAll(this.#client, paths, { ...options, bytesMax }));
     let at = 0;
     const records = unread.map(({ spec, retry }): TaskRecords => {
       // A task's spec and retry record are read together or not at all.
@@ -361,6 +365,12 @@ export class PrimaryStore {
     const pending = await new SignalStore(this.#client, this.#layout).listPending(taskIds, options);
     const signalsAt = new Map(waiting.map((i, at) => [i, pending[at] ?? []]));
     return records.map((found, i) => ({ ...found, signals: signalsAt.get(i) ?? [] }));
+  }
+
+  /** Reads the records of deduplication keys. */
+  async readKeys(hashes: readonly string[]): Promise<readonly RecordResult<UniqueRecord>[]> {
+    const paths = hashes.map((hash) => this.#layout.unique(hash));
+    return (await readAll(this.#client, paths)).map((result) => toRecordResult('unique', result, decodeUnique));
   }
 
   async readWorkers(

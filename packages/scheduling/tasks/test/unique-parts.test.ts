@@ -96,7 +96,15 @@ describe('the predecessor of a debounced task', () => {
     expect(buildClaimedSpec({ spec, found }).unique?.after ?? 'unknown').toBe(after);
   });
 
-  test('is not recorded by a manual retry, which may pass a newer task', () => {
+  test.each<[string, FoundKey | undefined]>([
+    ['a deleted key', undefined],
+    ['a holder that has run', { ...held, task: 'finished', after: earlier }],
+    ['an unstarted holder that follows it', { ...held, task: 'finished', marks: [holder], after: idOf(3) }],
+  ])('is the task itself for a manual retry after %s', (_, found) => {
+    expect(findRecorded(found, { isRerun: true })).toBe(idOf(3));
+  });
+
+  test('is not recorded by a manual retry that may pass a newer task', () => {
     expect(findRecorded({ ...held, task: 'started', after: 'none' }, { isRerun: true })).toBeUndefined();
   });
 });

@@ -2,6 +2,7 @@ import {
   type Assignment,
   addOrderedKeys,
   findKeepableKeys,
+  isDebounced,
   isTurnedOff,
   NOT_STARTED,
   type RetryRecord,
@@ -87,8 +88,6 @@ export interface StoredSpec {
   readonly requirements?: TaskRequirements;
   /** Its size with its payload. May be absent for a small task. */
   readonly bytes?: number | undefined;
-  /** The version of its znode. */
-  readonly version?: number | undefined;
 }
 
 /** The fields that most waiting tasks do not need. */
@@ -101,7 +100,7 @@ class Details {
   line: Line | undefined = undefined;
   follows: TaskId | undefined = undefined;
   after: TaskId | 'none' | undefined = undefined;
-  isRerun = false;
+  debounceHash: string | undefined = undefined;
   largeBytes = 0;
   headStartMs = 0;
   /** Kept for a retry, which returns out of order and so is compared with many other tasks. */
@@ -153,7 +152,7 @@ export class PendingTask {
     return task.#details;
   }
 
-  learnSpec({ value: spec, czxid, isDue, bytes = 0, version = 0 }: StoredSpec, requirements: TaskRequirements): void {
+  learnSpec({ value: spec, czxid, isDue, bytes = 0 }: StoredSpec, requirements: TaskRequirements): void {
     this.requirements = requirements;
     this.priority = spec.priority;
     if (isDue !== true) this.notBefore = Math.max(this.notBefore, spec.notBefore);
@@ -163,7 +162,7 @@ export class PendingTask {
       const { follows, after, since = spec.submittedAt } = spec.unique;
       PendingTask.#edit(this).follows = follows;
       PendingTask.#edit(this).after = after;
-      PendingTask.#edit(this).isRerun = version > (spec.moved ?? 0);
+      if (isDebounced(spec)) PendingTask.#edit(this).debounceHash = spec.unique.hash;
       PendingTask.#edit(this).headStartMs = Math.max(0, Math.round(spec.submittedAt - since));
     }
     if (isTurnedOff(spec, 'repeat')) PendingTask.#edit(this).isOnceOff = true;
@@ -262,12 +261,9 @@ export class PendingTask {
     return this.#details.after;
   }
 
-  /**
-   * Whether it has held its deduplication key since its submit, so that no other task of that key can have been submitted
-   * or retried since. Its assignment fails otherwise, because it deletes the marker of `unstarted`.
-   */
-  get isFirstHolder(): boolean {
-    return this.unstarted !== undefined && !this.#details.isRerun && !this.retryUnread;
+  /** The hash of its deduplication key, if it is debounced. */
+  get debounceHash(): string | undefined {
+    return this.#details.debounceHash;
   }
 
   /** Its size with its payload; 0 for a small task. */

@@ -1,7 +1,17 @@
-import { findKeyLimit, isSerialKey, type KeyLimits, type TaskId, type TaskRequirements } from '@reeve/tasks';
+import {
+  debounceLimitKey,
+  findKeyLimit,
+  isSerialKey,
+  type KeyLimits,
+  type RecordResult,
+  type TaskId,
+  type TaskRequirements,
+  type UniqueRecord,
+} from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { TaskView } from '../cluster/task-view.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';
+import { DebounceRunners } from './debounce-runners.ts';
 import { type Allowance, type Gate, NONE } from './gate.ts';
 import type { Reservations } from './reservations.ts';
 
@@ -37,6 +47,7 @@ export class ConcurrencyGate implements Gate {
   readonly #unknownWaiting = new Set<TaskView>();
   /** Those of both sets that a debounced task waits for, with its key. They are read first. */
   readonly #awaited = new Map<TaskView, string>();
+  readonly #runners = new DebounceRunners();
   /** The tasks that only wait for the blob store, with their workers. They hold their keys, and no room in their queues. */
   readonly #awaitingStore = new Map<TaskId, string>();
 
@@ -110,12 +121,28 @@ export class ConcurrencyGate implements Gate {
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#room(key, limit - this.#unknowns);
   }
 
-  /** Returns the remaining capacity of a serial key that no unknown task can hold, except `earlier`. */
-  roomOfKeyAfter(key: string, earlier: TaskId | 'none'): number {
-    const view = earlier === 'none' ? undefined : this.#options.findView(earlier);
-    if (view === undefined || !(this.#unknown.has(view) || this.#reading.has(view))) return this.#room(key, 1);
-    this.#awaited.set(view, key);
-    return 0;
+  /** Like `roomOfKey`, but only the unknown tasks that the record of the debounce key names count against it. */
+  roomOfDebounceKey(hash: string): number {
+    const key = debounceLimitKey(hash);
+    const runners = this.#unknowns === 0 ? NONE : this.#runners.find(hash);
+    if (runners === 'any') return 0;
+    for (const taskId of runners) {
+      const view = this.#options.findView(taskId);
+      if (view === undefined || !(this.#unknown.has(view) || this.#reading.has(view))) continue;
+      this.#awaited.set(view, key);
+      return 0;
+    }
+    return this.#room(key, 1);
+  }
+
+  /** Takes the hashes of the debounce keys that tasks wait for. Call `learnKey` for each once its record is read. */
+  takeUnreadKeys(countMax: number): readonly string[] {
+    return this.#runners.takeUnread(countMax);
+  }
+
+  learnKey(hash: string, record: RecordResult<UniqueRecord>): void {
+    this.#runners.learn(hash, record);
+    this.#options.blocked.open(debounceLimitKey(hash));
   }
 
   /** Whether `holder` counts towards a full queue or key that the task needs. */
@@ -199,7 +226,10 @@ export class ConcurrencyGate implements Gate {
       const awaitedKey = this.#awaited.get(view);
       if (this.#awaited.delete(view)) this.#options.blocked.open(awaitedKey as string);
       this.#options.blocked.openAllQueues();
-      if (this.#unknowns === 0) this.#options.blocked.openAllKeys();
+      if (this.#unknowns === 0) {
+        this.#runners.clear();
+        this.#options.blocked.openAllKeys();
+      }
     }
     for (const name of this.#counted.get(view) ?? NONE) {
       const load = (this.#loads.get(name) ?? 1) - 1;

@@ -1,5 +1,5 @@
 import { Heap } from '@reeve/base';
-import { isDebounceLimitKey, isSerialKey, type TaskId } from '@reeve/tasks';
+import { debounceLimitKey, isDebounceLimitKey, isSerialKey, type TaskId } from '@reeve/tasks';
 import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';
@@ -79,14 +79,9 @@ export class SerialGate implements Gate {
     return 0;
   }
 
-  /**
-   * Before a debounced task first starts, only the task that it names can run under its key. Any other unfinished task of the
-   * key has let a later one pass during a backoff, so its worker ends it as replaced without running it.
-   */
-  #findUnheldRoom(task: PendingTask, key: string): number {
-    const { after } = task;
-    const isNamed = after !== undefined && task.isFirstHolder && isDebounceLimitKey(key);
-    return isNamed ? this.#holders.roomOfKeyAfter(key, after) : this.#holders.roomOfKey(key);
+  #findUnheldRoom({ debounceHash }: PendingTask, key: string): number {
+    const isOwnKey = debounceHash !== undefined && key === debounceLimitKey(debounceHash);
+    return isOwnKey ? this.#holders.roomOfDebounceKey(debounceHash) : this.#holders.roomOfKey(key);
   }
 
   /** Only the task that a debounced task names can be ahead of it unseen. `#findUnheldRoom` covers those with a retry record. */

@@ -8,7 +8,7 @@ const ANY_COMMAND: Work = { kind: 'command', argv: [] };
 export class SpecTrimmer {
   readonly #shared = new Map<string, object>();
 
-  trim({ value: spec, czxid, ctime, isDue, requirements: known, bytes, version }: StoredSpec): StoredSpec {
+  trim({ value: spec, czxid, ctime, isDue, requirements: known, bytes }: StoredSpec): StoredSpec {
     const { tags: _tags, trace: _trace, notify: _notify, schedule: _schedule, by: _by, ...kept } = spec;
     const work: Work =
       spec.work.kind === 'handler' ? { kind: 'handler', handler: spec.work.handler, payload: null } : ANY_COMMAND;
@@ -20,15 +20,7 @@ export class SpecTrimmer {
     // Rounded up, so that tasks of similar size share a spec.
     const size = bytes === undefined ? undefined : { bytes: 2 ** Math.ceil(Math.log2(bytes)) };
     if (needsOwnSpec(spec))
-      return {
-        value: { ...kept, ...common },
-        czxid,
-        ctime,
-        requirements,
-        ...size,
-        ...(isDue && { isDue }),
-        ...(version && { version }),
-      };
+      return { value: { ...kept, ...common }, czxid, ctime, requirements, ...size, ...(isDue && { isDue }) };
     return this.#share({ value: { ...kept, ...common, submittedAt: 0, position: 0 }, czxid: 0, requirements, ...size });
   }
 

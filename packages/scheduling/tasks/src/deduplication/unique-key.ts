@@ -64,8 +64,8 @@ export interface UniqueRecord {
   /** The task that has to finish before the holder starts. */
   readonly follows?: TaskId;
   /**
-   * The `after` of a debounced holder. Absent if the holder was submitted by an earlier release or retried manually, in which
-   * case its start says nothing about earlier tasks.
+   * The `after` of a debounced holder. Absent if the holder was submitted by an earlier release, or retried manually while
+   * another task of the key may have been running. Its start then says nothing about the other tasks.
    */
   readonly after?: TaskId | 'none' | 'unknown';
   /** Set if the holder has a deadline, so that submitters read its spec only then. */

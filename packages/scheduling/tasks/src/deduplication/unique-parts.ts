@@ -108,6 +108,15 @@ function findAfter(found: FoundKey | undefined): NonNullable<UniqueRecord['after
   return found.task === 'started' ? found.taskId : 'none';
 }
 
+/**
+ * A manual retry may pass a newer task that has started, and a record can name only one of the two. Without such a task it
+ * names itself, because it may have to clean up even if it is cancelled before it starts.
+ */
+function findRerunAfter(taskId: TaskId, found: FoundKey | undefined): TaskId | undefined {
+  const after = findAfter(found);
+  return after === 'none' || after === taskId ? taskId : undefined;
+}
+
 /** Returns the earlier task of a key that may still run, although it was cancelled. */
 function findPredecessor(found: FoundKey): TaskId | undefined {
   if (found.while === 'waiting') return undefined;
@@ -123,13 +132,14 @@ function buildRecord({ taskId, spec, found, isRerun, storedAt }: Claim): UniqueR
   const since = (isReplacement ? found?.since : undefined) ?? submittedAt;
   const storedSince = isReplacement && found?.since !== undefined ? found.storedSince : 0;
   const follows = found && findPredecessor(found);
+  const after = isRerun === true ? findRerunAfter(taskId, found) : findAfter(found);
   return {
     taskId,
     ...(unique?.while === undefined ? {} : { while: unique.while }),
     ...buildThrottle({ spec, found: isInherited ? found : undefined, storedAt }),
     ...(unique?.ifTaken === undefined ? {} : { since, ...(storedSince !== undefined && { storedSince }) }),
     ...(follows === undefined || follows === taskId ? {} : { follows }),
-    ...(isDebounced(spec) && isRerun !== true && { after: findAfter(found) }),
+    ...(isDebounced(spec) && after !== undefined && { after }),
     ...(hasDeadline(spec) && { hasDeadline: true }),
   };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { CallHistory } from '../src/durable/call-history.ts';
-import { type CallPlace, enterHandler } from '../src/durable/call-place.ts';
-import { PARSED_CHARACTERS_MAX } from '../src/durable/catch-blocks.ts';
+import { PARSED_CHARACTERS_MAX } from '../src/durable/code-lookup/catch-blocks.ts';
+import { type CallPlace, enterHandler } from '../src/durable/code-lookup/index.ts';
 
 type Case = readonly [body: string, expected: readonly CallPlace[]];
 type Run = (step: () => Promise<unknown>, fail: () => Promise<unknown>) => Promise<unknown>;

@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import type { TaskId } from '@reeve/tasks';
 import type { GuardedChild } from '@reeve/tasks/journal';
-import { type CallPlace, captureTrace, findPlace, findSurroundings, type Surroundings } from './call-place.ts';
+import { type CallPlace, captureTrace, findPlace, findSurroundings, type Surroundings } from './code-lookup/index.ts';
 import { toHash } from './order-log.ts';
 
 /** A parent may have tens of thousands of children. Only the first submits keep their stack trace. */

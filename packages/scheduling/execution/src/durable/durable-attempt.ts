@@ -9,7 +9,7 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import type { Call } from './call.ts';
-import { enterHandler } from './call-place.ts';
+import { enterHandler } from './code-lookup/index.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED, isInterrupted, type WaitRequest } from './durable-waits.ts';

@@ -1,4 +1,4 @@
-import { assignsOutside } from './catch-blocks.ts';
+import { assignsOutside } from './code-lookup/index.ts';
 import { leadsToEndedRace } from './race-trace.ts';
 import { WatchedPromise } from './rejections.ts';
 

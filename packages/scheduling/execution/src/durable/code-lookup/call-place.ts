@@ -2,6 +2,8 @@
  * Tells whether a call comes from a `catch` or `finally` block, by looking up its stack in the code that is running. The order
  * of calls cannot: a handler that collects an error, charges and then throws it makes the same calls as one that cleans up.
  */
+
+import { RACE_FRAME_PREFIX } from '../race-trace.ts';
 import {
   listOuterFunctions,
   type Outline,
@@ -9,8 +11,7 @@ import {
   outlineScript,
   PARSED_CHARACTERS_MAX,
 } from './catch-blocks.ts';
-import { RACE_FRAME_PREFIX } from './race-trace.ts';
-import { readScripts, type ScriptSource } from './script-source.ts';
+import { readScripts, type ScriptSource } from './script-texts.ts';
 import { contains, type Range } from './syntax-tree.ts';
 
 /**

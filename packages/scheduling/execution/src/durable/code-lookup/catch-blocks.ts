@@ -1,7 +1,7 @@
 /** Finds the code that handles errors in a script: `catch` and `finally` blocks, and the callbacks that stand for them. */
 import { type AnyNode, type Options, Parser } from 'acorn';
 import { findFailureBranches } from './failure-branches.ts';
-import type { ScriptSource } from './script-source.ts';
+import type { ScriptSource } from './script-texts.ts';
 import { isFunction, listNames, type Range, toMemberName, walk } from './syntax-tree.ts';
 
 interface CatchBlock extends Range {

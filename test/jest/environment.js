@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { constants, createContext } from 'node:vm';
+import vm, { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
 import { installCommonGlobals } from 'jest-util';
@@ -20,6 +20,18 @@ AsyncLocalStorage.prototype.run = function (...args) {
 };
 
 /**
+ * The durable engine looks here for the text of a compiled module. Otherwise it asks the inspector, which first lists every
+ * script that this Jest worker has ever loaded, and can block for longer than a session lasts.
+ */
+const COMPILED_SCRIPTS = Symbol.for('reeve.compiledScripts');
+vm.SourceTextModule = class extends vm.SourceTextModule {
+  constructor(text, options) {
+    super(text, options);
+    options?.context?.[COMPILED_SCRIPTS]?.set(options.identifier, text);
+  }
+};
+
+/**
  * A replacement for `jest-environment-node` with an ordinary global object.
  *
  * Jest's own environment sends every read of a global, such as `Math` or `Map`, through a V8 interceptor and a proxy.
@@ -37,6 +49,7 @@ export default class PlainGlobalEnvironment {
     }
     for (const name of SHARED_CONSTRUCTORS) global[name] = globalThis[name];
     global.global = global;
+    global[COMPILED_SCRIPTS] = new Map();
     global.Symbol.dispose ??= Symbol.dispose;
     global.Symbol.asyncDispose ??= Symbol.asyncDispose;
     installCommonGlobals(global, projectConfig.globals, 'off');

@@ -1,12 +1,14 @@
-import { describe, expect, test } from '@jest/globals';
+import { runInThisContext } from 'node:vm';
+import { describe, expect, jest, test } from '@jest/globals';
 import { CallHistory } from '../src/durable/call-history.ts';
 import { PARSED_CHARACTERS_MAX } from '../src/durable/code-lookup/catch-blocks.ts';
 import { type CallPlace, enterHandler } from '../src/durable/code-lookup/index.ts';
+import { rememberScript } from '../src/durable/code-lookup/script-texts.ts';
 
 type Case = readonly [body: string, expected: readonly CallPlace[]];
 type Run = (step: () => Promise<unknown>, fail: () => Promise<unknown>) => Promise<unknown>;
 
-/** Compiles handlers into one script that has no file. Reading a script through the inspector takes seconds in a Jest worker. */
+/** Compiles handlers into one script that has no file. */
 function compile(cases: readonly Case[], padding = ''): readonly { body: string; expected: Case[1]; run: Run }[] {
   const handlers = cases.map(([body]) => `{\n  async run(step, fail) {\r\n${body}\n  },\n}`);
   const compiled: { run: Run }[] = new Function(`${padding}return [${handlers.join(',\n')}];`)();
@@ -36,12 +38,14 @@ const IN_ANY_SCRIPT: readonly Case[] = [
   ['await fail().catch(async (error) => { await step(); return Promise.reject(error); });', ['clean-up']],
   ['return step().then(() => step(), () => 1).finally(() => step());', ['plain', 'plain', 'clean-up']],
   ['await fail().then(() => fail().then(() => 1),\n async function () { await 0; await step(); },\n);', ['catch']],
-  [`${QUEUE} await queue(() => step());`, ['plain']],
-  [`${QUEUE} try { await fail(); } catch (error) { await queue(() => step()); throw error; }`, ['clean-up']],
+  [`${QUEUE} await queue(async () => { try {} finally { await step(); } });`, ['clean-up']],
   ['// } catch (error) {\nconst text = [`finally {`, /catch {/]; await 0; await step();', ['plain']],
 ];
 
+const QUEUED = `${QUEUE} await queue(() => step()); try {} finally { await queue(() => step()); }`;
+
 const IN_SMALL_SCRIPTS: readonly Case[] = [
+  [QUEUED, ['plain', 'clean-up']],
   [
     'const close = async () => { await step(); await step(); }; return fail().finally(close);',
     ['clean-up', 'clean-up'],
@@ -51,9 +55,25 @@ const IN_SMALL_SCRIPTS: readonly Case[] = [
   ['try {} finally { await new Promise((resolve) => setImmediate(() => resolve(step()))); }', ['clean-up']],
 ];
 
+const UNREAD = [1, 2].flatMap((n) => compile([['try {} finally { await step(); }', ['clean-up']]], `// ${n}\n`));
+
+test('findPlace() opens the inspector once for all scripts, and not for one that a compiler has reported', async () => {
+  const load = jest.spyOn(process, 'getBuiltinModule');
+  const text = '(async (step) => { try {} finally { await step(); } })';
+  rememberScript('compiled.ts', text);
+  expect(await listPlaces(runInThisContext(text, { filename: 'compiled.ts' }))).toEqual(['clean-up']);
+  expect(load).not.toHaveBeenCalled();
+  for (const { run, expected } of UNREAD) expect(await listPlaces(run)).toEqual(expected);
+  expect(load.mock.calls).toEqual([['node:inspector']]);
+  load.mockRestore();
+});
+
 describe.each([
   ['a small script', compile([...IN_ANY_SCRIPT, ...IN_SMALL_SCRIPTS])],
-  ['a bundle', compile(IN_ANY_SCRIPT, `/* ${'é'.repeat(PARSED_CHARACTERS_MAX)} */\n`)],
+  [
+    'a bundle',
+    compile([...IN_ANY_SCRIPT, [QUEUED, ['unknown', 'unknown']]], `/* ${'é'.repeat(PARSED_CHARACTERS_MAX)} */\n`),
+  ],
 ])('findPlace() in %s', (_, cases) => {
   test.each(cases)('places the calls of: $body', async ({ run, expected }) => {
     expect(await listPlaces(run)).toEqual(expected);

@@ -1,5 +1,6 @@
 import Module from 'node:module';
 import { dirname } from 'node:path';
+import { rememberScript } from '@reeve/execution/script-texts';
 import { warnOnce } from '@reeve/sdk/in-handler';
 import type { createJiti as CreateJiti, JitiOptions, JSXOptions, TransformOptions } from 'jiti';
 import { findTsconfig, type Tsconfig } from '../../tsconfig.ts';
@@ -19,7 +20,11 @@ export async function importTypeScript(module: string): Promise<Record<string, u
     interopDefault: false,
     fsCache: false,
     jsx: toJsxOptions(tsconfig),
-    transform: (file) => ({ code: withNamedImports(transformer.transform(file)) }),
+    transform: (file) => {
+      const code = withNamedImports(transformer.transform(file));
+      rememberScript(file.filename ?? '', toScriptText(code, file));
+      return { code };
+    },
     ...(hasAliases && { tsconfigPaths: tsconfig.directory }),
   };
   try {
@@ -30,6 +35,12 @@ export async function importTypeScript(module: string): Promise<Record<string, u
     }
     throw error;
   }
+}
+
+/** The text that jiti evaluates for this code. */
+function toScriptText(code: string, { async }: TransformOptions): string {
+  const parameters = 'exports, require, module, __filename, __dirname, jitiImport, jitiESMResolve';
+  return `(${async ? 'async ' : ''}function (${parameters}) { ${code}\n});`;
 }
 
 /** Turns source files into the code that jiti evaluates, and caches it on disk. */

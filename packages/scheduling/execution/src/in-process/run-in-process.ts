@@ -7,6 +7,7 @@ import {
   StepFailedError,
   type WorkerDefinition,
 } from '@reeve/sdk/handlers';
+import { isDurable } from '@reeve/sdk/in-handler';
 import { abortError } from '../attempt/attempt-result.ts';
 import { type HostedHandler, isThenable } from '../handler/run-handler.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
@@ -50,6 +51,8 @@ export async function runInProcess(
     throw error;
   });
   try {
+    // This can block the event loop, which is harmless as long as the worker has no session.
+    if ([...handlers.values()].some(isDurable)) (await import('../durable/code-lookup/index.ts')).preloadScripts();
     const worker = await startWorker({ ...settings, onAttempt: (attempt) => metrics.count(attempt) }, (events) =>
       createInProcessPool(
         { ...settings, handlers: observed, adjustResult: (result) => signals.adjustResult(result) },

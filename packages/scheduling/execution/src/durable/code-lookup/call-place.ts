@@ -4,15 +4,9 @@
  */
 
 import { RACE_FRAME_PREFIX } from '../race-trace.ts';
-import {
-  listOuterFunctions,
-  type Outline,
-  outlineFunction,
-  outlineScript,
-  PARSED_CHARACTERS_MAX,
-} from './catch-blocks.ts';
-import { readScripts, type ScriptSource } from './script-texts.ts';
-import { contains, type Range } from './syntax-tree.ts';
+import { type Outline, outlineFunction, outlineScript, PARSED_CHARACTERS_MAX } from './catch-blocks.ts';
+import { readScript } from './script-texts.ts';
+import { contains } from './syntax-tree.ts';
 
 /**
  * `clean-up`: in a `finally` block, or in a `catch` block that throws afterwards. `catch`: in another `catch` block, such as
@@ -53,9 +47,7 @@ interface Frame {
 
 interface Script {
   /** Kept only for a large script, whose functions are parsed one by one. */
-  readonly source?: ScriptSource;
-  /** Its outermost functions, once a stack that was cut off has needed them. */
-  functions?: readonly Range[];
+  readonly text?: string;
   /** By the position of the function, or under '' for the whole script. */
   readonly outlines: Map<string, Outline | undefined>;
 }
@@ -66,7 +58,6 @@ const FRAMES_MAX = 40;
 /** Those of `captureTrace`, `CallHistory.begin` and the member of the context. */
 const OWN_FRAMES = 3;
 const SCRIPTS_MAX = 200;
-const KEPT_CHARACTERS_MAX = 64 * 1024 * 1024;
 
 const scripts = new Map<string, Script>();
 let entry: Frame | undefined;
@@ -86,20 +77,25 @@ export function captureTrace(): Error {
   return trace;
 }
 
+/** Reads the scripts of the caller. If a compiler has changed them, this is the inspection that serves all later steps. */
+export function preloadScripts(): void {
+  for (const frame of toFrames(captureTrace()).filter(isInScript))
+    readScript(frame.getScriptHash(), frame.getFileName() ?? '');
+}
+
 export function findPlace(trace: Error): CallPlace {
-  const stack = toStack(trace);
-  const { frames, isTruncated } = stack;
-  const places = frames.map((frame, depth) =>
-    findPlaceOfFrame(frame, findOutline(frame, stack), { isCaller: depth === 0 }),
-  );
-  return PLACES.find((place) => places.includes(place)) ?? (frames.length === 0 || isTruncated ? 'unknown' : 'plain');
+  const { frames, isCutOff, isTruncated } = toStack(trace);
+  const places = frames.map((frame, depth) => findPlaceOfFrame(frame, { isCaller: depth === 0 }));
+  // Only the code around a queued callback shows whether it stands in a block, and that of a large script is not parsed.
+  const isPartial = isTruncated || (isCutOff && frames.some((frame) => loadScript(frame).text !== undefined));
+  return PLACES.find((place) => places.includes(place)) ?? (frames.length === 0 || isPartial ? 'unknown' : 'plain');
 }
 
 export function findSurroundings(trace: Error): Surroundings {
   const stack = toStack(trace);
   const list = (kind: 'failureBranches' | 'loops') =>
     stack.frames.flatMap((frame) =>
-      (findOutline(frame, stack)?.[kind] ?? [])
+      (findOutline(frame)?.[kind] ?? [])
         .filter((range) => contains(range, frame.getPosition()))
         .map(({ start }) => `${frame.getScriptHash()} ${start}`),
     );
@@ -115,8 +111,7 @@ function toStack(trace: Error): Stack {
   const end = all.findIndex(isEntry);
   // Until the handler's first `await`, the stack also has the function that `enterHandler` was given.
   const own = all.slice(OWN_FRAMES, end === -1 ? undefined : end - (all[end]?.isAsync() ? 0 : 1));
-  const frames = own.filter((frame) => frame.getLineNumber() !== null && !isInternal(frame));
-  loadScripts(frames);
+  const frames = own.filter(isInScript);
   const isCutOff = end === -1;
   const isSequential = !isCutOff && own.every((frame) => !frame.isAsync() || frames.includes(frame));
   return { frames, isCutOff, isTruncated: isCutOff && all.length >= FRAMES_MAX, isSequential };
@@ -131,10 +126,10 @@ function toFrames(trace: Error): readonly Frame[] {
   return Array.isArray(frames) && typeof frames[0]?.getScriptHash === 'function' ? frames : [];
 }
 
-/** Whether it belongs to Node.js, or is one that Reeve adds to a race. */
-function isInternal(frame: Frame): boolean {
+/** False for a built-in function, a frame of Node.js, and one that Reeve adds to a race. */
+function isInScript(frame: Frame): boolean {
   const file = frame.getFileName() ?? '';
-  return file.startsWith('node:') || file.startsWith(RACE_FRAME_PREFIX);
+  return frame.getLineNumber() !== null && !file.startsWith('node:') && !file.startsWith(RACE_FRAME_PREFIX);
 }
 
 function isEntry(frame: Frame): boolean {
@@ -145,11 +140,8 @@ function isEntry(frame: Frame): boolean {
   );
 }
 
-function findPlaceOfFrame(
-  frame: Frame,
-  outline: Outline | undefined,
-  { isCaller }: { readonly isCaller: boolean },
-): CallPlace {
+function findPlaceOfFrame(frame: Frame, { isCaller }: { readonly isCaller: boolean }): CallPlace {
+  const outline = findOutline(frame);
   if (outline === undefined) return 'unknown';
   const at = frame.getPosition();
   const blocks = outline.blocks.filter((block) => contains(block, at));
@@ -160,21 +152,12 @@ function findPlaceOfFrame(
   return blocks.length > 0 || isAmbiguous ? 'unknown' : 'plain';
 }
 
-function findOutline(frame: Frame, { isCutOff }: Stack): Outline | undefined {
-  const script = scripts.get(frame.getScriptHash()) as Script;
-  const { source, outlines } = script;
-  if (source === undefined) return outlines.get('');
-  const outline = (key: string, findStart: () => number) => {
-    if (!outlines.has(key)) outlines.set(key, outlineFunction(source.text, findStart()));
-    return outlines.get(key);
-  };
+function findOutline(frame: Frame): Outline | undefined {
+  const { text, outlines } = loadScript(frame);
+  if (text === undefined) return outlines.get('');
   const key = `${frame.getEnclosingLineNumber()}:${frame.getEnclosingColumnNumber()}`;
-  if (!isCutOff) return outline(key, () => findFunctionStart(source.text, frame));
-  // The stack lacks the function that has queued this callback. Only the code around it shows whether it stands in a block.
-  script.functions ??= listOuterFunctions(source);
-  const at = frame.getPosition();
-  const outer = script.functions.find((range) => contains(range, at));
-  return outer && outline(String(outer.start), () => outer.start);
+  if (!outlines.has(key)) outlines.set(key, outlineFunction(text, findFunctionStart(text, frame)));
+  return outlines.get(key);
 }
 
 /** V8 reports only the line and column of a function, so this counts lines back from the call. */
@@ -186,17 +169,17 @@ function findFunctionStart(text: string, frame: Frame): number {
 }
 
 /** Reads each script once, also if that fails. */
-function loadScripts(frames: readonly Frame[]): void {
-  if (frames.every((frame) => scripts.has(frame.getScriptHash()))) return;
-  const kept = [...scripts.values()].reduce((sum, { source }) => sum + (source?.text.length ?? 0), 0);
-  if (scripts.size >= SCRIPTS_MAX || kept > KEPT_CHARACTERS_MAX) scripts.clear();
-  const files = frames.map((frame) => [frame.getScriptHash(), frame.getFileName() ?? ''] as const);
-  const missing = new Map(files.filter(([hash]) => !scripts.has(hash)));
-  const sources = readScripts(missing);
-  for (const hash of missing.keys()) scripts.set(hash, toScript(sources.get(hash)));
+function loadScript(frame: Frame): Script {
+  const sha256 = frame.getScriptHash();
+  const script = scripts.get(sha256) ?? toScript(readScript(sha256, frame.getFileName() ?? ''));
+  if (scripts.size > SCRIPTS_MAX) scripts.clear();
+  scripts.set(sha256, script);
+  return script;
 }
 
-function toScript(source: ScriptSource | undefined): Script {
-  if (source !== undefined && source.text.length > PARSED_CHARACTERS_MAX) return { source, outlines: new Map() };
-  return { outlines: new Map([['', source && outlineScript(source)]]) };
+function toScript(text: string | undefined): Script {
+  if (text === undefined) return { outlines: new Map() };
+  return text.length > PARSED_CHARACTERS_MAX
+    ? { text, outlines: new Map() }
+    : { outlines: new Map([['', outlineScript(text)]]) };
 }

@@ -1,7 +1,6 @@
 /** Finds the code that handles errors in a script: `catch` and `finally` blocks, and the callbacks that stand for them. */
 import { type AnyNode, type Options, Parser } from 'acorn';
 import { findFailureBranches } from './failure-branches.ts';
-import type { ScriptSource } from './script-texts.ts';
 import { isFunction, listNames, type Range, toMemberName, walk } from './syntax-tree.ts';
 
 interface CatchBlock extends Range {
@@ -29,13 +28,12 @@ interface Callback {
 
 /** A parse blocks the event loop, and its tree takes thirty times the size of the text. */
 export const PARSED_CHARACTERS_MAX = 512 * 1024;
-/** A scan keeps no tree, but blocks the event loop for up to a second or two per MiB on a busy machine. */
-const SCANNED_CHARACTERS_MAX = 4 * 1024 * 1024;
 const LOOK_BEHIND_CHARACTERS = 16 * 1024;
 const LOOK_BEHIND_CALLS = 5;
 
 const LOOPS = /^(For|While|DoWhile)/;
 
+/** These accept modules, scripts and single functions alike. */
 const OPTIONS: Options = {
   ecmaVersion: 'latest',
   allowAwaitOutsideFunction: true,
@@ -46,36 +44,11 @@ const OPTIONS: Options = {
 };
 
 /** Returns undefined if the script has syntax that the parser does not know. */
-export function outlineScript({ text, isModule }: ScriptSource): Outline | undefined {
+export function outlineScript(text: string): Outline | undefined {
   try {
-    return toOutline(Parser.parse(text, { ...OPTIONS, sourceType: isModule ? 'module' : 'script' }), 0);
+    return toOutline(Parser.parse(text, OPTIONS), 0);
   } catch {
     return undefined;
-  }
-}
-
-/** Lists the outermost functions of a large script that are small enough to outline. Returns none if it cannot be scanned. */
-export function listOuterFunctions({ text, isModule }: ScriptSource): readonly Range[] {
-  if (text.length > SCANNED_CHARACTERS_MAX) return [];
-  const functions: Range[] = [];
-  const { finishNode } = Parser.prototype as unknown as { finishNode(node: AnyNode, type: string): AnyNode };
-  class Scanner extends Parser {
-    finishNode(node: AnyNode, type: string): AnyNode {
-      finishNode.call(this, node, type);
-      if (!isFunction(node)) return node;
-      const { start, end } = node;
-      if (end - start < PARSED_CHARACTERS_MAX) {
-        while ((functions.at(-1)?.start ?? -1) >= start) functions.pop();
-        functions.push({ start, end });
-      }
-      return Object.assign(node, { body: undefined });
-    }
-  }
-  try {
-    Scanner.parse(text, { ...OPTIONS, sourceType: isModule ? 'module' : 'script' });
-    return functions;
-  } catch {
-    return [];
   }
 }
 

@@ -1,10 +1,11 @@
-/** Answers the engine's questions about the handler's code, from stack traces and syntax. Nothing else imports the other files. */
+/** Answers the engine's questions about the handler's code, from stack traces and syntax. The engine imports only this file. */
 export {
   type CallPlace,
   captureTrace,
   enterHandler,
   findPlace,
   findSurroundings,
+  preloadScripts,
   type Surroundings,
 } from './call-place.ts';
 export { assignsOutside } from './catch-blocks.ts';

@@ -384,6 +384,58 @@ describe('a clean-up after an error outside steps', () => {
   });
 });
 
+describe('a queue in a cancelled task', () => {
+  /** Runs one job at a time. Like p-limit, it starts the next one however the last has ended. */
+  function createQueue() {
+    let last: Promise<unknown> = Promise.resolve();
+    return <T>(job: () => Promise<T>): Promise<T> => {
+      const result = last.then(job);
+      last = result.catch(() => {});
+      return result;
+    };
+  }
+
+  async function cancel(flow: Flow) {
+    const { run, effects } = createTask(flow);
+    const { outcome, children } = await run({ cancelAfter: '1m' });
+    return [outcome, ...effects, ...children.map(({ handler }) => handler)];
+  }
+
+  test.each(['all', 'allSettled'] as const)('starts no further job of a batch in Promise.%s()', async (method) => {
+    const flow: Flow = async ({ step, sleep }, act) => {
+      const queue = createQueue();
+      const queueStep = (name: string, run: () => void) => queue(() => step(name, run));
+      const pay = async (name: string) => {
+        await step(`pay ${name}`, act(`pay ${name}`));
+        await sleep(`settle ${name}`, '1h');
+      };
+      try {
+        await queueStep('lock', () => act('lock')());
+        await Promise[method as 'all'](['a', 'b', 'c'].map((name) => queue(() => pay(name))));
+      } finally {
+        await queueStep('unlock', () => act('unlock')());
+      }
+    };
+    expect(await cancel(flow)).toEqual(['cancelled', 'lock', 'pay a', 'unlock']);
+  });
+
+  test('submits no further child, but runs the finally block of each job', async () => {
+    const flow: Flow = async ({ step, sleep, submit }, act) => {
+      const queue = createQueue();
+      const send = async (childKey: string) => {
+        try {
+          await submit('send', null, { childKey });
+          if (childKey === 'b') await sleep('settle', '1h');
+        } finally {
+          await step(`unlock ${childKey}`, act(`unlock ${childKey}`));
+        }
+      };
+      await Promise.allSettled(['a', 'b', 'c'].map((name) => queue(() => send(name))));
+    };
+    expect(await cancel(flow)).toEqual(['cancelled', 'unlock a', 'unlock b', 'unlock c', 'send', 'send']);
+  });
+});
+
 describe('a clean-up that is a child task', () => {
   const book =
     (charge: Flow): Flow =>
@@ -400,16 +452,40 @@ describe('a clean-up that is a child task', () => {
     };
   const inStep: Flow = ({ step }, act) => step('charge', act('charge'));
 
-  test('is submitted as a new task by each run that needs it', async () => {
-    const { run, retry } = createTask(book(inStep), 'charge', 'charge', 'charge');
-    const first = await run();
-    const second = await retry(first);
-    const third = await retry(second);
-    const listIds = (handler: string) =>
-      [first, second, third].flatMap(({ children }) => children.filter((child) => child.handler === handler));
-    expect(['mail', 'release'].map((name) => new Set(listIds(name).map(({ taskId }) => taskId)).size)).toEqual([1, 3]);
-    expect(cleanUpOf(third)).toEqual(['child release']);
-  });
+  /** After its refunds, each run has a replay that sees a new step. */
+  const refundAll: Flow = async (context, act) => {
+    try {
+      for (const name of ['charge', 'ticket', 'ship']) await context.step(name, act(name));
+    } catch (error) {
+      for (const childKey of ['card', 'voucher']) await (await context.submit('refund', null, { childKey })).result();
+      await context.step(`report ${runs}`, () => {});
+      await context.sleep(`pause ${runs}`, '1h');
+      throw error;
+    }
+  };
+  let runs = 0;
+
+  test.each([
+    { failures: ['ticket', 'ticket', 'ticket'], tasks: [2, 2, 2] },
+    { failures: ['ticket', 'ticket', 'ship'], tasks: [2, 2, 4] },
+    { failures: ['ticket', 'ship', 'ship'], tasks: [2, 4, 4] },
+    { failures: ['charge', 'ticket', 'ship'], tasks: [2, 4, 6] },
+  ])(
+    'is a new task only after a step has succeeded: the failures $failures give $tasks tasks',
+    async ({ failures, tasks }) => {
+      const { run, retry } = createTask(refundAll, ...failures);
+      const options = { children: { refund: () => null } };
+      const ids = new Set<string>();
+      const counts: number[] = [];
+      let last: DurableRun | undefined;
+      for (runs = 1; runs <= 3; runs += 1) {
+        last = await (last === undefined ? run(options) : retry(last, options));
+        for (const { taskId } of last.children) ids.add(taskId);
+        counts.push(ids.size);
+      }
+      expect(counts).toEqual(tasks);
+    },
+  );
 
   test('is named', async () => {
     expect(cleanUpOf(await createTask(book(inStep), 'charge').run())).toEqual(['child release']);

@@ -1,7 +1,14 @@
 import { types } from 'node:util';
 import type { TaskId } from '@reeve/tasks';
 import type { GuardedChild } from '@reeve/tasks/journal';
-import { type CallPlace, captureTrace, findPlace, findSurroundings, type Surroundings } from './code-lookup/index.ts';
+import {
+  type CallPlace,
+  captureTrace,
+  findPlace,
+  findQueuedSite,
+  findSurroundings,
+  type Surroundings,
+} from './code-lookup/index.ts';
 import { toHash } from './order-log.ts';
 
 /** A parent may have tens of thousands of children. Only the first submits keep their stack trace. */
@@ -17,6 +24,8 @@ export interface PastCall {
   readonly step: string | undefined;
   /** The key, if the call is a submit. */
   readonly child: string | undefined;
+  /** The function of a step, or the handler of a child. */
+  readonly work: unknown;
   readonly startedAt: number;
   /** The last call whose failure the handler had received by then. */
   readonly lastFailure: PastCall | undefined;
@@ -72,6 +81,9 @@ export class CallHistory {
   readonly #childFailures = new Map<ChildFailure, number>();
   readonly #places = new Map<PastCall, CallPlace>();
   readonly #children: string[] = [];
+  /** The sites of the calls that queues have made before the interruption. */
+  #queuedSites: ReadonlySet<string | undefined> | undefined;
+  #interruptedAt = 0;
   #time = 0;
 
   /** The steps that the handler has called. */
@@ -96,6 +108,24 @@ export class CallHistory {
     return place === 'clean-up' || place === 'catch';
   }
 
+  /** Call it before the handler learns of a cancellation or limit. */
+  markInterruption(): void {
+    this.#interruptedAt = this.#time;
+  }
+
+  /**
+   * Whether a call that follows the interruption is a further job of a batch that began before it. A queue such as p-limit
+   * starts its next job when one rejects. The job's function counts too, because work and clean-up may share a helper.
+   */
+  continuesBatch(call: PastCall): boolean {
+    const site = toQueuedSite(call);
+    if (site === undefined) return false;
+    this.#queuedSites ??= new Set(
+      [...this.#calls].filter(({ startedAt }) => startedAt <= this.#interruptedAt).map(toQueuedSite),
+    );
+    return this.#queuedSites.has(site) && this.findPlace(call) === 'plain';
+  }
+
   /** Whether the handler has called nothing outside `catch` and `finally` blocks since the last failure before `call`. */
   followsFailure({ lastFailure }: PastCall): boolean {
     const failedAt = lastFailure?.endedAt;
@@ -117,12 +147,12 @@ export class CallHistory {
   }
 
   /** A member of the context has to call it directly, because `findPlace` skips a fixed number of frames. */
-  begin({ step, child }: { readonly step?: string; readonly child?: string } = {}): PastCall {
+  begin({ step, child, work }: Partial<Pick<PastCall, 'step' | 'child' | 'work'>> = {}): PastCall {
     this.#time += 1;
     if (child !== undefined) this.#children.push(child);
     const isTraced = step !== undefined || (child !== undefined && this.#children.length <= TRACED_SUBMITS_MAX);
     const trace = isTraced ? captureTrace() : undefined;
-    const call = { step, child, startedAt: this.#time, lastFailure: this.#failures.at(-1), trace };
+    const call = { step, child, work, startedAt: this.#time, lastFailure: this.#failures.at(-1), trace };
     if (isWork(call)) this.#calls.add(call);
     return call;
   }
@@ -234,6 +264,11 @@ export class CallHistory {
 
 function isWork({ step, child }: PastCall): boolean {
   return step !== undefined || child !== undefined;
+}
+
+function toQueuedSite({ trace, work }: PastCall): string | undefined {
+  const site = trace && findQueuedSite(trace);
+  return site && `${site} ${typeof work === 'function' ? Function.prototype.toString.call(work) : String(work)}`;
 }
 
 function toNames(calls: readonly PastCall[]): readonly string[] {

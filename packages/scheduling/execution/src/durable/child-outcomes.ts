@@ -71,13 +71,13 @@ export class ChildOutcomes {
     const count = (this.#counts.get(child.subject) ?? 0) + 1;
     this.#counts.set(child.subject, count);
     const key = `${count} ${child.subject}`;
-    const isGroup = (child.taskIds?.length ?? 0) > 1;
+    const { taskIds } = child;
     const failure = this.#storedBytes === 0 ? undefined : entries.find(toFailureName(key));
     if (failure?.state === 'failed') {
       await order.replay(failure);
       const recorded = failure.value as StoredFailure;
       if (recorded.at !== undefined)
-        this.#replay.repeatedCleanUps?.onChildResult(recorded.at, { mayHaveSucceeded: isGroup });
+        this.#replay.repeatedCleanUps?.onChildResult(recorded.at, { taskIds, hasFailed: true });
       this.#onFailure(failure, child);
       return unwrap(recorded);
     }
@@ -93,7 +93,7 @@ export class ChildOutcomes {
     if (outcome === undefined || turn === undefined) return interruption.hold(call);
     await turn.wait();
     if (outcome.at !== undefined)
-      this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { mayHaveSucceeded: isGroup || !outcome.mayChange });
+      this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: outcome.mayChange === true });
     if (outcome.mayChange === true) this.#onFailure(entries.find(toFailureName(key)), child);
     return unwrap(outcome.stored);
   }

@@ -4,6 +4,7 @@ import { describeKeptSteps, type FinalFailure, findFinalFailure, OPEN_BLOCK_ENTR
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
+import type { SubmittedHandler } from '../handler/child-submitter.ts';
 import { findCurrentAttempt } from '../handler/current-attempt.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
@@ -305,18 +306,21 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
   };
   const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
     step: (name, run, options) => {
-      const past = history.begin({ step: name });
+      const past = history.begin({ step: name, work: run });
       return replay.expose(
         replay.track('work', (call) => steps.run(call, { name, run, options, past })),
         past,
       );
     },
-    submit: (handler, payload, options: { readonly childKey: string } | undefined) => {
-      const past = history.begin({ child: String(options?.childKey) });
-      const send = (given: typeof options) =>
-        replay.track('work', (call) => openChildren().submit(call, { handler, payload, options: given }));
-      const repeated = options && replay.repeatedCleanUps?.submit(past, options, send);
-      return replay.expose(repeated ?? send(options), past);
+    submit: (handler: SubmittedHandler, payload, options: { readonly childKey: string } | undefined) => {
+      const work = typeof handler === 'string' ? handler : handler?.name;
+      const past = history.begin({ child: String(options?.childKey), work });
+      const submit = (call: Call) => {
+        if (!call.isCancellable && history.continuesBatch(past)) return replay.interruption.hold(call);
+        const send = (given: typeof options) => openChildren().submit(call, { handler, payload, options: given });
+        return (options && replay.repeatedCleanUps?.submit(past, options, send)) ?? send(options);
+      };
+      return replay.expose(replay.track('work', submit), past);
     },
     all: (items) => {
       const past = history.begin();

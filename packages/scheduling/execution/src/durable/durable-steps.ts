@@ -88,6 +88,8 @@ export class DurableSteps {
     replay.claim(name);
     const first = this.#open(call, request);
     if (typeof request.options?.undo === 'function') this.#undoable.set(name, request.options);
+    const mayBeQueued = !call.isCancellable && first.state === 'pending' && request.options?.cancellable !== false;
+    if (mayBeQueued && replay.history.continuesBatch(request.past)) return replay.interruption.hold(call);
     const isUnfinishedWork = call.isCancellable && (first.state === 'pending' || isInterrupted(first));
     if (isUnfinishedWork && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall())) return undefined;
     const step = first.state === 'pending' ? this.#toStep(call, request) : undefined;

@@ -7,6 +7,7 @@ import { abortError } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
+import type { CallHistory } from './call-history.ts';
 import { ABORTED, toInterrupted } from './durable-waits.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
@@ -18,6 +19,7 @@ import type { Suspender } from './suspender.ts';
 export interface InterruptedPass {
   readonly journal: Journal;
   readonly entries: JournalEntries;
+  readonly history: CallHistory;
   readonly order: OutcomeOrder;
   readonly suspender: Suspender;
   readonly host: AttemptHost;
@@ -43,7 +45,7 @@ const LIMIT = `${ORDER_PREFIX}of the limit`;
 
 /**
  * Delivers a cancellation to a handler, once, and at the same point of every replay. Each branch first runs up to its first
- * unfinished call and is held there. Then all of these calls reject, and every later step is a clean-up step. A task
+ * unfinished call and is held there. Then all of these calls reject, and later steps are clean-up steps. A task
  * that reaches a limit is interrupted in the same way.
  */
 export class Interruption {
@@ -139,6 +141,7 @@ export class Interruption {
     while (this.#mayCallAgain && (await this.#awaitProgress())) await order.until(isHeld);
     const number = await this.#takeTurn(INTERRUPTION);
     void this.#replay.journal.reportCleanUp?.();
+    this.#replay.history.markInterruption();
     this.#delivered.abort();
     this.#replay.reportLimits();
     this.#replay.abortHandler(this.#reason);

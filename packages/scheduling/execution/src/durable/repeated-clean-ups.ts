@@ -1,19 +1,33 @@
-import type { JournalEntry } from '@reeve/tasks';
-import { type EarlierRuns, isHandlerStep, isInherited } from '@reeve/tasks/journal';
+import type { JournalEntry, TaskId } from '@reeve/tasks';
+import { type EarlierRuns, isHandlerStep, isInherited, ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { CallHistory, PastCall } from './call-history.ts';
 import { isInterrupted } from './durable-waits.ts';
+import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
+import { toHash } from './order-log.ts';
+import type { Suspender } from './suspender.ts';
 
 /** The members of `Replay` that this file uses. */
 interface RetryPass {
   readonly history: CallHistory;
+  readonly journal: Journal;
   readonly entries: JournalEntries;
+  readonly suspender: Suspender;
+  readonly over: { readonly aborted: boolean };
   readonly order: { readonly lastDelivered: number };
   readonly isCleaningUp: boolean;
 }
 
 interface ChildKey {
   readonly childKey: string;
+}
+
+/** The latest decision about a child of a clean-up. */
+interface ChildRecord extends ChildKey {
+  /** The run that has decided, counted from 1. */
+  readonly run: number;
+  /** The number of the last outcome before the submit. */
+  readonly order: number;
 }
 
 /**
@@ -25,6 +39,8 @@ export class RepeatedCleanUps {
   readonly #earlier: EarlierRuns;
   readonly #certain: ReadonlySet<number>;
   readonly #named: ReadonlySet<number>;
+  /** The children that this run has submitted or found as its clean-up. */
+  readonly #children = new Set<TaskId>();
   /** The highest number of an outcome at the time when the handler last received a result of an earlier run. */
   #lastOld: number;
   /** Whether a child has succeeded in this run. */
@@ -55,7 +71,7 @@ export class RepeatedCleanUps {
   #hasEffectSince(since: number, call: PastCall): boolean {
     const { history, entries, isCleaningUp } = this.#pass;
     const { children, submits = 0 } = this.#earlier;
-    const submitted = history.children.filter((key) => !children.includes(key)).length;
+    const submitted = history.children.filter((key) => !children.some((child) => child.key === key)).length;
     // A cancellation may have interrupted a child that this run has retried.
     if (this.#hasChildSucceeded || submitted > (isCleaningUp ? 0 : submits)) return true;
     const hasEffect = (entry: JournalEntry) => {
@@ -78,16 +94,42 @@ export class RepeatedCleanUps {
     return place === 'unknown' ? this.#pass.isCleaningUp : place !== 'plain';
   }
 
-  /** A child that has to run again gets a key, and so an id, of its own. */
-  async submit<T>(call: PastCall, options: ChildKey, send: (options: ChildKey) => Promise<T>): Promise<T> {
-    const { children, count } = this.#earlier;
-    const { childKey } = options;
+  /** Submits a child, under the key that this run has to use for it. */
+  async submit<T extends { readonly taskId: TaskId }>(
+    call: PastCall,
+    options: ChildKey,
+    send: (options: ChildKey) => Promise<T>,
+  ): Promise<T> {
     const isReacting = this.#isReacting;
-    const repeats = isReacting && children.includes(childKey) && this.#pass.history.findPlace(call) === 'clean-up';
-    const child = await send(repeats ? { ...options, childKey: `${childKey} (run ${count + 1})` } : options);
+    const first = this.#earlier.children.find(({ key }) => key === options.childKey);
+    const repeats = isReacting && first !== undefined && this.#pass.history.findPlace(call) === 'clean-up';
+    const child = await send(repeats ? { ...options, childKey: await this.#chooseKey(call, first) } : options);
+    if (repeats) this.#children.add(child.taskId);
     // A replayed submit may get a new number too.
     if (!isReacting) this.#onOldResult();
     return child;
+  }
+
+  /**
+   * A child gets a new key, and so a new id, when a step would get a new idempotency key. The choice is recorded, because
+   * a replay also sees the effects that have followed it.
+   */
+  async #chooseKey(call: PastCall, first: EarlierRuns['children'][number]): Promise<string> {
+    const { entries, journal, suspender, order, over } = this.#pass;
+    const name = `${ORDER_PREFIX}of clean-up ${toHash(first.key)}`;
+    const run = this.#earlier.count + 1;
+    const last = (entries.find(name)?.value as ChildRecord | undefined) ?? {
+      childKey: first.key,
+      run: 1,
+      order: first.order,
+    };
+    if (last.run === run || over.aborted) return last.childKey;
+    const childKey = this.#hasEffectSince(last.order, call) ? `${first.key} (run ${run})` : last.childKey;
+    const value: ChildRecord = { childKey, run, order: order.lastDelivered };
+    await suspender.work(() =>
+      entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),
+    );
+    return childKey;
   }
 
   /** Call it when the handler receives the outcome of a step. */
@@ -96,9 +138,13 @@ export class RepeatedCleanUps {
   }
 
   /** Call it when the handler receives the outcome of a child. */
-  onChildResult(finishedAt: number, { mayHaveSucceeded }: { readonly mayHaveSucceeded: boolean }): void {
+  onChildResult(
+    finishedAt: number,
+    { taskIds = [], hasFailed }: { readonly taskIds: readonly TaskId[] | undefined; readonly hasFailed: boolean },
+  ): void {
+    if (taskIds.length > 0 && taskIds.every((taskId) => this.#children.has(taskId))) return;
     if (finishedAt < this.#earlier.endedAt) this.#onOldResult();
-    else this.#hasChildSucceeded ||= mayHaveSucceeded;
+    else this.#hasChildSucceeded ||= taskIds.length > 1 || !hasFailed;
   }
 
   #onOldResult(): void {

@@ -58,9 +58,9 @@ export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
   readonly lastOrder: number;
   /** The numbers of the outcomes that the retry has discarded. */
   readonly discarded: readonly number[];
-  /** The keys of the children that their clean-ups have submitted. */
-  readonly children: readonly string[];
-  /** The number of other children that preceded the oldest of their clean-up steps. */
+  /** The children that their clean-ups have submitted, each with the `lastOrder` of the first run that did. */
+  readonly children: readonly { readonly key: string; readonly order: number }[];
+  /** The number of other children that preceded the oldest of their clean-ups. */
   readonly submits?: number;
   /** The caught failures that run again if the handler gets no further with them. */
   readonly doubtful: readonly number[];

@@ -69,22 +69,27 @@ function describeEarlierRuns(
   entries: readonly JournalEntry[],
   resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
-  const { doubtful = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
+  const { doubtful = [], cleanUpChildren = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
   const kept = new Set(resumed.map(({ order }) => order));
   const listed = listCleanUp(entries);
   const cleanUp = listed.cleanUp.filter((order) => kept.has(order));
   const suspected = [...listed.suspected, ...guessCleanUp(entries)].filter((order) => kept.has(order));
   const earlier = findEarlierRuns(entries);
-  const children = [...new Set([...(earlier?.children ?? []), ...(findRunEnd(entries)?.cleanUpChildren ?? [])])];
+  const own = entries.filter(({ name }) => parseUndoName(name) === undefined);
+  const orders = own.flatMap(({ order }) => order ?? []);
+  const lastOrder = Math.max(0, ...orders);
+  const inherited = earlier?.children ?? [];
+  const added = cleanUpChildren.filter((key) => !inherited.some((child) => child.key === key));
+  const children = [...inherited, ...added.map((key) => ({ key, order: lastOrder }))];
   const keepsUndo = resumed.some(({ undoable }) => undoable === true);
   const hasUnfinishedRepeat = entries.some(
     (entry) => isHandlerStep(entry) && entry.generation !== undefined && entry.state !== 'succeeded',
   );
   if (cleanUp.length + suspected.length + doubtful.length + children.length === 0 && !keepsUndo && !hasUnfinishedRepeat)
     return [];
-  const inheritsCleanUp = [...cleanUp, ...suspected].some((order) => order <= (earlier?.lastOrder ?? 0));
-  const own = entries.filter(({ name }) => parseUndoName(name) === undefined);
-  const orders = own.flatMap(({ order }) => order ?? []);
+  const inheritsCleanUp =
+    [...cleanUp, ...suspected].some((order) => order <= (earlier?.lastOrder ?? 0)) ||
+    inherited.some(({ key }) => !cleanUpChildren.includes(key));
   const discarded = [...(earlier?.discarded ?? []), ...orders.filter((order) => !kept.has(order))];
   const endedAt = Math.max(...entries.map(({ startedAt, finishedAt = startedAt }) => finishedAt));
   const value: EarlierRuns = {
@@ -92,7 +97,7 @@ function describeEarlierRuns(
     endedAt,
     cleanUp,
     suspected,
-    lastOrder: Math.max(0, ...orders),
+    lastOrder,
     discarded: discarded.slice(-DISCARDED_MAX),
     children: children.slice(-CHILDREN_MAX),
     submits: inheritsCleanUp ? (earlier?.submits ?? 0) : submits,

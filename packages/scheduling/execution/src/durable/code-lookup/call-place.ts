@@ -106,6 +106,17 @@ export function findSurroundings(trace: Error): Surroundings {
   };
 }
 
+/**
+ * Identifies the application's code through which a queue has made the call. Returns undefined if the handler awaits the call
+ * itself. The frames of libraries are left out, because a queue starts its first job in another way than the later ones.
+ */
+export function findQueuedSite(trace: Error): string | undefined {
+  const { frames, isCutOff } = toStack(trace);
+  const own = frames.filter((frame) => !frame.getFileName()?.includes('node_modules'));
+  if (!isCutOff || own.length === 0) return undefined;
+  return own.map((frame) => `${frame.getScriptHash()} ${frame.getPosition()}`).join();
+}
+
 function toStack(trace: Error): Stack {
   const all = toFrames(trace);
   const end = all.findIndex(isEntry);

@@ -4,6 +4,7 @@ export {
   captureTrace,
   enterHandler,
   findPlace,
+  findQueuedSite,
   findSurroundings,
   preloadScripts,
   type Surroundings,

@@ -131,6 +131,13 @@ groups:
           summary: Coordinator {{ $labels.instance }} reports that the replicas differ
           description: Run "reeve coordinator compare", and follow "Repair a member whose data differs" in the runbook.
 
+      - alert: ReeveReplicasDiffered
+        expr: increase(reeve_coordinator_disputes[1h]) > 0 and reeve_coordinator_data_mismatch == 0
+        labels: { severity: warning }
+        annotations:
+          summary: The data of coordinator {{ $labels.instance }} and another member has differed, and agrees again
+          description: Search the log of every member for memory_damaged, and test the memory of that machine.
+
       - alert: ReeveReplicationCorrupted
         expr: increase(reeve_coordinator_invalid_frames[1h]) > 0
         labels: { severity: warning }

@@ -94,6 +94,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   divergence_unwritten: 'Stop this member, and replace its data before you start it again.',
   replica_diverged: REPAIR_MEMBER,
   replicas_disagree: REPAIR_MEMBER,
+  memory_damaged: "Test this machine's memory, and replace the machine if it is faulty",
   member_address_invalid: 'Fix the address with `reconfig`.',
   member_connection_refused: 'If the peer is a member, see `reason`. Otherwise, firewall the port.',
   member_credentials_unusable: FIX_CERTIFICATES,

@@ -20,10 +20,14 @@ export interface QuotaNote {
   readonly excess: QuotaExcess;
 }
 
-/** This member differs from the majority, which the server must remember, or the replicas differ without a majority. */
+/**
+ * `diverged`: this member differs from the majority, which the server must remember. `disputed`: a leader has found that
+ * the replicas differ without a majority. `reloads`: this member is part of that dispute, and loads its files again.
+ */
 export type Difference =
   | { readonly kind: 'diverged'; readonly zxid: number }
-  | { readonly kind: 'disputed'; readonly result: ComparisonResult };
+  | { readonly kind: 'disputed'; readonly result: ComparisonResult }
+  | { readonly kind: 'reloads'; readonly hasDamagedMemory: boolean };
 
 /**
  * What is known about a member's data. `copied`: it is a leader's snapshot. `disputed`: it has differed from another

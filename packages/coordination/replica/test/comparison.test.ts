@@ -83,7 +83,10 @@ describe('the comparison of replicas', () => {
     ensemble.pass(2 * ROUND_MS);
     expect(standing(damaged)).toBe('follower');
     expect(verdicts(ensemble)?.sort()).toEqual(['absent', 'disputed', 'disputed']);
-    expect(ensemble.leader.differences).toMatchObject([{ kind: 'disputed' }]);
+    expect(ensemble.leader.differences).toMatchObject([
+      { kind: 'disputed' },
+      { kind: 'reloads', hasDamagedMemory: false },
+    ]);
     expect([ensemble.leader.restarts, damaged.restarts]).toEqual([1, 1]);
     expect(damaged.replica.status().comparison.isDisputed).toBe(true);
   });

@@ -28,12 +28,17 @@ export function readDivergence(dataDirectory: string): number | undefined {
 /** Logs a difference between the replicas, and stores it if this member is the one that differs. */
 export function reportDifference(difference: Difference, dataDirectory: string, logger: Logger): void {
   if (difference.kind === 'diverged') return recordDivergence(dataDirectory, difference.zxid, logger);
+  if (difference.kind === 'reloads') return difference.hasDamagedMemory ? reportDamagedMemory(logger) : undefined;
   const { zxid, members } = difference.result;
   const digests = Object.fromEntries(members.map(({ id, digest }) => [id, digest]));
   logger.error(
     { event: 'replicas_disagree', zxid: formatZxid(zxid), digests },
     'the data of the members differs, and no majority shows which is right; each loads its files again',
   );
+}
+
+function reportDamagedMemory(logger: Logger): void {
+  logger.error({ event: 'memory_damaged' }, "this member's data has changed in memory without a write");
 }
 
 /** The file keeps a restart from bringing this member's data back into the ensemble. */

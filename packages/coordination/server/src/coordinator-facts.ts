@@ -36,6 +36,8 @@ export interface CoordinatorFacts {
   readonly connections: readonly ConnectionFacts[];
   /** The connections to other members. */
   readonly links: readonly LinkFacts[];
+  /** The number of times that this member's data has differed from another's without a majority for either. */
+  readonly disputes: number;
   /** The number of corrupt or malformed frames from other members. */
   readonly invalidFrames: number;
   /** Log bytes not yet written to disk. */

@@ -108,6 +108,7 @@ class MemberSupervisor {
       machine,
       classifyWrite,
       audit,
+      disputes: { count: 0 },
       restart: () => {
         this.#restarting = this.#restarting.then(() => this.#restart());
       },

@@ -26,6 +26,12 @@ export interface EnsembleIoOptions {
   readonly step: (event: ReplicaEvent) => void;
   /** Restarts the member from disk. */
   readonly restart: () => void;
+  readonly disputes: DisputeCounter;
+}
+
+/** Counts the disputes between replicas in which this member took part. It outlasts the restart that each one causes. */
+export interface DisputeCounter {
+  count: number;
 }
 
 /** High and low watermarks of the log backlog. Above the first, a learner stops reading from its leader. */
@@ -42,6 +48,7 @@ export class EnsembleIo {
   readonly #logger: Logger;
   readonly #step: EnsembleIoOptions['step'];
   readonly #restart: EnsembleIoOptions['restart'];
+  readonly #disputes: DisputeCounter;
   readonly #peers: Peers;
   readonly #lineage: LineageWriter;
   #storage: Storage | undefined;
@@ -52,12 +59,13 @@ export class EnsembleIo {
   /** The messages that passed the framing, but that Zab could not decode. */
   #invalidMessages = 0;
 
-  constructor({ config, dataDirectory, logger, step, restart }: EnsembleIoOptions) {
+  constructor({ config, dataDirectory, logger, step, restart, disputes }: EnsembleIoOptions) {
     this.#config = config;
     this.#dataDirectory = dataDirectory;
     this.#logger = logger;
     this.#step = step;
     this.#restart = restart;
+    this.#disputes = disputes;
     this.#lineage = new LineageWriter(dataDirectory, logger);
     this.#peers = new Peers({
       config,
@@ -86,6 +94,10 @@ export class EnsembleIo {
     return this.#peers.links;
   }
 
+  get disputes(): number {
+    return this.#disputes.count;
+  }
+
   get invalidFrames(): number {
     return this.#peers.invalidFrames + this.#invalidMessages;
   }
@@ -96,6 +108,7 @@ export class EnsembleIo {
    */
   persist({ membership, secret, standing, differences, zab }: Outbox): boolean {
     for (const difference of differences) reportDifference(difference, this.#dataDirectory, this.#logger);
+    if (standing === 'disputed') this.#disputes.count += 1;
     try {
       if (membership !== undefined) this.#reconfigured(membership);
       if (secret !== undefined) replaceSessionSecret(this.#dataDirectory, secret);

@@ -14,6 +14,7 @@ export function ensembleMetrics(zab: ZabStatus, id: MemberId | undefined): Monit
 export function integrityMetrics({
   config,
   status: { zab, comparison },
+  disputes,
   invalidFrames,
 }: CoordinatorFacts): MonitorValue[] {
   if (config.ensemble === undefined) return [];
@@ -22,6 +23,11 @@ export function integrityMetrics({
       'reeve_coordinator_data_mismatch',
       zab.obstacle?.code === 'diverged' || comparison.isDisputed || isDisputed(comparison.result) ? 1 : 0,
       '1 while the data of this member differs from the majority, or is disputed between members without one',
+    ),
+    counter(
+      'reeve_coordinator_disputes',
+      disputes,
+      "Times that its data has differed from another member's without a majority for either",
     ),
     counter('reeve_coordinator_digests', comparison.digests, 'Digests of its data that this member has computed'),
     counter('reeve_coordinator_invalid_frames', invalidFrames, 'Corrupt or malformed frames from other members'),

@@ -224,7 +224,7 @@ function formatDispute({ comparison }: CoordinatorReport): string {
   const { result } = comparison;
   if (result === undefined || !isDisputed(result)) {
     return comparison.isDisputed
-      ? 'Mismatch: its data has differed from that of another member, and no majority has confirmed it\n'
+      ? 'Mismatch: the members do not all have the same data, and no majority shows which is right\n'
       : '';
   }
   const ids = result.members.filter(({ verdict }) => verdict === 'disputed').map(({ id }) => id);

@@ -8,7 +8,7 @@ import type { ClientConnection, ConnectionHost, HeldFrame } from './client-conne
 import type { CoordinatorConfig } from './config.ts';
 import { ConnectThrottle, classifyHandshake } from './connect-throttle.ts';
 import type { TraceMask } from './coordinator-facts.ts';
-import { EnsembleIo } from './ensemble-io.ts';
+import { type DisputeCounter, EnsembleIo } from './ensemble-io.ts';
 import { answer, type WordRequest } from './four-letter-words.ts';
 import type { Ports } from './listener.ts';
 import type { Machine } from './pressure/machine.ts';
@@ -52,6 +52,7 @@ export interface MemberOptions {
   readonly audit: ((note: AuditNote) => void) | undefined;
   /** Restarts the member from disk. */
   readonly restart: () => void;
+  readonly disputes: DisputeCounter;
 }
 
 /**
@@ -93,7 +94,7 @@ export class Member implements LogListener, ConnectionHost {
   #frames = 0;
   #ticking: NodeJS.Timeout | undefined;
 
-  constructor({ config, replica, logger, storageStatistics, machine, audit, restart }: MemberOptions) {
+  constructor({ config, replica, logger, storageStatistics, machine, audit, restart, disputes }: MemberOptions) {
     this.#config = config;
     this.#replica = replica;
     this.#storageStatistics = storageStatistics;
@@ -106,7 +107,7 @@ export class Member implements LogListener, ConnectionHost {
     this.#pressure = new PressureMonitor({ config, machine, replica, logger, step });
     const { dataDirectory, ensemble } = config;
     if (ensemble !== undefined) {
-      this.#ensembleIo = new EnsembleIo({ config: ensemble, dataDirectory, logger, step, restart });
+      this.#ensembleIo = new EnsembleIo({ config: ensemble, dataDirectory, logger, step, restart, disputes });
     }
     const { connectThrottle: throttle } = config;
     if (throttle !== undefined) this.#throttle = new ConnectThrottle(throttle, performance.now(), Math.random);
@@ -236,6 +237,7 @@ export class Member implements LogListener, ConnectionHost {
       status,
       connections,
       links: this.#ensembleIo?.links ?? [],
+      disputes: this.#ensembleIo?.disputes ?? 0,
       invalidFrames: this.#ensembleIo?.invalidFrames ?? 0,
       backlogBytes: this.#storage?.backlogBytes ?? 0,
       pressure: this.#pressure.report(),

@@ -16,6 +16,7 @@ import { type AuditRecord, auditRecord } from './audit-record.ts';
 import { openClientListeners } from './client-listeners.ts';
 import { readDivergence, readStanding } from './comparison-files.ts';
 import type { CoordinatorConfig } from './config.ts';
+import type { DisputeCounter } from './ensemble-io.ts';
 import { readLineage } from './lineage-file.ts';
 import type { Ports } from './listener.ts';
 import { Member } from './member.ts';
@@ -41,6 +42,7 @@ export interface MemberEnvironment {
   readonly audit: ((record: AuditRecord) => void) | undefined;
   /** Restarts the member from disk. */
   readonly restart: () => void;
+  readonly disputes: DisputeCounter;
 }
 
 export interface RunningMember {
@@ -58,7 +60,7 @@ export interface RunningMember {
  */
 export async function runMember(
   config: CoordinatorConfig,
-  { logger, disk, machine, classifyWrite, audit, restart }: MemberEnvironment,
+  { logger, disk, machine, classifyWrite, audit, restart, disputes }: MemberEnvironment,
 ): Promise<RunningMember> {
   const replica = new Replica({
     ...(await replicaOptions(config, logger)),
@@ -75,6 +77,7 @@ export async function runMember(
     machine,
     audit: audit === undefined ? undefined : (note) => audit(auditRecord(note, user)),
     restart,
+    disputes,
   });
   const settings: StorageSettings = {
     ...config,

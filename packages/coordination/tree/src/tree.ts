@@ -143,6 +143,11 @@ export class Tree {
     this.#digest = undefined;
   }
 
+  /** Whether a name or data has changed in memory without a write. It takes about a second per gigabyte. */
+  hasDamagedMemory(): boolean {
+    return !this.#store.matchesChecksum();
+  }
+
   /** Adds a child, which must not exist. */
   create(parent: Znode, path: string, initial: NewZnode): void {
     const id = addChild(this.#store, parent.id, path, initial);

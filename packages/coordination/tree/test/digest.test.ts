@@ -93,6 +93,19 @@ describe('TreeDigest', () => {
     expect(digestOf(copyOf(tree))).not.toBe(digestOf(tree));
   });
 
+  test('tells damaged memory from any sequence of writes', () => {
+    fc.assert(
+      fc.property(steps, (all) => {
+        const bench = new Workbench();
+        for (const what of all) play(bench, what);
+        expect([bench.tree, copyOf(bench.tree)].map((tree) => tree.hasDamagedMemory())).toEqual([false, false]);
+      }),
+    );
+    const tree = withData(Buffer.from('intact'));
+    damageMemory(tree);
+    expect(tree.hasDamagedMemory()).toBe(true);
+  });
+
   test('shows damage to a znode that has been overwritten since', () => {
     const [damaged, intact] = [withData(Buffer.from('intact')), withData(Buffer.from('intact'))];
     damageMemory(damaged);

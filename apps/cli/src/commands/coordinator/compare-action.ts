@@ -30,7 +30,7 @@ const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
   agrees: 'agrees with the other members that were compared',
   differs: 'differs from the majority, and has stopped serving',
   disputed: 'has its own data, which differs from that of another member; there is no majority',
-  absent: 'not compared: it is not serving, is behind, or runs an older version',
+  absent: 'not compared: it has stopped, is down or behind, or runs an older version',
 };
 
 /** `reeve coordinator compare`. */

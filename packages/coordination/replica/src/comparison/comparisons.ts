@@ -128,7 +128,9 @@ export class Comparisons {
     if (isConfirmed) return this.#setStanding('trusted');
     if (this.#standing !== 'trusted') return;
     this.#setStanding('disputed');
-    this.#options.outbox.zab.restart = 'needed';
+    const { outbox, tree } = this.#options;
+    outbox.differences.push({ kind: 'reloads', hasDamagedMemory: tree.hasDamagedMemory() });
+    outbox.zab.restart = 'needed';
   }
 
   /** Makes a leader begin a round as soon as the current one has ended. */

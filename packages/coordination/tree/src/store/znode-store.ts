@@ -116,6 +116,13 @@ export class ZnodeStore {
     return this.#checksum;
   }
 
+  /** Whether every name and all data still are as they were written. It reads the whole store at once. */
+  matchesChecksum(): boolean {
+    let sum = 0;
+    for (let id = ROOT; id < this.base.end; id += 1) if (this.isLive(id)) sum = (sum + this.#hashBlock(id)) | 0;
+    return sum === this.#checksum;
+  }
+
   /** Whether an id below `base.end` is in use. */
   isLive(id: ZnodeId): boolean {
     return this.base.int(id, BASE.address) !== 0;
@@ -389,9 +396,12 @@ export class ZnodeStore {
   }
 
   #addToChecksum(id: ZnodeId, sign: 1 | -1): void {
+    this.#checksum = (this.#checksum + sign * this.#hashBlock(id)) | 0;
+  }
+
+  #hashBlock(id: ZnodeId): number {
     const { view, start, end } = this.nameView(id);
-    const hash = mixBytes(0, view, start, end + Math.max(0, this.dataLength(id)));
-    this.#checksum = (this.#checksum + sign * hash) | 0;
+    return mixBytes(0, view, start, end + Math.max(0, this.dataLength(id)));
   }
 
   #unlink(id: ZnodeId): void {

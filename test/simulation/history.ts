@@ -58,7 +58,7 @@ export interface Call {
   readonly isFresh?: boolean;
   /** The step from which a workflow is retried. */
   readonly fromStep?: string | undefined;
-  /** The clean-up steps of the workflow itself that its retry has reported. */
+  /** The clean-up steps of the task itself that its retry has reported. Undefined if the retry was asked to pass them. */
   readonly cleanUps?: readonly string[];
   /** Whether the handler of the task's parent made the call. */
   readonly isByParent?: boolean;

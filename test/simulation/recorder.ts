@@ -20,6 +20,7 @@ export class Recorder {
     submissions: [],
     signals: [],
     answers: [],
+    listings: [],
     limitChanges: [],
     holdReleases: [],
     readings: [],

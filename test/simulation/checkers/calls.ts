@@ -4,6 +4,8 @@ import { type Run, readJob, type Task } from './task.ts';
 type Finding = [rule: string, message: string];
 
 const position = (moment: Moment | undefined) => moment?.position ?? Number.POSITIVE_INFINITY;
+const REFUSALS: readonly unknown[] = ['task_not_finished', 'task_not_resumable', 'key_taken'];
+
 const isDuring = (call: Call, moment: Moment) =>
   call.start.position < moment.position && moment.position < position(call.end);
 const overlaps = (call: Call, from: Moment | undefined, until: Moment | undefined) =>
@@ -15,6 +17,7 @@ export function* checkCalls(taskId: string, task: Task | undefined, calls: reado
   const findings = [
     ...calls.flatMap((call) => [...checkCall(call, runs, calls)]),
     ...checkStatuses(runs, calls),
+    ...checkRetryCount(runs, calls),
     ...(task === undefined ? [] : checkCauses(task, calls)),
   ];
   for (const [rule, message] of findings) yield { rule, taskId, message };
@@ -54,6 +57,13 @@ function* checkStatuses(runs: readonly Run[], calls: readonly Call[]): Generator
   }
 }
 
+/** Of two retries at once, only one resolves for each run. */
+function* checkRetryCount(runs: readonly Run[], calls: readonly Call[]): Generator<Finding> {
+  const resolved = calls.filter(({ method, end, error }) => method === 'retry' && end && error === undefined).length;
+  const begun = runs.filter(({ isRetry }) => isRetry).length;
+  if (resolved > begun) yield ['retry', `${resolved} calls of retry() resolved, and began ${begun} runs`];
+}
+
 interface RetryFacts {
   readonly runs: readonly Run[];
   /** The number of runs that began during the call. */
@@ -66,7 +76,7 @@ function* checkRetry(call: Call, { runs, begun, rivals }: RetryFacts): Generator
   const expected = call.error === undefined ? 1 : 0;
   // Retention may delete the evidence of a retry whose reply was lost, and a timeout leaves the outcome unknown.
   const isCertain = [undefined, 'task_not_finished', 'key_taken'].includes(call.error);
-  const others = rivals.filter(({ error }) => error !== 'task_not_finished' && error !== 'key_taken').length;
+  const others = rivals.filter(({ error }) => !REFUSALS.includes(error)).length;
   if (begun > (isCertain ? expected : 1) + others || begun < expected) {
     yield ['retry', `one retry() that answered ${call.error ?? 'ok'} began ${begun} runs`];
   }

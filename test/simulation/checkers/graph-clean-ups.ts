@@ -28,10 +28,9 @@ function listRuns({ name }: GraphNode, { stepRuns }: Subject): readonly Run[] {
 function* checkReports(node: GraphNode, subject: Subject): Generator<string> {
   let since = 0;
   for (const call of subject.calls.filter(({ method }) => method === 'retry')) {
-    // `--from` deletes the tasks of its step, also if the call then fails.
-    if (call.fromStep === node.name && call.cleanUps === undefined) return;
-    if (call.cleanUps === undefined) continue;
+    if (call.error !== undefined) continue;
     if (call.isFresh === true || call.fromStep === node.name) since = call.end?.position ?? 0;
+    if (call.cleanUps === undefined) continue;
     const runs = listRuns(node, subject).filter(startsWithin(since, call.end?.position ?? 0));
     const isNamed = call.cleanUps.includes(node.name);
     const hasRun = runs.some((run) => hasBegun(run) && endOf(run) < startOf(call));

@@ -52,6 +52,6 @@ export function isRetriedById(run: Run, { root, stepRetries }: Subject): boolean
 export function isForcedOrLost(run: Run, { root, calls }: Subject): boolean {
   const { outcome } = run.status ?? {};
   const from = startOf(findLatest(root.runs, startOf(run) + 1) as Run);
-  const isForced = calls.some((call) => call.isForced && startsWithin(from, endOf(run))(call));
+  const isForced = calls.some((call) => call.isForced && !call.error && startsWithin(from, endOf(run))(call));
   return outcome === 'lost' || (isForced && outcome !== 'succeeded');
 }

@@ -99,6 +99,9 @@ function* checkReport(call: Call, context: Context): Generator<string> {
     for (const problem of checkProgress(shown, frames, context)) yield `get() showed ${problem}, in: ${text}`;
     return;
   }
+  const isFresh = calls.findLast((one) => one.method === 'retry' && !one.error && startOf(one) < startOf(run))?.isFresh;
+  if (isFresh && !hasStarted(run) && call.steps?.some(({ state }) => state === 'succeeded' || state === 'failed'))
+    yield `get() showed ${text} after a fresh retry that never started`;
   // The steps of such a run have no final states, and a retry by id changes them afterwards.
   if (isForcedOrLost(run, context) || !hasStarted(run)) return;
   if (calls.some((other) => other.method === 'delete' && startsWithin(endOf(run), to)(other))) return;

@@ -49,6 +49,7 @@ test('a repeated write of the same result is no violation', () => {
 test.each<[string, Parameters<typeof findViolations>]>([
   ['journal-fence', [[{ op: 'delete', path: ASSIGNMENT }, record('set_data', 3)]]],
   ['entry-changed', [[record('set_data', 4)]]],
+  ['entry-changed', [[{ op: 'set_data', path: ENTRY, data: { name: 'first', state: 'pending', generation: 1 } }]]],
   ['leftover', [[{ op: 'delete', path: `/reeve/tasks/00/${ID}` }]]],
 ])('the journal checker reports %s', (rule, history) => {
   expect(findViolations(...history)).toContain(rule);

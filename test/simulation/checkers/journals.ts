@@ -47,11 +47,23 @@ export class Journals {
       const entry = data as JournalEntry | undefined;
       if (entry?.state !== undefined) this.#writes.set(taskId, [...this.listWrites(taskId), { entry, commit }]);
       if (op === 'delete') this.#znodes.delete(path);
-      else if (earlier === undefined || earlier.name.startsWith('reeve:') || isRenewed(earlier, entry))
+      else if (
+        earlier === undefined ||
+        earlier.name.startsWith('reeve:') ||
+        (isRenewed(earlier, entry) && this.#isOfEarlierRun(earlier, tasks.get(taskId)))
+      )
         this.#znodes.set(path, entry?.state === 'succeeded' ? entry : undefined);
       else if (toValue(earlier) !== toValue(entry))
         yield { rule: 'entry-changed', taskId, message: `"${earlier.name}" got another result` };
     }
+  }
+
+  /** Whether the run that has recorded this result is over. */
+  #isOfEarlierRun(result: JournalEntry, task: Task | undefined): boolean {
+    const first = this.listWrites(task?.id ?? '').find(
+      ({ entry }) => entry.name === result.name && entry.state === 'succeeded' && toValue(entry) === toValue(result),
+    );
+    return task?.runs.some(({ end }) => end && first && first.commit.position <= end.position) === true;
   }
 
   *findLeftovers(tasks: ReadonlyMap<string, Task>): Generator<Violation> {

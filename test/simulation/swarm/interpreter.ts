@@ -30,6 +30,7 @@ interface Place {
   readonly instruction: Instruction;
   readonly isForked: boolean;
   readonly handles?: SeenError | undefined;
+  readonly isFallback?: boolean | undefined;
   readonly races?: ContextCall['races'];
 }
 
@@ -83,16 +84,12 @@ export class Interpreter {
       case 'race':
         return inner.length === 0 ? undefined : this.#race(place, inner);
       case 'try':
-        return this.#runInOrder(inner.slice(0, 1)).catch(async (error: unknown) => {
-          this.#decide(place, toSeenError(error));
-          await this.#handle(error, inner.slice(1));
-          if (place.instruction.args.rethrows) throw error;
-        });
+        return this.#try(place, inner);
       case 'finally':
         return this.#runInOrder(inner.slice(0, 1)).then(
           () => this.#runInOrder(inner.slice(1)),
           async (error: unknown) => {
-            await this.#handle(error, inner.slice(1));
+            await this.#handle(inner.slice(1), { error, isFallback: false });
             throw error;
           },
         );
@@ -115,8 +112,23 @@ export class Interpreter {
     }
   }
 
-  #handle(error: unknown, places: readonly Place[]): Promise<void> {
-    return this.#runInOrder(places.map((place) => ({ ...place, handles: toSeenError(error) })));
+  /** A worker reads the code of a `catch` block to see whether it throws, so each kind needs a callback of its own. */
+  #try(place: Place, inner: readonly Place[]): Promise<void> {
+    const tried = this.#runInOrder(inner.slice(0, 1));
+    if (place.instruction.args.rethrows)
+      return tried.catch(async (error: unknown) => {
+        this.#decide(place, toSeenError(error));
+        await this.#handle(inner.slice(1), { error, isFallback: false });
+        throw error;
+      });
+    return tried.catch(async (error: unknown) => {
+      this.#decide(place, toSeenError(error));
+      await this.#handle(inner.slice(1), { error, isFallback: place.isFallback ?? true });
+    });
+  }
+
+  #handle(places: readonly Place[], { error, isFallback }: { error: unknown; isFallback: boolean }): Promise<void> {
+    return this.#runInOrder(places.map((place) => ({ ...place, handles: toSeenError(error), isFallback })));
   }
 
   async #work({ name, instruction }: Place): Promise<void> {
@@ -260,7 +272,7 @@ export class Interpreter {
   }
 
   async #call(
-    request: Pick<ContextCall, 'kind' | 'name' | 'instruction' | 'isForked' | 'handles' | 'races' | 'taskIds'>,
+    request: Place & Pick<ContextCall, 'kind' | 'taskIds'>,
     perform: () => Promise<unknown>,
   ): Promise<unknown> {
     const { pass, recorder } = this.#options;

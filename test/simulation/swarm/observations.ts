@@ -46,6 +46,8 @@ export interface ContextCall {
   readonly isCleanUp: boolean;
   /** The error that its `catch` or `finally` block is handling. */
   readonly handles?: SeenError | undefined;
+  /** Whether it stands only in `catch` blocks that do not throw. */
+  readonly isFallback?: boolean | undefined;
   /** Whether no code awaits the call. */
   readonly isForked: boolean;
   /** The races that await the call. If one of them ends first, the call has lost. */
@@ -120,6 +122,12 @@ export interface SentAnswer {
   outcome?: 'accepted' | 'closed';
 }
 
+/** Whether `describe()` has listed a wait as open. */
+export interface WaitListing extends Pick<SentAnswer, 'taskId' | 'wait' | 'start'> {
+  readonly end: Moment;
+  readonly isListed: boolean;
+}
+
 /** A change of a concurrency limit. A pause is the limit 0, and no limit is infinity. */
 export interface LimitChange {
   /** Such as `queue tuned`, `pause default`, `pause free-plain` or `key tuned`. */
@@ -149,6 +157,7 @@ export interface Observations {
   readonly submissions: Submission[];
   readonly signals: SentSignal[];
   readonly answers: SentAnswer[];
+  readonly listings: WaitListing[];
   readonly limitChanges: LimitChange[];
   readonly holdReleases: Pick<LimitChange, 'start' | 'end'>[];
 }

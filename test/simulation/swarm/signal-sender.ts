@@ -50,6 +50,7 @@ export class SignalSender {
     const { process, client } = this.#cluster.find('c1') ?? {};
     if (this.#planned.has(key) || client === undefined) return;
     const payload = this.#planned.add(key).size;
+    if (answers) process?.after(afterMs / 2, () => this.#listWaits(client.reeve, { taskId, wait }));
     process?.after(afterMs, () =>
       answers
         ? this.#answer(client.reeve, { taskId, wait }, answers)
@@ -64,6 +65,21 @@ export class SignalSender {
     for (let isOver = false; !isOver; await sleep(RESEND_MS)) {
       isOver = run?.status !== undefined || journals.hasSucceeded(to.taskId, to.wait);
       await Promise.all(Array.from({ length: count }, () => this.#sendAnswer(reeve, to)));
+      await this.#listWaits(reeve, to);
+    }
+  }
+
+  async #listWaits(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>): Promise<void> {
+    const recorder = this.#recorder;
+    const { taskId, wait } = to;
+    const start = recorder.now();
+    try {
+      const { waits = [] } = await reeve.task(taskId as TaskId).describe();
+      const isListed = waits.some(({ name }) => name === wait);
+      recorder.observations.listings.push({ ...to, start, end: recorder.now(), isListed });
+    } catch (error) {
+      if (codeOf(error) !== 'task_unknown')
+        recorder.report({ rule: 'call-failed', taskId, message: `describe(): ${inspect(error)}` });
     }
   }
 

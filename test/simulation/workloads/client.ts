@@ -4,6 +4,7 @@ import {
   newTaskId,
   type Reeve,
   type RetryOptions,
+  type RetryResult,
   type RetryWorkflowOptions,
   type StepSummary,
   type SubmitHandlerOptions,
@@ -27,6 +28,10 @@ const EXPECTED_ERRORS = new Set([
   // A change by filter has left out the task.
   'not_selected',
 ]);
+
+function toOwnCleanUps(task: TaskHandle, { cleanUps }: Pick<RetryResult, 'cleanUps'>): Pick<Call, 'cleanUps'> {
+  return { cleanUps: cleanUps.flatMap(({ taskId, step }) => (taskId === task.taskId ? step : [])) };
+}
 
 export interface ClientOptions {
   readonly reeve: Reeve;
@@ -83,17 +88,17 @@ export class Client {
       ...(options?.force && { isForced: true }),
       ...(options?.fresh && { isFresh: true }),
     };
-    return this.#record(method, task, (call) => {
+    return this.#record(method, task, async (call) => {
       Object.assign(call, flags);
-      return task[method](options);
+      if (method !== 'retry') return task[method](options);
+      Object.assign(call, toOwnCleanUps(task, await this.reeve.task(task.taskId).retry(options)));
     });
   }
 
   retryWorkflow(task: TaskHandle, options: RetryWorkflowOptions): Promise<Call> {
     return this.#record('retry', task, async (call) => {
       Object.assign(call, { isFresh: options.fresh, fromStep: options.from });
-      const { cleanUps } = await this.reeve.workflows.retry(task.taskId, options);
-      Object.assign(call, { cleanUps: cleanUps.flatMap(({ taskId, step }) => (taskId === task.taskId ? step : [])) });
+      Object.assign(call, toOwnCleanUps(task, await this.reeve.workflows.retry(task.taskId, options)));
     });
   }
 
@@ -125,10 +130,12 @@ export class Client {
       const { outcome = 'succeeded' } = runs.at(-1)?.status ?? {};
       const state = ['failed', 'cancelled', 'lost'] as const;
       // Otherwise the filter would select failed descendants without their root.
-      if (outcome !== 'succeeded')
-        await tasks.retry({ ...filter, state }, { fresh, upTo, includeOnce: true, includeCleanedUp: true });
-      if (ledger.tasks.get(root.taskId)?.runs.length === runs.length)
-        throw new SimulationError('not_selected', 'The filter has not selected the task.');
+      for (const includeCleanedUp of outcome === 'succeeded' ? [] : [false, true]) {
+        await tasks.retry({ ...filter, state }, { fresh, upTo, includeOnce: true, includeCleanedUp });
+        if (ledger.tasks.get(root.taskId)?.runs.length === runs.length) continue;
+        return void Object.assign(call, includeCleanedUp ? {} : { cleanUps: [] });
+      }
+      throw new SimulationError('not_selected', 'The filter has not selected the task.');
     });
   }
 

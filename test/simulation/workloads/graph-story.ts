@@ -129,8 +129,6 @@ async function retry(family: Family, params: Readonly<Record<string, number>>): 
 }
 
 async function retryFailedStep(family: Family): Promise<void> {
-  // A run that was cancelled at once leaves only the tasks that its `fresh` or `from` has discarded.
-  if ((await family.client.finished(family.workflow)).status?.outcome !== 'failed') return;
   const task = await findStepTask(family, 'failed');
   if (task === undefined) return;
   await family.client.call('retry', task);

@@ -26,14 +26,20 @@ export const workflowWaitsStory = story(
       cleanup: { after: 'second', run: 'finished', task: task('cleanup') },
     } as const;
     const workflow = await client.reeve.workflows.submit('waits', { steps }, null);
+    let isCancelled = false;
+    const cancel = async () => {
+      await sleep(cancelMs);
+      isCancelled = true;
+      await client.call('cancel', workflow);
+    };
     const signal = async () => {
       await sleep(signalMs);
       await workflow.sendSignal('go').catch((error: unknown) => {
-        const isStopped = cancelMs > 0 && codeOf(error) === 'wait_closed';
+        const isStopped = isCancelled && codeOf(error) === 'wait_closed';
         if (codeOf(error) !== 'task_finished' && codeOf(error) !== 'task_unknown' && !isStopped) throw error;
       });
     };
-    await Promise.all([signal(), cancelMs > 0 && sleep(cancelMs).then(() => client.call('cancel', workflow))]);
+    await Promise.all([signal(), cancelMs > 0 && cancel()]);
     await client.finished(workflow);
   },
 );

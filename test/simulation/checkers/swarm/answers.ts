@@ -1,6 +1,6 @@
 /* A signal with `wait` is delivered to that wait if and only if the call that sent it resolved. The loser of a race consumes nothing. */
 import { toLoserName } from '../../swarm/interpreter.ts';
-import type { SentAnswer } from '../../swarm/observations.ts';
+import type { SentAnswer, WaitListing } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { positionOf, SLACK_MS, timeOf } from './timing.ts';
@@ -22,6 +22,11 @@ export function* checkAnswers(subject: Subject, evidence: Evidence): Generator<F
     const rivals = answers.filter((other) => other !== answer && other.wait === answer.wait);
     const check = answer.outcome === 'accepted' ? checkAccepted : checkRejected;
     if (answer.outcome !== undefined) yield* check(answer, { subject, evidence, rivals, writes });
+  }
+  for (const listing of evidence.listings.filter(({ taskId }) => taskId === subject.task.id)) {
+    if (listing.start.atMs < subject.from || listing.end.atMs > subject.to) continue;
+    const rivals = answers.filter(({ wait }) => wait === listing.wait);
+    yield* checkListing(listing, { subject, evidence, rivals, writes });
   }
 }
 
@@ -52,19 +57,38 @@ function* checkAccepted({ wait, payload, start }: SentAnswer, context: Context):
     yield fail('after the cancellation');
 }
 
-function* checkRejected({ wait, payload, start, end }: SentAnswer, context: Context): Generator<Finding> {
+function* checkRejected(answer: SentAnswer, context: Context): Generator<Finding> {
+  if (isSurelyOpen(answer, context))
+    yield ['answer', `${answer.payload} was rejected, although wait ${answer.wait} was open`];
+}
+
+function* checkListing(listing: WaitListing, context: Context): Generator<Finding> {
+  const { wait, start, isListed } = listing;
+  const { subject, evidence, rivals, writes } = context;
+  if (!isListed && isSurelyOpen(listing, context)) yield ['open-waits', `describe() left out the open wait ${wait}`];
+  const isAnswered = rivals.some(
+    (one) => one.outcome === 'accepted' && one.start.atMs >= subject.from && positionOf(one.end) < start.position,
+  );
+  const hasEnded = writes.some(
+    ({ entry, commit }) => entry.name === wait && entry.state !== 'pending' && commit.atMs + SLACK_MS < start.atMs,
+  );
+  if (isListed && (isAnswered || (hasEnded && evidence.calm.covers(subject))))
+    yield ['open-waits', `describe() listed the closed wait ${wait}`];
+}
+
+/** Whether the wait was open from the start of a call to its end. */
+function isSurelyOpen({ wait, start, end }: SentAnswer | WaitListing, context: Context): boolean {
   const { subject, evidence, rivals, writes } = context;
   const own = writes.filter(({ entry, commit }) => entry.name === wait && commit.position < positionOf(end));
   const last = own.at(-1);
-  if (last === undefined || last.entry.state !== 'pending' || last.entry.closed) return;
+  if (last === undefined || last.entry.state !== 'pending' || last.entry.closed) return false;
   const mayBeClosed =
     last.commit.position > start.position ||
     (subject.run.isRetry && last.entry.wakeAt !== undefined) ||
     (own[0]?.commit.atMs ?? 0) + toRemainingMs(last.entry) < timeOf(end) + SLACK_MS ||
     findCancellation(subject, evidence).from < timeOf(end) + SLACK_MS ||
     rivals.some((other) => other.outcome !== 'closed' && other.start.position < positionOf(end));
-  if (!mayBeClosed && evidence.calm.covers({ from: subject.from, to: timeOf(end) }))
-    yield ['answer', `${payload} was rejected, although wait ${wait} was open`];
+  return !mayBeClosed && evidence.calm.covers({ from: subject.from, to: timeOf(end) });
 }
 
 function toRemainingMs({ startedAt, wakeAt = Number.POSITIVE_INFINITY }: Subject['journal'][number]['entry']): number {

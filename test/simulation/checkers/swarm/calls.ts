@@ -2,6 +2,7 @@
 import { toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';
+import { mayKeepStepFailure } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import {
   type Caller,
@@ -111,7 +112,8 @@ function* checkStepFailure(
     .filter((one) => one.name === name && one.start.atMs < subject.from && hasFailed(one));
   // A manual retry keeps a failure that the handler has built on. The run in which it occurred has checked it.
   const final = subject.journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= timeOf(end));
-  if (final?.entry.state === 'failed' && final.commit.atMs < subject.from) return;
+  const isKept = final?.entry.state === 'failed' && final.commit.atMs < subject.from;
+  if (isKept && mayKeepStepFailure(name, subject, evidence)) return;
   const { attempts } = toPolicy(subject, instruction);
   const isPermanent = instruction.args.permanent && failures.some(({ outcome }) => outcome === 'failed');
   if (failures.length === 0 || (failures.length + before.length < attempts && !isPermanent))

@@ -17,6 +17,7 @@ export function* checkCompensation(subject: Subject, evidence: Evidence): Genera
   yield* checkUndos(subject, evidence);
   yield* checkUndoOrder(subject);
   yield* checkRetriedSteps(subject, evidence);
+  yield* checkRetryAnswers(subject, evidence);
   yield* checkCleanUpKeys(subject, evidence);
   yield* checkAutomaticRetries(subject, evidence);
   yield* checkCutOffCleanUps(subject);
@@ -37,19 +38,56 @@ function isUndoneIn(run: Subject, name: string): boolean {
   return write?.entry.state === 'succeeded' && write.commit.atMs >= run.from;
 }
 
-/** The handler called the step because of an error, in a run that did not succeed. */
+/** The handler called the step because of an error, in a run that did not succeed. A fallback is no clean-up. */
 function isCleanUpIn(run: Subject, name: string): boolean {
-  const calls = listCalls(run.passes).filter((call) => call.name === name && isWork(call));
-  return run.run.status?.outcome !== 'succeeded' && calls.some((call) => call.isCleanUp || call.handles !== undefined);
+  const cleansUp = ({ calls, error }: Pass) =>
+    calls
+      .filter((call) => call.name === name && isWork(call))
+      .some(
+        ({ isCleanUp, handles, isFallback }) =>
+          isCleanUp || (handles && (!isFallback || isDeepStrictEqual(handles, error))),
+      );
+  return run.run.status?.outcome !== 'succeeded' && run.passes.some(cleansUp);
 }
 
-/** Whether the handler has seen the child's failure, and has ended for a reason that cannot be that failure. */
-export function mayKeepFailure({ passes, run }: Subject, child: Subject): boolean {
-  const { calls = [], error } = passes.at(-1) ?? {};
-  const wait = calls.find((call) => call.error !== undefined && call.taskIds?.includes(child.task.id));
-  if (wait?.error?.code === 'aborted' || isDeepStrictEqual(wait?.error, error)) return false;
-  const isFinal = run.status?.outcome !== 'failed' || error?.code !== 'own';
-  return isFinal && wait !== undefined;
+/** Whether the handler has caught the failure of the call, and continued with a step or a child. */
+function hasContinued(pass: Pass, failed: ContextCall, { submissions }: Evidence): boolean {
+  const fatal = pass.calls.findLast(({ error }) => error !== undefined && isDeepStrictEqual(error, pass.error));
+  const later = [
+    ...pass.calls.filter(({ kind }) => kind === 'step'),
+    ...submissions.filter((one) => one.pass === pass),
+  ];
+  return failed !== fatal && later.some(({ start }) => start.position > failed.start.position);
+}
+
+/** Whether a manual retry may keep the failure of a step from an earlier run. */
+export function mayKeepStepFailure(name: string, subject: Subject, evidence: Evidence): boolean {
+  const { passes = [] } = listEarlierRuns(subject, evidence).findLast((run) => run.passes.length > 0) ?? {};
+  return passes.some((pass) =>
+    pass.calls.some((call) => call.name === name && call.error && hasContinued(pass, call, evidence)),
+  );
+}
+
+/** Whether the handler has continued after the child's failure, which either cannot have ended the run or has a fallback. */
+export function mayKeepChildFailure(child: Subject, { passes, run }: Subject, evidence: Evidence): boolean {
+  const pass = passes.at(-1);
+  const wait = pass?.calls.find((call) => call.error !== undefined && call.taskIds?.includes(child.task.id));
+  if (pass === undefined || wait === undefined || wait.error?.code === 'aborted') return false;
+  const hasFallback = pass.calls.some(
+    ({ instruction: { op, args }, start }) => op === 'try' && !args.rethrows && start.position > positionOf(wait.end),
+  );
+  const isInDoubt = run.status?.outcome === 'failed' && pass.error?.code === 'own' && !hasFallback;
+  return !isInDoubt && hasContinued(pass, wait, evidence);
+}
+
+/** Whether the run has undone a step that had succeeded before the child was submitted. */
+export function followsUndoneStep({ task }: Subject, run: Subject): boolean {
+  return run.journal.some(
+    ({ entry, commit }) =>
+      entry.state === 'succeeded' &&
+      commit.position < positionOf(task.runs.findLast(({ isRetry }) => !isRetry)?.start) &&
+      isUndoneIn(run, entry.name),
+  );
 }
 
 /** When the last run ended after which the step may run again with a new idempotency key. */
@@ -180,10 +218,50 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
   }
   // An error of the handler's own may stem from a caught failure, but only another such error shows that.
   const doubtedAt = positionOf(subject.passes.find(({ error }) => isOwn && error?.code === 'own')?.end);
-  for (const { name } of final.calls.filter((call) => call.error?.code === 'step_failed' && isBuiltOn(call))) {
-    if (own.some((one) => one.name === name && one.start.position < doubtedAt) && !isCleanUpIn(last, name))
+  const findCause = ({ start }: ContextCall) =>
+    final.calls
+      .filter(({ error, end }) => error !== undefined && positionOf(end) < start.position)
+      .sort((a, b) => positionOf(a.end) - positionOf(b.end))
+      .at(-1);
+  const replaced = final.calls
+    .filter(
+      (call) =>
+        call.isFallback && hasSucceeded(call) && !call.isCleanUp && !call.isForked && !call.instruction.args.undo,
+    )
+    .map(findCause);
+  for (const call of final.calls.filter((one) => one.error?.code === 'step_failed' && isBuiltOn(one))) {
+    const { name } = call;
+    const until = replaced.includes(call) ? NEVER : doubtedAt;
+    if (own.some((one) => one.name === name && one.start.position < until) && !isCleanUpIn(last, name))
       yield ['both-branches', `step ${name} ran again, although the handler had gone on from its failure`];
   }
+}
+
+/** A retry by id names the clean-up with which the run has ended, and a bulk retry leaves the task out unless it is asked not to. */
+function* checkRetryAnswers(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const { task, run, passes } = subject;
+  const final = passes.at(-1);
+  if (final?.error === undefined || !evidence.calm.covers(subject) || findForcedMs(subject, evidence) < NEVER) return;
+  const next = task.runs[task.runs.indexOf(run) + 1];
+  const retries = evidence.calls.filter(
+    ({ method, taskId, error, start, end }) =>
+      method === 'retry' &&
+      taskId === task.id &&
+      !error &&
+      start.position < positionOf(next?.start) &&
+      positionOf(next?.start) < positionOf(end),
+  );
+  const [retry] = retries;
+  if (retries.length !== 1 || retry?.cleanUps === undefined || retry.isFresh) return;
+  const cleanUp = final.calls.findLast(
+    (call) =>
+      hasSucceeded(call) &&
+      !call.isForked &&
+      !call.instruction.args.undo &&
+      (call.isCleanUp || isDeepStrictEqual(call.handles, final.error)),
+  );
+  if (cleanUp !== undefined && !retry.cleanUps.includes(cleanUp.name))
+    yield ['clean-up-unnamed', `a retry passed the clean-up step ${cleanUp.name} silently`];
 }
 
 /** A repeated clean-up has a new idempotency key if other work has succeeded since it last ran, and the old one if none has run. */

@@ -24,12 +24,15 @@ const isUndone = ({ run }: Subject) => run.status?.outcome === 'cancelled' || ru
 
 const hasFailedBy = ({ run, to }: Subject, atMs: number) => run.status?.outcome === 'failed' && to <= atMs;
 
-/** Whether a manual retry of one of their common ancestors came between the two tasks. */
-function isRetriedBetween(earlier: Subject, later: Subject): boolean {
+/** Whether a manual retry of a common ancestor has made the later task repeat the earlier one, or has started over without it. */
+function isRepeatedByRetry(earlier: Subject, later: Subject): boolean {
   const listAncestors = ({ parent }: Subject): Subject[] => (parent ? [parent, ...listAncestors(parent)] : []);
+  const isSameChild = earlier.job.name === later.job.name;
   return listAncestors(later).some(
-    ({ task, run, from }) =>
-      run.isRetry && from >= earlier.from && listAncestors(earlier).some((other) => other.task === task),
+    ({ task, run, from, identity }) =>
+      run.isRetry &&
+      from >= earlier.from &&
+      listAncestors(earlier).some((other) => other.task === task && (isSameChild || other.identity !== identity)),
   );
 }
 
@@ -125,7 +128,7 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
       !run.isRetry &&
       !isLeaving &&
       !hasFailedBy(rival, subject.from) &&
-      !isRetriedBetween(rival, subject) &&
+      !isRepeatedByRetry(rival, subject) &&
       // The throttle follows the latest run of its task. A retried task takes it over, and may end it.
       rival === rivals.findLast(({ task, from }) => task === rival.task && from <= subject.from) &&
       !rivals.some(

@@ -1,4 +1,5 @@
 /* The reference model of time: when a call of a handler can settle, and when a waiting task is due. */
+import { parseUndoName } from '@reeve/tasks/journal';
 import { SPEC_DEFAULTS } from '@reeve/tasks/task';
 import { GRACE_MS } from '../../settings.ts';
 import { toSignalNames, toSignalTimeoutMs } from '../../swarm/interpreter.ts';
@@ -55,11 +56,11 @@ export function findReplayPauseMs(
   { subjects, submissions }: Evidence,
 ): number {
   const earlier = subjects.filter((other) => other.identity === identity && other.from < from);
+  const isNumbered = ({ entry }: JournalWrite) => entry.order !== undefined || /^reeve:order \d/.test(entry.name);
   const hasGoneOn = ({ passes, journal, to }: Subject) => {
     const failures = passes.flatMap(({ calls }) => calls).filter(({ error }) => error !== undefined);
     const rejections = submissions.filter(({ pass }) => pass && passes.includes(pass)).map(({ rejected }) => rejected);
     const failedAt = Math.min(NEVER, ...[...failures.map(({ end }) => end), ...rejections].map(positionOf));
-    const isNumbered = ({ entry }: JournalWrite) => entry.order !== undefined || /^reeve:order \d/.test(entry.name);
     return (
       journal.some(
         (write) =>
@@ -73,9 +74,22 @@ export function findReplayPauseMs(
       )
     );
   };
-  // So does a retry that runs undone steps again, and an automatic one that leaves a clean-up behind.
-  const hasThrown = own.slice(0, -1).some(({ calls }) => calls.some(({ handles }) => handles?.code === 'own'));
-  return hasThrown || earlier.some((run) => hasGoneOn(run) || run.undoFrom < NEVER) ? REPLAY_PAUSE_MS : 0;
+  // So does a retry that keeps an outcome after an undone step, which it reaches only when that step has run again.
+  const keepsLaterOutcome = ({ journal, from, to }: Subject) => {
+    const writes = journal.filter(({ entry, commit }) => entry.state === 'succeeded' && commit.atMs <= to);
+    const undone = writes.flatMap(({ entry, commit }) => (commit.atMs >= from && parseUndoName(entry.name)) || []);
+    const first = writes.findIndex(({ entry }) => undone.includes(entry.name));
+    const isKept = ({ entry: { name } }: JournalWrite) => !undone.includes(name) && parseUndoName(name) === undefined;
+    return first !== -1 && writes.slice(first).some((write) => isNumbered(write) && isKept(write));
+  };
+  // So does an automatic retry that leaves a clean-up behind.
+  const isLeftBehind = ({ name, handles }: ContextCall, at: number) =>
+    handles?.code === 'own' &&
+    own.slice(at + 1).some(({ calls }) => !calls.some((call) => call.name === name && call.handles));
+  const leavesCleanUp = own.some(({ calls }, at) =>
+    calls.some((call) => call.kind !== 'decision' && isLeftBehind(call, at)),
+  );
+  return leavesCleanUp || earlier.some(hasGoneOn) || earlier.some(keepsLaterOutcome) ? REPLAY_PAUSE_MS : 0;
 }
 
 /** A joined task that was cancelled with its parent may have an ancestor in common with the joiner, which waits to learn that. */

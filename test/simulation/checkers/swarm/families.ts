@@ -1,6 +1,6 @@
 /* Parents and their children: shards, broadcasts, retries and retention. */
 import type { HostResults } from '@reeve/sdk';
-import { mayKeepFailure } from './compensation.ts';
+import { followsUndoneStep, mayKeepChildFailure } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
@@ -9,6 +9,7 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
   if (subject.kind === 'fan-out') yield* checkFanOut(subject, evidence);
   if (subject.kind === 'durable' && subject.run.isRetry) yield* checkChildrenRetried(subject, evidence);
   if (subject.kind === 'fan-out' && !subject.run.isRetry) yield* checkFanOutPace(subject, evidence);
+  if (subject.run === subject.task.runs[0]) yield* checkRefusedRetries(subject, evidence);
   if (subject.run.isRetry) yield* checkChildrenRenewed(subject, evidence);
   const { parent, run, task, job, part } = subject;
   if (parent === undefined) return;
@@ -48,12 +49,24 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
     const isWithParent =
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
     // `checkCompensation` requires that of a child whose failure the handler has caught and built on.
-    if (mayKeepFailure(previous, child)) continue;
-    // The child may follow an undone step. The retry of an ancestor could not be refused for that before the undo had ended.
-    if (previous.undoFrom < NEVER && hasRetriedAncestor(subject, previous.to)) continue;
+    if (mayKeepChildFailure(child, previous, evidence)) continue;
+    // The retry of an ancestor could not be refused for such a child before the undo had ended.
+    if (followsUndoneStep(child, previous) && hasRetriedAncestor(subject, previous.to)) continue;
     if (isWithParent || (child.to <= previous.to && ['failed', 'lost', 'expired'].includes(outcome)))
       yield ['child-not-retried', `was retried without its child ${child.task.id}, which ended as ${outcome}`];
   }
+}
+
+/** A retry is refused only if a task was deleted, or a child would build on an undone step. */
+function* checkRefusedRetries({ task }: Subject, { calls, subjects }: Evidence): Generator<Finding> {
+  if (!calls.some(({ taskId, error }) => taskId === task.id && error === 'task_not_resumable')) return;
+  const isDeleted = ({ task: { isDeleted, runs } }: Subject) =>
+    isDeleted || runs.slice(1).some(({ isRetry }) => !isRetry);
+  const followsUndo = (child: Subject) =>
+    child.run.status?.outcome !== 'succeeded' &&
+    subjects.some((run) => run.task === child.parent?.task && followsUndoneStep(child, run));
+  if (!subjects.some((other) => isDeleted(other) || followsUndo(other)))
+    yield ['retry', 'its retry was refused with task_not_resumable, although it could resume'];
 }
 
 function hasRetriedAncestor({ parent }: Subject, beforeMs: number): boolean {

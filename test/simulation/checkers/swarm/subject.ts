@@ -131,17 +131,17 @@ function identify({ task, run, job, kind, parent, part, calls }: Draft, earlier:
   const startsAgain = run.isRetry
     ? isFresh || (kind === 'plain' && previous?.run.status?.outcome !== 'succeeded') || (kind === 'plain' && !parent)
     : parent === undefined || (kind === 'plain' && previous?.run.status?.outcome !== 'succeeded');
-  const isNextCleanUp = !run.isRetry && parent !== previous?.parent && isInCatchBlock(job.name, parent?.job.program);
+  const isNextCleanUp = !run.isRetry && parent !== previous?.parent && isInCleanUpBlock(job.name, parent?.job.program);
   return previous === undefined || startsAgain || isNextCleanUp ? `${place}#${run.start.zxid}` : previous.identity;
 }
 
-/** Whether the instruction with this name, such as `0.2`, is part of a `catch` or `finally` block. */
-function isInCatchBlock(name: string, program: Job['program'] = []): boolean {
+/** Whether the instruction with this name, such as `0.2`, is part of a `finally` block, or of a `catch` block that throws. */
+function isInCleanUpBlock(name: string, program: Job['program'] = []): boolean {
   const [index, inner, ...rest] = name.split('.');
   const instruction = program[Number(index)];
   if (instruction === undefined || inner === undefined) return false;
-  if ((instruction.op === 'try' || instruction.op === 'finally') && inner !== '0') return true;
-  return isInCatchBlock([inner, ...rest].join('.'), instruction.body);
+  if ((instruction.args.rethrows || instruction.op === 'finally') && inner !== '0') return true;
+  return isInCleanUpBlock([inner, ...rest].join('.'), instruction.body);
 }
 
 /** The time from which the task's delay and deadlines count at the earliest, and at the latest. A move restarts them. */

@@ -112,6 +112,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['clean-up-passed'],
     plan: 'compensation.plan',
   },
+  'clean-up-of-branch-unnamed': {
+    bug: 'a manual retry passes a clean-up silently if another branch has started a step during it',
+    patches: [{ find: 'return inBranches.has(call);', replace: 'return false;' }],
+    rules: ['clean-up-unnamed'],
+    plan: 'retry-names-clean-up.plan',
+  },
   'clean-up-only-once': {
     bug: 'a manual retry skips the clean-up that an earlier run has recorded',
     patches: [{ find: 'if (!this.#named.has(order) || !this.#isReacting)', replace: 'if (true)' }],

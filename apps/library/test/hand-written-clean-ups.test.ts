@@ -340,6 +340,29 @@ describe('a clean-up outside catch blocks', () => {
 });
 
 describe('a clean-up after an error outside steps', () => {
+  test('is named, although another branch of Promise.all() has started a step during it', async () => {
+    const { run } = createTask(async ({ step }, act) => {
+      const [releasing, mailed] = [deferred(), deferred()];
+      const book = async () => {
+        try {
+          await step('reserve', act('reserve'));
+          act('validate')();
+        } catch (error) {
+          const released = step('release', () => mailed.promise);
+          releasing.resolve();
+          await released;
+          throw error;
+        }
+      };
+      const notify = async () => {
+        await releasing.promise;
+        await step('mail', () => mailed.resolve());
+      };
+      await Promise.all([book(), notify()]);
+    }, 'validate');
+    expect(cleanUpOf(await run())).toEqual(['release']);
+  });
+
   const release: Flow = ({ step }, act) => step('release', act('release'));
   const check = (act: Act) => new Promise<void>((resolve) => queueMicrotask(resolve)).then(act('check'));
 

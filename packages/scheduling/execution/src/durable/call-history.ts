@@ -233,7 +233,8 @@ export class CallHistory {
 
   /**
    * The steps and submits of `catch` and `finally` blocks that follow the fatal failure, or the last call outside such blocks.
-   * A call whose place is unknown counts if it follows a failure, or else if it is the last one.
+   * A call whose place is unknown counts if it follows a failure, or else if it is the last one. An error of the handler's own
+   * may come from any branch of a `Promise.all`, so the clean-up of each counts, even if another branch has continued.
    *
    * @param fatalAt when the handler received the failure that it threw. Undefined if it threw an error of its own.
    */
@@ -241,15 +242,26 @@ export class CallHistory {
     const calls = [...this.#calls].sort((a, b) => a.startedAt - b.startedAt);
     const plainAt = calls.findLast((call) => this.findPlace(call) === 'plain')?.startedAt ?? 0;
     const failedAt = fatalAt ?? this.#failures.at(-1)?.endedAt;
+    const inBranches = new Set(fatalAt === undefined ? this.#findBranchCleanUps(calls) : []);
     return calls.filter((call) => {
       const { startedAt } = call;
       if (startedAt > (fatalAt ?? Number.POSITIVE_INFINITY)) return this.findPlace(call) !== 'plain';
-      if (startedAt <= plainAt) return false;
+      if (startedAt <= plainAt) return inBranches.has(call);
       const place = this.findPlace(call);
       if (place === 'unknown') return failedAt === undefined ? call === calls.at(-1) : startedAt > failedAt;
       // A `catch` block that does not throw, and in which the fatal failure occurred, is a fallback.
       return place === 'clean-up' || fatalAt === undefined;
     });
+  }
+
+  /** The clean-ups of the parallel branches in which the handler has ended. @param calls in the order of their starts */
+  #findBranchCleanUps(calls: readonly PastCall[]): readonly PastCall[] {
+    if (!calls.some((call) => this.findPlace(call) === 'clean-up')) return [];
+    const isSequential = ({ trace }: PastCall) => trace !== undefined && findSurroundings(trace).isSequential;
+    const parallel = calls.slice(
+      calls.findLastIndex((call) => this.findPlace(call) === 'plain' && isSequential(call)) + 1,
+    );
+    return parallel.filter((call) => this.findPlace(call) === 'clean-up' && !isSequential(call));
   }
 
   /** The failed calls that `error` reports, oldest first. */

@@ -130,7 +130,10 @@ export class Client {
       const { outcome = 'succeeded' } = runs.at(-1)?.status ?? {};
       const state = ['failed', 'cancelled', 'lost'] as const;
       // Otherwise the filter would select failed descendants without their root.
-      for (const includeCleanedUp of outcome === 'succeeded' ? [] : [false, true]) {
+      // So would a filter that leaves the root out for its clean-up.
+      const isParent = [...ledger.tasks.values()].some(({ spec }) => spec.parent === root.taskId);
+      const choices = isParent ? [true] : [false, true];
+      for (const includeCleanedUp of outcome === 'succeeded' ? [] : choices) {
         await tasks.retry({ ...filter, state }, { fresh, upTo, includeOnce: true, includeCleanedUp });
         if (ledger.tasks.get(root.taskId)?.runs.length === runs.length) continue;
         return void Object.assign(call, includeCleanedUp ? {} : { cleanUps: [] });

@@ -189,7 +189,18 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
   for (const pass of subject.passes) {
     for (const call of pass.calls.filter((one) => isDone(one) && one.handles !== undefined)) {
       const isNewError = call.handles?.code === 'aborted' || own.some(({ value }) => value === call.handles?.cause);
-      if (isNewError && spent.some(({ name, value }) => name === call.name && value === call.value))
+      // A child that has cleaned up is kept, unless there is new work to reverse.
+      const isNeeded =
+        call.kind === 'step' ||
+        pass.calls.some(
+          (one) =>
+            hasSucceeded(one) &&
+            one.handles === undefined &&
+            positionOf(one.end) < call.start.position &&
+            !one.isCleanUp &&
+            own.some(({ value }) => value === one.value),
+        );
+      if (isNewError && isNeeded && spent.some(({ name, value }) => name === call.name && value === call.value))
         yield ['clean-up-skipped', `the clean-up step ${call.name} did not run again`];
     }
   }

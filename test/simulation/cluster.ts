@@ -4,7 +4,7 @@ import { codeOf, type Logger, messageOf, silent } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Coordination, connect as openSession } from '@reeve/client';
 import { ConfigPublisher } from '@reeve/configuration';
-import { connect, runWorker } from '@reeve/library';
+import { connect, type Reeve, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
 import { SeededRandom, type World } from '@reeve/simulator';
 import { releaseHolds, ThrottleReader } from '@reeve/task-store';
@@ -132,6 +132,20 @@ export class Cluster {
     const isDone = (error: unknown) => codeOf(error) === 'key_unknown';
     this.#spawn('admin').after(0, async () => {
       while (!(await attempt().then(() => true, isDone))) await sleep(RESTART_MS);
+      onDone();
+    });
+  }
+
+  /** Runs `act` in a client of its own, which is killed after the `writes`th write, and then calls `onDone`. */
+  crashDuring(act: (reeve: Reeve) => Promise<unknown>, writes: number, onDone: () => void): void {
+    const process = this.#spawn('caller');
+    process.after(0, async () => {
+      const reeve = await connect({ connect: this.#servers, auth: AUTH, timeoutMs: CLIENT_TIMEOUT_MS });
+      this.afterWrites(writes, () => {
+        process.kill();
+        onDone();
+      });
+      await act(reeve);
       onDone();
     });
   }

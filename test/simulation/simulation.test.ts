@@ -17,6 +17,8 @@ const GRAPH_SEEDS = 8;
 const DURABLE_TASK = 'submit durable=1 (step) (all (child durable=1 (sleep ms=3000)) (signal sendMs=2600)) (step)';
 /** More than `DURABLE_TASK` makes. */
 const DURABLE_WRITES = 42;
+/** The request, one write for each generation, and the end of the request. */
+const DELETION_WRITES = 5;
 const PLANS = fileURLToPath(new URL('plans', import.meta.url));
 
 jest.setTimeout(TIMEOUT_MS);
@@ -88,6 +90,19 @@ test.each([
   expect(first).not.toBe(unharmed);
   // The last kill comes too late to happen, so the earlier ones have covered every write.
   expect(last).toBe(unharmed);
+});
+
+test('the deletion of a family is completed if its caller and the primary are killed after any of its writes', () => {
+  const family = 'submit durable=1 (child durable=1 (child)) (child)';
+  const plans = Array.from({ length: DELETION_WRITES }, (_, at) => at + 1).flatMap((writes) => {
+    const plan = join(directory, `deletion-${writes}.plan`);
+    const faults = `3000 primary kill-after writes=${writes}\n3000 c1 delete-and-crash writes=${Math.min(writes, 2)}`;
+    writeFileSync(plan, `masters ${1 + (writes % 2)}\n1 c1 ${family}\n${faults}\n`);
+    return ['--plan', plan];
+  });
+  const runs = simulate(fastSimulator, ['--few-buckets', ...plans]);
+  expect(describeFailures(runs)).toEqual([]);
+  expect(runs.map(({ tasks }) => tasks)).toEqual(Array(DELETION_WRITES).fill(4));
 });
 
 test('--all-pairs fails a run that has not reached every pair of features', () => {

@@ -53,6 +53,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   coordinator_nearly_full:
     'Find the growing backlog with `reeve status` in each namespace, or add memory or disk space.',
   credentials_unusable: FIX_CERTIFICATES,
+  deletion_failed: 'Repeat the deletion. If `reason` is `no_auth`, run `reeve access apply` first.',
   disk_failed: 'Check the disk, then restart the coordinator. An ensemble member restarts on its own.',
   disk_full: 'Free some space. The coordinator then resumes on its own.',
   disk_slow: 'Give `dataLogDir` a faster or dedicated disk.',

@@ -1,10 +1,11 @@
 import type { TaskStatus } from '@reeve/sdk';
+import type { DeletionRequest } from '@reeve/tasks';
 import type { Change, Commit, Violation } from '../history.ts';
 import { checkAssigned, checkUnique } from './exclusion.ts';
 import { Journals } from './journals.ts';
 import { checkResources } from './resources.ts';
 import { Sessions } from './sessions.ts';
-import { type Claim, isUnfinished, type StoredSpec, type Task } from './task.ts';
+import { type Claim, isUnfinished, type Run, type StoredSpec, type Task } from './task.ts';
 
 /** These must be empty once all tasks have finished. */
 const TRANSIENT_FOLDERS = new Set([
@@ -37,6 +38,8 @@ export class Ledger {
   readonly #report: (violation: Violation) => void;
   /** All batches that ever existed, by path. */
   readonly #batches = new Map<string, { readonly fence: number; readonly taskIds: readonly string[] }>();
+  /** The runs that each pending deletion names, by path. They are forgotten once a task is unfinished, as it may need them. */
+  readonly #deletions = new Map<string, readonly { readonly task: Task; readonly run: Run }[]>();
   /** The tasks that the current transaction has assigned, and those for which it has begun a run. */
   readonly #assigned = new Set<Task>();
   readonly #opened = new Set<Task>();
@@ -65,7 +68,8 @@ export class Ledger {
     const task = this.tasks.get(name);
     if (op === 'delete') this.transient.delete(path);
     else if (TRANSIENT_FOLDERS.has(folder)) this.transient.add(path);
-    if (folder === 'batches') this.#applyBatch(write);
+    if (folder === 'requests' && write.group === 'deletions') this.#applyDeletion(write);
+    else if (folder === 'batches') this.#applyBatch(write);
     else if (folder === 'tasks' && op !== 'delete') this.#storeTask(write);
     else if (task === undefined) return;
     else if (folder === 'tasks') this.#deleteTask(task, write);
@@ -90,10 +94,30 @@ export class Ledger {
     const parentRun = this.tasks.get(task.spec.parent ?? '')?.runs.at(-1);
     const isOfOpenRun =
       parentRun !== undefined && !parentRun.end && parentRun.start.zxid < (task.runs[0]?.start.zxid ?? 0);
-    if (isOfOpenRun && this.sessions.masters.has(commit.session))
+    if (isOfOpenRun && !task.runs.at(-1)?.isDeletionRequested && this.sessions.masters.has(commit.session))
       this.#fail('retention', task, 'was deleted while its parent ran');
     task.isDeleted = true;
     this.unfinished.delete(task);
+  }
+
+  /** A deletion that was accepted is completed, whatever crashes. */
+  #applyDeletion({ op, path, data }: Write): void {
+    if (op === 'delete') {
+      for (const { task, run } of this.#deletions.get(path) ?? [])
+        if (run.removed === undefined)
+          this.#fail('deletion', task, 'was kept by a deletion, although no task needs it');
+      this.#deletions.delete(path);
+      return;
+    }
+    this.transient.add(path);
+    const named = (data as DeletionRequest).runs.flatMap(({ taskId, run: number, submittedAt }) => {
+      const task = this.tasks.get(taskId);
+      const runs = task?.runs.slice(task.runs.findLastIndex(({ isRetry }) => !isRetry));
+      const run = task?.spec.submittedAt === submittedAt ? runs?.[number] : undefined;
+      return task && run ? [{ task, run }] : [];
+    });
+    for (const { run } of named) run.isDeletionRequested = true;
+    if (this.unfinished.size === 0) this.#deletions.set(path, named);
   }
 
   #applyBatch({ op, path, data, commit, group: workerId }: Write): void {
@@ -161,6 +185,7 @@ export class Ledger {
     });
     this.unfinished.add(task);
     this.#opened.add(task);
+    this.#deletions.clear();
   }
 
   /** A status or retry record ends an attempt. If a worker wrote it, it must belong to that worker's claim (I4). */

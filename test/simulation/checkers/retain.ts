@@ -10,7 +10,7 @@ const OBSERVED_MS = 2_000;
 export function checkRetain({ tasks, sessions, unfinished, journals }: Ledger, retainMax: number): Violation[] {
   const runCount = [...tasks.values()].reduce((count, { runs }) => count + runs.length, 0);
   return [...tasks.values()].flatMap(({ id: taskId, spec, runs, isDeleted }) => {
-    const { end, status, removed } = runs.at(-1) ?? {};
+    const { end, status, removed, isDeletionRequested } = runs.at(-1) ?? {};
     if (end === undefined || status === undefined) return [];
     const throttleMs = spec.unique?.forMs
       ? (runs.findLast(({ isRetry }) => !isRetry)?.start.atMs ?? 0) + spec.unique.forMs - end.atMs
@@ -22,6 +22,7 @@ export function checkRetain({ tasks, sessions, unfinished, journals }: Ledger, r
       return retainMs > OBSERVED_MS || mayBeNeeded ? [] : [{ rule: 'retain', taskId, message: 'was never deleted' }];
     }
     if (removed === undefined || !sessions.masters.has(removed.session) || runCount > retainMax) return [];
+    if (isDeletionRequested) return [];
     const keptMs = removed.atMs - end.atMs;
     return keptMs + CLOCK_ERROR_MS >= retainMs
       ? []

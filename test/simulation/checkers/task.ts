@@ -12,6 +12,8 @@ export interface Run {
   status?: TaskStatus;
   /** When the status was deleted, by a retry or with the task. */
   removed?: Commit;
+  /** Whether a request of an operator has named it for deletion. Otherwise a primary deletes it only for retention. */
+  isDeletionRequested?: boolean;
   readonly isRetry: boolean;
   /** How many failed attempts were recorded. */
   failures: number;

@@ -1,7 +1,7 @@
 /* The steps of a plan that submit generated tasks, and that act on them as an operator would. */
 import { deferred } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { TaskHandle, TaskId } from '@reeve/sdk';
+import type { Reeve, TaskHandle, TaskId } from '@reeve/sdk';
 import { toPauseKey } from '@reeve/tasks';
 import { actionsOn } from '../action.ts';
 import type { Cluster } from '../cluster.ts';
@@ -93,6 +93,11 @@ export const OPERATOR_ACTIONS = {
       : operator.afterFinish(client, task, (handle) =>
           Promise.all(Array.from({ length: 1 + twice }, () => client.change('delete', handle))),
         ),
+  ),
+
+  /** Deletes the task and its descendants by their tag, from a client that is killed after the `writes`th write. */
+  'delete-and-crash': action({ task: TASK, writes: [1, 2, 3, 5] }, ({ client, operator }, { task, writes }) =>
+    operator.afterFinish(client, task, () => operator.deleteAndCrash(task, writes)),
   ),
 
   'move-task': action({ task: TASK, to: [1, 0, 2, 3] }, ({ client, operator }, { task, to }) =>
@@ -198,6 +203,12 @@ export class Operator {
   async deleteFirstChild(client: Client, parent: TaskHandle): Promise<void> {
     const { taskId } = this.#recorder.observations.submissions.find(({ pass }) => pass?.taskId === parent.taskId) ?? {};
     if (taskId !== undefined) await client.change('delete', client.reeve.task(taskId));
+  }
+
+  deleteAndCrash(task: number, writes: number): Promise<void> {
+    // The clocks of the workers may be ahead.
+    const remove = (reeve: Reeve) => reeve.tasks.delete({ tags: { family: `${task}` } }, { upTo: Date.now() + 60_000 });
+    return this.#inOwnProcess((onDone) => this.#cluster.crashDuring(remove, writes, onDone));
   }
 
   changeLimit({ subject, limit, key, value }: LimitRequest): Promise<void> {

@@ -24,7 +24,8 @@ export interface RetryControllerOptions {
 
 /**
  * Carries out the retries of families. It stops what an earlier run has left running, retries the steps that workflows ask
- * for, and retries the children of a durable task between the decision to assign that task and the write.
+ * for, and retries the children of a durable task. If that task has concurrency keys, it does so between the decision to
+ * assign it and the write.
  */
 export class RetryController implements Controller {
   readonly dueAt = undefined;

@@ -32,8 +32,9 @@ import {
 import { BacklogController } from '../controllers/backlog-controller.ts';
 import { BoundsController } from '../controllers/bounds-controller.ts';
 import { CancellationController } from '../controllers/cancellation-controller.ts';
-import type { EventType } from '../controllers/controller.ts';
+import type { Controller, EventType } from '../controllers/controller.ts';
 import { CountsController } from '../controllers/counts-controller.ts';
+import { DeletionController } from '../controllers/deletion-controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
 import { ExpiryController } from '../controllers/expiry-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
@@ -369,7 +370,7 @@ export class MasterSession {
     const holds = new HoldController({ ...parts, gate: state.rates });
     const rates = new RateController({ ...parts, gate: state.rates, holds });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
-    const assigner = new Assigner({ ...scheduling, restore, batches: new BatchStore(parts) });
+    const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: new BatchStore(parts) });
     const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
     const term: Scheduler = new Scheduler({
       state,
@@ -498,6 +499,10 @@ function errorFacts(error: unknown): object {
   return { ...(facts as object | undefined), reason: messageOf(error) };
 }
 
-function createFamilyControllers(options: RetryControllerOptions): readonly [CancellationController, RetryController] {
-  return [new CancellationController({ ...options, store: new CascadeStore(options) }), new RetryController(options)];
+function createFamilyControllers(options: RetryControllerOptions): readonly Controller[] {
+  return [
+    new CancellationController({ ...options, store: new CascadeStore(options) }),
+    new RetryController(options),
+    new DeletionController(options),
+  ];
 }

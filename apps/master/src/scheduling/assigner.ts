@@ -1,7 +1,9 @@
 import { type Clock, chunk, type Logger } from '@reeve/base';
+import type { Coordination } from '@reeve/client';
 import type { ClusterState, Decision, GivenBatch, PendingTask, SchedulerState, WorkerView } from '@reeve/scheduler';
 import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
-import type { Refusal, TaskId } from '@reeve/tasks';
+import { reopenRecords } from '@reeve/task-store/families';
+import type { Layout, Refusal, TaskId } from '@reeve/tasks';
 import type { RateController } from '../controllers/rate-controller.ts';
 import type { MastersFollower } from '../election/masters-follower.ts';
 import type { RestoreGuard } from '../restore/restore-guard.ts';
@@ -13,6 +15,8 @@ const REFUSED_PAUSE_MS = 100;
 const BATCH_LIFETIME_MS = 1_000;
 
 export interface AssignerOptions {
+  readonly client: Coordination;
+  readonly layout: Layout;
   readonly cluster: ClusterState;
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
@@ -82,6 +86,8 @@ export class Assigner {
     for (const decision of unprepared)
       this.#unprepared.push({ decision, task: cluster.task(decision.taskId)?.pending });
     const planned = unprepared.length === 0 ? given : given.filter((decision) => !hasRequest(decision));
+    const ignored = planned.filter(({ record }) => record === 'ignored').map(({ taskId }) => taskId);
+    if (ignored.length > 0) await reopenRecords(this.#options, ignored);
     const decisions = planned.some(({ once }) => once !== undefined) ? await this.#markOnce(planned) : planned;
     if (restore?.suspects(decisions) !== true) return this.#assignAll(decisions);
     const { allowed, withheld } = await restore.screen(decisions);

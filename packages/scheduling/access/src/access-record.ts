@@ -1,7 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import { AccessError } from './access-error.ts';
-import { RIGHTS_REVISION, type RoleHolders } from './rights.ts';
+import type { RoleHolders } from './rights.ts';
 
 const VERSION = 1;
 
@@ -10,8 +10,6 @@ export interface AccessRecord {
   readonly roles: RoleHolders;
   /** Until the roles are in effect, the namespace is open to everyone. */
   readonly state: 'planned' | 'in effect';
-  /** The `RIGHTS_REVISION` that was last applied completely. A CLI of version 1.2 drops it when it applies its own rights. */
-  readonly rights?: number;
 }
 
 /** The record of a namespace in which no role was ever granted. */
@@ -22,7 +20,6 @@ const identities = z.array(z.string()).exactOptional();
 const schema = z.object({
   v: z.literal(VERSION),
   state: z.enum(['planned', 'in effect']),
-  rights: z.int().exactOptional(),
   roles: z.object({
     operator: identities,
     master: identities,
@@ -31,11 +28,6 @@ const schema = z.object({
     viewer: identities,
   }),
 });
-
-/** Whether roles are in effect with the ACLs of an earlier release. */
-export function hasOutdatedRights({ state, rights = 0 }: AccessRecord): boolean {
-  return state === 'in effect' && rights < RIGHTS_REVISION;
-}
 
 export function encodeAccess(record: AccessRecord): Buffer {
   return Buffer.from(JSON.stringify({ v: VERSION, ...record }));

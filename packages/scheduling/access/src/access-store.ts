@@ -6,7 +6,7 @@ import { accessPath, summaryPath } from './access-path.ts';
 import { type AccessRecord, decodeAccess, encodeAccess, NO_ROLES } from './access-record.ts';
 import { adviceOnRole } from './missing-role.ts';
 import { readAccess } from './read-access.ts';
-import { buildAcl, classifyPath, RIGHTS_REVISION, type RoleHolders } from './rights.ts';
+import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
 import { maskIdentity, type Role } from './roles.ts';
 
 const UPDATES_IN_FLIGHT = 16;
@@ -23,6 +23,8 @@ const TRIES_MAX = 10;
 const PASSES_MAX = 5;
 const BATCH_SIZE = 500;
 const READ = 1;
+const CREATE = 4;
+const ADMIN = 16;
 
 /** The progress of applying roles to a tree. */
 export interface Closing {
@@ -129,12 +131,23 @@ export class AccessStore {
       if (changed === before) break;
       ({ roles } = await this.read(options));
     }
-    if (started.rights !== RIGHTS_REVISION) {
-      const applied = await this.#change((record) => ({ ...record, rights: RIGHTS_REVISION }), options);
-      await this.#restrictRecord(applied, options);
-    }
     const [first] = refused;
     return { looked, changed, ...(first !== undefined && { refused: { znodes: refused.size, first } }) };
+  }
+
+  /**
+   * Whether a CLI of version 1.2 has applied the roles since the upgrade. It leaves the folders of families, which it does not
+   * know, to the operators. An upgrade alone needs no `apply`, because the first new master creates them with their ACLs.
+   */
+  async hasOutdatedRights(options?: RequestOptions): Promise<boolean> {
+    const { state, roles } = await this.read(options);
+    const { operator = [], master = [], worker = [] } = roles;
+    if (state !== 'in effect' || [...master, ...worker].every((identity) => operator.includes(identity))) return false;
+    const acl = await this.#readAcl(`${this.#root}/requests`, options);
+    return (
+      acl !== undefined &&
+      !acl.some(({ perms, id }) => (perms & CREATE) !== 0 && (id.scheme === 'world' || (perms & ADMIN) === 0))
+    );
   }
 
   /** Counts the znodes that anyone may change, among at most `looksMax`. */

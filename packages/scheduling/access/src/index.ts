@@ -1,7 +1,7 @@
 /** Access control: roles, and the znode ACLs derived from them. */
 export { AccessError, type AccessFacts } from './access-error.ts';
 export { accessPath } from './access-path.ts';
-export { type AccessRecord, hasOutdatedRights } from './access-record.ts';
+export type { AccessRecord } from './access-record.ts';
 export { AccessRules, openAt } from './access-rules.ts';
 export { AccessStore, type ApplyOptions, type Closing, inheritRoles, type Openness } from './access-store.ts';
 export { type MissingRole, missingRole, missingRoleFor, type Refused } from './missing-role.ts';

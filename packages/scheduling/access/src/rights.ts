@@ -28,9 +28,6 @@ const BUCKET_FOLDERS = [
  */
 type Rights = Partial<Record<Exclude<Role, 'operator'>, string>>;
 
-/** Raise it when `RIGHTS` changes for existing znodes, so that `status --check` asks for `access apply`. */
-export const RIGHTS_REVISION = 1;
-
 /**
  * The permissions on the znodes of a namespace, by path pattern: `*` is one segment, `**` any number. Unlisted znodes
  * are read-only. Masters write only scheduling state, and workers nothing that decides who runs what.
@@ -74,18 +71,22 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'steps/*/*/*': { worker: 'w' },
     links: { worker: 'c' },
     'links/*': { master: 'd', worker: 'c' },
-    'links/*/*': { master: 'd', worker: 'cdw' },
+    // Masters mark a record as incomplete before a worker of version 1.2 gets its task.
+    'links/*/*': { master: 'dw', worker: 'cdw' },
     // The primary accepts a worker's request only for a task of a running workflow.
     requests: { master: 'c', worker: 'c' },
     'requests/*': { master: 'cd', worker: 'c' },
+    // Only operators request deletions.
+    'requests/deletions': { master: 'd' },
     streams: { worker: 'c' },
     'streams/*': { master: 'd', worker: 'c' },
     'streams/*/*': { master: 'd', worker: 'cdw' },
     'streams/*/*/*': { worker: 'w' },
-    signals: { submitter: 'c' },
-    'signals/*': { master: 'd', submitter: 'c' },
+    // Masters mark the ancestors of a task that they delete on request.
+    signals: { master: 'c', submitter: 'c' },
+    'signals/*': { master: 'cd', submitter: 'c' },
     // Senders raise the folder's version, which makes the limit on pending signals exact.
-    'signals/*/*': { master: 'd', submitter: 'cw', worker: 'd' },
+    'signals/*/*': { master: 'cd', submitter: 'cw', worker: 'd' },
     // Senders can only add entries, and only operators can add verified ones.
     'signal-audit': { master: 'cw' },
     'signal-audit/claimed': { master: 'd', submitter: 'c' },
@@ -215,7 +216,9 @@ export function rolesFor(op: string, path: string): readonly Role[] {
   // A folder is created in order to hold something, so name the roles that may write in it.
   if (name === 'create' && !path.includes('/')) return ROLES.filter((role) => mayChange(role, classifyPath(path)));
   const kind = classifyPath(of === 'itself' ? path : path.slice(0, Math.max(0, path.lastIndexOf('/'))));
-  return ROLES.filter((role) => mayDo(role, letter, kind));
+  const roles = ROLES.filter((role) => mayDo(role, letter, kind));
+  // A master creates only markers there, so it is not the role to suggest to a sender.
+  return letter === 'c' && path.startsWith('signals/') ? roles.filter((role) => role !== 'master') : roles;
 }
 
 function mayChange(role: Role, kind: string): boolean {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { AccessRules, AccessStore, hasOutdatedRights, openAt, ROLES, type Role, withRoleCheck } from '@reeve/access';
+import { AccessRules, AccessStore, openAt, ROLES, type Role, withRoleCheck } from '@reeve/access';
 import { type Client, connect, createClient } from '@reeve/client';
 import { FleetPaths } from '@reeve/fleets';
 import { SchedulePaths } from '@reeve/schedules';
@@ -27,6 +27,7 @@ const EXPECTED: readonly (readonly [path: string, create: string, remove: string
   ['/retries/00', 'omw', 'om', 'o', 'omwsv'],
   ['/retries/00/t1', 'o', 'o', 'omw', 'omwsv'],
   ['/cancels/00', 'oms', 'om', 'o', 'omwsv'],
+  ['/requests/deletions', 'o', 'om', 'o', 'omwsv'],
   ['/fleets', 'o', 'o', 'o', 'omwsv'],
   ['/fleets/f1', 'o', 'o', 'om', 'omwsv'],
   ['/hosts', 'o', 'om', 'o', 'omwsv'],
@@ -226,11 +227,9 @@ describe('roles', () => {
   test('are outdated, also for a viewer, from an apply() of version 1.2 until the next one', async () => {
     const operator = clients.get('operator') as Client;
     const stores = [operator, clients.get('viewer') as Client].map((client) => new AccessStore(client, ROOT));
-    const areOutdated = () => Promise.all(stores.map((store) => store.read().then(hasOutdatedRights)));
-    for (const path of [`${ROOT}/access`, `${ROOT}/access-summary`]) {
-      const { rights: _, ...record } = JSON.parse(String((await operator.getData(path)).data));
-      await operator.setData(path, Buffer.from(JSON.stringify(record)));
-    }
+    const areOutdated = () => Promise.all(stores.map((store) => store.hasOutdatedRights()));
+    expect(await areOutdated()).toEqual([false, false]);
+    await operator.setAcl(`${ROOT}/requests`, (await operator.getAcl(`${ROOT}/config`)).acl);
     expect(await areOutdated()).toEqual([true, true]);
     await stores[0]?.apply();
     expect(await areOutdated()).toEqual([false, false]);

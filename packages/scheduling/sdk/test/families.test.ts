@@ -1,4 +1,5 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { ignoreCodes } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import {
   addPlainFolders,
@@ -13,8 +14,11 @@ import {
   TaskChangesStore,
   UniqueStore,
   type UniqueTask,
+  writeMulti,
 } from '@reeve/task-store';
-import { bucketOf, encodeJournal, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
+import { toComparable, toCopy } from '@reeve/task-store/copied-records';
+import { DeletionStore, reopenRecords } from '@reeve/task-store/families';
+import { bucketOf, encodeJournal, encodePrimary, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
 import { getSession, TaskDeleter } from '../src/changing.ts';
 import { ChildTasks, childId, type StepPlacement } from '../src/children/child-tasks.ts';
@@ -137,6 +141,79 @@ test.each([false, true])(
   },
 );
 
+describe('with a master', () => {
+  const path = '/reeve/masters/candidate';
+  beforeEach(async () => {
+    const record = encodePrimary({ masterId: 'm1', host: 'box', pid: 8, since: 1, features: ['families'] });
+    await stage.client.create(path, record);
+  });
+  afterEach(() => stage.client.delete(path).catch(ignoreCodes('no_node')));
+
+  async function addFailedFamily(options?: SubmitOptions) {
+    const parent = await addJournal((await submit(options)).taskId);
+    const child = await addChild(parent, FAILED);
+    await stage.finish([parent], FAILED);
+    return { parent, child };
+  }
+
+  async function requestDeletion(taskIds: readonly TaskId[]) {
+    const { client, layout } = stage;
+    const deleted = new TaskDeleter(getSession(reeve)).delete(taskIds, {});
+    await eventuallyPasses(async () => expect(await client.getChildren(layout.deletions)).toHaveLength(1));
+    const [name] = await client.getChildren(layout.deletions);
+    const deletions = new DeletionStore({ ...toTarget(), write: (batch) => writeMulti(client, batch) });
+    return { deleted, carryOut: () => deletions.carryOut(`${layout.deletions}/${name}`) };
+  }
+
+  test('a deletion only writes its request, and resolves when the family is gone', async () => {
+    const { parent, child } = await addFailedFamily();
+    const { deleted, carryOut } = await requestDeletion([child, parent]);
+    expect(await Promise.all([parent, child].map(stateOf))).toEqual(['failed', 'failed']);
+    await carryOut();
+    expect(await deleted).toEqual([child, parent]);
+    await expect(stateOf(child)).rejects.toMatchObject({ code: 'task_unknown' });
+  });
+
+  test('a deletion keeps a run that began after its request', async () => {
+    const { child } = await addFailedFamily();
+    const { deleted, carryOut } = await requestDeletion([child]);
+    await reeve.task(child).retry();
+    await stage.finish([child]);
+    await carryOut();
+    expect([await deleted, await stateOf(child)]).toEqual([[], 'succeeded']);
+  });
+
+  test('a deletion completes when the last master stops', async () => {
+    const { parent, child } = await addFailedFamily();
+    const { deleted } = await requestDeletion([child, parent]);
+    await stage.client.delete(path);
+    expect([await deleted, await stage.client.getChildren(stage.layout.deletions)]).toEqual([[child, parent], []]);
+  });
+
+  test.each(['waiting', 'failed'])(
+    'a retry resolves with a child that is %s, if the master stays or stops',
+    async (state) => {
+      const { parent, child } = await addFailedFamily();
+      const seen = reeve
+        .task(parent)
+        .retry({ timeoutMs: 3_600_000 })
+        .then(() => stateOf(child));
+      await eventuallyPasses(async () => expect(await stateOf(parent)).toBe('waiting'));
+      await (state === 'waiting' ? primary.examine(parent) : stage.client.delete(path));
+      expect(await seen).toBe(state);
+    },
+  );
+
+  test('the children of a task with concurrency keys are not retried before it has a worker', async () => {
+    const { parent, child } = await addFailedFamily({ keys: ['serial:parent'] });
+    await stage.client.delete(path);
+    await reeve.task(parent).retry();
+    expect([await primary.examine(parent), await stateOf(child)]).toEqual([{ kind: 'ready' }, 'failed']);
+    await primary.resumeChildren(parent);
+    expect(await stateOf(child)).toBe('waiting');
+  });
+});
+
 test('a succeeded child cannot be retried until its durable parent has finished', async () => {
   const [durable, plain] = [await addDurable(), (await submit()).taskId];
   const child = reeve.task(await addChild(durable, {}));
@@ -164,7 +241,7 @@ describe('the retry of a durable task', () => {
     const scansBefore = scans;
     await reeve.task(parent).retry();
     expect(await stateOf(children[0] as TaskId)).toBe('failed');
-    expect([await prepare(parent), await prepare(parent), scans]).toEqual([
+    expect([await primary.examine(parent), await prepare(parent), scans]).toEqual([
       { kind: 'done' },
       { kind: 'done' },
       scansBefore,
@@ -361,6 +438,51 @@ test('a child with its own id is found again after a submit in a clean-up', asyn
   expect(await ask(parent, { ...request, attached: true }, 1)).toMatchObject({ kind: 'done', value: { taskId: id } });
 });
 
+test('a replay that gives a child another id is refused', async () => {
+  const parent = await addDurable();
+  const [first, second] = [newTaskId(), newTaskId()];
+  const replay = (id: TaskId) => {
+    const request = { do: 'submit', task: { handler: 'job', id }, childKey: 'a', attached: true } as const;
+    return service.answer({ taskId: parent, redriven: 0 }, request, new AbortController().signal);
+  };
+  expect([await replay(first), await replay(second), await replay(first)]).toMatchObject([
+    { kind: 'done' },
+    { facts: { code: 'task_exists', taskId: first } },
+    { kind: 'done' },
+  ]);
+  await expect(stateOf(second)).rejects.toMatchObject({ code: 'task_unknown' });
+});
+
+test('a retry warns about the children with their own id that do not start over', async () => {
+  const workflow = await addWorkflow();
+  const steps = [await addJournal(await submitStep(workflow, 'a')), await addJournal(await submitStep(workflow, 'b'))];
+  const own = await Promise.all(steps.map((step) => addChild(step, {}, { id: newTaskId() })));
+  await stage.finish(steps);
+  const listNamed = async (options: object) => {
+    await stage.finish([workflow]);
+    const { warning = '' } = await reeve.workflows.retry(workflow, options);
+    return own.filter((taskId) => warning.includes(taskId));
+  };
+  expect(await listNamed({})).toEqual([]);
+  expect(await listNamed({ from: 'b' })).toEqual(own.slice(1));
+  expect(await listNamed({ fresh: true })).toEqual(own);
+});
+
+test('a request that a migration has copied stops a child whose copy is newer than the finished run', async () => {
+  const { client, layout } = stage;
+  const parent = await addDurable();
+  const child = await addChild(parent, FAILED);
+  await reeve.task(child).retry();
+  await stage.finish([parent], FAILED);
+  await reeve.task(parent).retry({ fresh: true });
+  const path = layout.request(parent);
+  const original = await client.getData(path);
+  await client.setData(path, toCopy(path, original));
+  await client.setData(layout.task(child), (await client.getData(layout.task(child))).data);
+  expect(await prepare(parent)).toEqual({ kind: 'waiting', taskIds: [child] });
+  expect(toComparable(path, toCopy(path, original))).toEqual(toComparable(path, original.data));
+});
+
 test('children that are submitted together share a page, and a replay adds none', async () => {
   const parent = await addDurable();
   const submitAll = (attempt: AbortSignal) =>
@@ -429,6 +551,42 @@ describe('a record from before a rollback', () => {
       entries: [{ taskId: a }, { taskId: b }],
       isComplete: true,
     });
+  });
+
+  test('is incomplete once the primary has given its task to a worker of version 1.2', async () => {
+    const workflow = await addWorkflow();
+    const a = await submitStep(workflow, 'a');
+    await reopenRecords({ ...toTarget(), store: { write: (batch) => writeMulti(stage.client, batch) } }, [workflow]);
+    const task = await readFamilyTask(toTarget(), workflow);
+    expect(await readStoredRecord(toTarget(), task as NonNullable<typeof task>)).toMatchObject({
+      entries: [{ taskId: a }],
+      isComplete: false,
+    });
+  });
+
+  test('starts a step over by deleting its task, if a worker of version 1.2 may run the workflow', async () => {
+    const workflow = await addWorkflow();
+    const a = await submitStep(workflow, 'a');
+    await stage.finish([a, workflow]);
+    await stage.addWorker('old');
+    const path = stage.layout.worker('old');
+    const record = JSON.parse(String((await stage.client.getData(path)).data));
+    await stage.client.setData(path, Buffer.from(JSON.stringify({ ...record, workflows: 'run' })));
+    await reeve.workflows.retry(workflow, { from: 'a' }).finally(() => stage.client.delete(path));
+    await expect(stateOf(a)).rejects.toMatchObject({ code: 'task_unknown' });
+  });
+
+  test('lets a retry reach the children and grandchildren with their own id', async () => {
+    const parent = await addDurable();
+    const child = await addJournal(await addChild(parent));
+    await addChild(child, {});
+    const own = [];
+    for (const above of [parent, child])
+      own.push(await addUnrecorded(above, () => addChild(above, FAILED, { id: newTaskId() })));
+    await stage.finish([child, parent], FAILED);
+    await retry(parent);
+    await prepare(child);
+    expect(await Promise.all(own.map(stateOf))).toEqual(['waiting', 'waiting']);
   });
 
   test('lets a retry reach the child that a worker of version 1.2 has submitted', async () => {

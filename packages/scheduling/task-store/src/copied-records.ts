@@ -1,7 +1,7 @@
 import { isRecord, tryParseJson } from '@reeve/base';
 import type { Stat, Znode } from '@reeve/client';
 import { COPIED_CZXID } from '@reeve/schedules';
-import { decodeSpec, hasDeadline, isTaskId, RecordError } from '@reeve/tasks';
+import { decodeFamilyRequest, decodeSpec, hasDeadline, isTaskId, RecordError } from '@reeve/tasks';
 import { readOriginalTimes } from './original-times.ts';
 
 /*
@@ -10,18 +10,22 @@ import { readOriginalTimes } from './original-times.ts';
  */
 
 const SPEC_PATH = /\/tasks\/[0-9a-f]{2}\/([^/]+)$/;
+const REQUEST_PATH = /\/requests\/[0-9a-f]{2}\/([^/]+)$/;
 const TICKS_PATH = /\/ticks\/[0-9a-f]{2}\/[^/]+$/;
 
 /** Returns the data to write to the copy of a znode. */
 export function toCopy(path: string, znode: Znode): Buffer | null {
   const { data } = znode;
   if (isSpecPath(path) && dependsOnTimes(data)) return withField(data, 'copied', toCopiedTimes(znode));
+  // The copy cannot tell which children an operator has retried since the run finished, so the request stops them all.
+  if (isRequestPath(path)) return withStopZxid(data, Number.MAX_SAFE_INTEGER);
   return isTickRecord(path, data) ? withField(data, 'czxid', COPIED_CZXID) : data;
 }
 
 /** Returns the data without the fields in which a znode and its copy may differ. */
 export function toComparable(path: string, data: Buffer | null): Buffer | null {
   if (isSpecPath(path)) return withField(data, 'copied', undefined);
+  if (isRequestPath(path)) return withStopZxid(data, 0);
   return isTickRecord(path, data) ? withField(data, 'czxid', undefined) : data;
 }
 
@@ -32,6 +36,15 @@ export function needsVersion(path: string): boolean {
 
 function isSpecPath(path: string): boolean {
   return isTaskId(SPEC_PATH.exec(path)?.[1] ?? '');
+}
+
+function isRequestPath(path: string): boolean {
+  return isTaskId(REQUEST_PATH.exec(path)?.[1] ?? '');
+}
+
+function withStopZxid(data: Buffer | null, finishedZxid: number): Buffer | null {
+  const request = decodeFamilyRequest(data);
+  return request?.do === 'prepare' && request.stop ? withField(data, 'stop', { ...request.stop, finishedZxid }) : data;
 }
 
 function isTickRecord(path: string, data: Buffer | null): boolean {

@@ -8,7 +8,7 @@ export async function initialise(client: Coordination, layout: Layout, options?:
   // This znode is created last, so all others exist, except those that older releases did not create.
   if ((await client.exists(layout.primary, options)) !== undefined) {
     await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices, layout.holds, layout.throttles]);
-    return addPlainFolders(client, [layout.progress, layout.batches, layout.links, layout.requests]);
+    return addPlainFolders(client, [layout.progress, layout.batches, ...listFamilyFolders(layout)]);
   }
   await refuseLostNamespace(client, layout, options);
   await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
@@ -19,7 +19,7 @@ export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
   // A submitter may not create these, and can send a signal as soon as it can submit.
   const ofSignals = [layout.signals, ...layout.signalAuditFolders];
-  const plain = [layout.masters, ...ofWorkers, ...ofSignals, layout.links, layout.requests];
+  const plain = [layout.masters, ...ofWorkers, ...ofSignals, ...listFamilyFolders(layout)];
   const filled = [
     ...BUCKET_FOLDERS.map((name) => layout[name]),
     layout.uniques,
@@ -28,6 +28,10 @@ export function listRequiredFolders(layout: Layout): readonly string[] {
     layout.throttles,
   ].flatMap(withBuckets);
   return [...plain, ...filled, layout.primary];
+}
+
+function listFamilyFolders({ links, requests, deletions }: Layout): readonly string[] {
+  return [links, requests, deletions];
 }
 
 /** Namespaces are created explicitly, never by a client that still uses a deleted one. */

@@ -29,6 +29,12 @@ export interface MultiWrite<T> {
   readonly skipsDenied?: boolean;
 }
 
+/** `writeMulti` with its client, and with the fence of a primary. */
+export type WriteItems = <T>(
+  batch: Omit<MultiWrite<T>, 'prefix'>,
+  options?: RequestOptions,
+) => Promise<readonly (Refusal | undefined)[]>;
+
 type Written = { readonly index: number; readonly parts: readonly TransactionPart[] };
 type Refusals = (Refusal | undefined)[];
 

@@ -1,6 +1,6 @@
 import type { Coordination, ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import { decodeRetried, findValue, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { writeMulti } from './multi-write.ts';
+import type { WriteItems } from './multi-write.ts';
 import { PAGE_BYTES, readOutlines } from './read-pages.ts';
 import { readAll, toSpecResult } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -76,11 +76,12 @@ export interface RunChange {
 interface Target {
   readonly client: Coordination;
   readonly layout: Layout;
+  readonly write: WriteItems;
 }
 
 /** Applies a change with optimistic concurrency control: read, plan, write conditionally. Returns the changed tasks. */
 export async function changeRuns(
-  { client, layout }: Target,
+  { client, layout, write }: Target,
   { taskIds, change }: { readonly taskIds: readonly TaskId[]; readonly change: RunChange },
   { guard = new RunGuard(), ...request }: GuardedOptions = {},
 ): Promise<readonly TaskId[]> {
@@ -101,7 +102,7 @@ export async function changeRuns(
     }
     const writes = await change.plan([...runs.values()].filter(({ taskId }) => !guard.applied.has(taskId)));
     for (const { run } of writes) guard.inDoubt.set(run.taskId, run);
-    const refusals = await writeMulti(client, { items: writes, toParts: ({ parts }) => parts }, request);
+    const refusals = await write({ items: writes, toParts: ({ parts }) => parts }, request);
     for (const [at, { run }] of writes.entries()) {
       guard.inDoubt.delete(run.taskId);
       if (refusals[at] === undefined) guard.applied.add(run.taskId);

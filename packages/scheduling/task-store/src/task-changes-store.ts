@@ -34,7 +34,7 @@ import {
 import { keepJoiners } from './join-store.ts';
 import { addBucket, planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
-import { writeMulti } from './multi-write.ts';
+import { type WriteItems, writeMulti } from './multi-write.ts';
 import { planOwedNotices } from './owed-notices.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
@@ -89,14 +89,22 @@ export interface RedriveOptions extends FinishedRunOptions {
 interface RemoveOptions extends FinishedRunOptions {
   /** Whether the retry of their parent is meant to run the tasks again. Otherwise that retry is refused. */
   readonly isRerun?: boolean;
+  /** Keeps the tasks for which it is false. */
+  readonly isSelected?: (run: TaskRun) => boolean;
 }
 
 /** Changes submitted tasks. Every write is conditional on the run that it was planned for; see `RunGuard`. */
 export class TaskChangesStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
+  readonly #write: WriteItems;
 
-  constructor(client: Coordination, layout: Layout) {
+  constructor(
+    client: Coordination,
+    layout: Layout,
+    write: WriteItems = (batch, options) => writeMulti(client, batch, options),
+  ) {
+    this.#write = write;
     this.#client = client;
     this.#layout = layout;
   }
@@ -316,7 +324,10 @@ export class TaskChangesStore {
   }
 
   /** Deletes finished tasks with all their records, except those that an unfinished task needs. */
-  async remove(taskIds: readonly TaskId[], options: RemoveOptions = {}): Promise<ChangedTasks> {
+  async remove(
+    taskIds: readonly TaskId[],
+    { isSelected = () => true, ...options }: RemoveOptions = {},
+  ): Promise<ChangedTasks> {
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
     const { isRerun, ...request } = options;
     const removed = new Set<TaskId>();
@@ -324,7 +335,7 @@ export class TaskChangesStore {
     for (let left = taskIds; left.length > 0; ) {
       const later: TaskId[] = [];
       const plan: RunChange['plan'] = async (runs) => {
-        const { eldest, descendants } = splitGenerations(runs);
+        const { eldest, descendants } = splitGenerations(runs.filter(isSelected));
         for (const { taskId } of descendants) later.push(taskId);
         if (isRerun !== true)
           await markOnceAncestors({ client: this.#client, layout: this.#layout }, descendants, request);
@@ -345,7 +356,7 @@ export class TaskChangesStore {
     const marks = isRerun ? undefined : await planIncompleteMarks(target, finished, options);
     const specs = finished.map(({ spec }) => spec);
     const rerun = new Set(isRerun ? finished.map(({ taskId }) => taskId) : []);
-    await writeMulti(this.#client, await planUndoneMarkers(this.#client, { layout, specs, rerun }, options), options);
+    await this.#write(await planUndoneMarkers(this.#client, { layout, specs, rerun }, options), options);
     const journals = await this.#planJournalDeletes(finished, options);
     const notices = await planOwedNotices(target, finished, options);
     return finished.map((run) => {
@@ -380,7 +391,7 @@ export class TaskChangesStore {
   }
 
   #change(taskIds: readonly TaskId[], change: RunChange, options: GuardedOptions | undefined): Promise<ChangedTasks> {
-    return changeRuns({ client: this.#client, layout: this.#layout }, { taskIds, change }, options);
+    return changeRuns({ client: this.#client, layout: this.#layout, write: this.#write }, { taskIds, change }, options);
   }
 
   #planJournalDeletes(runs: readonly TaskRun[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {

@@ -167,10 +167,10 @@ describe('explainWaiting()', () => {
     expect(explainWaiting({ ...plain, ...different, throttle }, [worker], NOW).code).toBe(code);
   });
 
-  test('counts only new workers for a parent with a record', () => {
+  test('counts old workers for a parent with a record only if there is no new one', () => {
     const current = { record: workerOf({ slots: 1, features: ['families'] }), assigned: 1 };
     const explain = (...workers: BusyWorker[]) => explainWaiting({ ...plain, hasLinks: true }, workers, NOW);
-    expect(explain(idle)).toEqual({ code: 'handler_not_loaded', message: expect.stringContaining('version 1.3') });
+    expect(explain(idle).code).toBe('next_in_line');
     expect(explain(idle, current).code).toBe('slots_busy');
   });
 

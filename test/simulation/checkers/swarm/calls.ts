@@ -193,9 +193,10 @@ function mayLoseJoined(taskId: string, joiner: Subject, { submissions, subjects,
   const joins = submissions.filter(
     (one) => one.how === 'joined' && one.taskId === taskId && one.pass?.taskId === joiner.task.id,
   );
-  return subjects.some(({ task, run: { removed }, to }) => {
+  return subjects.some(({ task, run: { removed, isDeletionRequested }, to }) => {
     if (task.id !== taskId || removed === undefined) return false;
-    const isBetweenRuns = !masters.has(removed.session) && joiner.run.isRetry && removed.atMs <= joiner.from + SLACK_MS;
+    const isByOperator = isDeletionRequested === true || !masters.has(removed.session);
+    const isBetweenRuns = isByOperator && joiner.run.isRetry && removed.atMs <= joiner.from + SLACK_MS;
     return joins.some(({ end }) => isBetweenRuns || (to <= timeOf(end) && removed.atMs <= timeOf(end) + SLACK_MS));
   });
 }

@@ -39,7 +39,7 @@ export function* checkRetention(subject: Subject, evidence: Evidence): Generator
   }
   // The primary also removes a status when it retries a child.
   const isRetried = task.runs[task.runs.indexOf(run) + 1]?.isRetry === true;
-  if (run.removed === undefined || !masters.has(run.removed.session) || isRetried) return;
+  if (run.removed === undefined || !masters.has(run.removed.session) || isRetried || run.isDeletionRequested) return;
   const owner = subjects.findLast((other) => other.task === parent?.task && other.from < removedMs);
   const isNeeded = owner !== undefined && owner.kind !== 'plain' && owner.identity === parent?.identity;
   if (isNeeded && calm.isLate(removedMs, timeOf(owner.run.removed)))

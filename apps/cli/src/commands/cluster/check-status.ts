@@ -111,7 +111,9 @@ export function checkOverview(
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
     ...(history === undefined ? [] : listHistoryProblems(history)),
-    ...(hasOutdatedRights ? ['the roles were not fully applied by this version; run "reeve access apply"'] : []),
+    ...(hasOutdatedRights
+      ? ['an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply"']
+      : []),
   ];
   const problems = [...new Set([...critical, ...warnings])];
   if (critical.length > 0) return { status: 'critical', problems };

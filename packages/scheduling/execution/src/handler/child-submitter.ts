@@ -76,7 +76,7 @@ export class ChildSubmitter implements ChildCalls {
       warnIfEmptied(payload, { what: 'payload', of: 'handler', name });
       const copied = Object.keys(merged).length === 0 ? {} : (copyAsJson(stringifyNonFinite(merged)) as object);
       const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
-      return this.#sendSubmit({ do: 'submit', task, mark, attached }, signal);
+      return this.#sendSubmit({ do: 'submit', task, mark, attached, ...(mark === undefined && { childKey }) }, signal);
     };
     if (typeof handler === 'string') return send(handler, given);
     return checkedName(handler, payload).then((name) => send(name, mergeDefaults(handler.defaults, given)));

@@ -1,4 +1,4 @@
-import { type Assignment, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
+import { type Assignment, hasFeature, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { Charge } from '../gates/token-buckets.ts';
 import type { WorkerLoad } from './worker-load.ts';
@@ -14,6 +14,8 @@ export interface Decision {
   readonly batch?: 'possible';
   /** Set if only its handler makes it an at-most-once task. Its spec must record that before it is assigned. */
   readonly once?: 'by_handler';
+  /** Set if its worker would not continue its family record, which has to be marked as incomplete first. */
+  readonly record?: 'ignored';
   /** What it takes from rate limits, if anything. */
   readonly charges?: readonly Charge[];
 }
@@ -30,6 +32,7 @@ export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonl
     assignment,
   };
   if (becomesOnce) decision.once = 'by_handler';
+  if (task.requirements?.hasLinks && !hasFeature(load.record, 'families')) decision.record = 'ignored';
   if (unstarted !== undefined) decision.unstarted = unstarted;
   if (task.isUntried && assignment.repeat === 'repeatable' && load.record.takes === 'batches')
     decision.batch = 'possible';

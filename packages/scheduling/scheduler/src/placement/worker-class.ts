@@ -1,4 +1,4 @@
-import { meets, offers, type TaskRequirements, type WorkerRecord } from '@reeve/tasks';
+import { hasFeature, meets, offers, type TaskRequirements, type WorkerRecord } from '@reeve/tasks';
 import { type GroupOwner, type ServedQueue, WorkerGroup } from './worker-group.ts';
 import type { WorkerLoad } from './worker-load.ts';
 
@@ -29,6 +29,10 @@ export class WorkerClass implements GroupOwner {
     return this.#offer.queues;
   }
 
+  get continuesRecords(): boolean {
+    return hasFeature(this.#offer, 'families');
+  }
+
   get isEmpty(): boolean {
     return this.#everyone.members.size === 0;
   }
@@ -46,14 +50,21 @@ export class WorkerClass implements GroupOwner {
   }
 
   /** Connects a ready queue to these workers, if they are eligible for it. */
-  link(readyQueue: ServedQueue): void {
-    const { on, ...others } = readyQueue.requirements;
+  link(readyQueue: ServedQueue, { on, ...others }: TaskRequirements = readyQueue.requirements): void {
     if (!offers(this.#offer, others)) return;
     const group = this.#ensureGroup(on);
     group.readyQueues.add(readyQueue);
     readyQueue.groups.push(group);
     readyQueue.workersChanged();
     if (readyQueue.ready > 0) this.waiting.set(readyQueue, group);
+  }
+
+  unlink(readyQueue: ServedQueue): void {
+    const at = readyQueue.groups.findIndex(({ workerClass }) => workerClass === this);
+    if (at < 0) return;
+    for (const group of readyQueue.groups.splice(at, 1)) group.readyQueues.delete(readyQueue);
+    this.waiting.delete(readyQueue);
+    readyQueue.workersChanged();
   }
 
   /** Disconnects all ready queues, after the last worker has left. */

@@ -1,15 +1,28 @@
-import { chunk, eachLimited } from '@reeve/base';
-import { FamilyStore, type FamilyTask, readFamilyOutlines, TaskChangesStore, writeMulti } from '@reeve/task-store';
-import { decideStop, type TaskId } from '@reeve/tasks';
+import { randomUUID } from 'node:crypto';
+import { AccessStore } from '@reeve/access';
+import { chunk, ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { addPlainFolders, type FamilyTask, readFamilyOutlines, TaskChangesStore, writeMulti } from '@reeve/task-store';
+import { DeletionStore, hasRelatives, toMarkerFolders, type WriteItems } from '@reeve/task-store/families';
+import { encodeDeletionRequest, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import { awaitPrimary } from '../families/await-primary.ts';
 import { type FamilySession, shareScan } from '../families/family-session.ts';
 
-const PARENTS_IN_FLIGHT = 16;
-const TASKS_PER_READ = 1_000;
-/** The primary may be writing the same requests. */
-const CASCADE_ROUNDS_MAX = 3;
+/** A request takes about 100 bytes per task. */
+const TASKS_PER_REQUEST = 1_000;
+/** A task that submits its successor forms an endless chain. */
+const ANCESTORS_MAX = 100;
 
-/** Deletes finished tasks, each in one conditional write. Use one instance per operation. */
+interface DeleteOptions extends CallOptions {
+  /** Keeps a task that has finished later. */
+  readonly finishedUntil?: number | undefined;
+}
+
+/**
+ * Deletes finished tasks. For members of families it writes one request, which the primary carries out even if the caller
+ * dies. Use one instance per operation.
+ */
 export class TaskDeleter {
   readonly #session: FamilySession;
   readonly #toTarget: ReturnType<typeof shareScan>;
@@ -19,20 +32,12 @@ export class TaskDeleter {
     this.#toTarget = shareScan(session);
   }
 
-  /** Returns the tasks that it has deleted. */
-  async delete(
-    taskIds: readonly TaskId[],
-    { finishedUntil, ...options }: CallOptions & { readonly finishedUntil?: number | undefined },
-  ): Promise<readonly TaskId[]> {
-    const { connection, layout } = this.#session;
-    const unneeded = new Set(taskIds);
-    await eachLimited(await this.#findCancelledParents(taskIds, options), PARENTS_IN_FLIGHT, async (parent) => {
-      if (!(await this.#completeCascade(parent, options))) unneeded.delete(parent.taskId);
-    });
-    return connection.runGuarded(
-      (client, request) => new TaskChangesStore(client, layout).remove([...unneeded], { ...request, finishedUntil }),
-      options,
-    );
+  /** Returns the tasks that it has deleted, once they are gone. */
+  async delete(taskIds: readonly TaskId[], options: DeleteOptions): Promise<readonly TaskId[]> {
+    const deleted = new Set<TaskId>();
+    for (const some of chunk(taskIds, TASKS_PER_REQUEST))
+      for (const taskId of await this.#deleteSome(some, options)) deleted.add(taskId);
+    return taskIds.filter((taskId) => deleted.has(taskId));
   }
 
   /** Returns the tasks that `delete` would not keep. */
@@ -45,38 +50,72 @@ export class TaskDeleter {
     return taskIds.filter((taskId) => !needed.includes(taskId));
   }
 
-  async #findCancelledParents(taskIds: readonly TaskId[], options: CallOptions): Promise<readonly FamilyTask[]> {
+  async #deleteSome(
+    taskIds: readonly TaskId[],
+    { finishedUntil, ...options }: DeleteOptions,
+  ): Promise<readonly TaskId[]> {
     const { connection, layout } = this.#session;
-    const parents: FamilyTask[] = [];
-    for (const some of chunk(taskIds, TASKS_PER_READ)) {
-      const [, tasks] = await connection.run(
-        (client, request) =>
-          Promise.all([client.sync(layout.root, request), readFamilyOutlines({ client, layout }, some, request)]),
-        options,
-      );
-      parents.push(
-        ...tasks.filter(
-          ({ kind, status }) => status?.outcome === 'cancelled' && (kind !== 'plain' || status.cancellation?.cascade),
-        ),
-      );
-    }
-    return parents;
+    const tasks = await this.#read(taskIds, options);
+    // Only a request names a run by its spec and status, so a task with an unreadable one is deleted directly.
+    const readable = tasks.filter(({ status, finishedZxid }) => status !== undefined || finishedZxid === undefined);
+    const members = tasks.some(hasRelatives) ? readable : [];
+    const finished = members.filter(({ status }) => status && status.finishedAt <= (finishedUntil ?? Infinity));
+    const requested = finished.length === 0 ? [] : await this.#request(finished, options);
+    const memberIds = new Set(members.map(({ taskId }) => taskId));
+    const others = taskIds.filter((taskId) => !memberIds.has(taskId));
+    if (others.length === 0) return requested;
+    const removed = await connection.runGuarded(
+      (client, request) => new TaskChangesStore(client, layout).remove(others, { ...request, finishedUntil }),
+      options,
+    );
+    return [...requested, ...removed];
   }
 
-  /**
-   * The primary reads the cancellation of a parent from its status. If it has yet to pass that on, as during a failover, the
-   * deletion does so first. Returns whether the cancellation has reached all children.
-   */
-  #completeCascade(parent: FamilyTask, options: CallOptions): Promise<boolean> {
-    const { status, finishedZxid = 0 } = parent;
-    const stop = status && decideStop(status, { finishedZxid });
-    return this.#session.connection.run(async (client, request) => {
-      for (let round = 0; stop !== undefined && round < CASCADE_ROUNDS_MAX; round += 1) {
-        const { writes } = await new FamilyStore(this.#toTarget(client)).planStop(parent, stop, request);
-        const refusals = await writeMulti(client, { items: writes, toParts: (parts) => parts }, request);
-        if (refusals.every((refusal) => refusal === undefined)) return true;
-      }
-      return false;
+  /** A request that is repeated after a lost reply is harmless, because it names runs. */
+  async #request(tasks: readonly FamilyTask[], options: CallOptions): Promise<readonly TaskId[]> {
+    const { connection, layout } = this.#session;
+    const path = `${layout.deletions}/${randomUUID()}`;
+    const runs = tasks.map(({ taskId, run, spec: { submittedAt } }) => ({ taskId, run, submittedAt }));
+    await connection.run(async (client, request, call) => {
+      await addPlainFolders(client, [layout.requests, layout.deletions]);
+      await this.#admitMasters(client, tasks, request);
+      await client.create(path, encodeDeletionRequest({ runs }), request).catch(ignoreCodes('node_exists'));
+      const what = 'the deletion is accepted, but the primary has not completed it yet';
+      if ((await awaitPrimary(client, { layout, path, what }, call)) === 'done') return;
+      // An operator has to be able to make room in a full coordinator while the masters are down.
+      const write: WriteItems = (batch, own) => writeMulti(client, batch, own);
+      await new DeletionStore({ ...this.#toTarget(client), write }).carryOut(path, call.request);
+    }, options);
+    const taskIds = tasks.map(({ taskId }) => taskId);
+    const left = new Map((await this.#read(taskIds, options)).map(({ taskId, znode }) => [taskId, znode.stat.czxid]));
+    return tasks.flatMap(({ taskId, znode }) => (left.get(taskId) === znode.stat.czxid ? [] : taskId));
+  }
+
+  /** With roles, the ACLs that a process of version 1.2 sets let the primary neither mark an ancestor nor delete a request. */
+  async #admitMasters(client: Coordination, tasks: readonly FamilyTask[], request: RequestOptions): Promise<void> {
+    const { layout } = this.#session;
+    const access = new AccessStore(client, layout.root);
+    if ((await access.read(request)).state !== 'in effect') return;
+    const ancestors = new Set<TaskId>();
+    for (let children = tasks, depth = 0; children.length > 0 && depth < ANCESTORS_MAX; depth += 1) {
+      const parents = new Set(
+        children.flatMap(({ spec: { parent } }) => (parent && !ancestors.has(parent) ? parent : [])),
+      );
+      for (const parent of parents) ancestors.add(parent);
+      children = await readFamilyOutlines({ client, layout }, [...parents], request);
+    }
+    const folders = [...ancestors].flatMap((taskId) => toMarkerFolders(layout, taskId));
+    await access.update([layout.deletions, ...new Set(folders)], request);
+  }
+
+  #read(taskIds: readonly TaskId[], options: CallOptions): Promise<readonly FamilyTask[]> {
+    const { connection, layout } = this.#session;
+    return connection.run(async (client, request) => {
+      const [, tasks] = await Promise.all([
+        client.sync(layout.root, request),
+        readFamilyOutlines({ client, layout }, taskIds, request),
+      ]);
+      return tasks;
     }, options);
   }
 }

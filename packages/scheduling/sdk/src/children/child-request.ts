@@ -13,6 +13,8 @@ export type ChildRequest =
       readonly do: 'submit';
       readonly task: HandlerRequest;
       readonly mark?: ChildMark | undefined;
+      /** The key of a task with an explicit id. */
+      readonly childKey?: string | undefined;
       readonly trace?: TraceContext | undefined;
       readonly attached?: boolean | undefined;
     }

@@ -22,6 +22,7 @@ import { FinalStatuses } from '../results/final-statuses.ts';
 import type { Wait } from '../results/pending-waits.ts';
 import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
 import type { TaskReport } from '../results/task-handle.ts';
+import { quoteValue } from '../submit/argument-checks.ts';
 import { Submitter } from '../submit/submitter.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
@@ -75,6 +76,7 @@ interface Submission {
   readonly do: 'submit' | 'submit_step';
   readonly task: TaskRequest;
   readonly mark?: ChildMark | undefined;
+  readonly childKey?: string | undefined;
   readonly trace?: TraceContext | undefined;
   readonly schedule?: ScheduleTick;
   readonly shard?: Shard;
@@ -266,12 +268,15 @@ export class ChildTasks {
     const taskId = mark === undefined ? taskIdOf(submission.task.id as string) : childId(parent, mark);
     const own: ChildLink = {
       kind: 'child',
-      key: mark && 'key' in mark ? mark.key : taskId,
+      key: mark && 'key' in mark ? mark.key : (submission.childKey ?? taskId),
       taskId,
       run: parent.redriven,
     };
     if (verb === 'submit' && record.record.listLinksTo(taskId).length > 0)
       return this.#submit(parent, submission, signal);
+    // A clean-up runs again in each run that needs it, and may create a new id.
+    const [earlier] = mark === undefined && submission.attached ? record.record.listTasks(own.key) : [];
+    if (earlier !== undefined) throw secondIdError(own, earlier.taskId);
     const pages = record.toPages([...entries, own]);
     if (pages.length > 1) await record.write(pages.slice(0, -1));
     const task = verb === 'submit_step' ? withoutPredecessors(submission.task) : submission.task;
@@ -382,6 +387,13 @@ function messageFor({ facts, message }: ReeveError): string {
 
 function isTaken(error: unknown): error is ReeveError {
   return error instanceof ReeveError && error.code === 'task_exists';
+}
+
+function secondIdError({ key, taskId }: ChildLink, earlier: TaskId): ReeveError {
+  const advice =
+    'Create the id in a step, so that each replay gets the same one, or leave it out. Then retry with --fresh.';
+  const message = `The child ${quoteValue(key)} has the id ${taskId}, but an earlier attempt submitted it as ${earlier}.`;
+  return new ReeveError({ code: 'task_exists', taskId: earlier, advice }, message);
 }
 
 function outOfOrder(cause: ReeveError): ReeveError {

@@ -67,10 +67,15 @@ export async function resumeStep(session: FamilySession, resumption: StepResumpt
         if (!isPending) {
           const change = planPayload(task, resumption.task && buildSpec(resumption.task, Date.now()).work);
           if (change === undefined) return false;
-          if (!(await new TaskRetrier(session).checkStep(task, { signal }))) continue;
+          const checked = await new TaskRetrier(session).checkStep(task, { signal });
+          if (checked === undefined) continue;
           requests += 1;
           if (requests > REQUESTS_MAX) throw refusedError(taskId);
-          await send(session, { taskId, pages, signal }, { do: 'resume', run: task.run, resumedBy, ...change });
+          await send(
+            session,
+            { taskId, pages, signal },
+            { do: 'resume', run: task.run, resumedBy, ...change, ...checked },
+          );
         }
         await call.pause(backoffMs(POLLING, round, Math.random));
         call.check();

@@ -12,6 +12,7 @@ import {
 } from '@reeve/task-store';
 import {
   type ChildLink,
+  type FoundChild,
   type HandlerCall,
   hasUndoSteps,
   isSettledChild,
@@ -24,6 +25,7 @@ import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { CleanUpStep } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
+import { FoundTree } from './found-tree.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
@@ -43,8 +45,10 @@ export interface WorkflowChanges {
 }
 
 /** A task that a retry resumes under its own id. */
-export interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run'> {
-  readonly hasKey: boolean;
+export interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run' | 'kind'> {
+  /** The hash of its deduplication key. */
+  readonly keyHash: string | undefined;
+  readonly hasConcurrencyKeys: boolean;
   /**
    * `primary`: the primary retries it before its parent runs. `workflow`: a workflow above it asks for that when it reaches
    * the step. `maybe`: that step may start over instead, because a step before it runs again.
@@ -56,6 +60,8 @@ export interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run'> {
 export interface Inspection {
   /** Without the root. */
   readonly resumed: readonly ResumedTask[];
+  /** The root's children through which the primary reaches those that are in no record. */
+  readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
   /** Why it would repeat or build on work that it must not. */
@@ -63,7 +69,10 @@ export interface Inspection {
 }
 
 interface Findings {
-  readonly children: readonly (Pick<ResumedTask, 'by'> & { readonly task: FamilyTask })[];
+  readonly children: readonly (Pick<ResumedTask, 'by'> & {
+    readonly task: FamilyTask;
+    readonly isUnrecorded?: boolean;
+  })[];
   readonly cleanUps: readonly string[];
   readonly refusal?: Error | undefined;
 }
@@ -108,6 +117,7 @@ export class RetryInspector {
 
   async inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
+    const tree = new FoundTree();
     let refusal: Error | undefined;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
@@ -126,14 +136,21 @@ export class RetryInspector {
         )) {
           const { taskId, run, spec, kind } = child.task;
           const how = by === 'primary' || child.by === 'maybe' ? child.by : by;
-          resumed.set(taskId, { taskId, run, hasKey: spec.unique !== undefined, by: how });
+          const keys = { keyHash: spec.unique?.hash, hasConcurrencyKeys: spec.keys !== undefined };
+          resumed.set(taskId, { taskId, run, kind, ...keys, by: how });
+          tree.add(taskId, { parent: parent.taskId, isUnrecorded: child.isUnrecorded === true });
           if (kind !== 'plain') next.push({ task: child.task, by: how });
         }
       }
       parents = next;
     }
     const undo = await this.#run((client, request) => this.#findUndo(client, root, request), options);
-    return { resumed: [...resumed.values()], cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX), refusal };
+    return {
+      resumed: [...resumed.values()],
+      found: tree.listBelow(root.taskId),
+      cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
+      refusal: refusal ?? tree.findRefusal(root.taskId),
+    };
   }
 
   async #examine(
@@ -163,11 +180,17 @@ export class RetryInspector {
     request: RequestOptions,
   ): Promise<Findings> {
     const families = new FamilyStore(this.toTarget(client));
-    const { children, entries } = await families.listResumed({ parent, family, run: parent.run + 1 }, request);
+    // The worker of a workflow searches when it reaches the step.
+    const unrecorded = by === 'primary' ? await families.findUnrecorded(parent, family, request) : [];
+    const { children, entries } = await families.listResumed(
+      { parent, family, run: parent.run + 1, unrecorded },
+      request,
+    );
+    const found = new Set(unrecorded);
     // A workflow may start the task over with another payload. Otherwise it checks this when it reaches the step.
     const early = by === 'primary' ? children.find(({ undoneStep }) => undoneStep !== undefined) : undefined;
     return {
-      children: children.map((task) => ({ task, by: 'primary' })),
+      children: children.map((task) => ({ task, by: 'primary', isUnrecorded: found.has(task.taskId) })),
       cleanUps: findCleanUpSteps(entries),
       refusal: early && undoneWorkError(parent.taskId, early),
     };

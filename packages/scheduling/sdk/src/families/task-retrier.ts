@@ -1,8 +1,6 @@
 import { AccessStore } from '@reeve/access';
 import { chunk, eachLimited } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
 import {
-  existAll,
   type Family,
   type FamilyTask,
   forgetSteps,
@@ -11,26 +9,36 @@ import {
   TaskChangesStore,
   toPrepareRequest,
 } from '@reeve/task-store';
+import { findSuitedWorker } from '@reeve/task-store/families';
 import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { CleanUpStep } from '../results/task-handle.ts';
+import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
 import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } from './retry-inspector.ts';
+import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
 const CHECKS_IN_FLIGHT = 16;
 const PATHS_PER_CALL = 1_000;
-const CHILDREN_WAIT_MS = { first: 5, pauseMax: 200, total: 2_000 } as const;
+/** Another task may hold a key for hours. */
+const KEY_WAIT_MS = 2_000;
 
 export interface RetryRequest extends CallOptions {
   readonly retried: Retried;
   readonly fresh?: boolean | undefined;
   /** Refuses a run that finished later. */
   readonly finishedUntil?: number | undefined;
-  /** Waits briefly for the primary to retry the children of a durable task. */
-  readonly awaitsChildren?: boolean;
+  /** Waits for the primary to retry the children of a durable task, and searches for what to warn about. */
+  readonly isById?: boolean;
   /** For a workflow: returns what the retry changes, given the run that it retries. */
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
+}
+
+interface RetryFindings {
+  /** The clean-up steps that the retry passes. */
+  readonly cleanUps: readonly CleanUpStep[];
+  readonly warning: string | undefined;
 }
 
 const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], refusal: undefined };
@@ -49,24 +57,24 @@ export class TaskRetrier {
   }
 
   /**
-   * Returns the clean-up steps that the retry passes.
-   *
    * @throws ReeveError `task_not_resumable` or `key_taken`, and then nothing is retried
    */
-  async retry(taskId: TaskId, request: RetryRequest): Promise<readonly CleanUpStep[]> {
-    const { retried, fresh = false, finishedUntil, change, awaitsChildren, ...options } = request;
+  async retry(taskId: TaskId, request: RetryRequest): Promise<RetryFindings> {
+    const { retried, fresh = false, finishedUntil, change, isById, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
     const changes = (root && change?.(root)) ?? {};
-    const { resumed, cleanUps } =
+    const { resumed, found, cleanUps } =
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const prepare = root && family?.children.length ? toPrepareRequest(root, { fresh }) : undefined;
+    const prepare = root && (family?.children.length || found) ? toPrepareRequest(root, { fresh, found }) : undefined;
     if (prepare !== undefined || resumed.length > 0) {
       await this.#requirePrimary(taskId, options);
       await this.#admitMasters(taskId, resumed, options);
     }
     const steps = fresh ? [] : (changes.resetSteps ?? []);
+    const startsOver = isById && root && family && (fresh || steps.length > 0);
+    const warning = startsOver ? await this.#findReused({ root, family, fresh, ...changes }, options) : undefined;
     const pages = root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
     const work = root?.spec.work;
     const payload =
@@ -79,31 +87,46 @@ export class TaskRetrier {
       (client, call) => new TaskChangesStore(client, layout).redrive(taskId, { ...call, ...write }),
       options,
     );
-    if (awaitsChildren) await this.#awaitChildren(taskId, resumed, options);
-    return cleanUps;
+    if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
+    return { cleanUps, warning };
+  }
+
+  #findReused(restart: Restart, options: CallOptions): Promise<string | undefined> {
+    const { toTarget } = this.#inspector;
+    return this.#session.connection.run(
+      (client, request) => findReusedChildrenWarning(toTarget(client), restart, request),
+      options,
+    );
   }
 
   /**
-   * A program may signal or await a child as soon as the retry resolves. The primary retries it only when its parent gets a
-   * worker, so the wait is limited. It never fails, because the retry itself has succeeded.
+   * A program may signal or await a child as soon as the retry resolves. This never fails, because the retry itself has
+   * succeeded, and a later primary completes it.
    */
-  async #awaitChildren(root: TaskId, resumed: Inspection['resumed'], options: CallOptions): Promise<void> {
+  async #awaitChildren(root: FamilyTask, resumed: Inspection['resumed'], options: CallOptions): Promise<void> {
     const { connection, layout } = this.#session;
-    const children = resumed.flatMap(({ taskId, by }) => (by === 'primary' ? taskId : []));
+    const children = resumed.filter(({ by }) => by === 'primary');
     if (children.length === 0) return;
-    const paths = [root, ...children].slice(0, PATHS_PER_CALL).map((taskId) => layout.request(taskId));
-    const isPending = () =>
-      connection
-        .run((client, request) => existAll(client, paths, request), { ...options, timeoutMs: CHILDREN_WAIT_MS.total })
-        .then(
-          (found) => found.includes(true),
-          () => false,
-        );
-    for (let waitedMs = 0; waitedMs < CHILDREN_WAIT_MS.total && (await isPending()); ) {
-      const pauseMs = Math.min(Math.max(CHILDREN_WAIT_MS.first, waitedMs), CHILDREN_WAIT_MS.pauseMax);
-      await sleep(pauseMs);
-      waitedMs += pauseMs;
-    }
+    // The request of a child is created before that of its parent is deleted, and parents come first.
+    const parents = [root, ...children.filter(({ kind }) => kind === 'durable')];
+    const hashes = children.flatMap(({ keyHash }) => keyHash ?? []);
+    const waitsForKeys =
+      root.spec.keys !== undefined ||
+      children.some(({ kind, hasConcurrencyKeys }) => kind === 'durable' && hasConcurrencyKeys) ||
+      new Set(hashes).size < hashes.length;
+    const { timeoutMs = connection.timeoutMs } = options;
+    await connection
+      .run(
+        async (client, request, call) => {
+          await client.sync(layout.root, request);
+          for (const { taskId } of parents) {
+            const awaited = { layout, path: layout.request(taskId), what: 'the children are not retried yet' };
+            if ((await awaitPrimary(client, awaited, call)) === 'unattended') return;
+          }
+        },
+        { ...options, timeoutMs: waitsForKeys ? Math.min(timeoutMs, KEY_WAIT_MS) : timeoutMs },
+      )
+      .catch(() => {});
   }
 
   /** Throws what `retry` would throw for the state of the family, and writes nothing. */
@@ -116,18 +139,23 @@ export class TaskRetrier {
     if (root !== undefined) await this.#inspect(root, {}, options);
   }
 
-  /** Like `check`, for a step that its workflow resumes. Returns false if the task has been retried since it was read. */
-  async checkStep(task: FamilyTask, options: CallOptions): Promise<boolean> {
+  /** Like `check`, for a step that its workflow resumes. Returns undefined if the task has been retried since it was read. */
+  async checkStep(task: FamilyTask, options: CallOptions): Promise<Pick<Inspection, 'found'> | undefined> {
     await this.#requirePrimary(task.taskId, options);
-    await this.#inspect(task, {}, options);
-    return (await this.#checkRedrive(task, { ...options, isResumed: true }).then(() => true, ignoreChanged)) ?? false;
+    const { resumed, found } = await this.#inspect(task, {}, options);
+    // Version 1.2 required the role `operator` of this worker, so it can do so until the roles are applied again.
+    await this.#admitMasters(task.taskId, [task, ...resumed], options);
+    return (
+      (await this.#checkRedrive(task, { ...options, isResumed: true }).then(() => ({ found }), ignoreChanged)) ??
+      undefined
+    );
   }
 
   async #inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
     const inspection = await this.#inspector.inspect(root, changes, options);
     if (inspection.refusal !== undefined) throw inspection.refusal;
     // The key of a step may be free by the time that its workflow reaches it.
-    const keyed = inspection.resumed.filter(({ hasKey, by }) => hasKey && by === 'primary');
+    const keyed = inspection.resumed.filter(({ keyHash, by }) => keyHash !== undefined && by === 'primary');
     await eachLimited(keyed, CHECKS_IN_FLIGHT, (child) =>
       this.#checkRedrive(child, { ...options, isResumed: true }).catch(ignoreChanged),
     );
@@ -144,13 +172,22 @@ export class TaskRetrier {
     const { toTarget } = this.#inspector;
     // The primary stops the tasks of a cancelled run. Those of a lost one would run beside their replacements.
     if (root.status?.outcome !== 'cancelled') await this.#requireFinished(family, steps, options);
-    if (family.writer !== undefined) return family.writer.toPages(toResets(steps, root.run + 1));
+    const pages = family.writer?.toPages(toResets(steps, root.run + 1));
+    if (pages !== undefined && !(await this.#mayGetOldWorker(root, options))) return pages;
     await this.#checkRedrive(root, { ...options, finishedUntil });
     await connection.runGuarded(
       (client, call) => forgetSteps(toTarget(client), { workflow: root, steps }, call),
       options,
     );
-    return undefined;
+    return pages;
+  }
+
+  /** A worker of version 1.2 would ignore the record, and keep the steps. */
+  async #mayGetOldWorker({ spec }: FamilyTask, options: CallOptions): Promise<boolean> {
+    const { connection, layout } = this.#session;
+    const old = new OldProcesses('families');
+    const workers = await connection.run((client, request) => old.readWorkers(client, layout, request), options);
+    return findSuitedWorker(workers, spec) !== undefined;
   }
 
   async #requireFinished({ record }: Family, steps: readonly string[], options: CallOptions): Promise<void> {
@@ -184,7 +221,11 @@ export class TaskRetrier {
   }
 
   /** With roles, the ACLs that a process of version 1.2 sets let the primary neither retry a task nor delete a request. */
-  async #admitMasters(root: TaskId, tasks: Inspection['resumed'], options: CallOptions): Promise<void> {
+  async #admitMasters(
+    root: TaskId,
+    tasks: readonly { readonly taskId: TaskId }[],
+    options: CallOptions,
+  ): Promise<void> {
     const { connection, layout } = this.#session;
     const paths = [`${layout.requests}/${bucketOf(root)}`, ...tasks.map(({ taskId }) => layout.task(taskId))];
     for (const some of chunk(paths, PATHS_PER_CALL))

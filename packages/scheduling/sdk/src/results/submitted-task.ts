@@ -197,13 +197,15 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     try {
       // The next run changes the journal.
       const kept = options.fresh ? undefined : await findKeptStepsWarning(this.#context, this.taskId, options);
-      const cleanUps = await new TaskRetrier(this.#context).retry(this.taskId, {
+      const { cleanUps, warning: reused } = await new TaskRetrier(this.#context).retry(this.taskId, {
         ...options,
         retried,
         change,
-        awaitsChildren: true,
+        isById: true,
       });
-      const warning = [cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps), kept].filter(Boolean).join(' ');
+      const warning = [cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps), kept, reused]
+        .filter(Boolean)
+        .join(' ');
       const handle = new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
       return Object.assign(handle, { cleanUps, ...(warning !== '' && { warning }) });
     } catch (error) {

@@ -144,19 +144,50 @@ export async function forgetSteps(
 }
 
 /**
- * A durable task gets its record with its first child. If it began on a later release, only a worker of version 1.2 can
- * have given it a child without one. Should that worker be gone, the next replay records the child.
+ * Finds the children of a durable task that have their own id, which only their specs connect to it. That takes a read of
+ * every task, so only the check before a retry does it, and passes the result to the primary.
  */
+export async function findOwnIdChildren(
+  target: AdoptionTarget,
+  { parent, hasRecord }: { readonly parent: FamilyTask; readonly hasRecord: boolean },
+  options?: RequestOptions,
+): Promise<readonly TaskId[]> {
+  const journal = await readJournalHead(target, parent, options);
+  if (!hasRecord && (await isChildless(target, journal, options))) return [];
+  const children = await readFamilyOutlines(
+    target,
+    await target.scan.listOwnIds(target, parent.taskId, options),
+    options,
+  );
+  return children.flatMap(({ taskId, znode }) => (znode.stat.czxid > (parent.journalZxid ?? 0) ? taskId : []));
+}
+
+async function readJournalHead({ client, layout }: Target, { taskId }: FamilyTask, options?: RequestOptions) {
+  const [stored] = await readAll(client, [layout.stepsOf(taskId)], options);
+  return findValue(toRecordResult('journal', stored, decodeJournal));
+}
+
+/**
+ * For a durable task without a record, which it gets with its first child. If it began on a later release, only a worker
+ * of version 1.2 can have given it a child without one. Should that worker be gone, the next replay records the child.
+ */
+async function isChildless(
+  { client, layout }: Target,
+  journal: ReturnType<typeof decodeJournal> | undefined,
+  options?: RequestOptions,
+): Promise<boolean> {
+  if (journal?.hasSchema === undefined) return false;
+  return (await new OldProcesses('families').readWorkers(client, layout, options)).size === 0;
+}
+
 async function inferChildren(
   target: AdoptionTarget,
   { parent, hasRecord }: { readonly parent: FamilyTask; readonly hasRecord: boolean },
   options?: RequestOptions,
 ): Promise<readonly ChildLink[]> {
-  const { client, layout, scan } = target;
-  const [stored] = await readAll(client, [layout.stepsOf(parent.taskId)], options);
-  const journal = findValue(toRecordResult('journal', stored, decodeJournal));
-  const isRecent = !hasRecord && journal?.hasSchema !== undefined;
-  if (isRecent && (await new OldProcesses('families').readWorkers(client, layout, options)).size === 0) return [];
+  const { scan } = target;
+  const journal = await readJournalHead(target, parent, options);
+  if (!hasRecord && (await isChildless(target, journal, options))) return [];
   const candidates = await readFamilyOutlines(target, await scan.listCandidates(parent.taskId, options), options);
   return candidates
     .filter(({ spec }) => spec.parent === parent.taskId && spec.attached !== undefined)

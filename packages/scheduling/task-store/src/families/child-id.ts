@@ -25,3 +25,8 @@ export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
 export function childTime(parent: TaskId): number {
   return taskIdTime(parent) + 1;
 }
+
+/** Whether a child's id was chosen by its submitter, and not derived from its parent. */
+export function hasOwnId(child: TaskId, parent: TaskId): boolean {
+  return taskIdTime(child) !== childTime(parent);
+}

@@ -17,7 +17,7 @@ import {
 import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
 import { type EntryZnode, readJournalZnodes } from '../read-journal.ts';
 import { readAll } from '../read-records.ts';
-import { type AdoptionTarget, inferEntries, inferMissing, listPredecessors } from './adoption.ts';
+import { type AdoptionTarget, findOwnIdChildren, inferEntries, inferMissing, listPredecessors } from './adoption.ts';
 import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
 import { completeRecord, createRecord, findRecord, type PageWriter, readStoredRecord } from './record-pages.ts';
 
@@ -28,6 +28,8 @@ export interface Family {
   readonly children: readonly TaskId[];
   /** Undefined if the record is inferred, and not stored. */
   readonly writer: PageWriter | undefined;
+  /** Set if any part of the record is inferred. */
+  readonly isInferred?: true;
 }
 
 /** What the retry of a durable task does with its children. */
@@ -36,6 +38,14 @@ export interface ResumedChildren {
   readonly children: readonly FailedChild[];
   /** The task's journal. */
   readonly entries: readonly JournalEntry[];
+}
+
+interface ResumedRun {
+  readonly parent: FamilyTask;
+  readonly family: Family;
+  readonly run: number;
+  /** From `findUnrecorded`. */
+  readonly unrecorded: readonly TaskId[];
 }
 
 interface FailedChild extends FamilyTask {
@@ -61,10 +71,20 @@ export class FamilyStore {
   /** Reads the record of a parent, and infers what is not recorded. */
   async read(parent: FamilyTask, options?: RequestOptions): Promise<Family> {
     const stored = await readStoredRecord(this.#target, parent, options);
-    if (stored === undefined) return toFamily(parent, await inferEntries(this.#target, parent, options), undefined);
+    if (stored === undefined)
+      return { ...toFamily(parent, await inferEntries(this.#target, parent, options), undefined), isInferred: true };
     const { entries, writer, isComplete } = stored;
     const missing = isComplete ? [] : await inferMissing(this.#target, { parent, entries }, options);
-    return toFamily(parent, entries.concat(missing), writer);
+    return { ...toFamily(parent, entries.concat(missing), writer), ...(!isComplete && { isInferred: true }) };
+  }
+
+  /** Finds the children of a durable task that no inference from ids can find. */
+  async findUnrecorded(
+    parent: FamilyTask,
+    { isInferred, writer }: Family,
+    options?: RequestOptions,
+  ): Promise<readonly TaskId[]> {
+    return isInferred ? findOwnIdChildren(this.#target, { parent, hasRecord: writer !== undefined }, options) : [];
   }
 
   /**
@@ -95,14 +115,16 @@ export class FamilyStore {
    * cancelled them or built on their failure. Those that are still being cancelled with it count too.
    */
   async listResumed(
-    { parent, family, run }: { readonly parent: FamilyTask; readonly family: Family; readonly run: number },
+    { parent, family, run, unrecorded }: ResumedRun,
     options?: RequestOptions,
   ): Promise<ResumedChildren> {
     const { taskId } = parent;
     const znodes = await this.#readJournal(taskId, options);
     const entries = znodes.map(({ entry }) => entry);
     const settled = new Set(findRunEnd(entries)?.settledChildren);
-    const linked = listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0));
+    const linked = [
+      ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),
+    ];
     const undone = listUndoneSteps(entries);
     const undoneSteps = znodes.filter(({ entry }) => entry.state === 'succeeded' && undone.has(entry.name));
     const children = (await readFamilyOutlines(this.#target, linked, options))

@@ -1,5 +1,5 @@
 import { codeOf, eachLimited } from '@reeve/base';
-import type { TransactionPart } from '@reeve/client';
+import type { TransactionPart, Znode } from '@reeve/client';
 import {
   decideStop,
   decodeFamilyRequest,
@@ -37,7 +37,7 @@ export interface RetryStoreOptions extends AdoptionTarget {
   readonly onSkipped: (taskId: TaskId, reason: string) => void;
 }
 
-interface Resumption extends Pick<ResumeRequest, 'run' | 'payload'> {
+interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'found'> {
   readonly retried: Retried;
   /** The retry is meant for the run in which this task was read. */
   readonly parent: FamilyTask;
@@ -60,32 +60,34 @@ export class RetryStore {
 
   /** Carries out as much of a task's request as is possible before the task gets a worker. */
   async examine(taskId: TaskId): Promise<RequestProgress> {
-    const { client, layout } = this.#options;
-    // The task comes first: a later retry replaces the request, and then fails the check of the task's version.
-    const [task, [stored]] = await Promise.all([
-      readFamilyTask(this.#options, taskId),
-      readAll(client, [layout.request(taskId)]),
-    ]);
-    if (stored === undefined || !('data' in stored)) return { kind: 'done' };
+    const [task, stored] = await this.#readRequest(taskId);
+    if (stored === undefined) return { kind: 'done' };
     const request = decodeFamilyRequest(stored.data);
     if (task === undefined || request?.run !== task.run) return this.#drop(taskId, task);
     return request.do === 'prepare' ? this.#prepare(task, request) : this.#resumeStep(task, request);
   }
 
-  /** Retries the failed children of a durable task that has its worker and its keys, and deletes its request. */
+  /** Retries the failed children of a durable task, and deletes its request. A task with concurrency keys has them by now. */
   async resumeChildren(taskId: TaskId): Promise<RequestProgress> {
-    const parent = await readFamilyTask(this.#options, taskId);
+    const [parent, stored] = await this.#readRequest(taskId);
     if (parent?.kind !== 'durable' || parent.finishedZxid !== undefined) return this.#drop(taskId, parent);
     const family = await this.#families.read(parent);
-    const { children } = await this.#families.listResumed({ parent, family, run: parent.run });
+    const request = stored && decodeFamilyRequest(stored.data);
+    const found = new Map(request?.found?.map((child) => [child.taskId, child.found]));
+    const unrecorded = [...found.keys()];
+    const { children } = await this.#families.listResumed({ parent, family, run: parent.run, unrecorded });
+    const siblings = new Set([...family.children, ...unrecorded]);
     const { at = this.#options.now(), by } = parent.retried ?? {};
     const retried = { at, ...(by !== undefined && { by }), resumedBy: { taskId, redriven: parent.run } };
     const holders: TaskId[] = [];
     await eachLimited(toSequences(children), RETRIES_IN_FLIGHT, async (sequence) => {
       for (const { taskId: child, run, undoneStep } of sequence) {
-        const refusal = undoneStep === undefined ? await this.#resume(child, { run, retried, parent }) : undefined;
+        const refusal =
+          undoneStep === undefined
+            ? await this.#resume(child, { run, retried, parent, found: found.get(child) })
+            : undefined;
         // Siblings that share a deduplication key run one after the other.
-        if (refusal?.facts.code === 'key_taken' && family.children.includes(refusal.facts.taskId))
+        if (refusal?.facts.code === 'key_taken' && siblings.has(refusal.facts.taskId))
           return void holders.push(refusal.facts.taskId);
         // The parent was moved or retried meanwhile, so its request is examined again.
         if (refusal?.facts.code === 'task_contended' && refusal.facts.taskId === taskId) return;
@@ -96,16 +98,28 @@ export class RetryStore {
     return holders.length > 0 ? { kind: 'waiting', taskIds: holders } : this.#drop(taskId, parent);
   }
 
+  /** The task comes first: a later retry replaces the request, and then fails the check of the task's version. */
+  async #readRequest(taskId: TaskId): Promise<readonly [FamilyTask | undefined, Znode | undefined]> {
+    const { client, layout } = this.#options;
+    const [task, [stored]] = await Promise.all([
+      readFamilyTask(this.#options, taskId),
+      readAll(client, [layout.request(taskId)]),
+    ]);
+    return [task, stored !== undefined && 'data' in stored ? stored : undefined];
+  }
+
   async #prepare(task: FamilyTask, { stop }: PrepareRequest): Promise<RequestProgress> {
     const { unfinished = [], writes = [] } = stop === undefined ? {} : await this.#families.planStop(task, stop);
     if (!(await this.#write(writes))) return AGAIN;
     if (task.finishedZxid !== undefined) return this.#drop(task.taskId, task);
     if (unfinished.length > 0) return { kind: 'waiting', taskIds: unfinished };
-    return task.kind === 'durable' ? { kind: 'ready' } : this.#drop(task.taskId, task);
+    if (task.kind !== 'durable') return this.#drop(task.taskId, task);
+    // The children would run beside the task that holds the keys of their parent.
+    return task.spec.keys === undefined ? this.resumeChildren(task.taskId) : { kind: 'ready' };
   }
 
   /** A worker may ask only for a task of a workflow that is running. It learns of a refusal from the deletion of its request. */
-  async #resumeStep(task: FamilyTask, { run, resumedBy, payload }: ResumeRequest): Promise<RequestProgress> {
+  async #resumeStep(task: FamilyTask, { run, resumedBy, payload, found }: ResumeRequest): Promise<RequestProgress> {
     const workflow = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
     const isRunning = workflow?.kind === 'workflow' && workflow.run === resumedBy.redriven && !workflow.finishedZxid;
     const isOwn =
@@ -116,6 +130,7 @@ export class RetryStore {
       run,
       retried,
       parent: workflow,
+      found,
       ...(task.kind === 'workflow' && { payload }),
     });
     if (refusal !== undefined) this.#options.onSkipped(task.taskId, refusal.code);
@@ -123,13 +138,13 @@ export class RetryStore {
   }
 
   /** Retries one run of a task. Does nothing if that run is over, or the task is deleted. Returns why it was refused. */
-  async #resume(taskId: TaskId, { run, retried, payload, parent }: Resumption): Promise<Refusal | undefined> {
+  async #resume(taskId: TaskId, { run, retried, payload, parent, found }: Resumption): Promise<Refusal | undefined> {
     const { client, layout, store } = this.#options;
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
       const task = await readFamilyTask(this.#options, taskId);
       if (task?.run !== run) return undefined;
       try {
-        const request = toPrepareRequest(task);
+        const request = toPrepareRequest(task, { found });
         const parts = await new TaskChangesStore(client, layout).planResume(task, { retried, request, payload });
         const check = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
         const [refusal] = await store.write({ items: [[check, ...parts]], toParts: (own) => own });
@@ -163,10 +178,12 @@ type Refusal = TaskStoreError | { readonly code: 'no_auth'; readonly facts: { re
 /** Returns the request that goes with the retry of a finished task, if the primary has anything to do before its next run. */
 export function toPrepareRequest(
   { kind, run, status, finishedZxid = 0 }: FamilyTask,
-  { fresh }: { readonly fresh?: boolean | undefined } = {},
+  { fresh, found }: Pick<PrepareRequest, 'found'> & { readonly fresh?: boolean | undefined },
 ): PrepareRequest | undefined {
   const stop = status && kind !== 'plain' ? decideStop(status, { finishedZxid, fresh }) : undefined;
-  return stop === undefined && kind !== 'durable' ? undefined : { do: 'prepare', run: run + 1, ...(stop && { stop }) };
+  return stop === undefined && kind !== 'durable'
+    ? undefined
+    : { do: 'prepare', run: run + 1, ...(stop && { stop }), found };
 }
 
 /** Children that have a serial key, or share a deduplication key, are retried one by one. */

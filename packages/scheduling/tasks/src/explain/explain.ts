@@ -49,7 +49,7 @@ export interface WaitingTask {
   readonly primary?: Pick<PrimaryRecord, 'features'> | undefined;
   /** It is suspended, but the signal or the tasks that it waits for have arrived. */
   readonly isWoken?: boolean;
-  /** It has a family record, so it cannot run on a worker of an earlier release. */
+  /** It has a family record, so a worker of an earlier release gets it only if no other accepts it. */
   readonly hasLinks?: boolean;
   /** Its queue's concurrency limit, if any. */
   readonly limit?: number | undefined;
@@ -144,13 +144,22 @@ function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: num
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
-  return describeMissingWorker(toCurrentRequirements(task), workers) ?? describeRateOrCapacity(task, workers, now);
+  return (
+    describeMissingWorker(toCurrentRequirements(task, workers), workers) ?? describeRateOrCapacity(task, workers, now)
+  );
 }
 
 /** Includes what a worker needs to continue a task that has begun. */
-function toCurrentRequirements({ spec, retry, hasLinks }: WaitingTask): TaskRequirements {
+function toCurrentRequirements(
+  { spec, retry, hasLinks }: WaitingTask,
+  workers: readonly BusyWorker[],
+): TaskRequirements {
   const hasJournal = (retry?.suspended ?? retry?.resumptions ?? retry?.cleaningUp) !== undefined;
-  return { ...toRequirements(spec), ...(hasJournal && { hasJournal }), ...(hasLinks && { hasLinks }) };
+  const requirements = { ...toRequirements(spec), ...(hasJournal && { hasJournal }) };
+  const recorded = { ...requirements, hasLinks: true } as const;
+  return hasLinks && workers.some(({ record }) => record.phase === 'accepting' && offers(record, recorded))
+    ? recorded
+    : requirements;
 }
 
 /** A fast rate limit leaves no record, so it counts as the cause only if nothing else explains a free slot. */
@@ -214,13 +223,7 @@ export function describeMissingWorker(
     return { code: 'queue_not_served', message: `no worker serves queue ${queue}` };
   const eligible = workers.map(({ record }) => record).filter((record) => runsWork(record, requirements));
   if (eligible.length > 0) return describeUnmetDemand(requirements, eligible);
-  const { hasLinks, ...withoutLinks } = requirements;
-  if (hasLinks && workers.some(({ record }) => runsWork(record, withoutLinks)))
-    return {
-      code: 'handler_not_loaded',
-      message: `it has recorded its children on a worker of version 1.3 or later, and the workers of queue ${queue} that could run it are older; upgrade them`,
-    };
-  const { feature, ...withoutFeature } = withoutLinks;
+  const { feature, ...withoutFeature } = requirements;
   if (feature !== undefined && workers.some(({ record }) => runsWork(record, withoutFeature)))
     return {
       code: 'handler_not_loaded',
@@ -265,7 +268,7 @@ function describeCapacity(task: WaitingTask, workers: readonly BusyWorker[]): Wa
     const message = `parent tasks use the whole concurrency limit of ${name}, which is a deadlock if they wait for their children; give the children another key or queue, or raise the limit`;
     return { code: 'limit_held_by_parents', message };
   }
-  const requirements = toCurrentRequirements(task);
+  const requirements = toCurrentRequirements(task, workers);
   const eligible = workers.filter(({ record }) => offers(record, requirements));
   const accepting = eligible.filter(({ record }) => record.phase === 'accepting');
   if (accepting.length === 0)

@@ -1,6 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import type { Cancellation, TaskStatus } from '../records/task.ts';
+import { isTaskId, type TaskId } from '../records/task-id.ts';
 
 /** Which unfinished descendants of a finished run have to stop before the task runs again. */
 export interface Stop {
@@ -12,12 +13,20 @@ export interface Stop {
   readonly fresh?: true;
 }
 
+/** A child to retry that may be in no record, because it has its own id and a worker of version 1.2 has submitted it. */
+export interface FoundChild {
+  readonly taskId: TaskId;
+  /** Those of its own children. */
+  readonly found?: readonly FoundChild[] | undefined;
+}
+
 /** Written with the retry of a parent. The primary assigns the task only after it has carried this out. */
 export interface PrepareRequest {
   readonly do: 'prepare';
   /** The run that the retry has begun. */
   readonly run: number;
   readonly stop?: Stop;
+  readonly found?: readonly FoundChild[] | undefined;
 }
 
 /** A workflow asks for the retry of one of its tasks under the same id. */
@@ -28,14 +37,24 @@ export interface ResumeRequest {
   readonly resumedBy: { readonly taskId: string; readonly redriven: number };
   /** Replaces the payload of a nested workflow whose input has changed. */
   readonly payload?: unknown;
+  readonly found?: readonly FoundChild[] | undefined;
 }
 
 /** A request to the primary about a task, stored in the znode `requests/<bucket>/<taskId>` until it is carried out. */
 export type FamilyRequest = PrepareRequest | ResumeRequest;
 
+const found: z.ZodType = z
+  .array(z.object({ taskId: z.string().refine(isTaskId), found: z.lazy(() => found) }))
+  .optional();
+
 const request = z.discriminatedUnion('do', [
-  z.object({ do: z.literal('prepare'), run: z.int(), stop: z.object({ finishedZxid: z.number() }).optional() }),
-  z.object({ do: z.literal('resume'), run: z.int(), resumedBy: z.object({ taskId: z.string(), redriven: z.int() }) }),
+  z.object({ do: z.literal('prepare'), run: z.int(), stop: z.object({ finishedZxid: z.number() }).optional(), found }),
+  z.object({
+    do: z.literal('resume'),
+    run: z.int(),
+    resumedBy: z.object({ taskId: z.string(), redriven: z.int() }),
+    found,
+  }),
 ]);
 
 export function encodeFamilyRequest(value: FamilyRequest): Buffer {
@@ -46,6 +65,31 @@ export function encodeFamilyRequest(value: FamilyRequest): Buffer {
 export function decodeFamilyRequest(data: Uint8Array | null): FamilyRequest | undefined {
   const raw = tryParseJson(data);
   return request.safeParse(raw).success ? (raw as FamilyRequest) : undefined;
+}
+
+/** A finished run to delete. A task that has been retried, or deleted and submitted again, no longer matches it. */
+export interface DeletedRun {
+  readonly taskId: TaskId;
+  readonly run: number;
+  readonly submittedAt: number;
+}
+
+/** An operator's request to delete members of families, stored below `requests/deletions` until it is carried out. */
+export interface DeletionRequest {
+  readonly runs: readonly DeletedRun[];
+}
+
+const deletion = z.object({
+  runs: z.array(z.object({ taskId: z.string().refine(isTaskId), run: z.int(), submittedAt: z.number() })),
+});
+
+export function encodeDeletionRequest(value: DeletionRequest): Buffer {
+  return Buffer.from(JSON.stringify(value));
+}
+
+/** Returns undefined for a request that this release cannot read. */
+export function decodeDeletionRequest(data: Uint8Array | null): DeletionRequest | undefined {
+  return deletion.safeParse(tryParseJson(data)).data as DeletionRequest | undefined;
 }
 
 /**

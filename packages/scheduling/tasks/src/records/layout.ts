@@ -69,6 +69,8 @@ export class Layout {
   readonly streams: string;
   readonly links: string;
   readonly requests: string;
+  /** Holds each `DeletionRequest`. It is apart from the buckets of `requests`, in which workers may write. */
+  readonly deletions: string;
   /** Holds the audit log of signals. Its children are the inboxes. */
   readonly signalAudit: string;
   readonly progress: string;
@@ -107,6 +109,7 @@ export class Layout {
     this.streams = `${root}/streams`;
     this.links = `${root}/links`;
     this.requests = `${root}/requests`;
+    this.deletions = `${root}/requests/deletions`;
     this.signalAudit = `${root}/signal-audit`;
     this.progress = `${root}/progress`;
     this.uniques = `${root}/uniques`;

@@ -1,0 +1,40 @@
+import { deferred } from '@reeve/base';
+import type { Coordination } from '@reeve/client';
+import { OldProcesses } from '@reeve/task-store';
+import type { Layout } from '@reeve/tasks';
+import type { Call } from '../connection/call.ts';
+
+interface AwaitedRequest {
+  readonly layout: Layout;
+  readonly path: string;
+  /** Explains a timeout. */
+  readonly what: string;
+}
+
+/**
+ * Waits until the primary has carried out a request, which it then deletes. A standby that takes over does so too. Returns
+ * `unattended` as soon as no master is running, or one of version 1.2, which ignores requests.
+ */
+export async function awaitPrimary(
+  client: Coordination,
+  { layout, path, what }: AwaitedRequest,
+  call: Call,
+): Promise<'done' | 'unattended'> {
+  for (;;) {
+    const changed = deferred();
+    const watch = () => changed.resolve();
+    const stopListening = client.onSession(watch);
+    try {
+      if ((await client.exists(path, { ...call.request, watch })) === undefined) return 'done';
+      const masters = await client.getChildren(layout.masters, { ...call.request, watch });
+      if (masters.length === 0 || (await new OldProcesses('families').hasMaster(client, layout, call.request)))
+        return 'unattended';
+      await call.until(changed.promise);
+      call.check({ what });
+    } finally {
+      stopListening();
+      // It fails if the session has ended, which also removes the watch.
+      for (const watched of [path, layout.masters]) client.unwatch(watched, watch).catch(() => {});
+    }
+  }
+}

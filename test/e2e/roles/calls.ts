@@ -64,7 +64,10 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
     ({ session }) => session.workflows.submit('one', { steps: { one: { task: { argv: ['true'] } } } }, 0, NOBODY),
   ],
   'workflows.get': ['vswmo', ({ session }) => session.workflows.get(WORKFLOW)],
-  'workflows.retry': ['o', ({ session }) => session.workflows.retry(WORKFLOW)],
+  'workflows.retry': [
+    'mo',
+    ({ session }) => session.workflows.retry(WORKFLOW).then(() => session.task(WORKFLOW).finished()),
+  ],
   find: ['vswmo', ({ session }) => session.find({ scope: 'commands', unique: 'of-submitter' })],
   'queues.get': ['vswmo', ({ session }) => session.queues.get('nobody')],
   'queues.list': ['vswmo', ({ session }) => session.queues.list()],

@@ -110,7 +110,7 @@ const TASKS: readonly CommandRow[] = [
   ['tasks delete', 'mo', '--tag kind=spare --yes'],
   ['workflows submit', 'smo', '{files}/flow.yaml --queue nobody'],
   ['workflows get', ALL, WORKFLOW],
-  ['workflows retry', 'o', WORKFLOW],
+  ['workflows retry', 'mo', WORKFLOW],
   ['schedules list', ALL],
   ['schedules get', ALL, 'nightly'],
   ['schedules next', ALL, 'nightly'],

@@ -197,9 +197,7 @@ function refusal(text: string, { role, allowed }: { readonly role: string; reado
   const roles = named.split(' or ');
   // A caller that cannot even read, here or in another namespace, may be told to get the viewer role first.
   const isStranger = role === STRANGER || text.includes('reeve -n ');
-  // A master may rewrite a task, so for the retry of a workflow it lacks only what a submitter may write.
-  const addition = role === 'master' && allowed === 'o' ? 'submitter' : undefined;
-  const isRight = roles.every((one) => isAmong(one, allowed) || one === addition || (isStranger && one === 'viewer'));
+  const isRight = roles.every((one) => isAmong(one, allowed) || (isStranger && one === 'viewer'));
   return isRight && granted === roles.at(-1) && !isAmong(role, allowed) ? 'refused' : text;
 }
 

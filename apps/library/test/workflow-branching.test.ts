@@ -1,5 +1,5 @@
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
-import type { Reeve, RetryWorkflowOptions, WorkflowV3 } from '@reeve/sdk';
+import { durableHandler, type Reeve, type RetryWorkflowOptions, type WorkflowV3 } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -16,8 +16,15 @@ function perform({ name, value }: { readonly name: string; readonly value?: unkn
   return name;
 }
 
+const pay = durableHandler({
+  run: async (_: unknown, { step }) => {
+    await step('charge', () => perform({ name: 'charge' }), { undo: () => void perform({ name: 'refund' }) });
+    await step('confirm', () => perform({ name: 'confirm' }));
+  },
+});
+
 beforeAll(async () => {
-  const started = await startReeve({ handlers: { act: perform }, onError: () => {} });
+  const started = await startReeve({ handlers: { act: perform, pay }, onError: () => {} });
   atTestEnd(() => started.stop());
   ({ reeve } = started);
 });
@@ -69,6 +76,41 @@ test('a retry keeps the allowed failures of a fan-out and a wait, and repeats on
   expect(await run(['warm(1)', 'hold', 'mail'])).toBe('failed: warm(1) warm(2) hold ship mail free');
   expect(await run([])).toBe('succeeded: hold mail');
 });
+
+const nest = (steps: WorkflowV3['steps']) => ({
+  handler: 'workflow:inner',
+  payload: { workflow: { version: 3, steps } },
+});
+const PAY = nest({ charge: { task: act('charge') }, refund: { undoes: 'charge', task: act('refund') } });
+
+test.each<[string, WorkflowV3['steps']]>([
+  ['allowFailure', { pay: { allowFailure: true, task: PAY } }],
+  ['failuresMax', { pay: { each: [1], failuresMax: 1, task: PAY } }],
+  ['allowFailure of a workflow further out', { pay: { allowFailure: true, task: nest({ pay: { task: PAY } }) } }],
+])('%s does not pass the failed undo of a nested workflow, and a retry completes it', async (_, steps) => {
+  const { run } = prepare({ ...steps, ship: { after: 'pay', task: act('ship') } });
+  expect(await run(['charge', 'refund'])).toBe('failed: charge refund');
+  expect(await run(['refund'])).toBe('failed: refund');
+  expect(await run(['charge'])).toBe('succeeded: refund charge refund ship');
+});
+
+test('a fallback does not replace a nested workflow until its undo has completed', async () => {
+  const { run, readStates } = prepare({ card: { task: PAY }, wallet: { fallbackFor: 'card', task: act('wallet') } });
+  expect(await run(['charge', 'refund'])).toBe('failed: charge refund');
+  expect(await readStates()).toBe('failed upstream_failed');
+  expect(await run(['charge'])).toBe('succeeded: refund charge refund wallet');
+});
+
+test.each([{}, { shards: 1 }])(
+  'allowFailure does not pass the failed undo of a durable handler with %j',
+  async (more) => {
+    const { run } = prepare({
+      pay: { allowFailure: true, task: { handler: 'pay', ...more } },
+      ship: { after: 'pay', task: act('ship') },
+    });
+    expect(await run(['confirm', 'refund'])).toBe('failed: charge confirm refund');
+  },
+);
 
 test('a retry with a corrected definition runs the changed and the new steps, and those after them', async () => {
   const steps = {

@@ -165,6 +165,10 @@ export class GraphModel {
     const outcomes = runs.map((run) => run?.status?.outcome);
     const failure = { is: 'failed', hasBegun: present.some(hasBegun) } as const;
     if (outcomes.includes(undefined) || outcomes.includes('cancelled')) return [failure];
+    // The message names only the undos of the first failure, so the flag adds those of others.
+    const hasFailedUndo = ({ status }: Run) =>
+      status?.error?.message.includes('then undo step') || status?.error?.undoFailed;
+    if (present.some(hasFailedUndo)) return [failure];
     if (outcomes.filter((outcome) => outcome !== 'succeeded').length > (node.failuresMax ?? 0))
       return [mayFail(frame.graph, node) ? { ...failure, is: 'allowed' } : failure];
     const results = present.map(({ status }) => status?.result ?? null);

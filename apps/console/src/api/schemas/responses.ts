@@ -440,6 +440,7 @@ const taskError = z
     stderr: z.string().optional(),
     stdoutTruncated: z.literal(true).optional(),
     stderrTruncated: z.literal(true).optional(),
+    undoFailed: z.literal(true).optional().describe('An undo of the task, or of one of its steps, did not complete.'),
   })
   .meta({ id: 'TaskError', description: 'Without the "payloads" right, only "code" and "message" are present.' });
 

@@ -86,7 +86,7 @@ export class FanOutAttempt {
     const { task, shards: count = 0 } = this.#options.run;
     const parts = Array.from({ length: count }, (_, index) => ({ name: `${index}`, task, shard: { index, count } }));
     const results = await this.#runParts(parts);
-    return this.#toCancellation() ?? results.ofShards();
+    return withFailedUndo(this.#toCancellation() ?? results.ofShards(), results);
   }
 
   /** Cancels the unfinished parts, starts no others, and then fails with `cause`. */
@@ -124,7 +124,7 @@ export class FanOutAttempt {
       signal: AbortSignal.any([this.#options.signal, finished.signal]),
     });
     const results = await this.#runParts(parts).finally(() => finished.abort());
-    return this.#toCancellation() ?? results.ofHosts(list.skipped);
+    return withFailedUndo(this.#toCancellation() ?? results.ofHosts(list.skipped), results);
   }
 
   #listHosts(): Promise<BroadcastHosts> {
@@ -161,7 +161,8 @@ export class FanOutAttempt {
         build: () => ({ ...part.task, tags: { step: this.#step, item: part.name } }),
         shard: part.shard,
       });
-      return { outcome: status.outcome, taskId, result: status.result, message: status.error?.message };
+      const { outcome, result, error } = status;
+      return { outcome, taskId, result, message: error?.message, undoFailed: error?.undoFailed };
     } catch (error) {
       this.#options.signal.throwIfAborted();
       return { outcome: 'failed', message: describeThrown(error) };
@@ -176,6 +177,12 @@ export class FanOutAttempt {
   #toCancellation(): AttemptResult | undefined {
     return this.#cancelCause && { kind: 'failed', error: this.#cancelCause, retry: 'never' };
   }
+}
+
+function withFailedUndo(result: AttemptResult, { hasFailedUndo }: FanOutResults): AttemptResult {
+  return result.kind === 'failed' && hasFailedUndo
+    ? { ...result, error: { ...result.error, undoFailed: true } }
+    : result;
 }
 
 function findProblem(list: BroadcastHosts): AttemptResult | undefined {

@@ -9,6 +9,7 @@ export interface PartOutcome {
   readonly taskId?: TaskId;
   readonly result?: unknown;
   readonly message?: string | undefined;
+  readonly undoFailed?: true | undefined;
 }
 
 export interface FanOutResultsOptions {
@@ -32,12 +33,19 @@ export class FanOutResults {
   readonly #outcomes = new Map<string, PartOutcome>();
   #resultBytes = 0;
   #failures = 0;
+  #hasFailedUndo = false;
 
   constructor(options: FanOutResultsOptions) {
     this.#options = options;
   }
 
-  add(name: string, { result, message, ...part }: PartOutcome): void {
+  /** Whether the undo of a part did not complete. */
+  get hasFailedUndo(): boolean {
+    return this.#hasFailedUndo;
+  }
+
+  add(name: string, { result, message, undoFailed, ...part }: PartOutcome): void {
+    if (undoFailed) this.#hasFailedUndo = true;
     this.#resultBytes += measureJson(result) + 1;
     if (part.outcome !== 'succeeded') this.#failures += 1;
     const isExplained = message !== undefined && this.#failures <= MESSAGES_MAX;

@@ -13,6 +13,8 @@ export interface TaskFailure {
   readonly diagnostics?: Diagnostics | undefined;
   /** Set if the workflow has stopped the task, so that `failuresMax` does not tolerate it. */
   readonly isStopped?: boolean;
+  /** Set if the task has left work half reversed, so that no key of its step lets the workflow continue. */
+  readonly undoFailed?: true;
 }
 
 export function failedToStart(key: string, message: string): TaskFailure {

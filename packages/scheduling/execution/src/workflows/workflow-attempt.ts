@@ -97,6 +97,8 @@ export class WorkflowAttempt {
   readonly #toleratedIn = new Map<StepName, number>();
   #resultCharacters = 0;
   #firstFailure: TaskFailure | undefined;
+  /** Whether an undo of an earlier run, or one inside a step, has not completed. */
+  #hasFailedUndo = false;
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
 
@@ -140,7 +142,8 @@ export class WorkflowAttempt {
     const error = this.#cancelCause ?? result.error;
     const message = undoFailure ? `${error.message} (then undo step ${formatFailure(undoFailure)})` : error.message;
     const steps = toStepRecords(this.#state.outcomes, this.#errors);
-    return { kind: 'failed', error: { ...error, message, steps }, retry: 'never' };
+    const undoFailed = (undoFailure !== undefined || this.#hasFailedUndo) && { undoFailed: true as const };
+    return { kind: 'failed', error: { ...error, message, steps, ...undoFailed }, retry: 'never' };
   }
 
   #conclude(): AttemptResult {
@@ -194,6 +197,7 @@ export class WorkflowAttempt {
   /** Neither `onFailure` nor `allowFailure` lets a run continue past work that should have been undone. */
   #stopFor(failure: TaskFailure | undefined): void {
     if (failure === undefined) return;
+    this.#hasFailedUndo = true;
     this.#firstFailure ??= failure;
     this.#logFailures([failure]);
     if (!this.isHalted) this.#halt();
@@ -355,6 +359,7 @@ export class WorkflowAttempt {
         const outcome = this.#recallFailure(name, item) ?? (await this.#runTask(name, step, item));
         if (outcome.kind === 'failed') failures.push(outcome);
         if (failures.length > failuresMax && !mayFail) this.#applyFailurePolicy(failures[0]);
+        else if (outcome.kind === 'failed' && outcome.undoFailed) this.#applyFailurePolicy(outcome);
         finished += 1;
         this.#reportProgress(name, `${name} ${finished} of ${items.length}`);
         return outcome;
@@ -363,7 +368,8 @@ export class WorkflowAttempt {
     const started = outcomes.some((outcome) => outcome.kind === 'succeeded' || outcome.started);
     const stopped = failures.filter(({ isStopped }) => isStopped).length;
     // The primary can stop an item before this worker learns of the workflow's cancellation.
-    const hasFailed = failures.length > failuresMax && (!mayFail || finished === items.length);
+    const hasTooMany = failures.length > failuresMax && (!mayFail || finished === items.length);
+    const hasFailed = hasTooMany || failures.some(({ undoFailed }) => undoFailed);
     if (hasFailed || (stopped > 0 && !this.isHalted)) return { ...this.#failStep(name, failures), started };
     finished -= stopped;
     if (finished === items.length) {
@@ -418,6 +424,9 @@ export class WorkflowAttempt {
     this.#extendSpan(name, status);
     this.#runs.count(name, run);
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
+    // The work of a joined task belongs to its submitter.
+    const undoFailed = !isJoined && status.error?.undoFailed;
+    if (undoFailed) this.#hasFailedUndo = true;
     const failure = (message: string): TaskFailure => {
       const failed: TaskFailure = {
         kind: 'failed',
@@ -427,6 +436,7 @@ export class WorkflowAttempt {
         started: status.attempts > 0,
         diagnostics: { ...diagnostics, error: message },
         isStopped: !isJoined && findCanceller(status) === 'parent',
+        ...(undoFailed && { undoFailed }),
       };
       return isJoined && run > (toleratedIn ?? ANY_RUN) ? this.#runLog.saveFailure(failed) : failed;
     };
@@ -501,13 +511,14 @@ export class WorkflowAttempt {
   }
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
-    const [first] = failures;
+    const first = failures.find(({ undoFailed }) => undoFailed) ?? failures[0];
     // Its clean-up steps run again, as after a task that has failed again.
     if (!this.#toleratedIn.has(name) && failures.some(({ taskId }) => taskId === undefined))
       this.#runs.count(name, this.#options.owner.redriven);
     this.#logFailures(failures);
     if (first !== undefined) this.#recordError(name, first.message);
-    const isAllowed = this.#state.rules.mayFail(name) && !failures.some(({ isStopped }) => isStopped);
+    const isAllowed =
+      this.#state.rules.mayFail(name) && !failures.some(({ isStopped, undoFailed }) => isStopped || undoFailed);
     if (!isAllowed) this.#applyFailurePolicy(first);
     return { kind: 'failed', started: first?.started === true, isAllowed, diagnostics: first?.diagnostics };
   }

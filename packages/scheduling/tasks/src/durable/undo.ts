@@ -89,5 +89,5 @@ export function continueUndo(
   const more = others.length === 0 ? '' : ` (and of ${others.length} more)`;
   const reason = first.reason === undefined ? '' : `: ${first.reason.message.slice(0, MESSAGE_CHARACTERS_MAX)}`;
   const message = `${failure.error.message}; the undo of step ${JSON.stringify(first.step)}${more} did not complete${reason}`;
-  return { kind: 'finish', failure: { ...failure, error: { ...failure.error, message } } };
+  return { kind: 'finish', failure: { ...failure, error: { ...failure.error, message, undoFailed: true } } };
 }

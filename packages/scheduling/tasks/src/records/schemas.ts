@@ -164,6 +164,7 @@ const error = z.object({
   stdout: z.string().exactOptional(),
   stderr: z.string().exactOptional(),
   steps: z.record(z.string(), z.object({ state: z.string(), message: z.string().exactOptional() })).exactOptional(),
+  undoFailed: z.literal(true).exactOptional(),
   hosts: z.record(z.string(), z.object({ outcome: z.string(), message: z.string().exactOptional() })).exactOptional(),
 });
 

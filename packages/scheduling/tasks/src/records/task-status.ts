@@ -31,6 +31,8 @@ export interface TaskError {
   readonly stderr?: string;
   /** For a workflow: how each step finished (`succeeded`, `failed`, or the reason why it was skipped). */
   readonly steps?: Readonly<Record<string, { readonly state: string; readonly message?: string }>>;
+  /** Set if an undo of the task, or of one of its steps or shards, did not complete. A workflow never allows such a failure. */
+  readonly undoFailed?: true;
   /** For a broadcast: the outcome on each host. */
   readonly hosts?: Readonly<Record<string, { readonly outcome: string; readonly message?: string }>>;
 }

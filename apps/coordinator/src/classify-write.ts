@@ -8,7 +8,7 @@ import type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from 
 
 /** The folders that running, cancelling and deleting tasks write to, and those that operators need. */
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
-  ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles', 'uniques'],
+  ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles'],
   ...['links', 'requests'],
   ...[
     'blobs',
@@ -30,6 +30,7 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
 /** Up to this size, a result or a step is never refused, and an ephemeral znode is preferred. */
 const SMALL_BYTES_MAX = 4096;
 const MARKER = /^~(?:once$|joined-by-)/;
+const RECEIPT_PREFIX = 'id-';
 const NOTICE_HANDLER = 'reeve.notify';
 
 /** Ranks a write by what it does for Reeve's tasks. Its owner is its namespace, or else its top-level znode. */
@@ -65,6 +66,9 @@ function rank(write: GrowingWrite, [folder = '', , name, child]: readonly string
     // A head stays small, so streams grow by their pages.
     case 'streams':
       return isSmall(write) && child === undefined ? undefined : 'result';
+    // A key is written with its task, which decides. The receipt of a join has no task of its own.
+    case 'uniques':
+      return name?.startsWith(RECEIPT_PREFIX) && write.kind !== 'set_data' ? 'follow_up' : undefined;
     // An idempotency key precedes a request, which may be a cancellation.
     case 'idempotency':
       return 'preferred';

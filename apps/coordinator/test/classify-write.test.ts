@@ -36,6 +36,8 @@ test.each<[string, unknown, string | undefined, GrowingWrite['kind']?]>([
   ['signals/00/id/approve~1', {}, 'preferred'],
   ['signals/00/id/~once', null, undefined],
   ['signals/00/id/~joined-by-parent', null, undefined],
+  ['uniques/00/hash', {}, undefined],
+  ['uniques/00/id-hash-id', {}, 'follow_up'],
   ['links/00/id/0', { large }, undefined, 'set_data'],
   ['requests/00/id', {}, undefined],
   ['cancels/00/id', {}, undefined],

@@ -49,6 +49,19 @@ test('deletes stale keys in proportion to the number of deleted tasks', async ()
   expect(await keysLeft(fleet, fleet.layout)).toBe(0);
 });
 
+test('continues while buckets are full of stale entries, as after a task that many submits have joined', async () => {
+  const fleet = await Stage.open(coordinator, '/many-receipts');
+  const { client, layout } = fleet;
+  const sweeper = await sweeperOf(fleet);
+  const data = encodeUnique({ taskId: newId() });
+  // The first primary of a namespace starts at bucket 101.
+  const folders = buckets.slice(101, 104).map((bucket) => `${layout.uniques}/${bucket}`);
+  const paths = folders.flatMap((folder) => buckets.map((name) => `${folder}/id-${name}-${folder.slice(-2)}`));
+  await client.multi(paths.map((path) => ({ op: 'create', path, data })));
+  await sweeper.tasksDeleted(1);
+  expect(await Promise.all(folders.map((folder) => client.getChildren(folder)))).toEqual([[], [], []]);
+});
+
 test('keeps keys within their hold time, and keys whose tasks still exist', async () => {
   const fleet = await Stage.open(coordinator, '/kept-keys');
   const sweeper = await sweeperOf(fleet);

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { UniqueStore } from '@reeve/task-store';
 import { buckets, NOTICE_QUEUE, type Notice, SUBSCRIPTION_HASH_DIGITS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
@@ -12,11 +13,10 @@ test('NoticeController notifies the webhook of a task and of each submit that jo
   const worker = await stage.worker('w');
   const taskId = await stage.submit({ notify: 'https://example.com/a' });
   const joined = ['a', 'b', 'b', 'c'].map((name) => ({
-    taskId,
-    url: `https://example.com/${name}`,
-    hash: name.repeat(SUBSCRIPTION_HASH_DIGITS),
+    holder: taskId,
+    subscription: { url: `https://example.com/${name}`, hash: name.repeat(SUBSCRIPTION_HASH_DIGITS) },
   }));
-  await stage.store.subscribe(joined);
+  await new UniqueStore(stage.client, stage.layout).join(joined);
   await worker.has(taskId);
   await worker.end(taskId);
 

@@ -42,7 +42,9 @@ export class KeySweeper {
     while (this.#credit > 0) {
       const bucket = buckets[this.#next % buckets.length] as string;
       this.#next += 1;
-      this.#credit -= BUCKET_COST + (await sweepKeys({ ...options, bucket, now: clock.now() }));
+      const { checked, deleted } = await sweepKeys({ ...options, bucket, now: clock.now() });
+      // One task can leave the receipts of any number of joins behind, so a sweep that finds mostly stale entries continues.
+      this.#credit += deleted * KEYS_PER_TASK - checked - BUCKET_COST;
     }
   }
 }

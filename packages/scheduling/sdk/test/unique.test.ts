@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { initialise, UniqueStore, type UniqueTask } from '@reeve/task-store';
-import { Layout, type TaskId, type UniqueKey } from '@reeve/tasks';
+import { initialise, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
+import { type HandlerCall, Layout, NOTICE_QUEUE, type Notice, type TaskId, type UniqueKey } from '@reeve/tasks';
 import {
   newTaskId,
   type Reeve,
@@ -35,6 +35,68 @@ function refusing(key: string, what: UniqueThen = 'refuse'): UniqueOptions {
 function submit(unique: UniqueOptions, options: SubmitOptions = {}): ReturnType<Reeve['submit']> {
   return reeve.submit('sync', null, { ...options, unique });
 }
+
+describe('a submit with an id that has joined another task', () => {
+  async function join(options: SubmitOptions = {}) {
+    const [key, id] = [freshKey(), newTaskId()];
+    const holder = await submit({ key });
+    const repeat = () => submit({ key }, { ...options, id });
+    expect(await repeat()).toMatchObject({ taskId: holder.taskId, joined: true });
+    await stage.finish([holder.taskId], { result: 7 });
+    return { key, id, holder, repeat };
+  }
+
+  async function listNotices(url: string): Promise<readonly unknown[]> {
+    const { tasks } = await reeve.list({ queue: NOTICE_QUEUE });
+    const specs = await Promise.all(tasks.map(async ({ taskId }) => (await reeve.task(taskId).describe()).spec));
+    const notices = specs.map(({ work }) => (work as HandlerCall).payload as Notice);
+    return notices.filter(({ to }) => to === url).map(({ event }) => event.data);
+  }
+
+  test('gets that task again when the key is free, and when another task has it', async () => {
+    const { key, holder, repeat } = await join();
+    expect(await repeat()).toMatchObject({ taskId: holder.taskId, joined: true });
+    expect((await submit({ key })).joined).toBe(false);
+    expect(await repeat()).toMatchObject({ taskId: holder.taskId, joined: true });
+  });
+
+  test('creates its own task once that task is deleted', async () => {
+    const { id, holder, repeat } = await join();
+    await new TaskChangesStore(stage.client, stage.layout).remove([holder.taskId]);
+    for (const task of await Promise.all([repeat(), repeat()]))
+      expect(task).toMatchObject({ taskId: id, joined: false });
+  });
+
+  test('loses to a submit with the same id that has taken the key since it was read', async () => {
+    const [key, id] = [freshKey(), newTaskId()];
+    const holder = await submit({ key });
+    const store = new UniqueStore(stage.client, stage.layout);
+    const spec = buildSpec({ handler: 'sync', unique: { key } }, Date.now()) as UniqueTask['spec'];
+    const [outcome] = await store.submit([{ taskId: id as TaskId, spec, needsReceipt: true }]);
+    await stage.finish([holder.taskId]);
+    expect((await submit({ key }, { id })).taskId).toBe(id);
+    const receipt = outcome?.kind === 'taken' ? outcome.receipt : undefined;
+    expect(await store.join([{ holder: holder.taskId, receipt }])).toEqual([false]);
+  });
+
+  test('is remembered although another submit has joined with the same webhook', async () => {
+    const [key, notify] = [freshKey(), 'https://example.com/shared'];
+    const holder = await submit({ key });
+    const requests = [newTaskId(), newTaskId()].map((id) => ({ handler: 'sync', unique: key, notify, id }));
+    await reeve.submitAll(requests);
+    await stage.finish([holder.taskId]);
+    expect((await reeve.submitAll(requests)).map(({ taskId }) => taskId)).toEqual([holder.taskId, holder.taskId]);
+  });
+
+  test.each(['remove', 'redrive'] as const)('gets its webhook once if %s() precedes the primary', async (change) => {
+    const notify = `https://example.com/${change}`;
+    const { holder, repeat } = await join({ notify });
+    await repeat();
+    const store = new TaskChangesStore(stage.client, stage.layout);
+    await (change === 'remove' ? store.remove([holder.taskId]) : store.redrive(holder.taskId));
+    expect(await listNotices(notify)).toMatchObject([{ taskId: holder.taskId, outcome: 'succeeded', result: 7 }]);
+  });
+});
 
 describe('a task with a deduplication key', () => {
   test('is joined by later submits until it finishes', async () => {

@@ -1,15 +1,19 @@
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import {
+  bucketOf,
   buildCompletionNotice,
   decodeStatus,
   findValue,
   type Layout,
   type NewTask,
   newTaskParts,
+  parseMarkName,
   type TaskId,
 } from '@reeve/tasks';
+import { listFolders } from './journal-folders.ts';
+import type { WriteItems } from './multi-write.ts';
 import { readPages } from './read-pages.ts';
-import { existAll, toRecordResult } from './read-records.ts';
+import { existAll, readAll, toRecordResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
 
 /**
@@ -47,4 +51,43 @@ export async function planOwedNotices(
         [{ op: 'check', path: layout.notice(taskId) }, ...newTaskParts(layout, notice)],
       ]),
   );
+}
+
+/**
+ * Creates the notifications that the primary still owes to the submits that have joined finished runs, as it would. Call it
+ * before a retry or deletion. A task can have more of them than fit into the transaction of that change.
+ */
+export async function notifyJoiners(
+  { client, layout, write }: { readonly client: Coordination; readonly layout: Layout; readonly write: WriteItems },
+  runs: readonly TaskRun[],
+  options: RequestOptions,
+): Promise<void> {
+  const joinable = new Map(runs.flatMap((run) => (run.spec?.unique === undefined ? [] : [[run.taskId, run] as const])));
+  if (joinable.size === 0) return;
+  const folders = [...new Set([...joinable.keys()].map((taskId) => `${layout.notices}/${bucketOf(taskId)}`))];
+  const marks = (await listFolders(client, folders, options))
+    .flatMap((names = []) => names.map((name) => ({ path: layout.notice(name as TaskId), ...parseMarkName(name) })))
+    .flatMap(({ path, taskId, hash }) => (hash !== undefined && joinable.has(taskId) ? { path, taskId, hash } : []));
+  const paths = marks.map(({ taskId }) => layout.status(taskId));
+  for await (const { start, results } of readPages(client, paths, options)) {
+    const page = marks.slice(start, start + results.length);
+    const urls = await readAll(
+      client,
+      page.map(({ path }) => path),
+      options,
+    );
+    const items = page.flatMap(({ path, taskId, hash }, at): TransactionPart[][] => {
+      const { spec, znode } = joinable.get(taskId) as TaskRun;
+      const status = findValue(toRecordResult('status', results[at], decodeStatus));
+      const stored = urls[at];
+      const url = stored !== undefined && 'data' in stored ? String(stored.data) : undefined;
+      // The task's own notification serves a submit with the same URL.
+      if (spec === undefined || status === undefined || url === undefined || url === spec.notify) return [];
+      const notice = buildCompletionNotice({ taskId, spec }, { status, now: Date.now(), subscription: { url, hash } });
+      const isSameRun = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
+      return [[isSameRun, { op: 'delete', path }, ...newTaskParts(layout, notice as NewTask)]];
+    });
+    // A refusal means that the primary or another caller was first.
+    await write({ items, toParts: (parts) => parts }, options);
+  }
 }

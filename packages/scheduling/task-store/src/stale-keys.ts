@@ -15,8 +15,8 @@ export interface KeySearch {
   readonly now: number;
 }
 
-/** Deletes a bucket's deduplication keys whose tasks are gone. Returns the number of keys checked. */
-export async function sweepKeys(search: KeySearch, options?: RequestOptions): Promise<number> {
+/** Deletes a bucket's deduplication keys and receipts whose tasks are gone. Returns their numbers. */
+export async function sweepKeys(search: KeySearch, options?: RequestOptions): Promise<Record<'checked' | 'deleted', number>> {
   const { client, layout, store, bucket, isGone, now } = search;
   const [listed] = await client.multiRead([{ op: 'getChildren', path: `${layout.uniques}/${bucket}` }], options);
   const hashes = listed !== undefined && 'children' in listed ? listed.children : [];
@@ -26,7 +26,7 @@ export async function sweepKeys(search: KeySearch, options?: RequestOptions): Pr
     const record = toRecordResult('unique', results[i], decodeUnique);
     return record.kind === 'found' && isGone(record.value.taskId);
   });
-  if (suspects.length === 0) return hashes.length;
+  if (suspects.length === 0) return { checked: hashes.length, deleted: 0 };
   const found = [...(await readKeys(client, { layout, hashes: suspects }, options))];
   const unheld = found.filter(([, key]) => key.task === 'gone' && findThrottleEnd(key) <= now);
   // The next holder learns from the key that a cancelled predecessor may still be cleaning up, or that an older payload waits.
@@ -39,8 +39,8 @@ export async function sweepKeys(search: KeySearch, options?: RequestOptions): Pr
     ...marks.map((taskId) => ({ op: 'delete' as const, path: layout.unstarted(hash, taskId) })),
     { op: 'delete' as const, path: layout.unique(hash), version },
   ];
-  await store.write({ items: stale, toParts }, options);
-  return hashes.length;
+  const refusals = await store.write({ items: stale, toParts }, options);
+  return { checked: hashes.length, deleted: refusals.filter((refusal) => refusal === undefined).length };
 }
 
 function listPredecessors({ follows, after }: FoundKey): readonly TaskId[] {

@@ -35,7 +35,7 @@ import { keepJoiners } from './join-store.ts';
 import { addBucket, planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
 import { type WriteItems, writeMulti } from './multi-write.ts';
-import { planOwedNotices } from './owed-notices.ts';
+import { notifyJoiners, planOwedNotices } from './owed-notices.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
@@ -160,6 +160,7 @@ export class TaskChangesStore {
       if (fresh !== true) await requireResumable(target, taskId, options);
       const parts = await this.#planNextRun(run, redrive, options);
       await markReopenedReaders(target, run, options);
+      await notifyJoiners({ ...target, write: this.#write }, [run], options);
       // The check comes last, because the first operation that is denied names the missing role.
       if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, taskId, options))] }];
       const journals = await this.#planJournalDeletes([run], options);
@@ -358,6 +359,7 @@ export class TaskChangesStore {
     const rerun = new Set(isRerun ? finished.map(({ taskId }) => taskId) : []);
     await this.#write(await planUndoneMarkers(this.#client, { layout, specs, rerun }, options), options);
     const journals = await this.#planJournalDeletes(finished, options);
+    await notifyJoiners({ ...target, write: this.#write }, finished, options);
     const notices = await planOwedNotices(target, finished, options);
     return finished.map((run) => {
       const { taskId, znode } = run;

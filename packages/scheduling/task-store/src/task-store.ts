@@ -21,8 +21,6 @@ import {
   type Refusal,
   type Retried,
   type RetryRecord,
-  type Subscription,
-  subscriptionMark,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -99,17 +97,6 @@ export class TaskStore {
   async submitAtomically(tasks: readonly EncodedTask[], options?: RequestOptions): Promise<void> {
     const parts = tasks.map(toEncodedTask).flatMap((task) => newTaskParts(this.#layout, task, task.data));
     await this.#client.multi([...parts, ...mergePages(tasks).map(toPagePart)], options);
-  }
-
-  /** Adds webhooks to tasks that others have submitted. Idempotent. */
-  async subscribe(
-    items: readonly (Subscription & { readonly taskId: TaskId })[],
-    options?: RequestOptions,
-  ): Promise<void> {
-    const toParts = (item: (typeof items)[number]) => [subscriptionMark(this.#layout, item.taskId, item)];
-    const refusals = await writeMulti(this.#client, { items, toParts }, options);
-    if (refusals.some((refusal) => refusal?.code === 'no_node'))
-      throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
   }
 
   /**

@@ -14,6 +14,8 @@ import {
   type LinkedTask,
   newTaskParts,
   type Refusal,
+  type Subscription,
+  subscriptionMark,
   type TaskId,
   type TaskSpec,
   toPagePart,
@@ -22,6 +24,7 @@ import {
 import { readKeys } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
+import { type Receipt, readReceipts, toReceiptParts } from './receipts.ts';
 import { isRerunOf, type RerunTask } from './rerun-throttles.ts';
 import { specBytes } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -29,6 +32,8 @@ import { TaskStoreError } from './task-store-error.ts';
 /** A task with a deduplication key, before it is submitted. */
 export interface UniqueTask extends RerunTask, Pick<LinkedTask, 'page'> {
   readonly spec: TaskSpec & { readonly unique: UniqueKey };
+  /** Whether a later submit with the same id has to get the same task, even if this one joins another. */
+  readonly needsReceipt?: boolean;
 }
 
 /**
@@ -38,13 +43,24 @@ export interface UniqueTask extends RerunTask, Pick<LinkedTask, 'page'> {
 export type UniqueOutcome =
   /** `isUnlinked`: the task existed already, so its page was not written. */
   | { readonly kind: 'submitted'; readonly isUnlinked?: true }
-  | { readonly kind: 'taken'; readonly by: TaskId }
+  /** `receipt`: pass it to `join`. */
+  | { readonly kind: 'taken'; readonly by: TaskId; readonly receipt?: Receipt }
+  /** An earlier submit with this id has joined that task. */
+  | { readonly kind: 'joined'; readonly by: TaskId }
   | { readonly kind: 'open' };
+
+/** What a submit stores when it joins the holder of its key. */
+export interface KeyJoin {
+  readonly holder: TaskId;
+  readonly receipt?: Receipt | undefined;
+  readonly subscription?: Subscription | undefined;
+}
 
 /** A claim with its index among the submitted tasks, and its encoded spec. */
 interface EncodedClaim extends Claim, Pick<LinkedTask, 'page'> {
   readonly at: number;
   readonly data: Buffer;
+  readonly receipt: Receipt | undefined;
 }
 
 /** Submits deduplicated tasks: at most one unfinished task per key, besides those that are being cancelled. */
@@ -65,9 +81,15 @@ export class UniqueStore {
     // Validate all specs before writing any.
     const encoded = tasks.map(({ taskId, spec }) => specBytes(taskId, spec));
     const now = tasks.reduce((latest, { spec }) => Math.max(latest, spec.submittedAt), 0);
-    const keys = await this.#readKeys(tasks, now, options);
+    const named = tasks.flatMap((task) => (task.needsReceipt ? { taskId: task.taskId, hash: keyHash(task) } : []));
+    const [keys, receipts] = await Promise.all([
+      this.#readKeys(tasks, now, options),
+      readReceipts({ client: this.#client, layout: this.#layout }, named, options),
+    ]);
     const claims = new Map<string, EncodedClaim>();
     const holders = tasks.map((task, at): TaskId | undefined => {
+      const receipt = receipts.get(task.taskId);
+      if (receipt?.taskId !== undefined) return receipt.taskId;
       const hash = keyHash(task);
       const found = keys.get(hash);
       if (decideClaim(task.spec.unique, found, task.spec.submittedAt) === 'taken') return found?.taskId;
@@ -79,6 +101,7 @@ export class UniqueStore {
           found,
           at,
           data: encoded[at] as Buffer,
+          receipt,
         });
       return undefined;
     });
@@ -94,8 +117,44 @@ export class UniqueStore {
       const isOwn = by === task.taskId && !(found?.taskId === by && found.task === 'gone');
       if (existing.has(at) || isOwn)
         return { kind: 'submitted', ...(task.page && !created.has(at) && { isUnlinked: true as const }) };
-      return by === undefined ? { kind: 'open' } : { kind: 'taken', by };
+      if (by === undefined) return { kind: 'open' };
+      const receipt = receipts.get(task.taskId);
+      return receipt?.taskId === undefined
+        ? { kind: 'taken', by, ...(receipt && { receipt }) }
+        : { kind: 'joined', by };
     });
+  }
+
+  /**
+   * Stores the receipt and the webhook of each join in one transaction. Returns false for a join whose receipt another
+   * submit has written meanwhile: call `submit` again. A holder that is deleted gets neither.
+   */
+  async join(joins: readonly KeyJoin[], options?: RequestOptions): Promise<readonly boolean[]> {
+    const layout = this.#layout;
+    const toParts = ({ holder, receipt, subscription }: KeyJoin): readonly TransactionPart[] => [
+      { op: 'check', path: layout.task(holder) },
+      ...toReceiptParts(receipt, holder),
+      ...(subscription ? [subscriptionMark(layout, holder, subscription)] : []),
+    ];
+    const lost = new Set<KeyJoin>();
+    const write = async (items: readonly KeyJoin[], parts: typeof toParts) => {
+      const refusals = await writeMulti(this.#client, { items, toParts: parts }, options);
+      return items.filter((join, at) => {
+        const { part = 0, code } = refusals[at] ?? {};
+        const isOfReceipt = part === 1 && join.receipt !== undefined;
+        if (isOfReceipt) lost.add(join);
+        else if (part > 0 && code === 'no_node')
+          throw new TaskStoreError({ code: 'notices_missing', root: layout.root });
+        return part === 2;
+      });
+    };
+    // Another submit has joined with the same URL, and one webhook serves both.
+    const subscribed = await write(
+      joins.filter(({ receipt, subscription }) => receipt ?? subscription),
+      toParts,
+    );
+    await write(subscribed, (join) => toParts({ ...join, subscription: undefined }));
+    return joins.map((join) => !lost.has(join));
   }
 
   /** Reads the keys of these tasks. The throttle of a task that one of them repeats counts as ended. */
@@ -186,6 +245,7 @@ function claimParts(layout: Layout, claim: EncodedClaim): readonly TransactionPa
   const spec = buildClaimedSpec(claim);
   const data = spec === claim.spec ? claim.data : specBytes(claim.taskId, spec);
   return [
+    ...toReceiptParts(claim.receipt, claim.taskId),
     ...buildClaimParts(layout, claim),
     ...newTaskParts(layout, claim, data),
     ...(claim.page ? [toPagePart(claim.page)] : []),
@@ -193,11 +253,14 @@ function claimParts(layout: Layout, claim: EncodedClaim): readonly TransactionPa
 }
 
 /** Whether a task was submitted, by this write or an earlier one. Throws if a folder is missing. */
-function wasSubmitted(refusal: Refusal | undefined, claim: Claim, layout: Layout): boolean {
+function wasSubmitted(refusal: Refusal | undefined, claim: EncodedClaim, layout: Layout): boolean {
   if (refusal === undefined) return true;
-  const isOfTask = refusal.part === buildClaimParts(layout, claim).length;
-  if (refusal.part > buildClaimParts(layout, claim).length)
-    throw new TaskStoreError({ code: 'notices_missing', root: layout.root });
+  const { receipt } = claim;
+  // The primary has deleted the receipt of an earlier submit, or another submit has replaced it.
+  if (refusal.part === 0 && receipt?.version !== undefined) return false;
+  const taskPart = buildClaimParts(layout, claim).length + (receipt ? 1 : 0);
+  const isOfTask = refusal.part === taskPart;
+  if (refusal.part > taskPart) throw new TaskStoreError({ code: 'notices_missing', root: layout.root });
   if (isOfTask && refusal.code === 'node_exists') return true;
   if (isOfTask) throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
   // Creating a new key can only fail with `no_node` if its folder is missing.
@@ -237,3 +300,4 @@ export async function reclaimParts(
 function keyHash({ spec }: UniqueTask): string {
   return spec.unique.hash;
 }
+

@@ -134,7 +134,9 @@ export class Submitter {
   submitChild(request: TaskRequest, plan: ChildPlan): Promise<readonly Placed[]> {
     const { parent, inherited, child, replaces, trace, page, ignoresQuota, signal, onRefused } = plan;
     const { schedule, attached, cleanUp, shard } = plan;
-    const own: OwnTask = Object.assign(newTask(request), page && { page }, ignoresQuota && { ignoresQuota });
+    // A parent with a family record stores its joins there, and its retry decides whether to repeat them.
+    const linked = page && { page, needsReceipt: false };
+    const own: OwnTask = Object.assign(newTask(request), linked, ignoresQuota && { ignoresQuota });
     // A late write could outlive the cancellation of its run, and then run beside the children of a retry.
     if (attached || cleanUp) Object.assign(own, { abandoned: signal });
     const spec: WritableSpec = own.spec;
@@ -329,7 +331,7 @@ function isEncodable(task: NewTask): boolean {
 }
 
 /** A task to submit. A `made` id is generated, so no other task can have it. */
-interface OwnTask extends MarkedTask, LinkedTask, Applicant {
+interface OwnTask extends MarkedTask, LinkedTask, Applicant, Pick<UniqueTask, 'needsReceipt'> {
   readonly id: 'given' | 'made';
   readonly ifTaken: UniqueThen;
   /** Once this is aborted, no write of the task begins. Unlike the signal of a call, it lets submits share a transaction. */
@@ -363,7 +365,8 @@ function newTask(request: TaskRequest): OwnTask {
   const ifTaken = parseUniqueThen(request.unique);
   const spans = request.trace;
   if (request.id === undefined) return { taskId: newTaskId(), spec, id: 'made', ifTaken, spans };
-  return { taskId: taskIdOf(request.id), spec, id: 'given', ifTaken, spans };
+  // A submit that is refused has joined nothing.
+  return { taskId: taskIdOf(request.id), spec, id: 'given', ifTaken, spans, needsReceipt: ifTaken !== 'refuse' };
 }
 
 function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {

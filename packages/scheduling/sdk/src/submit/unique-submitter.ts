@@ -1,7 +1,14 @@
 import { createHash } from 'node:crypto';
 import { type Backoff, backoffMs } from '@reeve/base';
-import { TaskStore, type UniqueOutcome, UniqueStore, type UniqueTask } from '@reeve/task-store';
-import { isWorkflow, type Layout, SUBSCRIPTION_HASH_DIGITS, type TaskId, taskIdTime } from '@reeve/tasks';
+import { type KeyJoin, TaskStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
+import {
+  isWorkflow,
+  type Layout,
+  SUBSCRIPTION_HASH_DIGITS,
+  type Subscription,
+  type TaskId,
+  taskIdTime,
+} from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -39,6 +46,7 @@ export async function submitUnique(
 ): Promise<readonly Placed[]> {
   // Declared outside the retried work, so that decided outcomes survive a lost connection.
   const placed = new Map<TaskId, Placed>();
+  const looped = new Set<UniqueTask>();
   await connection.run(async (client, _request, call) => {
     if (options.earlier !== undefined) await options.earlier;
     const store = new UniqueStore(client, layout);
@@ -48,29 +56,42 @@ export async function submitUnique(
       call.check();
       const outcomes = await store.submit(open, call.request);
       const before = placed.size;
-      for (const [i, { taskId }] of open.entries()) place(placed, taskId, outcomes[i]);
+      const joins: (KeyJoin & { readonly taskId: TaskId })[] = [];
+      for (const [i, task] of open.entries()) {
+        const [{ taskId, spec, ifTaken }, outcome] = [task, outcomes[i]];
+        if (outcome === undefined || outcome.kind === 'open') continue;
+        if (outcome.kind === 'submitted') {
+          placed.set(taskId, { taskId, how: outcome.isUnlinked ? 'found' : 'submitted' });
+          continue;
+        }
+        const isJoining = outcome.kind === 'taken' && ifTaken !== 'refuse';
+        const submitter = isJoining ? spec.parent : undefined;
+        if (submitter && (await isPartOf({ connection, layout }, { taskId: submitter, whole: outcome.by }, options)))
+          looped.add(task);
+        if (isJoining && !looped.has(task))
+          joins.push({
+            taskId,
+            holder: outcome.by,
+            receipt: outcome.receipt,
+            subscription: toSubscription(spec.notify),
+          });
+        else placed.set(taskId, { taskId: outcome.by, how: 'joined' });
+      }
+      const isStored = await store.join(joins, call.request);
+      for (const { taskId, holder } of joins.filter((_, i) => isStored[i]))
+        placed.set(taskId, { taskId: holder, how: 'joined' });
       failedRounds = placed.size === before ? failedRounds + 1 : 0;
       if (failedRounds > 0) await call.pause(backoffMs(contention, failedRounds, Math.random));
     }
   }, options);
-  const looped: UniqueTask[] = [];
-  for (const task of tasks) {
-    const { taskId: holder, how } = placed.get(task.taskId) as Placed;
-    const submitter = task.spec.parent;
-    if (how !== 'joined' || task.ifTaken === 'refuse' || submitter === undefined) continue;
-    if (await isPartOf({ connection, layout }, { taskId: submitter, whole: holder }, options)) looped.push(task);
-  }
-  const others = tasks.filter((task) => !looped.includes(task));
-  const subscriptions = others.flatMap(({ taskId, spec: { notify: url }, ifTaken }) => {
-    const holder = placed.get(taskId);
-    if (url === undefined || holder?.how !== 'joined' || ifTaken === 'refuse') return [];
-    const hash = createHash('sha256').update(url).digest('hex').slice(0, SUBSCRIPTION_HASH_DIGITS);
-    return [{ taskId: holder.taskId, url, hash }];
-  });
-  if (subscriptions.length > 0)
-    await connection.run((client, request) => new TaskStore(client, layout).subscribe(subscriptions, request), options);
-  if (looped[0] !== undefined) throw selfJoinError(looped[0], placed.get(looped[0].taskId) as Placed);
+  const [deadlocked] = looped;
+  if (deadlocked !== undefined) throw selfJoinError(deadlocked, placed.get(deadlocked.taskId) as Placed);
   return tasks.map(({ taskId }) => placed.get(taskId) as Placed);
+}
+
+function toSubscription(url: string | undefined): Subscription | undefined {
+  if (url === undefined) return undefined;
+  return { url, hash: createHash('sha256').update(url).digest('hex').slice(0, SUBSCRIPTION_HASH_DIGITS) };
 }
 
 /** Whether a task is `whole` itself, or one of its steps or shards at any depth. */
@@ -98,9 +119,4 @@ function selfJoinError({ spec }: UniqueTask, { taskId }: Placed): ReeveError {
   const advice = "To submit a successor, use another key, or `unique: { key, while: 'waiting' }` without `forMs`.";
   const message = `Task ${taskId} holds the deduplication key ${quoteValue(spec.unique.key)} itself, so its submit would never run.`;
   return new ReeveError({ code: 'task_deadlock', taskId, advice }, message);
-}
-
-function place(placed: Map<TaskId, Placed>, taskId: TaskId, outcome: UniqueOutcome | undefined): void {
-  if (outcome?.kind === 'submitted') placed.set(taskId, { taskId, how: outcome.isUnlinked ? 'found' : 'submitted' });
-  if (outcome?.kind === 'taken') placed.set(taskId, { taskId: outcome.by, how: 'joined' });
 }

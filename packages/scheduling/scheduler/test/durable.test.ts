@@ -196,6 +196,16 @@ describe('a cascade', () => {
     expect(cancellations.listAncestors(first)).toEqual([]);
   });
 
+  test('continues with the stored ancestors above a parent that was deleted before this term', () => {
+    const tree = startParent();
+    const { cancellations } = tree.state;
+    tree.submit(idOf(4), { parent: idOf(5), ancestors: [idOf(6), parent] });
+    tree.read();
+    expect(cancellations.listReached(parent, { cascade: true })).toEqual([first, second, idOf(4)]);
+    expect(cancellations.listReached(parent, {})).toEqual([first, second]);
+    expect(cancellations.listAncestors(idOf(4))).toEqual([idOf(5)]);
+  });
+
   test('reads a bounded number of the finished ancestors of a task', () => {
     const tree = new FakeTree();
     for (let n = 1; n <= 20; n += 1) tree.submit(idOf(n), { parent: idOf(n + 1) });

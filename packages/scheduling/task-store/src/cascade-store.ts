@@ -1,4 +1,4 @@
-import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import type { FinishedLink } from '@reeve/scheduler';
 import {
   type Cancellation,
@@ -7,12 +7,16 @@ import {
   hasCleanUpSteps,
   type Layout,
   type TaskId,
+  type TaskSpec,
 } from '@reeve/tasks';
 import { planCancelRequest, toCancellation, toChildCancellation } from './cancel-requests.ts';
 import type { PrimaryStore } from './primary-store.ts';
 import { readOutlines, readPages } from './read-pages.ts';
 import { toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
+
+/** Only nesting makes a list this long, and the primary finds the nearer ancestors through their parents. */
+const ANCESTORS_STORED_MAX = 32;
 
 /** A task that has a cancellation request, or has finished as cancelled. */
 export interface CancelledTask {
@@ -131,6 +135,31 @@ export class CascadeStore {
       ...writes,
     ];
   }
+}
+
+/**
+ * Returns `TaskSpec.ancestors` for the children of a task. It leaves out the finished ones, so that it stays short in a chain
+ * of tasks that each submit their successor. A cancelled one stays, because its cascade may be on its way.
+ */
+export async function readAncestors(
+  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  { taskId, spec: { parent, ancestors = [], attached } }: { readonly taskId: TaskId; readonly spec: TaskSpec },
+  options?: RequestOptions,
+): Promise<readonly TaskId[]> {
+  if (parent === undefined || attached === false) return [];
+  const line = [taskId, parent, ...ancestors];
+  const paths = line.flatMap((id) => [layout.task(id), layout.status(id)]);
+  const results = await readOutlines(client, paths, options);
+  let retriedZxid = 0;
+  const kept = line.filter((_, at) => {
+    const task = results[2 * at];
+    const status = toRecordResult('status', results[2 * at + 1], decodeStatus);
+    // A cancellation spares a task that an operator has retried since, and its descendants.
+    const isCancelling = status.kind === 'found' && status.value.outcome === 'cancelled' && status.czxid > retriedZxid;
+    retriedZxid = Math.max(retriedZxid, findRetriedZxid(task));
+    return at > 0 && task?.ok === true && (status.kind === 'missing' || isCancelling);
+  });
+  return kept.slice(-ANCESTORS_STORED_MAX);
 }
 
 /** Whether an operator has retried a child after its parent had finished. The parent's cancellation then spares it. */

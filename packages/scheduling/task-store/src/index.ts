@@ -5,7 +5,7 @@ export * from './blobs/blob-protocol.ts';
 export { readBlobReferences } from './blobs/blob-references.ts';
 export { ByteBudget } from './blobs/byte-budget.ts';
 export { readCancellation } from './cancel-requests.ts';
-export { type CancelledTask, CascadeStore } from './cascade-store.ts';
+export { type CancelledTask, CascadeStore, readAncestors } from './cascade-store.ts';
 export * from './change-zxid.ts';
 export { findCleanUpTasks } from './clean-up-tasks.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';

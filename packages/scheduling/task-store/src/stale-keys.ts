@@ -16,7 +16,10 @@ export interface KeySearch {
 }
 
 /** Deletes a bucket's deduplication keys and receipts whose tasks are gone. Returns their numbers. */
-export async function sweepKeys(search: KeySearch, options?: RequestOptions): Promise<Record<'checked' | 'deleted', number>> {
+export async function sweepKeys(
+  search: KeySearch,
+  options?: RequestOptions,
+): Promise<Record<'checked' | 'deleted', number>> {
   const { client, layout, store, bucket, isGone, now } = search;
   const [listed] = await client.multiRead([{ op: 'getChildren', path: `${layout.uniques}/${bucket}` }], options);
   const hashes = listed !== undefined && 'children' in listed ? listed.children : [];

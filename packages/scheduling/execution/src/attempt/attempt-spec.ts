@@ -30,6 +30,8 @@ export interface AttemptSpec {
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
   readonly fairnessKey?: string | undefined;
+  /** Set if the task has a parent. */
+  readonly isChild?: true | undefined;
   /** Number of retries that the policy allows if this attempt fails. Default: 0. */
   readonly retriesLeft?: number | undefined;
   /** Number of earlier attempts that were deferred. Default: 0. */

@@ -136,6 +136,7 @@ function toAttemptSpec(
     trace,
     tags,
     fairnessKey: spec.value.fairnessKey,
+    isChild: spec.value.parent === undefined ? undefined : true,
     retriesLeft: retriesLeft(assignment, retry),
     deferrals: progress?.deferrals || undefined,
     redriven: runNumber(spec.version, spec.value),

@@ -1,7 +1,7 @@
 import type { Cancellation, TaskId, TaskSpec } from '@reeve/tasks';
 import { isUnfinished, needsCleanUp, type TaskView } from '../cluster/task-view.ts';
 
-/** A finished task with unfinished descendants, and its parent. */
+/** A finished or deleted task with unfinished descendants, and its parent or the next ancestor that they name. */
 export interface FinishedLink {
   readonly taskId: TaskId;
   readonly parent: TaskId;
@@ -16,6 +16,8 @@ interface Family {
   readonly children: Map<TaskId, Child>;
   /** The fewest finished generations that have stood between the parent and an unfinished descendant. */
   gap: number;
+  /** The ancestors above the parent, as the spec of a descendant has them. */
+  above: readonly TaskId[];
   /** False for a parent that is known to have run or finished without a cancellation. */
   mayBeCancelled: boolean;
 }
@@ -27,7 +29,10 @@ export interface CancellationsOptions {
 }
 
 const ANCESTORS_MAX = 100;
-/** A task that keeps submitting its successor has any number of finished ancestors, and each costs a read. */
+/**
+ * A task that keeps submitting its successor has any number of finished ancestors, and each costs a read. Beyond this many,
+ * the line continues with `TaskSpec.ancestors`.
+ */
 const FINISHED_GENERATIONS_MAX = 8;
 const NONE: readonly never[] = [];
 
@@ -52,11 +57,11 @@ export class Cancellations {
   }
 
   /** Call when the spec of an unfinished task is read. A child that arrives late is cancelled too. */
-  learnSpec(taskId: TaskId, { parent, attached, cleanUp }: TaskSpec): void {
+  learnSpec(taskId: TaskId, { parent, ancestors = NONE, attached, cleanUp }: TaskSpec): void {
     this.check(taskId);
     if (parent === undefined || (attached === false && !cleanUp)) return;
     const child = cleanUp ? 'clean_up' : attached ? 'attached' : 'loose';
-    this.#link({ taskId, parent }, child, { gap: 0, mayBeCancelled: true });
+    this.#link({ taskId, parent }, child, { gap: 0, above: ancestors, mayBeCancelled: true });
   }
 
   /** Whether a cascade may have to pass through this finished task, whose parent is unknown. */
@@ -66,16 +71,13 @@ export class Cancellations {
   }
 
   learnLink(link: FinishedLink): void {
-    // Deleting and resubmitting ids can form a cycle.
-    if (!this.needsLink(link.taskId) || this.#listLine(link.parent).includes(link.taskId)) return;
-    const { gap, mayBeCancelled } = this.#families.get(link.taskId) as Family;
-    this.#link(link, link, { gap: gap + 1, mayBeCancelled });
+    if (this.needsLink(link.taskId)) this.#linkFinished(link);
   }
 
-  /** Lists the parent of an unfinished task, its parent and so on, up to a finished or detached one. */
+  /** Lists the parent of an unfinished task, its parent and so on, up to a finished, deleted or detached one. */
   listAncestors(taskId: TaskId): readonly TaskId[] {
     const line = this.#listLine(taskId);
-    const end = line.findIndex((id) => this.#find(id)?.finished);
+    const end = line.findIndex((id) => !isUnfinished(this.#find(id)));
     return end < 0 ? line : line.slice(0, end + 1);
   }
 
@@ -83,6 +85,7 @@ export class Cancellations {
   taskChanged(view: TaskView): void {
     if (this.#parents.size > 0 && (view.finished || !view.hasSpec || this.#isLinkedAsFinished(view.taskId)))
       this.#forget(view.taskId);
+    if (this.#families.size > 0) this.#bridge(view.taskId);
     this.#check(view);
   }
 
@@ -166,16 +169,35 @@ export class Cancellations {
     const family = this.#families.get(parent) ?? {
       children: new Map<TaskId, Child>(),
       gap: below.gap,
+      above: below.above,
       mayBeCancelled: below.mayBeCancelled && !isUnfinished(this.#find(parent)),
     };
     family.gap = Math.min(family.gap, below.gap);
+    if (below.above.length > family.above.length) family.above = below.above;
     family.children.set(taskId, child);
     this.#families.set(parent, family);
     this.#parents.set(taskId, parent);
     this.check(parent);
-    if (!this.#find(parent)?.finished) return;
+    if (isUnfinished(this.#find(parent))) return;
+    this.#bridge(parent);
     // A cascade may have passed through the parent before this child was read.
     for (const id of this.#listLine(parent)) if (this.#families.get(id)?.mayBeCancelled) this.check(id);
+  }
+
+  #linkFinished(link: FinishedLink): void {
+    // Deleting and resubmitting ids can form a cycle.
+    if (link.parent === link.taskId || this.#listLine(link.parent).includes(link.taskId)) return;
+    const { gap, above, mayBeCancelled } = this.#families.get(link.taskId) as Family;
+    this.#link(link, link, { gap: gap + 1, above: above.slice(above.indexOf(link.parent) + 1), mayBeCancelled });
+  }
+
+  /** Links a task whose parent will not be read, because it is deleted or too far up, to the next stored ancestor. */
+  #bridge(taskId: TaskId): void {
+    const { gap = 0, above: [parent] = NONE } = this.#families.get(taskId) ?? {};
+    if (parent === undefined || this.#parents.has(taskId)) return;
+    const view = this.#find(taskId);
+    if (view?.hasSpec !== true || (view.finished && gap >= FINISHED_GENERATIONS_MAX))
+      this.#linkFinished({ taskId, parent, retriedZxid: 0 });
   }
 
   #mayCancelChildren(parent: TaskId): boolean {

@@ -66,6 +66,8 @@ export interface ChildTasksOptions {
 export interface RequestingParent extends Parent, InheritedOptions {
   /** Default: 1. */
   readonly attempt?: number;
+  /** Whether its task has a parent. */
+  readonly isChild?: boolean | undefined;
 }
 
 type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;

@@ -1,4 +1,4 @@
-import { TaskStore } from '@reeve/task-store';
+import { readAncestors, TaskStore } from '@reeve/task-store';
 import type { Layout, Tags, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -10,6 +10,8 @@ const PARENTS_MAX = 100;
 export interface InheritedOptions {
   readonly tags?: Tags | undefined;
   readonly fairnessKey?: string | undefined;
+  /** See `TaskSpec.ancestors`. */
+  readonly ancestors?: readonly TaskId[] | undefined;
 }
 
 /** Caches the options of parent tasks that their children inherit. */
@@ -36,13 +38,16 @@ export class ParentOptions {
   }
 
   async #read(parent: TaskId, options: CallOptions): Promise<InheritedOptions> {
-    const [spec] = await this.#connection.run(
-      (client, request) => new TaskStore(client, this.#layout).readSpecs([parent], request),
-      options,
-    );
+    const layout = this.#layout;
+    const inherited = await this.#connection.run(async (client, request) => {
+      const [found] = await new TaskStore(client, layout).readSpecOutlines([parent], request);
+      if (found?.kind !== 'found') return undefined;
+      const spec = found.value;
+      const ancestors = await readAncestors({ client, layout }, { taskId: parent, spec }, request);
+      return { tags: spec.tags, fairnessKey: spec.fairnessKey, ancestors };
+    }, options);
     // Do not cache a miss, because this server may be lagging.
-    if (spec?.kind !== 'found') return {};
-    const inherited = { tags: spec.value.tags, fairnessKey: spec.value.fairnessKey };
+    if (inherited === undefined) return {};
     for (const oldest of this.#cache.keys()) {
       if (this.#cache.size < PARENTS_MAX) break;
       this.#cache.delete(oldest);

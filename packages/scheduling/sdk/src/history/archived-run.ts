@@ -26,7 +26,18 @@ export function refuseRecordedWork({ taskId, spec, steps }: ArchivedRun): void {
 
 /** Returns the spec of the new task that retries an archived one. It is due at once, and has no parent. */
 export function toRetrySpec({ taskId, spec }: ArchivedRun, { now, by }: { now: number; by?: string }): TaskSpec {
-  const { parent: _p, attached: _a, cleanUp: _c, trace: _t, moved: _m, position: _o, by: _b, unique, ...kept } = spec;
+  const {
+    parent: _p,
+    ancestors: _n,
+    attached: _a,
+    cleanUp: _c,
+    trace: _t,
+    moved: _m,
+    position: _o,
+    by: _b,
+    unique,
+    ...kept
+  } = spec;
   const { handlerOnce: _h, childKey: _k, ...own } = kept;
   const retry = { ...own, notBefore: 0, submittedAt: now, retryOf: taskId, ...(by !== undefined && { by }) };
   if (unique === undefined) return retry;

@@ -51,7 +51,8 @@ export interface ChildPlan
     Pick<LinkedTask, 'page'>,
     Pick<Applicant, 'ignoresQuota'> {
   readonly parent: TaskId;
-  readonly inherited: InheritedOptions;
+  /** The ancestors of a parent that is a child itself are read from the coordinator. */
+  readonly inherited: InheritedOptions & { readonly isChild?: boolean | undefined };
   /** See `TaskSpec.attached`. */
   readonly attached?: boolean | undefined;
   readonly cleanUp?: TaskSpec['cleanUp'] | undefined;
@@ -148,7 +149,7 @@ export class Submitter {
     const task: OwnTask =
       child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };
     const tasks = [asChild(withTrace(trace, replaces === undefined ? task : { replaces, ...task }), parent, inherited)];
-    const submit = () => this.#submitNow(tasks, {}, undefined);
+    const submit = () => this.#submitNow(tasks, {}, inherited.isChild ? parent : undefined);
     const rethrow = async (error: unknown): Promise<never> => {
       if (lacksRoom(error) && !signal.aborted) await onRefused();
       throw error;
@@ -374,11 +375,12 @@ function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
   return { ...task, spec: { trace: task.spans === 'child' ? { as: 'child', ...trace } : trace, ...task.spec } };
 }
 
-function asChild(task: OwnTask, parent: TaskId, { tags, fairnessKey }: InheritedOptions): OwnTask {
+function asChild(task: OwnTask, parent: TaskId, { tags, fairnessKey, ancestors }: InheritedOptions): OwnTask {
   // On Node.js 20, a literal that starts with a spread and then adds a field is ten times slower to build and to read.
   const spec: WritableSpec = { parent, ...task.spec };
   if (tags !== undefined && Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
   if (fairnessKey !== undefined) spec.fairnessKey ??= fairnessKey;
+  if (ancestors !== undefined && ancestors.length > 0) spec.ancestors = ancestors;
   return { ...task, spec };
 }
 
@@ -474,6 +476,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     submittedAt: 0,
     notBefore: 0,
     parent: undefined,
+    ancestors: undefined,
     childKey: undefined,
     trace: undefined,
     by: undefined,

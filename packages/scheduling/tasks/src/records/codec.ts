@@ -100,6 +100,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     tags,
     schedule,
     parent,
+    ancestors: spec.ancestors,
     childKey: spec.childKey,
     attached: spec.attached,
     cleanUp: spec.cleanUp,

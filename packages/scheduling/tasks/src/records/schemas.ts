@@ -106,6 +106,7 @@ const spec = z.object({
   retainMs: z
     .object({ succeeded: retainMs, failed: retainMs, cancelled: retainMs, lost: retainMs, expired: retainMs })
     .exactOptional(),
+  ancestors: z.array(z.string().refine(isTaskId)).exactOptional(),
   childKey: z.string().exactOptional(),
   attached: z.boolean().exactOptional(),
   cleanUp: z.literal(true).exactOptional(),

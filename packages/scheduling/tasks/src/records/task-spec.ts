@@ -140,6 +140,11 @@ export interface TaskSpec {
   readonly schedule?: ScheduleTick;
   /** The task that submitted it. */
   readonly parent?: TaskId;
+  /**
+   * The ancestors above `parent` whose cancellation with `cascade` could still reach it when it was submitted, the nearest
+   * first. The tasks in between may be deleted since.
+   */
+  readonly ancestors?: readonly TaskId[];
   /** The first 128 characters of the `childKey` with which its parent submitted it. */
   readonly childKey?: string;
   /**

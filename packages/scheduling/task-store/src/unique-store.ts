@@ -300,4 +300,3 @@ export async function reclaimParts(
 function keyHash({ spec }: UniqueTask): string {
   return spec.unique.hash;
 }
-

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { completeOptions, type WorkerOptions } from '../src/worker/worker-options.ts';
+import { withReleaseVariable } from '../src/worker/worker-release.ts';
 
 const CONNECT = '127.0.0.1:2181';
 
@@ -14,6 +15,19 @@ test('completeOptions() fills in defaults and resolves module paths', () => {
   });
 });
 
+test('completeOptions() makes the release a label', () => {
+  const { labels } = completeOptions({ connect: CONNECT, commands: 'allowed', release: 'v2', labels: { zone: 'a' } });
+  expect(labels).toEqual({ zone: 'a', release: 'v2' });
+});
+
+test('withReleaseVariable() yields to the option and to the label', () => {
+  const env = { REEVE_RELEASE: 'v1' };
+  expect(withReleaseVariable({}, env)).toEqual({ release: 'v1' });
+  expect(withReleaseVariable({}, { REEVE_RELEASE: '' })).toEqual({});
+  expect(withReleaseVariable({ release: 'v2' }, env)).toEqual({ release: 'v2' });
+  expect(withReleaseVariable({ labels: { release: 'v3' } }, env)).toEqual({ labels: { release: 'v3' } });
+});
+
 test.each<[keyof WorkerOptions, Partial<WorkerOptions>]>([
   ['slots', { slots: 0 }],
   ['slots', { slots: 1.5 }],
@@ -22,6 +36,9 @@ test.each<[keyof WorkerOptions, Partial<WorkerOptions>]>([
   ['name', { name: 'a/b' }],
   ['name', { name: '' }],
   ['fleet', { fleet: 'north south' }],
+  ['release', { release: '' }],
+  ['release', { release: 'v1\n' }],
+  ['release', { release: 'v1', labels: { release: 'v2' } }],
   ['queues', { queues: [] }],
   ['queues', { queues: ['default', 'no spaces'] }],
   ['handlers', { handlers: [] }],

@@ -34,6 +34,7 @@ export * from './limits/rate-limits.ts';
 export * from './names/namespace-name.ts';
 export { programName } from './names/program-name.ts';
 export * from './names/queue-name.ts';
+export * from './names/release-name.ts';
 export * from './names/tags.ts';
 export * from './placement/device-pool.ts';
 export * from './placement/resources.ts';

@@ -9,6 +9,9 @@ import { type Column, renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
+/** The columns of workers that are shown only if some row has a value. */
+const OPTIONAL: ReadonlySet<string> = new Set(['RELEASE', 'OFFERS']);
+
 /** `reeve workers` and `reeve masters`. */
 export function addMembers(program: Command, act: Act): void {
   withSettings(
@@ -37,7 +40,7 @@ async function showWorkers(context: Context): Promise<ExitCode | undefined> {
   const workers = await withReeve(context, (reeve) => reeve.workers({ signal }));
   await showRows(output, {
     rows: workers,
-    columns: workerColumns(output, Date.now()).filter(({ head, text }) => head !== 'OFFERS' || workers.some(text)),
+    columns: workerColumns(output, Date.now()).filter(({ head, text }) => !OPTIONAL.has(head) || workers.some(text)),
     none: 'No workers. Start one with "reeve worker".',
   });
   return undefined;
@@ -79,6 +82,7 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
       text: ({ record }) => (record?.isDisconnected ? 'disconnected' : (record?.phase ?? '?')),
       paint: ({ record }) => (record?.phase === 'accepting' ? colors.green : colors.yellow),
     },
+    { head: 'RELEASE', text: ({ record }) => record?.labels.release ?? '' },
     { head: 'QUEUES', text: ({ record }) => record?.queues.join(', ') ?? '?' },
     { head: 'OFFERS', text: formatOffers },
     { head: 'HANDLERS', text: formatHandlers },
@@ -88,7 +92,8 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
 /** The labels, memory and resources that a worker offers. Empty for most workers. */
 function formatOffers({ record }: WorkerSummary): string {
   if (record === undefined) return '';
-  const parts = [formatRequirements({ ...record, on: record.labels }), formatResources(record.resources ?? {})];
+  const { release: _, ...on } = record.labels;
+  const parts = [formatRequirements({ ...record, on }), formatResources(record.resources ?? {})];
   return parts.filter(Boolean).join(', ');
 }
 

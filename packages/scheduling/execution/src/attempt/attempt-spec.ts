@@ -8,6 +8,8 @@ import type { OutputPiece, RunMessage, SaveAnswer } from './messages.ts';
 export interface AttemptSpec {
   readonly taskId: TaskId;
   readonly workerId: string;
+  /** The release of that worker, if it has one. */
+  readonly release?: string | undefined;
   readonly queue: string;
   /** Default, for an attempt without a stored task: when it starts. */
   readonly submittedAt?: number | undefined;
@@ -82,6 +84,7 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     submittedAt: spec.submittedAt ?? Date.now(),
     attempt,
     workerId,
+    release: spec.release,
     fence,
     timeoutMs,
     work,

@@ -21,6 +21,8 @@ export interface RunMessage {
   readonly submittedAt: number;
   readonly attempt: number;
   readonly workerId: string;
+  /** The release of that worker, if it has one. */
+  readonly release?: string | undefined;
   readonly fence: number;
   /** 0 means no timeout. */
   readonly timeoutMs: number;

@@ -29,6 +29,8 @@ export interface ProgramWorkerOptions
   readonly name?: string | undefined;
   /** The fleet that the worker belongs to. Default: `default`. */
   readonly fleet?: string | undefined;
+  /** The name of the code that it runs, such as a version or a commit hash. Default: the label `release`, or `REEVE_RELEASE`. */
+  readonly release?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /** The counted resources that tasks can ask for with `needs`, such as `{ cpu: 16, memory: '64G' }`. */
   readonly resources?: ResourceAmounts | undefined;

@@ -16,6 +16,7 @@ import { WorkerMetrics } from '../metrics/worker-metrics.ts';
 import type { ProgramWorker, RunningWorker } from '../worker/running-worker.ts';
 import { startWorker } from '../worker/worker.ts';
 import { completeSettings, WorkerOptionsError, type WorkerSettings } from '../worker/worker-options.ts';
+import { withReleaseVariable } from '../worker/worker-release.ts';
 import { isCallerAborted } from './in-process-executor.ts';
 import { createInProcessPool } from './in-process-pool.ts';
 import type { ProgramWorkerOptions, WorkerRunSettings } from './program-worker-options.ts';
@@ -76,7 +77,7 @@ function resolveSettings(options: WorkerRunSettings): WorkerSettings {
   const { concurrency = CONCURRENCY, onError: _, signals: __, ...given } = options;
   const onError = deferErrorListener(options) ?? (options.logger === undefined ? warnOnceIfUnregistered() : undefined);
   const logger = options.logger ?? silent;
-  const secured = { ...given, ...resolveSecurity(options) };
+  const secured = { ...withReleaseVariable(given), ...resolveSecurity(options) };
   const known = Object.fromEntries(Object.entries(secured).filter(([, value]) => value !== undefined));
   const observed = onError === undefined ? logger : loggerWithErrorListener(logger, onError);
   try {

@@ -20,6 +20,7 @@ const SETTINGS = [
   'queues',
   'name',
   'fleet',
+  'release',
   'labels',
   'resources',
   'devices',

@@ -67,11 +67,18 @@ export interface ActiveAssignment {
 
 const NO_RETRY: RetryPolicy = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
 
+/** The worker that received an assignment. */
+type Receiver = Pick<AttemptSpec, 'workerId' | 'release'>;
+
 /** @param nowMs by `performance.now()` */
-export function toActiveAssignment(task: AssignedTask, workerId: string, nowMs: number): ActiveAssignment {
+export function toActiveAssignment(
+  task: AssignedTask,
+  { workerId, release }: Receiver,
+  nowMs: number,
+): ActiveAssignment {
   invariant(task.assignment.kind === 'found', 'only a readable assignment is held');
   const { value, czxid } = task.assignment;
-  const attemptSpec = toAttemptSpec(task, { workerId, assignment: value, fence: czxid, queuedMs: nowMs });
+  const attemptSpec = toAttemptSpec(task, { workerId, release, assignment: value, fence: czxid, queuedMs: nowMs });
   const spec = task.spec.kind === 'found' ? task.spec : undefined;
   // A single literal: building this object from spreads cost a worker a tenth of its CPU time.
   return {
@@ -104,8 +111,7 @@ export function withCancellation(assignment: Assignment, cancellation: Cancellat
   return { ...assignment, cancel: 'requested', ...(Object.keys(cancellation).length > 0 && { cancellation }) };
 }
 
-interface Delivery {
-  readonly workerId: string;
+interface Delivery extends Receiver {
   readonly assignment: Assignment;
   readonly fence: number;
   readonly queuedMs: number;
@@ -116,11 +122,12 @@ function toAttemptSpec(
   delivery: Delivery,
 ): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
-  const { workerId, assignment, fence, queuedMs } = delivery;
+  const { workerId, release, assignment, fence, queuedMs } = delivery;
   const { queue, timeoutMs, work, repeat, schedule, trace, tags, retry } = spec.value;
   return {
     taskId,
     workerId,
+    release,
     queue,
     submittedAt: spec.value.submittedAt,
     attempt: assignment.attempt,

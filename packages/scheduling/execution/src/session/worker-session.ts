@@ -421,7 +421,8 @@ export class WorkerSession {
     if (this.#writer.has(taskId)) return this.#watcher.defer(task);
     if (previous !== undefined) this.#onGone(taskId);
     this.#registration.observeTime(assignment.ctime);
-    const active = toActiveAssignment(withHandlerDefaults(task, this.#options.pool), this.workerId, performance.now());
+    const receiver = { workerId: this.workerId, release: this.#origin.release };
+    const active = toActiveAssignment(withHandlerDefaults(task, this.#options.pool), receiver, performance.now());
     this.#assignments.set(taskId, active);
     if (this.#pace === 'idle') this.#tick();
     if (this.#phase !== 'accepting' || this.#assignments.size > ASSIGNMENTS_MAX) return this.#handBackOne(active);

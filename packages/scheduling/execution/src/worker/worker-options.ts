@@ -9,6 +9,7 @@ import {
   type Outcome,
   parseOffer,
   QUEUE_NAME_RULE,
+  RELEASE_LABEL,
   type ResourceAmounts,
   type ResourceOffer,
   VALUE_BYTES_MAX,
@@ -17,6 +18,7 @@ import {
 import type { AttemptResult } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputPiece } from '../attempt/messages.ts';
+import { findReleaseProblem, withReleaseVariable } from './worker-release.ts';
 
 /** An attempt whose result was recorded. */
 export interface AttemptReport {
@@ -96,6 +98,8 @@ export interface WorkerOptions {
   readonly commands?: 'allowed' | 'refused';
   /** Default: `default`. */
   readonly fleet?: string;
+  /** The name of the code that it runs, which becomes its label `release`. Default: that label, or `REEVE_RELEASE`. */
+  readonly release?: string;
   readonly labels?: Readonly<Record<string, string>>;
   /** The counted resources that its tasks share, such as `{ cpu: 16, memory: '64G' }`. */
   readonly resources?: ResourceAmounts;
@@ -146,7 +150,7 @@ type WithoutDefault = 'tls' | 'runAs' | 'onOutput' | 'watch' | 'taskLogs' | 'che
 
 /** Validated worker options with the defaults filled in. */
 export type WorkerSettings = Required<
-  Omit<WorkerOptions, WithoutDefault | keyof ResourceOffer | 'memoryMaxMb' | 'concurrency'>
+  Omit<WorkerOptions, WithoutDefault | keyof ResourceOffer | 'memoryMaxMb' | 'concurrency' | 'release'>
 > &
   ResourceOffer &
   Pick<WorkerOptions, WithoutDefault> & {
@@ -168,7 +172,7 @@ const NAME = /^[A-Za-z0-9._-]{1,64}$/;
 
 /** Validates the options and fills in the defaults. @throws WorkerOptionsError */
 export function completeOptions(options: WorkerOptions): WorkerSettings {
-  const settings = completeSettings(options);
+  const settings = completeSettings(withReleaseVariable(options));
   if (settings.handlers.length === 0 && settings.commands === 'refused') {
     throw invalid('handlers', 'must list at least one module, unless commands are allowed');
   }
@@ -182,11 +186,14 @@ export function completeSettings({
   concurrency,
   resources,
   devices,
+  release,
   ...options
 }: WorkerOptions): WorkerSettings {
   if (concurrency !== undefined && options.slots !== undefined) {
     throw invalid('concurrency', 'cannot be combined with `slots`');
   }
+  const releaseProblem = findReleaseProblem({ release, labels: options.labels });
+  if (releaseProblem !== undefined) throw invalid('release', releaseProblem);
   const offer = parseOffer(resources, devices);
   if ('problem' in offer)
     throw new WorkerOptionsError({ code: 'worker_options_invalid', option: 'resources' }, offer.problem);
@@ -200,7 +207,6 @@ export function completeSettings({
     servesHandlerQueues: options.queues === undefined,
     commands: 'refused' as const,
     fleet: 'default',
-    labels: {},
     sessionTimeoutMs: 10_000,
     startTimeoutMs: START_TIMEOUT_MS,
     graceMs: 2_000,
@@ -216,6 +222,7 @@ export function completeSettings({
     setLogLevel: () => {},
     ...options,
     ...offer.value,
+    labels: { ...options.labels, ...(release !== undefined && { [RELEASE_LABEL]: release }) },
     handlers: handlers.map((module) => (isAbsolute(module) ? module : resolve(module))),
     memoryMaxMb,
   };

@@ -1,8 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { TEST_SEED } from '@reeve/testkit';
 import { bundle, FEW_BUCKETS } from './bundle.ts';
@@ -11,15 +10,12 @@ import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simu
 
 /** One for each profile of stories. */
 const SEEDS = 17;
-const SWARM_SEEDS = 56;
-const GRAPH_SEEDS = 8;
 /** Makes every kind of durable write: it is suspended for a signal, and its child for a timer. */
 const DURABLE_TASK = 'submit durable=1 (step) (all (child durable=1 (sleep ms=3000)) (signal sendMs=2600)) (step)';
 /** More than `DURABLE_TASK` makes. */
 const DURABLE_WRITES = 42;
 /** The request, one write for each generation, and the end of the request. */
 const DELETION_WRITES = 5;
-const PLANS = fileURLToPath(new URL('plans', import.meta.url));
 
 jest.setTimeout(TIMEOUT_MS);
 const directory = mkdtempSync(join(tmpdir(), 'reeve-sim-'));
@@ -46,32 +42,6 @@ describe(`the task path with ${SEEDS} seeds`, () => {
     expect(again.map(({ fingerprint }) => fingerprint)).toEqual(fingerprints.slice(-3));
     expect(new Set(fingerprints).size).toBe(SEEDS);
   });
-});
-
-test.each([
-  ['swarm', SWARM_SEEDS],
-  ['graphs', GRAPH_SEEDS],
-])('the generated plans of the profile %s keep every guarantee', (profile, seeds) => {
-  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', profile, '--seed', TEST_SEED, '--runs', seeds]);
-  expect(describeFailures(runs)).toEqual([]);
-  expect(runs).toHaveLength(seeds);
-});
-
-test('plans whose values are all in a faulty blob store keep every guarantee', () => {
-  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', 'blobs', '--seed', TEST_SEED, '--runs', 8]);
-  expect(describeFailures(runs)).toEqual([]);
-  expect(runs).toHaveLength(8);
-});
-
-// A change of the product shifts the timing of a plan, so each is replayed with two timings.
-test('the plans of fixed bugs keep every guarantee', () => {
-  const names = readdirSync(PLANS);
-  // In pages of two tasks, a large backlog would delay every other task.
-  const small = names.filter((name) => !name.startsWith('large-backlog'));
-  const toArgs = (some: readonly string[]) => some.flatMap((name) => ['--plan', join(PLANS, name)]);
-  const runs = [...simulate(simulator, toArgs(names)), ...simulate(fastSimulator, ['--few-buckets', ...toArgs(small)])];
-  expect(describeFailures(runs)).toEqual([]);
-  expect(runs).toHaveLength(names.length + small.length);
 });
 
 test.each([

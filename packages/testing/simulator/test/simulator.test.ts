@@ -1,27 +1,29 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { formatPlan, generatePlan, parsePlan, run } from '@reeve/simulator';
 import { scenariosIn, TEST_SEED } from '@reeve/testkit';
 
 describe('run()', () => {
-  test('is deterministic', () => {
-    expect(run(generatePlan(TEST_SEED))).toEqual(run(generatePlan(TEST_SEED)));
+  const seeds = [0, 1, 2, 3].map((at) => TEST_SEED + at);
+  let results: ReturnType<typeof run>[];
+
+  beforeAll(() => {
+    results = seeds.map((seed) => run(generatePlan(seed)));
+  });
+
+  test('has the same result again, after formatting and parsing its plan', () => {
+    expect(run(parsePlan(formatPlan(generatePlan(TEST_SEED))))).toEqual(results[0]);
   });
 
   test('differs between seeds', () => {
-    expect(run(generatePlan(TEST_SEED)).fingerprint).not.toBe(run(generatePlan(TEST_SEED + 1)).fingerprint);
+    expect(new Set(results.map(({ fingerprint }) => fingerprint)).size).toBe(seeds.length);
   });
 
-  test('is the same after formatting and parsing its plan', () => {
-    const plan = generatePlan(TEST_SEED);
-    expect(run(parsePlan(formatPlan(plan))).fingerprint).toBe(run(plan).fingerprint);
-  });
-
-  test.each([0, 1, 2, 3].map((at) => TEST_SEED + at))('finds no violation with seed %i', (seed) => {
-    const { violations, acknowledged } = run(generatePlan(seed));
-    expect(violations).toEqual([]);
-    expect(acknowledged).toBeGreaterThan(0);
+  test.each(seeds)('finds no violation with seed %i', (seed) => {
+    const result = results[seed - TEST_SEED];
+    expect(result?.violations).toEqual([]);
+    expect(result?.acknowledged).toBeGreaterThan(0);
   });
 });
 

@@ -1,6 +1,11 @@
+import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 
 const project = {
+  // Names the caches, which the projects of one checkout share.
+  id: createHash('sha1')
+    .update(import.meta.url)
+    .digest('hex'),
   // Jest would otherwise list all of node_modules at every start.
   roots: ['apps', 'packages', 'test', 'tools'].map((directory) => `<rootDir>/${directory}`),
   modulePathIgnorePatterns: ['<rootDir>/(apps/[^/]+|packages/[^/]+/[^/]+|test|tools)/dist/'],
@@ -15,12 +20,7 @@ const project = {
     '^#test-server$': '<rootDir>/dist/test-server.js',
     '^#console-pages/(.*)$': '<rootDir>/dist/pages/$1',
   },
-  transform: {
-    '^.+\\.ts$': [
-      '@swc/jest',
-      { jsc: { target: 'es2023', parser: { syntax: 'typescript' } }, module: { type: 'es6' }, sourceMaps: 'inline' },
-    ],
-  },
+  transform: { '^.+\\.ts$': '<rootDir>/test/jest/transform.js' },
 };
 
 const SOAK = '\\.soak\\.test\\.ts$';
@@ -28,8 +28,13 @@ const SOAK = '\\.soak\\.test\\.ts$';
 /** The end-to-end pass of `npm test`: real workers run tasks, and the cluster survives `kill -9`. */
 const SMOKE = ['test/e2e/tasks/crash.test.ts'];
 
-/** Most tests of these apps start a coordinator or child processes. */
-const SERVICES = ['history', 'library', 'master', 'worker'].map((app) => `apps/${app}/test/`);
+/** Most tests of these apps and packages start a coordinator or child processes. */
+const SERVICES = [
+  ...['history', 'library', 'master', 'worker'].map((app) => `apps/${app}`),
+  ...['coordination/server', 'scheduling/access', 'scheduling/sdk'].map(
+    (name) => `packages/${name}`,
+  ),
+].map((directory) => `${directory}/test/`);
 
 const COORDINATOR_SIMULATOR = 'packages/testing/simulator/test/';
 
@@ -58,8 +63,8 @@ const DETAILS = Object.entries({
   ],
   'e2e/coordinator': ['membership', 'memory-full', 'restore-ensemble'],
   'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'process-metrics', 'three-machines'],
-  'e2e/fleets': ['fleet-hosts', 'fleet-releases', 'fleet-scaling'],
-  'e2e/history': ['history-process'],
+  'e2e/fleets': ['fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
+  'e2e/history': ['archived-tasks', 'history-process'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
   'e2e/roles': ['namespaces'],
   'e2e/schedules': ['shell-schedules'],
@@ -73,6 +78,7 @@ const DETAILS = Object.entries({
     ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
     ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
   ],
+  promises: ['early-examples'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 
 function defineProject(displayName, patterns, excluded = [SOAK]) {
@@ -111,7 +117,7 @@ export default {
       SERVICES.map((directory) => `${directory}**/*.test.ts`),
     ),
     defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE, ...DETAILS]),
-    defineProject('promises', ['test/promises/**/*.test.ts']),
+    defineProject('promises', ['test/promises/**/*.test.ts'], [SOAK, ...DETAILS]),
     defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY, ...DETAILS]),
     defineProject('package', ['test/package/**/*.test.ts'], [SOAK, INSTALLERS]),
     // npm run test:long adds

@@ -8,3 +8,6 @@ export const releasedDirectory = fileURLToPath(new URL('../released', import.met
 export const releases = readdirSync(releasedDirectory, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => ({ release: name, directory: join(releasedDirectory, name) }));
+
+/** The long test runs the examples of these releases. CI checks their API, types and stored data. */
+export const EARLY_RELEASES: readonly string[] = ['2649407', '2065e32'];

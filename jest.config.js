@@ -56,7 +56,7 @@ const THIRD_PARTY = [
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
 const DETAILS = Object.entries({
   'e2e/chaos': ['chaos'],
-  'e2e/cli': ['live-settings', 'secrets', 'shell-completion', 'windows'],
+  'e2e/cli': ['live-settings', 'secrets', 'shell-completion', 'slow-start', 'windows'],
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
@@ -77,8 +77,9 @@ const DETAILS = Object.entries({
     ...['client-session', 'collections', 'counter-contention', 'discovery', 'ensemble-admin', 'history'],
     ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
     ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
+    'released-postgres',
   ],
-  promises: ['early-examples'],
+  promises: ['data-2065e32', 'early-examples'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 
 function defineProject(displayName, patterns, excluded = [SOAK]) {

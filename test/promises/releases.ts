@@ -9,5 +9,5 @@ export const releases = readdirSync(releasedDirectory, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => ({ release: name, directory: join(releasedDirectory, name) }));
 
-/** The long test runs the examples of these releases. CI checks their API, types and stored data. */
+/** The long test runs the examples of these releases. CI checks their API and types. */
 export const EARLY_RELEASES: readonly string[] = ['2649407', '2065e32'];

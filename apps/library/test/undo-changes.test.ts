@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, type JournalEntry, RetryAfter } from '@reeve/sdk';
-import { describeKeptSteps, toResumedJournal } from '@reeve/tasks/journal';
+import { describeKeptSteps, isStepEntry, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -171,6 +171,6 @@ describe('the retry of an undone step', () => {
       ended('later', 4, 10, 30),
       { ...ended('reeve:undo reserve', 1, 40, 50), kind: 'step', undoes: 'reserve' },
     ]);
-    expect(resumed.map(({ name }) => name)).toEqual(['winner', 'reserve', 'later']);
+    expect(resumed.filter(isStepEntry).map(({ name }) => name)).toEqual(['winner', 'reserve', 'later']);
   });
 });

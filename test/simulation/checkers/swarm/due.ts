@@ -1,5 +1,4 @@
 /* The reference model of time: when a call of a handler can settle, and when a waiting task is due. */
-import { parseUndoName } from '@reeve/tasks/journal';
 import { SPEC_DEFAULTS } from '@reeve/tasks/task';
 import { GRACE_MS } from '../../settings.ts';
 import { toSignalNames, toSignalTimeoutMs } from '../../swarm/interpreter.ts';
@@ -74,14 +73,6 @@ export function findReplayPauseMs(
       )
     );
   };
-  // So does a retry that keeps an outcome after an undone step, which it reaches only when that step has run again.
-  const keepsLaterOutcome = ({ journal, from, to }: Subject) => {
-    const writes = journal.filter(({ entry, commit }) => entry.state === 'succeeded' && commit.atMs <= to);
-    const undone = writes.flatMap(({ entry, commit }) => (commit.atMs >= from && parseUndoName(entry.name)) || []);
-    const first = writes.findIndex(({ entry }) => undone.includes(entry.name));
-    const isKept = ({ entry: { name } }: JournalWrite) => !undone.includes(name) && parseUndoName(name) === undefined;
-    return first !== -1 && writes.slice(first).some((write) => isNumbered(write) && isKept(write));
-  };
   // So does an automatic retry that leaves a clean-up behind.
   const isLeftBehind = ({ name, handles }: ContextCall, at: number) =>
     handles?.code === 'own' &&
@@ -89,7 +80,7 @@ export function findReplayPauseMs(
   const leavesCleanUp = own.some(({ calls }, at) =>
     calls.some((call) => call.kind !== 'decision' && isLeftBehind(call, at)),
   );
-  return leavesCleanUp || earlier.some(hasGoneOn) || earlier.some(keepsLaterOutcome) ? REPLAY_PAUSE_MS : 0;
+  return leavesCleanUp || earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
 }
 
 /** A joined task that was cancelled with its parent may have an ancestor in common with the joiner, which waits to learn that. */

@@ -11,6 +11,14 @@ const WRITE_OUTCOMES_MAX = 5_000;
 /** The number of each outcome, by the hash of its key. */
 type Numbers = Readonly<Record<string, number>>;
 
+/** The entries that hold a log. Their names are `prefix` and an index. */
+interface LogEntries {
+  readonly prefix: string;
+  readonly state: 'succeeded' | 'failed';
+}
+
+const CHILD_OUTCOMES: LogEntries = { prefix: ORDER_PREFIX, state: 'succeeded' };
+
 interface Addition {
   readonly hash: string;
   readonly order: number;
@@ -20,6 +28,7 @@ interface Addition {
 export class OrderLog {
   readonly #entries: JournalEntries;
   readonly #clock: Pick<Journal, 'now'>;
+  readonly #log: LogEntries;
   readonly #loaded = new Map<string, number>();
   #index = 0;
   #current: Numbers = {};
@@ -27,11 +36,12 @@ export class OrderLog {
   #batch: { readonly additions: Addition[]; readonly written: Promise<void> } | undefined;
   #lastWrite: Promise<void> = Promise.resolve();
 
-  constructor(entries: JournalEntries, clock: Pick<Journal, 'now'>) {
+  constructor(entries: JournalEntries, clock: Pick<Journal, 'now'>, log = CHILD_OUTCOMES) {
+    this.#log = log;
     this.#entries = entries;
     this.#clock = clock;
     for (let index = 0; ; index += 1) {
-      const numbers = entries.find(toName(index))?.value as Numbers | undefined;
+      const numbers = entries.find(log.prefix + index)?.value as Numbers | undefined;
       if (numbers === undefined) break;
       for (const [hash, order] of Object.entries(numbers)) this.#loaded.set(hash, order);
       this.#index = index;
@@ -68,13 +78,10 @@ export class OrderLog {
     const value = { ...this.#current, ...Object.fromEntries(additions.map(({ hash, order }) => [hash, order])) };
     this.#current = value;
     const now = this.#clock.now();
-    const name = toName(this.#index);
-    await this.#entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: now, finishedAt: now });
+    const { prefix, state } = this.#log;
+    const name = prefix + this.#index;
+    await this.#entries.record({ name, kind: 'step', state, value, startedAt: now, finishedAt: now });
   }
-}
-
-function toName(index: number): string {
-  return `${ORDER_PREFIX}${index}`;
 }
 
 /** A short, fixed-length form of a key. */

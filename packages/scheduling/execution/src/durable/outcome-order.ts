@@ -1,6 +1,7 @@
 import { type Deferred, deferred, Heap } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { JournalEntry } from '@reeve/tasks';
+import type { LooseOutcomes } from './loose-outcomes.ts';
 import { runThen } from './run-then.ts';
 
 /** The place of one outcome in the order. Later outcomes wait until it is delivered or dropped. */
@@ -30,10 +31,15 @@ export interface Admission {
   readonly isInferred: boolean;
 }
 
+type Loose = Pick<LooseOutcomes, keyof LooseOutcomes>;
+
 export interface OutcomeOrderOptions {
   readonly recorded: Iterable<number>;
   /** Numbers that are used up, and that no pass waits for. */
   readonly skipped?: Iterable<number>;
+  readonly loose?: Loose | undefined;
+  /** Runs a write that no call awaits. Required with `loose`. */
+  readonly inBackground?: (write: () => Promise<void>) => void;
   /** Called with the recorded numbers that the pass has stopped waiting for. */
   readonly onSkip?: (numbers: readonly number[]) => void;
   /** Calls back when the handler has reacted to everything so far. */
@@ -45,6 +51,8 @@ export interface OutcomeOrderOptions {
 interface Place {
   readonly order: number;
   readonly rank: number;
+  /** The old number of a loose outcome that has no position yet. It follows the other outcomes at `order`. */
+  readonly loose?: number;
   /** Set when the outcome is ready for delivery. */
   deliver?: () => void;
   /** Set while its owner waits for the earlier outcomes. */
@@ -55,6 +63,9 @@ interface Place {
 /** The order of an outcome that precedes all numbered ones: it depends on no event, or its record has no number. */
 export const UNNUMBERED = 0;
 
+/** The distance between the positions of loose outcomes. Sums of it are exact. */
+const POSITION_STEP = 2 ** -16;
+
 /**
  * Delivers outcomes to a handler one at a time, in the order of their numbers. The handler reacts to each before it gets
  * the next, so its path depends on that order alone, and not on the length of its promise chains.
@@ -64,17 +75,22 @@ export const UNNUMBERED = 0;
  */
 export class OutcomeOrder {
   readonly #options: OutcomeOrderOptions;
-  readonly #places = new Heap<Place>((a, b) => (a.order === b.order ? a.rank < b.rank : a.order < b.order));
+  readonly #places = new Heap<Place>(precedes);
   /** The numbers that are recorded or reserved. */
   readonly #taken: Set<number>;
   /** The recorded numbers that the handler has not reached, ascending. */
   readonly #unreached: Set<number>;
   readonly #lastRecorded: number;
+  /** The last outcome that an earlier pass of this manual retry has recorded. */
+  readonly #lastOfRun: number;
   readonly #arrivals = new Map<Arrival, Deferred<Admission | undefined>>();
   readonly #conditions = new Map<() => boolean, () => void>();
   #firstUnreached = 1;
   #lastTaken: number;
-  #lastDelivered = 0;
+  /** The highest number or position that has been delivered. */
+  #position = 0;
+  /** The loose outcome whose position is being recorded. */
+  #placing: Place | undefined;
   #ready = 0;
   #requests = 0;
   #pause: AbortController | undefined;
@@ -83,16 +99,20 @@ export class OutcomeOrder {
 
   constructor(options: OutcomeOrderOptions) {
     this.#options = options;
-    const skipped = new Set(options.skipped);
-    const recorded = [...options.recorded, ...skipped].sort((a, b) => a - b);
+    const { loose } = options;
+    const skipped = new Set([...(options.skipped ?? []), ...(loose?.numbers ?? [])]);
+    const recorded = [...options.recorded, ...skipped, ...(loose?.positions ?? [])].sort((a, b) => a - b);
+    const awaited = recorded.filter((order) => !skipped.has(order));
     this.#taken = new Set(recorded);
-    this.#unreached = new Set(recorded.filter((order) => !skipped.has(order)));
+    this.#unreached = new Set(awaited);
     this.#lastRecorded = recorded.at(-1) ?? 0;
-    this.#lastTaken = this.#lastRecorded;
+    this.#lastTaken = Math.floor(this.#lastRecorded);
+    this.#lastOfRun =
+      (loose && awaited.findLast((order) => order > loose.lastInherited || !Number.isInteger(order))) ?? 0;
   }
 
   get lastDelivered(): number {
-    return this.#lastDelivered;
+    return Math.floor(this.#position);
   }
 
   /** The number of outcomes that have a place and wait for their turn. */
@@ -107,23 +127,30 @@ export class OutcomeOrder {
 
   /** Whether the handler has received every recorded outcome that it has reached, and no request may reveal another. */
   get isCaughtUp(): boolean {
-    return this.#requests === 0 && (this.#places.peek()?.order ?? Number.POSITIVE_INFINITY) > this.#lastRecorded;
+    const next = this.#places.peek();
+    if (this.#requests > 0 || (this.#placing ?? next)?.loose !== undefined) return false;
+    return (next?.order ?? Number.POSITIVE_INFINITY) > this.#lastRecorded;
   }
 
   /** Whether the next number is unused, so that it may belong to an inferred place. */
   get isNextFree(): boolean {
-    return !this.#taken.has(this.#lastDelivered + 1);
+    return !this.#taken.has(this.lastDelivered + 1);
   }
 
   /** Whether an outcome with a higher number is recorded, or about to be. */
   isRecordedAfter(order: number): boolean {
-    return this.#lastTaken > order;
+    return Math.max(this.#lastTaken, this.#lastRecorded, this.#position) > order;
+  }
+
+  /** Whether the outcome belongs to an earlier run, and it is known that no earlier pass of this run has received it. */
+  isUnplaced(order: number): boolean {
+    return this.#toPlace(order, 0).loose !== undefined;
   }
 
   /** The turn of a recorded outcome. @param rank orders the outcomes that share a number */
   claim(order: number, rank = 0): Turn {
-    if (this.#unreached.delete(order)) this.#endPause();
-    const place: Place = { order, rank };
+    const place = this.#toPlace(order, rank);
+    if (place.loose === undefined && this.#unreached.delete(place.order)) this.#endPause();
     this.#places.push(place);
     return {
       order,
@@ -131,6 +158,15 @@ export class OutcomeOrder {
       reach: () => this.#wait(place, 'onReached'),
       drop: () => this.#drop(place),
     };
+  }
+
+  /** The earlier passes of this run did not get to a loose outcome without a position, so it follows what they have seen. */
+  #toPlace(order: number, rank: number): Place {
+    const { loose } = this.#options;
+    if (loose?.numbers.has(order) !== true) return { order, rank };
+    const position = loose.findPosition(order);
+    if (position !== undefined) return { order: position, rank };
+    return { order: Math.max(order, this.#lastOfRun, this.lastDelivered), rank, loose: order };
   }
 
   /** Resolves when it is the turn of a recorded entry. Those without a number come first, in the order of their times. */
@@ -191,6 +227,7 @@ export class OutcomeOrder {
   close(): void {
     this.#isClosed = true;
     this.#endPause();
+    this.#placing?.deliver?.();
     for (let place = this.#places.pop(); place !== undefined; place = this.#places.pop()) {
       place.onReached?.();
       place.deliver?.();
@@ -209,12 +246,13 @@ export class OutcomeOrder {
   /** Frees a reserved number, because a gap in the numbers stands for an inferred place. */
   #drop(place: Place): void {
     place.isDropped = true;
-    if (place.order > this.#lastRecorded) this.#taken.delete(place.order);
-    while (this.#lastTaken > 0 && !this.#taken.has(this.#lastTaken)) this.#lastTaken -= 1;
+    if (place.order > this.#lastRecorded && place.loose === undefined) this.#taken.delete(place.order);
+    while (this.#lastTaken > this.#lastRecorded && !this.#taken.has(this.#lastTaken)) this.#lastTaken -= 1;
     this.notify();
   }
 
   #advance(): void {
+    if (this.#placing !== undefined) return;
     while (this.#places.peek()?.isDropped) this.#places.pop();
     const next = this.#places.peek();
     const unreached = this.#findUnreached();
@@ -245,9 +283,23 @@ export class OutcomeOrder {
 
   #deliver(place: Place): void {
     this.#places.pop();
-    this.#ready -= 1;
-    this.#lastDelivered = Math.max(this.#lastDelivered, place.order);
     this.#endPause();
+    const { loose, inBackground } = this.#options;
+    const { loose: order } = place;
+    const position = Math.max(this.#position, place.order) + (order === undefined ? 0 : POSITION_STEP);
+    if (order === undefined) return this.#handOut(place, position);
+    this.#placing = place;
+    inBackground?.(async () => {
+      await loose?.recordPosition(order, position);
+      this.#placing = undefined;
+      this.#handOut(place, position);
+      this.notify();
+    });
+  }
+
+  #handOut(place: Place, position: number): void {
+    this.#ready -= 1;
+    this.#position = position;
     place.deliver?.();
   }
 
@@ -255,7 +307,7 @@ export class OutcomeOrder {
   #admitArrivals(undelivered: number): boolean {
     const [first] = this.#arrivals.keys();
     if (first === undefined) return false;
-    const gap = this.#lastDelivered + 1;
+    const gap = this.lastDelivered + 1;
     if (first.isAlone?.() === true && !this.#taken.has(gap)) {
       this.#taken.add(gap);
       this.#lastTaken = Math.max(this.#lastTaken, gap);
@@ -302,4 +354,8 @@ export class OutcomeOrder {
     this.#pause?.abort();
     this.#pause = undefined;
   }
+}
+
+function precedes(a: Place, b: Place): boolean {
+  return (a.order - b.order || (a.loose ?? 0) - (b.loose ?? 0) || a.rank - b.rank) < 0;
 }

@@ -3,7 +3,7 @@ import { onAbort } from '@reeve/base/signals';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
-import { type EarlierRuns, findEarlierRuns, listUnexpectedOutcomes, toNextPosition } from '@reeve/tasks/journal';
+import { type EarlierRuns, findEarlierRuns, toNextPosition } from '@reeve/tasks/journal';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
@@ -15,6 +15,7 @@ import type { Gate } from './gate.ts';
 import { Interruption } from './interruption.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
+import { LooseOutcomes } from './loose-outcomes.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { OpenBlock } from './open-block.ts';
 import { OrderLog } from './order-log.ts';
@@ -84,7 +85,7 @@ export class Replay {
   readonly waits: DurableWaits;
   readonly gate: Gate | undefined;
   readonly undoesFor: Replay | undefined;
-  /** Present after a manual retry that has inherited a clean-up, a caught failure or a step to undo. */
+  /** Present after a manual retry that has inherited a clean-up, a caught failure, a step to undo or outcomes that followed an undone one. */
   readonly earlierRuns: EarlierRuns | undefined;
   readonly repeatedCleanUps: RepeatedCleanUps | undefined;
   readonly history = new CallHistory();
@@ -139,7 +140,9 @@ export class Replay {
     this.repeatedCleanUps = this.earlierRuns && new RepeatedCleanUps(this, this.earlierRuns);
     this.order = new OutcomeOrder({
       recorded: [...entries.all.flatMap(({ order }) => order ?? []), ...this.orderLog.numbers],
-      skipped: [...listSkipped(entries), ...listUnexpectedOutcomes(entries.all)],
+      skipped: listSkipped(entries),
+      loose: this.earlierRuns && new LooseOutcomes(entries, journal, this.earlierRuns),
+      inBackground: (write) => this.#inBackground(write),
       onSkip: (numbers) => this.#inBackground(() => recordSkipped(entries, { numbers, now: journal.now() })),
       afterMicrotasks: pace.afterMicrotasks,
       pause: (signal) => this.suspender.work(() => this.pause(signal)),

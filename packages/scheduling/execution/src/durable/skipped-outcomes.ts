@@ -20,7 +20,8 @@ export async function recordSkipped(
   const ranges: Range[] = [];
   for (const number of [...listSkipped(entries), ...numbers].sort((a, b) => a - b)) {
     const range = ranges.at(-1);
-    if (range !== undefined && number <= range[1] + 1) range[1] = number;
+    // The position of a loose outcome is a fraction, and has a range of its own.
+    if (range !== undefined && (number === range[1] || number === range[1] + 1)) range[1] = number;
     else ranges.push([number, number]);
   }
   await entries.record({

@@ -46,7 +46,8 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   const interruptedAt = entries.find(({ name }) => name === INTERRUPTION_ENTRY)?.order ?? Number.POSITIVE_INFINITY;
   const work = targets.filter(({ order = 0 }) => order < interruptedAt);
   const isComplete = () => targets.every(({ name }) => first.steps.hasUndo(name));
-  const isPastWork = () => work.every(({ name }) => first.replay.hasClaimed(name));
+  const isPastWork = () =>
+    work.every(({ name, order = 0 }) => first.replay.hasClaimed(name) || first.replay.order.isUnplaced(order));
   const first: OpenedPass = openPass({
     journal: readOnly,
     entries: new JournalEntries(

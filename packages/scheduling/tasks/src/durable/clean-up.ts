@@ -58,6 +58,8 @@ export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
   readonly lastOrder: number;
   /** The numbers of the outcomes that the retry has discarded. */
   readonly discarded: readonly number[];
+  /** The numbers of the kept outcomes that may have depended on a step that was undone. */
+  readonly afterUndone?: readonly number[];
   /** The children that their clean-ups have submitted, each with the `lastOrder` of the first run that did. */
   readonly children: readonly { readonly key: string; readonly order: number }[];
   /** The number of other children that preceded the oldest of their clean-ups. */
@@ -75,16 +77,11 @@ export function findEarlierRuns(entries: readonly JournalEntry[]): EarlierRuns |
 }
 
 /**
- * The numbers of the outcomes that a manual retry does not wait for: those that it has discarded, and those of the clean-up
- * with which the earlier runs ended, which it reaches only if it needs it again.
+ * The numbers of the outcomes that a manual retry does not wait for: those that it has discarded, those of a clean-up, which
+ * it reaches only if it needs it again, and those that it reaches only when an undone step has run again.
  */
-export function listUnexpectedOutcomes(entries: readonly JournalEntry[]): readonly number[] {
-  const earlier = findEarlierRuns(entries);
-  if (earlier === undefined) return [];
-  const named = new Set([...earlier.cleanUp, ...earlier.suspected]);
-  const work = entries.map(({ order = 0 }) => (order <= earlier.lastOrder && !named.has(order) ? order : 0));
-  const lastWork = Math.max(...work);
-  return [...earlier.discarded, ...[...named].filter((order) => order > lastWork)];
+export function listUnexpectedOutcomes(earlier: EarlierRuns): readonly number[] {
+  return [...earlier.discarded, ...earlier.cleanUp, ...earlier.suspected, ...(earlier.afterUndone ?? [])];
 }
 
 /** Whether a manual retry has kept the entry of a step from an earlier run. */

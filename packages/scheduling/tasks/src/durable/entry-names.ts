@@ -28,6 +28,11 @@ export function isStepEntry({ name }: { readonly name: string }): boolean {
   return !name.startsWith(ORDER_PREFIX);
 }
 
+/** Whether the value of the entry maps the outcomes of children to their numbers. */
+export function isOrderLog(name: string): boolean {
+  return name.startsWith(ORDER_PREFIX) && /^\d+$/.test(name.slice(ORDER_PREFIX.length));
+}
+
 /** The name of the entry that records the undo of a step. */
 export function toUndoName(step: string): string {
   return UNDO_PREFIX + step;

@@ -1,11 +1,12 @@
 import type { JournalEntry } from '../records/task.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
-import { EARLIER_RUNS_ENTRY, parseUndoName } from './entry-names.ts';
+import { EARLIER_RUNS_ENTRY, isOrderLog, parseUndoName } from './entry-names.ts';
 import { listUndoneSteps } from './undo.ts';
 
 const CHILDREN_MAX = 200;
 const KEPT_NAMES_MAX = 10;
 const DISCARDED_MAX = 10_000;
+const AFTER_UNDONE_MAX = 10_000;
 
 /** A step that is to run again from its first try. A later `generation` has another idempotency key. */
 export function toReopened({ name, kind, startedAt }: JournalEntry, generation: number | undefined): JournalEntry {
@@ -65,6 +66,20 @@ function hasOvertaken({ order, startedAt, finishedAt = startedAt }: JournalEntry
   return timer.startedAt < finishedAt || timer.startedAt <= startedAt;
 }
 
+/** The numbers of the outcomes in `resumed` whose calls may have begun after the first undone step had ended. */
+function listAfterUndone(entries: readonly JournalEntry[], resumed: readonly JournalEntry[]): readonly number[] {
+  const undone = listUndoneSteps(entries);
+  const steps = entries.filter(({ name, order }) => undone.has(name) && order !== undefined);
+  if (steps.length === 0) return [];
+  const first = Math.min(...steps.map(({ order = 0 }) => order));
+  const endedAt = Math.min(...steps.map(({ startedAt, finishedAt = startedAt }) => finishedAt));
+  const listNumbers = ({ name, value = {}, order = 0, startedAt }: JournalEntry): readonly number[] => {
+    if (isOrderLog(name)) return Object.values(value as Record<string, number>);
+    return startedAt >= endedAt ? [order] : [];
+  };
+  return resumed.flatMap(listNumbers).filter((order) => order > first);
+}
+
 function describeEarlierRuns(
   entries: readonly JournalEntry[],
   resumed: readonly JournalEntry[],
@@ -85,8 +100,9 @@ function describeEarlierRuns(
   const hasUnfinishedRepeat = entries.some(
     (entry) => isHandlerStep(entry) && entry.generation !== undefined && entry.state !== 'succeeded',
   );
-  if (cleanUp.length + suspected.length + doubtful.length + children.length === 0 && !keepsUndo && !hasUnfinishedRepeat)
-    return [];
+  const afterUndone = [...new Set([...(earlier?.afterUndone ?? []), ...listAfterUndone(entries, resumed)])];
+  const lists = [cleanUp, suspected, doubtful, children, afterUndone];
+  if (lists.every(({ length }) => length === 0) && !keepsUndo && !hasUnfinishedRepeat) return [];
   const inheritsCleanUp =
     [...cleanUp, ...suspected].some((order) => order <= (earlier?.lastOrder ?? 0)) ||
     inherited.some(({ key }) => !cleanUpChildren.includes(key));
@@ -99,6 +115,7 @@ function describeEarlierRuns(
     suspected,
     lastOrder,
     discarded: discarded.slice(-DISCARDED_MAX),
+    ...(afterUndone.length > 0 && { afterUndone: afterUndone.slice(0, AFTER_UNDONE_MAX) }),
     children: children.slice(-CHILDREN_MAX),
     submits: inheritsCleanUp ? (earlier?.submits ?? 0) : submits,
     doubtful,

@@ -67,7 +67,7 @@ function listRecorded(subject: Subject, evidence: Evidence): readonly Execution[
   return listPassesOfWork(subject, evidence)
     .filter(({ fence }) => (kind === 'durable' ? fence > submitted : run.status?.result === `fence ${fence}`))
     .flatMap(({ executions }) => executions.filter(({ instruction }) => instruction.args.chunks))
-    .filter((one, _, all) => !all.some((other) => replaces(other, one) && other.start.atMs <= subject.to))
+    .filter((one, _, all) => !all.some((other) => replaces(other, one, subject) && other.start.atMs <= subject.to))
     .filter(
       ({ name, value }) =>
         kind !== 'durable' || writes.some(({ entry }) => entry.name === name && entry.value === value),
@@ -82,9 +82,10 @@ function applyEvent(view: View, event: Reading['events'][number]): View {
   );
 }
 
-/** A step that runs again after it was undone, or after it had cleaned up, voids its earlier chunks. */
-function replaces(later: Execution, { name, step, start }: Execution): boolean {
-  return (
-    later.name === name && later.start.position > start.position && later.step?.idempotencyKey !== step?.idempotencyKey
-  );
+/** A step that runs again after it was undone, or after it had cleaned up, voids its earlier chunks. A clean-up may keep its key. */
+function replaces(later: Execution, { name, step, start }: Execution, { task }: Subject): boolean {
+  if (later.name !== name || later.start.position <= start.position) return false;
+  const isBetween = ({ position }: { readonly position: number }) =>
+    start.position < position && position < later.start.position;
+  return later.step?.idempotencyKey !== step?.idempotencyKey || task.runs.some((run) => isBetween(run.start));
 }

@@ -122,10 +122,12 @@ export interface SentAnswer {
   outcome?: 'accepted' | 'closed';
 }
 
-/** Whether `describe()` has listed a wait as open. */
+/** Whether the SDK has listed a wait as open. */
 export interface WaitListing extends Pick<SentAnswer, 'taskId' | 'wait' | 'start'> {
   readonly end: Moment;
   readonly isListed: boolean;
+  /** For `events()`, the latest `waits` event at `end`. */
+  readonly source: 'describe()' | 'events()';
 }
 
 /** A change of a concurrency limit. A pause is the limit 0, and no limit is infinity. */

@@ -12,6 +12,8 @@ export const SIGNAL_NAMES = ['go', 'also'] as const;
 export const ANSWER = 'answer';
 
 const RESEND_MS = 700;
+/** The time that the event stream gets to report a change of the open waits. */
+const EVENT_DELAY_MS = 300;
 
 export const toSignalName = (payload: number): string =>
   payload < 0 ? ANSWER : SIGNAL_NAMES[payload % 3 === 0 ? 1 : 0];
@@ -50,6 +52,7 @@ export class SignalSender {
     const { process, client } = this.#cluster.find('c1') ?? {};
     if (this.#planned.has(key) || client === undefined) return;
     const payload = this.#planned.add(key).size;
+    if (answers === 1) process?.after(0, () => this.#followWaits(client.reeve, { taskId, wait }));
     if (answers) process?.after(afterMs / 2, () => this.#listWaits(client.reeve, { taskId, wait }));
     process?.after(afterMs, () =>
       answers
@@ -69,6 +72,32 @@ export class SignalSender {
     }
   }
 
+  /** Samples the latest `waits` event until the wait has been closed for a while. */
+  async #followWaits(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>): Promise<void> {
+    const recorder = this.#recorder;
+    const { taskId, wait } = to;
+    const stop = new AbortController();
+    let isListed = false;
+    const follow = async () => {
+      for await (const event of reeve.task(taskId as TaskId).events({ waits: true, signal: stop.signal }))
+        if (event.type === 'waits') isListed = event.waits.some(({ name }) => name === wait);
+    };
+    void follow()
+      .catch((error: unknown) => {
+        if (!stop.signal.aborted && codeOf(error) !== 'task_unknown' && codeOf(error) !== 'stream_expired')
+          recorder.report({ rule: 'call-failed', taskId, message: `events(): ${inspect(error)}` });
+      })
+      .finally(() => stop.abort());
+    for (let isOver = false; !isOver && !stop.signal.aborted; ) {
+      isOver = recorder.ledger.journals.hasSucceeded(taskId, wait);
+      const start = recorder.now();
+      await sleep(EVENT_DELAY_MS);
+      if (!stop.signal.aborted)
+        recorder.observations.listings.push({ ...to, start, end: recorder.now(), isListed, source: 'events()' });
+    }
+    stop.abort();
+  }
+
   async #listWaits(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>): Promise<void> {
     const recorder = this.#recorder;
     const { taskId, wait } = to;
@@ -76,7 +105,7 @@ export class SignalSender {
     try {
       const { waits = [] } = await reeve.task(taskId as TaskId).describe();
       const isListed = waits.some(({ name }) => name === wait);
-      recorder.observations.listings.push({ ...to, start, end: recorder.now(), isListed });
+      recorder.observations.listings.push({ ...to, start, end: recorder.now(), isListed, source: 'describe()' });
     } catch (error) {
       if (codeOf(error) !== 'task_unknown')
         recorder.report({ rule: 'call-failed', taskId, message: `describe(): ${inspect(error)}` });

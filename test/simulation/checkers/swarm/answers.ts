@@ -63,9 +63,11 @@ function* checkRejected(answer: SentAnswer, context: Context): Generator<Finding
 }
 
 function* checkListing(listing: WaitListing, context: Context): Generator<Finding> {
-  const { wait, start, isListed } = listing;
+  const { wait, start, isListed, source } = listing;
   const { subject, evidence, rivals, writes } = context;
-  if (!isListed && isSurelyOpen(listing, context)) yield ['open-waits', `describe() left out the open wait ${wait}`];
+  // A fault may delay an event for any time.
+  if (source === 'events()' && !evidence.calm.covers({ from: subject.from, to: timeOf(listing.end) })) return;
+  if (!isListed && isSurelyOpen(listing, context)) yield ['open-waits', `${source} left out the open wait ${wait}`];
   const isAnswered = rivals.some(
     (one) => one.outcome === 'accepted' && one.start.atMs >= subject.from && positionOf(one.end) < start.position,
   );
@@ -73,7 +75,7 @@ function* checkListing(listing: WaitListing, context: Context): Generator<Findin
     ({ entry, commit }) => entry.name === wait && entry.state !== 'pending' && commit.atMs + SLACK_MS < start.atMs,
   );
   if (isListed && (isAnswered || (hasEnded && evidence.calm.covers(subject))))
-    yield ['open-waits', `describe() listed the closed wait ${wait}`];
+    yield ['open-waits', `${source} listed the closed wait ${wait}`];
 }
 
 /** Whether the wait was open from the start of a call to its end. */

@@ -1,4 +1,4 @@
-import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { ignoreCodes } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import {
@@ -116,6 +116,35 @@ const submit = (options: SubmitOptions = {}) => reeve.submit('job', null, option
 const addDurable = async () => addJournal((await submit()).taskId);
 const stateOf = async (taskId: TaskId) => (await reeve.task(taskId).describe()).state;
 const remove = (taskId: TaskId) => new TaskChangesStore(stage.client, stage.layout).remove([taskId]);
+
+describe.each([{}, { unique: 'fenced' }])('the submit of a child with the options %j', (options) => {
+  async function submitAs(holder: { workerId: string; batch?: string }, taskId: TaskId, signal: AbortSignal) {
+    const task = { handler: 'job', ...('unique' in options && { unique: newKey() }) };
+    const request = { do: 'submit', task, mark: { key: 'a' }, attached: true } as const;
+    return service.answer({ taskId, redriven: 0, holder }, request, signal);
+  }
+
+  test('succeeds after the batch of its parent has become single assignments', async () => {
+    const [parent, workerId, { layout, client }] = [await addDurable(), newKey(), stage];
+    await addPlainFolders(client, [layout.assignmentsOf(workerId), layout.assignment(workerId, parent)]);
+    const answer = await submitAs({ workerId, batch: 'gone' }, parent, new AbortController().signal);
+    await client.delete(layout.assignment(workerId, parent));
+    expect(answer).toMatchObject({ kind: 'done', value: { how: 'submitted' } });
+  });
+
+  test('creates nothing if its parent has lost its assignment', async () => {
+    const [parent, attempt, multi] = [await addDurable(), new AbortController(), stage.client.multi.bind(stage.client)];
+    // The worker learns of the loss only after the write.
+    const spy = jest
+      .spyOn(stage.client, 'multi')
+      .mockImplementation((parts, request) =>
+        multi(parts, request).finally(() => parts.some(({ path }) => path.includes('/tasks/')) && attempt.abort()),
+      );
+    const answer = await submitAs({ workerId: 'lost' }, parent, attempt.signal).finally(() => spy.mockRestore());
+    expect(answer).toMatchObject({ kind: 'failed', facts: { code: 'aborted' } });
+    expect(await readEntries(parent)).toEqual([]);
+  });
+});
 
 test('a deletion skips what an unfinished task would run again or has joined, until that task finishes', async () => {
   const [durable, plain, unique] = [await addDurable(), (await submit()).taskId, newKey()];

@@ -27,6 +27,7 @@ import {
   toPagePart,
 } from '@reeve/tasks';
 import { findBatched } from './batch-store.ts';
+import { toFenceParts } from './families/record-pages.ts';
 import { writeMulti } from './multi-write.ts';
 import { readOutlines } from './read-pages.ts';
 import { readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
@@ -86,7 +87,7 @@ export class TaskStore {
       ...newTaskParts(this.#layout, item, item.data),
       ...(item.page ? [toPagePart(item.page)] : []),
     ];
-    const refusals = await writeMulti(this.#client, { items, toParts, ordered }, options);
+    const refusals = await writeMulti(this.#client, { items, toParts, ordered, prefix: toFenceParts(items) }, options);
     if (refusals.some((refusal, at) => refusal?.part === 1 && items[at]?.spec.notify !== undefined))
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
     this.#checkFolders(refusals);
@@ -96,7 +97,7 @@ export class TaskStore {
   /** Submits all of the tasks or none. Rejects with the client's error, for example if one of the ids exists. */
   async submitAtomically(tasks: readonly EncodedTask[], options?: RequestOptions): Promise<void> {
     const parts = tasks.map(toEncodedTask).flatMap((task) => newTaskParts(this.#layout, task, task.data));
-    await this.#client.multi([...parts, ...mergePages(tasks).map(toPagePart)], options);
+    await this.#client.multi([...toFenceParts(tasks), ...parts, ...mergePages(tasks).map(toPagePart)], options);
   }
 
   /**

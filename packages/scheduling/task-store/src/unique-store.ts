@@ -21,6 +21,7 @@ import {
   toPagePart,
   type UniqueKey,
 } from '@reeve/tasks';
+import { toFenceParts } from './families/record-pages.ts';
 import { readKeys } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
@@ -220,7 +221,12 @@ export class UniqueStore {
         claimParts(this.#layout, ends === undefined ? claim : { ...claim, ends });
       return writeMulti(
         this.#client,
-        { items: claims, toParts, ordered: claims.some(({ spec }) => hasSerialKey(spec)) },
+        {
+          items: claims,
+          toParts,
+          prefix: toFenceParts(claims),
+          ordered: claims.some(({ spec }) => hasSerialKey(spec)),
+        },
         options,
       );
     };

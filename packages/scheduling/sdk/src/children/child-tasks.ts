@@ -44,6 +44,7 @@ import type { InheritedOptions } from './parent-options.ts';
 import { readWaits } from './read-waits.ts';
 import { resumeStep } from './resume-step.ts';
 import { SharedLimits } from './shared-limits.ts';
+import { type AttemptHolder, SubmitFence } from './submit-fence.ts';
 import { SubmitWindow } from './submit-window.ts';
 
 export { childId } from './child-id.ts';
@@ -68,6 +69,8 @@ export interface RequestingParent extends Parent, InheritedOptions {
   readonly attempt?: number;
   /** Whether its task has a parent. */
   readonly isChild?: boolean | undefined;
+  /** With it, a child that is recorded is created only while the attempt has its assignment. */
+  readonly holder?: AttemptHolder;
 }
 
 type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;
@@ -100,6 +103,7 @@ export class ChildTasks {
   readonly #limits: SharedLimits;
   /** By the abort signal of each attempt. */
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
+  readonly #fences = new WeakMap<AbortSignal, SubmitFence>();
   readonly #records = new WeakMap<AbortSignal, Promise<AttemptRecord>>();
 
   constructor({ client, root, connect, tls }: ChildTasksOptions) {
@@ -282,7 +286,7 @@ export class ChildTasks {
     const pages = record.toPages([...entries, own]);
     if (pages.length > 1) await record.write(pages.slice(0, -1));
     const task = verb === 'submit_step' ? withoutPredecessors(submission.task) : submission.task;
-    const placed = await this.#submit(parent, { ...submission, task, page: pages.at(-1) }, signal).catch(
+    const placed = await this.#submitFenced(parent, { ...submission, task, page: pages.at(-1) }, signal).catch(
       async (error) => {
         // A submit that has timed out may have been written, and its workflow must then stop the task.
         if (!isUnwanted?.() || (await this.#readStep(taskId, signal)) === undefined) throw error;
@@ -296,6 +300,15 @@ export class ChildTasks {
     const link: ChildLink = { ...own, taskId: placed.taskId, taskRun, joined: true };
     await record.write(record.toPages([...entries, link]));
     return { ...placed, link } as StepPlacement;
+  }
+
+  #submitFenced(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildPlacement> {
+    const { holder, taskId } = parent;
+    const { page } = submission;
+    if (holder === undefined || page === undefined) return this.#submit(parent, submission, signal);
+    const known = this.#fences.get(signal) ?? new SubmitFence(this.#handles.layout, { ...holder, taskId }, signal);
+    this.#fences.set(signal, known);
+    return known.run((fence) => this.#submit(parent, { ...submission, page: { ...page, fence } }, signal));
   }
 
   /** @throws ReeveError `invalid_task`, synchronously */

@@ -10,6 +10,7 @@ import {
   findValue,
   hasFeature,
   type Layout,
+  type LinkedTask,
   type RecordOwner,
   type RecordPage,
   type TaskId,
@@ -155,6 +156,13 @@ export async function createRecord(
     if ((await writeOne(client, [{ op: 'setData', path, data }], options)) === undefined) return writer;
   }
   throw new TaskStoreError({ code: 'task_contended', taskId });
+}
+
+/** The checks with which a transaction that submits these tasks has to begin. */
+export function toFenceParts(tasks: readonly Pick<LinkedTask, 'page'>[]): readonly TransactionPart[] {
+  const paths = new Set<string>();
+  for (const { page } of tasks) if (page?.fence !== undefined) paths.add(page.fence);
+  return [...paths].map((path) => ({ op: 'check', path }));
 }
 
 /** Idempotent. Writes nothing if the parent has been deleted. */

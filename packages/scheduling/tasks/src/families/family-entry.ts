@@ -142,6 +142,8 @@ export interface RecordPage {
   readonly folder: string;
   readonly name: string;
   readonly entries: readonly FamilyEntry[];
+  /** The znode of the parent's assignment. The submit that carries the page fails with `no_node` if it is gone. */
+  readonly fence?: string;
 }
 
 /** A task to submit. The child of a workflow or durable task comes with the page that links it. */

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import { JournalStore, readBlobReferences } from '@reeve/task-store';
+import { JournalStore, readBlobReferences, readOpenWaits } from '@reeve/task-store';
 import { type JournalEntry, toClosed } from '@reeve/tasks';
 import type { DurableTaskHandle, Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -57,6 +57,22 @@ describe('sendSignal() to the root of nested workflows', () => {
       expect(await run.sendSignal('own')).toEqual({ duplicate: false });
     });
   });
+});
+
+test('readOpenWaits() leaves out a wait whose answer the worker consumes between its reads', async () => {
+  const { task, store, answer } = await beginWait();
+  await answer();
+  const [{ client, layout }, { taskId }] = [stage, task];
+  const multiRead = client.multiRead.bind(client);
+  const spy = jest.spyOn(client, 'multiRead').mockImplementation(async (parts, options) => {
+    if (parts[0]?.path === layout.cancel(taskId)) {
+      spy.mockRestore();
+      await store.receive(WAIT, 1);
+    }
+    return multiRead(parts, options);
+  });
+  expect(await readOpenWaits(client, { layout, taskId, now: 1 })).toEqual([]);
+  expect((await task.steps()).signals).toEqual([]);
 });
 
 describe('sendSignal() with wait', () => {

@@ -21,7 +21,7 @@ import { FamilyStore } from './families/family-store.ts';
 import { type FamilyTask, readFamilyTask } from './families/family-task.ts';
 import { IdScan, listAllTasks } from './families/id-scan.ts';
 import { readStoredRecord } from './families/record-pages.ts';
-import { toChildren } from './journal-folders.ts';
+import { listFolders, toChildren } from './journal-folders.ts';
 import { type EntryZnode, readJournalZnodes } from './read-journal.ts';
 import { existAll } from './read-records.ts';
 
@@ -111,8 +111,11 @@ export class WaitFinder {
 
   async #readOwn(taskId: TaskId, { now }: WaitQuery) {
     const [client, layout, options] = [this.#client, this.#layout, this.#options];
-    // The journal comes first, so that a wait that is answered between the reads does not count as open.
-    const journal = await readJournalZnodes(client, { layout, taskId }, options);
+    // The answers are listed on both sides of the journal: a worker may consume one, or a sender add one, between the reads.
+    const [[earlier = []], journal] = await Promise.all([
+      listFolders(client, [layout.signalsOf(taskId)], options),
+      readJournalZnodes(client, { layout, taskId }, options),
+    ]);
     const [task, [cancel, stored, listing]] = await Promise.all([
       readFamilyTask({ client, layout }, taskId, options),
       client.multiRead(
@@ -129,7 +132,7 @@ export class WaitFinder {
     const znodes = journal?.record.submittedAt === spec.submittedAt && journal.record.run === run ? journal.znodes : [];
     const children = toChildren(listing as ReadResult) ?? [];
     const folder = { version: findStat(stored)?.version, children };
-    const answered = new Set(children.map(parseAnswerName));
+    const answered = new Set([...earlier, ...children].map(parseAnswerName));
     // The clean-up of a workflow may begin a wait after the cancellation.
     const cancelZxid = findStat(cancel)?.czxid ?? 0;
     const open = znodes.flatMap((znode): WaitTarget[] => {

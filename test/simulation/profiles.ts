@@ -37,6 +37,8 @@ const ALL_STORIES = {
   graph: 0,
   'workflow-waits': 0,
   approvals: 0,
+  checkout: 0,
+  deploy: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -195,6 +197,16 @@ const STORY_PROFILES = {
       },
       { everyMs: 300, weights: { slow: 1 }, on: /^primary/, choices: { latencyMs: [5, 20] } },
       { everyMs: 100, weights: { drain: 1, stop: 1 }, on: /^w/, choices: { downMs: [10] } },
+    ],
+  },
+  /** Code that calls `changed()` replaces code without the call, worker by worker, while tasks are before and after it. */
+  deployments: {
+    durationMs: 4_500,
+    streams: [
+      { everyMs: 160, untilMs: 2_500, weights: { checkout: 1 } },
+      { everyMs: 5_000, fromMs: 700, untilMs: 701, isPrompt: true, weights: { deploy: 1 } },
+      { everyMs: 700, fromMs: 800, isPrompt: true, weights: EXITS, on: /^w/, choices: { downMs: [10] } },
+      { everyMs: 600, weights: LINKS },
     ],
   },
   /** Generated workflows are cancelled and retried. */

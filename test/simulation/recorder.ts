@@ -8,6 +8,7 @@ import { Ledger } from './checkers/ledger.ts';
 import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
+import type { Deployments } from './workloads/deployments.ts';
 
 /** The folders of one run: 1,800 creates that no checker reads. */
 const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
@@ -30,6 +31,7 @@ export class Recorder {
   /** The ids that handlers have chosen for their children. */
   readonly ownIds = new Map<string, TaskId>();
   readonly approvalRuns: ApprovalRun[] = [];
+  readonly deployments: Deployments = { isDeployed: false, passes: [] };
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

@@ -4,6 +4,7 @@ import { COLLECTION_MS, type SimulatedStore, STORE_FAULTS } from './blobs/simula
 import { checkApprovals } from './checkers/approvals.ts';
 import { checkConnections, checkProbes } from './checkers/bandwidth.ts';
 import { checkHistory } from './checkers/check-history.ts';
+import { checkCodeChanges } from './checkers/code-changes.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
 import { checkNotices } from './checkers/notices.ts';
@@ -66,6 +67,8 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkApprovals(recorder.approvalRuns)) recorder.report(violation);
   for (const violation of checkFairness(recorder.history.commits)) recorder.report(violation);
   const { violations, ledger, history } = recorder;
+  for (const violation of checkCodeChanges(recorder.deployments.passes, { ledger, commits: history.commits }))
+    recorder.report(violation);
   for (const violation of checkRates(ledger.tasks, history.commits)) recorder.report(violation);
   const faults = plan.steps.filter(({ action }) => isKeyOf(FAULTS, action) || isKeyOf(STORE_FAULTS, action));
   if (faults.length === 1 && faults[0]?.action === 'partition') {

@@ -18,7 +18,8 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
   );
   for (const task of tasks.values()) {
     // The passes of this durable handler are not recorded. `checkGraphs` checks its children.
-    if (readHandler(task) !== 'stages') yield* checkAttempts(task, attempts.get(task.id) ?? []);
+    if (readHandler(task) !== 'stages' && readHandler(task) !== 'checkout')
+      yield* checkAttempts(task, attempts.get(task.id) ?? []);
   }
   for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {
     yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);

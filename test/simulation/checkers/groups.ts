@@ -2,7 +2,7 @@
 
 import type { Violation } from '../history.ts';
 import { findRun } from './attempts.ts';
-import { readPayload, type Task } from './task.ts';
+import { readHandler, readPayload, type Task } from './task.ts';
 
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K | undefined): Map<K, T[]> {
   const groups = new Map<K, T[]>();
@@ -27,7 +27,8 @@ export function* checkGroups(tasks: ReadonlyMap<string, Task>): Generator<Violat
   for (const group of groupBy(all, ({ spec }) => spec.schedule?.name).values()) yield* checkSchedule(group);
   for (const [parentId, children] of groupBy(all, ({ spec }) => spec.parent)) {
     const parent = tasks.get(parentId);
-    if (parent === undefined) continue;
+    // `checkCodeChanges` checks a checkout.
+    if (parent === undefined || readHandler(parent) === 'checkout') continue;
     yield* readPayload(parent).children === undefined
       ? checkWorkflow(parent, children)
       : checkChildren(parent, children);

@@ -76,6 +76,10 @@ export class Client {
     this.#options.recorder.approvalRuns.push(run);
   }
 
+  deploy(): void {
+    this.#options.recorder.deployments.isDeployed = true;
+  }
+
   finished(task: TaskHandle): Promise<Call> {
     return this.#record('finished', task, async (call) => {
       call.status = await task.finished();

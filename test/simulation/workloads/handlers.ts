@@ -5,6 +5,7 @@ import type { Attempt, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import { SimulationError } from '../simulation-error.ts';
+import { loadCheckout } from './deployments.ts';
 
 /** The user code of all simulated workers. An outcome names the fence of its attempt, so that checkers can trace it. */
 export class Handlers {
@@ -23,6 +24,7 @@ export class Handlers {
   bind(process: SimProcess) {
     return {
       work: (payload: Payload, context: AttemptContext) => this.#record(process, payload, context),
+      checkout: loadCheckout(this.#recorder),
       stages: durableHandler({
         run: async (payload: Payload, { submit }) => {
           for (const part of [0, 1])

@@ -5,6 +5,7 @@ import type { Payload } from '../history.ts';
 import { LIMITS } from '../settings.ts';
 import { approvalsStory } from './approvals.ts';
 import type { Client } from './client.ts';
+import { checkoutStory, deployStory } from './deployments.ts';
 import { graphStory } from './graph-story.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
@@ -204,6 +205,8 @@ export const STORIES = {
 
   graph: graphStory,
   approvals: approvalsStory,
+  checkout: checkoutStory,
+  deploy: deployStory,
   'workflow-waits': workflowWaitsStory,
 
   /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */

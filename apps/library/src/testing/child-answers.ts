@@ -98,6 +98,7 @@ export class ChildAnswers {
   async #do(request: ChildRequest): Promise<unknown> {
     if (request.do === 'submit') return { taskId: this.#submit(request).taskId, how: 'submitted' };
     if (request.do === 'is_blocking') return false;
+    if (request.do === 'read_activity') return {};
     if (
       request.do === 'submit_step' ||
       request.do === 'resume_step' ||

@@ -22,6 +22,8 @@ export interface Crash extends JournalWrite {
 export interface VirtualTaskOptions extends Omit<RunDurableOptions, 'crashTest'> {
   readonly taskId: TaskId;
   readonly startedAt: number;
+  /** The same for all runs of one crash test. */
+  readonly codeId: string;
   readonly retry: LoadedJournal['retry'];
   readonly childAnswers: ChildAnswers;
   readonly crash?: Crash | undefined;
@@ -58,6 +60,10 @@ export class VirtualTask implements ReplayHooks {
     const findOpenWait = (name: string) => this.#findOpenWait(name);
     this.#time = new VirtualTime({ ...options, isBusy, isRunning, findOpenWait, onCancel: () => this.cancel() });
     childAnswers.onIdle = () => this.#time.tick();
+  }
+
+  get codeId(): string {
+    return this.#options.codeId;
   }
 
   get now(): number {
@@ -109,6 +115,8 @@ export class VirtualTask implements ReplayHooks {
 
   openJournal(attempt: RunningAttempt): Journal {
     this.calls.push([]);
+    const isOwn = this.#options.steps === undefined;
+    const origin = isOwn ? { author: { sourceHash: this.codeId }, isNew: this.calls.length === 1 } : {};
     const whileOwned = async <T>(call: () => T): Promise<T> => {
       const value = attempt.ended ? undefined : call();
       return attempt.ended ? new Promise<never>(() => {}) : (value as T);
@@ -116,7 +124,7 @@ export class VirtualTask implements ReplayHooks {
     return {
       cancellation: this.#cancellation.signal,
       now: () => this.now,
-      load: async () => ({ entries: this.steps, run: 0, retry: this.#options.retry }),
+      load: async () => ({ ...origin, entries: this.steps, run: 0, retry: this.#options.retry }),
       record: (entry) => whileOwned(() => this.#write(attempt, entry)),
       receive: (entry, terms = {}) => whileOwned(() => this.#receive(attempt, entry, terms)),
       findSignalTime: async ({ name, signals = [] }) => {

@@ -3,9 +3,16 @@
  */
 export { isSignalName, isStepEntry, SIGNAL_NAME_RULE } from '@reeve/tasks/journal';
 export { FALLBACK_HANDLER } from '@reeve/tasks/task';
-export type { BroadcastHosts, ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
+export type {
+  BroadcastHosts,
+  ChildActivity,
+  ChildAnswer,
+  ChildMark,
+  ChildPlacement,
+  ChildRequest,
+} from './children/child-request.ts';
 export { waitForTask } from './handlers/current-task.ts';
-export { isDurable } from './handlers/durable-mark.ts';
+export { HANDLER_SOURCE, isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
 export { checkStored } from './handlers/stored-value.ts';
 export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';

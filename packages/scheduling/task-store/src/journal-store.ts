@@ -37,11 +37,16 @@ export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'>
 /** Each conflict means that a signal has arrived since the read, or that a nested workflow has begun or ended a wait. */
 const CONFLICTS_MAX = 1_000;
 
+/** What a new journal records about its handler. */
+type Author = Pick<JournalRecord, 'hasSchema' | 'release' | 'sourceHash'>;
+
 /** The attempt no longer owns the task, and nothing was written. */
 type Taken = 'taken';
 
 /** One attempt's reads and fenced writes of its task's journal. Every method may be repeated after a lost reply. */
 export class JournalStore {
+  /** Whether this attempt has created the journal. */
+  isCreator = false;
   readonly #client: Coordination;
   readonly #layout: Layout;
   readonly #owner: JournalOwner;
@@ -64,7 +69,7 @@ export class JournalStore {
   }
 
   /** Reads the journal, after creating it or preparing it for this run. @throws RecordError */
-  async open(handler: Pick<JournalRecord, 'hasSchema'> = {}): Promise<StoredJournal | Taken> {
+  async open(handler: Author = {}): Promise<StoredJournal | Taken> {
     const { taskId } = this.#owner;
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
     const { journal, parts } = this.#planOpen(stored, handler);
@@ -84,12 +89,18 @@ export class JournalStore {
   /** Clients of earlier releases retry and delete tasks without knowing of journals, so the worker reconciles them. */
   #planOpen(
     stored: StoredJournal | undefined,
-    handler: Pick<JournalRecord, 'hasSchema'>,
+    handler: Author,
   ): { journal: StoredJournal; parts: readonly TransactionPart[] } {
     const { taskId, submittedAt, run } = this.#owner;
     const isOwn = stored?.record.submittedAt === submittedAt;
-    if (isOwn && stored.record.run === run) return { journal: stored, parts: [] };
-    const record = isOwn ? { ...stored.record, run } : { submittedAt, firstRun: run, run, ...handler };
+    const own = isOwn ? withoutOtherStamp(stored.record, handler) : undefined;
+    if (stored !== undefined && own?.run === run) {
+      if (own === stored.record) return { journal: stored, parts: [] };
+      const write = { op: 'setData', path: this.#layout.stepsOf(taskId), data: encodeJournal(own) } as const;
+      return { journal: { ...stored, record: own }, parts: [write] };
+    }
+    const record = own ? { ...own, run } : { submittedAt, firstRun: run, run, ...handler };
+    this.isCreator ||= !isOwn;
     const before = new Map(stored?.entries.map((entry) => [entry.name, entry]));
     // The new run may never reach a wait of the last one, so each is closed until it does.
     const close = (entry: JournalEntry) => (isOpenWait(entry) ? toClosed(entry) : entry);
@@ -225,6 +236,13 @@ export class JournalStore {
   #path(name: string): string {
     return `${this.#layout.stepsOf(this.#owner.taskId)}/${hashEntryName(name)}`;
   }
+}
+
+/** Returns `record` itself if it has no stamp, or that of `handler`. */
+function withoutOtherStamp(record: JournalRecord, handler: Author): JournalRecord {
+  const { release, sourceHash, ...rest } = record;
+  const isSame = release === handler.release && sourceHash === handler.sourceHash;
+  return isSame || (release ?? sourceHash) === undefined ? record : rest;
 }
 
 function isPendingWait({ kind, state }: JournalEntry): boolean {

@@ -54,6 +54,8 @@ const step = z
       .min(0)
       .optional()
       .describe('How often a manual retry has given the step a new idempotency key.'),
+    release: z.string().optional().describe('The release of the worker that recorded it.'),
+    sourceHash: z.string().optional().describe('Identifies the text of a handler that calls changed().'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
     closed: z
       .literal(true)

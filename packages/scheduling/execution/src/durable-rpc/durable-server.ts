@@ -164,11 +164,15 @@ export class DurableServer {
     const entries = await (holdsSlot ? loading.catch(ignoreCodes('blob_store_unavailable')) : loading);
     if (entries === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };
     const { firstRun: run, hasSchema } = journal.record;
+    const origin = { author: journal.record, isNew: store.isCreator && this.firstRun === undefined };
     const isCancelled = cancellation !== undefined;
     this.firstRun = run;
     this.isCleaningUp = isCancelled;
     this.#incompleteSteps.clear();
-    return { kind: 'done', value: { entries, run, hasSchema, retry: policy, now: clock.now(), isCancelled } };
+    return {
+      kind: 'done',
+      value: { ...origin, entries, run, hasSchema, retry: policy, now: clock.now(), isCancelled },
+    };
   }
 
   async #wait(id: number, conditions: WaitConditions): Promise<DurableAnswer> {

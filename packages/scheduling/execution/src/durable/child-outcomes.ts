@@ -1,5 +1,5 @@
 import { measureJson } from '@reeve/base';
-import { ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
+import { type ChildPlacement, ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
@@ -29,6 +29,14 @@ export interface ChildCall<T> {
   readonly fetch: (known: { readonly isRecorded: boolean }) => Promise<Fetched<T> | undefined>;
 }
 
+/** How far the handler has got with its children in this pass. */
+export interface ChildProgress {
+  /** Whether a submit has created a child. */
+  hasSubmitted?: boolean;
+  /** The latest end of a child whose outcome the handler has received. */
+  lastFinishedAt?: number;
+}
+
 type Stored = { readonly value: unknown } | { readonly facts: ReeveFacts; readonly message: string };
 
 /** From `at`, each replay of a manual retry draws the same conclusion about whether the failure is new. */
@@ -53,6 +61,7 @@ const FAILURE_PREFIX = `${ORDER_PREFIX}of failure `;
  * which it does unless the handler has built on that failure.
  */
 export class ChildOutcomes {
+  readonly progress: ChildProgress = {};
   readonly #replay: Replay;
   readonly #counts = new Map<string, number>();
   #storedBytes = 0;
@@ -92,10 +101,18 @@ export class ChildOutcomes {
     const turn = outcome && (recordedTurn ?? (await this.#place(outcome, { call, key, kind: child.kind })));
     if (outcome === undefined || turn === undefined) return interruption.hold(call);
     await turn.wait();
+    this.#noteProgress(outcome, child);
     if (outcome.at !== undefined)
       this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: outcome.mayChange === true });
     if (outcome.mayChange === true) this.#onFailure(entries.find(toFailureName(key)), child);
     return unwrap(outcome.stored);
+  }
+
+  #noteProgress({ stored, at }: Outcome, { kind }: ChildCall<unknown>): void {
+    const { progress } = this;
+    if (at !== undefined) progress.lastFinishedAt = Math.max(at, progress.lastFinishedAt ?? at);
+    const placed = kind === 'submit' && 'value' in stored ? (stored.value as ChildPlacement) : undefined;
+    progress.hasSubmitted ||= placed?.how === 'submitted' && placed.isReplayed !== true;
   }
 
   /** @param entry is absent if the failure was too large to store */

@@ -1,4 +1,5 @@
 import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
+import type { ChildActivity } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
 import { describeKeptSteps, type FinalFailure, findFinalFailure, OPEN_BLOCK_ENTRY } from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
@@ -10,6 +11,8 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import type { Call } from './call.ts';
+import { CodeChanges } from './code-changes.ts';
+import { CodeIdentity } from './code-identity.ts';
 import { enterHandler } from './code-lookup/index.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
@@ -33,17 +36,23 @@ const RESOLVED = Promise.resolve();
 const passes = new WeakMap<RunningAttempt, Replay>();
 
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
-type DurableMembers = Pick<DurableHandlerContext, 'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all'>;
+type DurableMembers = Pick<
+  DurableHandlerContext,
+  'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'changed'
+>;
 
 /** Lets `reeve/testing` replace the journal and observe the handler. */
 export interface ReplayHooks {
   openJournal(attempt: RunningAttempt): Journal;
   readonly pace: Pace;
+  /** See `CodeIdentityOptions`. */
+  readonly codeId?: string | undefined;
   /** Called with the name of each step, wait and child that the handler reaches. */
   readonly onCall: (name: string) => void;
 }
 
 interface DurableParts {
+  readonly run?: object | undefined;
   readonly payload?: Schema | undefined;
   readonly replayHooks?: ReplayHooks | undefined;
 }
@@ -52,6 +61,7 @@ interface OpenedJournal {
   readonly journal: Journal;
   readonly loaded: LoadedJournal;
   readonly hooks: ReplayHooks | undefined;
+  readonly identity: CodeIdentity;
 }
 
 /** One attempt of a durable handler. */
@@ -59,6 +69,8 @@ export class DurableAttempt {
   readonly #attempt: RunningAttempt;
   readonly #journal: Journal;
   readonly #loaded: LoadedJournal;
+  readonly #loadedAt: number;
+  readonly #identity: CodeIdentity;
   readonly #entries: JournalEntries;
   #timeoutAt: number | undefined;
   readonly #hooks: ReplayHooks | undefined;
@@ -69,27 +81,33 @@ export class DurableAttempt {
   #verdict: AttemptError | undefined;
 
   /** @throws AttemptError */
-  static async load(attempt: RunningAttempt, { payload, replayHooks: hooks }: DurableParts): Promise<DurableAttempt> {
+  static async load(
+    attempt: RunningAttempt,
+    { run, payload, replayHooks: hooks }: DurableParts,
+  ): Promise<DurableAttempt> {
     if (attempt.message.retriesLeft === undefined) {
       const message = 'A durable handler cannot run at most once. Remove "once", and submit that work as a child task.';
       throw new AttemptError(failed('spec_invalid', message, 'never'));
     }
     const journal = hooks?.openJournal(attempt) ?? attempt.journal;
-    const load = () => journal.load({ hasSchema: payload !== undefined });
+    const identity = new CodeIdentity({ release: attempt.message.release, run, codeId: hooks?.codeId });
+    const load = () => journal.load({ hasSchema: payload !== undefined, ...identity.stamp });
     const loaded = await withCallLimits(load, { signal: attempt.signal }).catch((error: unknown) => {
       throw error instanceof MisuseError ? new AttemptError(failed(error.code, error.message, 'never')) : error;
     });
-    return new DurableAttempt(attempt, { journal, loaded, hooks });
+    return new DurableAttempt(attempt, { journal, loaded, hooks, identity });
   }
 
-  private constructor(attempt: RunningAttempt, { journal, loaded, hooks }: OpenedJournal) {
+  private constructor(attempt: RunningAttempt, { journal, loaded, hooks, identity }: OpenedJournal) {
     watchRaces(findRaceListener);
     this.#hooks = hooks;
     const { timeoutMs } = attempt.message;
     this.#attempt = attempt;
     this.#journal = journal;
     this.#loaded = loaded;
-    this.#entries = new JournalEntries(journal, loaded.entries);
+    this.#loadedAt = journal.now();
+    this.#identity = identity;
+    this.#entries = new JournalEntries(journal, loaded.entries, identity.stamp);
     // The timeout limits the handler. Loading the journal may have taken as long as a coordinator failover.
     attempt.startTimeout();
     this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs : undefined;
@@ -237,7 +255,10 @@ export class DurableAttempt {
     const run = async (handler: () => unknown) => {
       // The replayed handler may still be awaiting something outside steps, and must not make its next call among the undos.
       if (options.undoesFor === undefined)
-        Object.assign(attempt.context, createMembers(replay, { steps, openChildren }));
+        Object.assign(
+          attempt.context,
+          createMembers(replay, { steps, openChildren, changes: this.#openChanges(replay) }),
+        );
       this.#replay = replay;
       passes.set(attempt, replay);
       attempt.setPass(replay);
@@ -246,6 +267,18 @@ export class DurableAttempt {
       return end;
     };
     return { replay, steps, run };
+  }
+
+  #openChanges(replay: Replay): CodeChanges {
+    return new CodeChanges({
+      replay,
+      loaded: this.#loaded,
+      loadedAt: this.#loadedAt,
+      identity: this.#identity,
+      findChildren: () => this.#children && { keys: this.#children.keys, progress: this.#children.outcomes.progress },
+      readActivity: (knownKeys) =>
+        this.#attempt.children.call({ do: 'read_activity', knownKeys }) as Promise<ChildActivity>,
+    });
   }
 }
 
@@ -264,11 +297,12 @@ interface WaitCall {
 
 interface Services {
   readonly steps: DurableSteps;
+  readonly changes: CodeChanges;
   /** Most handlers have no children. */
   readonly openChildren: () => DurableChildren;
 }
 
-function createMembers(replay: Replay, { steps, openChildren }: Services): DurableMembers {
+function createMembers(replay: Replay, { steps, changes, openChildren }: Services): DurableMembers {
   const { history } = replay;
   /** A recorded wait keeps its end, so `toRequest` does not validate what a replay passes for it. */
   const wait = (
@@ -326,6 +360,7 @@ function createMembers(replay: Replay, { steps, openChildren }: Services): Durab
       const past = history.begin();
       return replay.expose(openChildren().all(items, past), past);
     },
+    changed: (name) => replay.expose(replay.track('work', (call) => changes.answer(call, name))),
     sleep: (name, duration) =>
       replay.expose(sleep(name, "sleep('trial', '14d')", () => toSleepRequest(name, duration))),
     sleepUntil: (name, time) => {

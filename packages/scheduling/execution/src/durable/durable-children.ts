@@ -81,6 +81,11 @@ export class DurableChildren {
     this.#redoneSteps = new RedoneSteps(replay, options.submitter);
   }
 
+  /** The keys of the children that the handler has submitted. */
+  get keys(): Iterable<string> {
+    return this.#keys;
+  }
+
   get outcomes(): ChildOutcomes {
     return this.#parent.outcomes;
   }

@@ -3,6 +3,7 @@ import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WaitTerms } from '@reeve/tasks';
 import {
   CLEAN_UP_ENTRIES_MAX,
+  type CodeStamp,
   INTERRUPTION_ENTRY,
   isStepEntry,
   JOURNAL_ENTRIES_MAX,
@@ -27,6 +28,7 @@ const ENTRIES_MAX = {
 /** The entries of a task's journal by name. It enforces the limits that do not depend on where values are stored. */
 export class JournalEntries {
   readonly #journal: Journal;
+  readonly #stamp: CodeStamp;
   readonly #entries = new Map<string, JournalEntry>();
   /** The size of each entry; 0 for a name that is reserved but not recorded yet. */
   readonly #sizes = new Map<string, number>();
@@ -35,8 +37,9 @@ export class JournalEntries {
   /** Whether this attempt has recorded anything, or has a record in flight. */
   hasChanged = false;
 
-  constructor(journal: Journal, loaded: readonly JournalEntry[]) {
+  constructor(journal: Journal, loaded: readonly JournalEntry[], stamp: CodeStamp = {}) {
     this.#journal = journal;
+    this.#stamp = stamp;
     for (const entry of loaded) this.#keep(entry, measureJson(entry));
   }
 
@@ -70,7 +73,8 @@ export class JournalEntries {
   }
 
   /** @throws MisuseError */
-  async record(entry: JournalEntry): Promise<JournalEntry> {
+  async record(given: JournalEntry): Promise<JournalEntry> {
+    const entry = this.#withStamp(given);
     const bytes = measureJson(entry);
     if (bytes > VALUE_BYTES_MAX) {
       throw misuse(
@@ -97,9 +101,23 @@ export class JournalEntries {
   async receive(entry: JournalEntry, terms?: WaitTerms): Promise<JournalEntry | undefined> {
     // The size of the payload is known only after it is recorded, so the next write reports an excess.
     this.#checkTotal(entry.name, measureJson(entry));
-    const decided = await this.#journal.receive(entry, terms);
+    const decided = await this.#journal.receive(
+      this.#withStamp(entry),
+      terms?.otherwise ? { ...terms, otherwise: this.#withStamp(terms.otherwise) } : terms,
+    );
     if (decided !== undefined) this.#keep(decided, measureJson(decided));
     return decided;
+  }
+
+  /** An outcome that is written again keeps the stamp of the code that has produced it. */
+  #withStamp(entry: JournalEntry): JournalEntry {
+    const { release, sourceHash } = entry;
+    if ((release ?? sourceHash ?? this.#stamp.release ?? this.#stamp.sourceHash) === undefined) return entry;
+    const previous = this.#entries.get(entry.name);
+    const isRewrite = previous?.state === 'succeeded' && entry.state === 'succeeded' && previous.order === entry.order;
+    if (isRewrite || (!isStepEntry(entry) && entry.order === undefined)) return entry;
+    const { release: _, sourceHash: __, ...unstamped } = entry;
+    return { ...unstamped, ...this.#stamp };
   }
 
   #checkTotal(name: string, bytes: number): void {

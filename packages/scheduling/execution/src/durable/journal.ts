@@ -1,5 +1,6 @@
 import { CodedError } from '@reeve/base';
 import type { JournalEntry, RetryPolicy, WaitTerms, WakeConditions } from '@reeve/tasks';
+import type { CodeStamp } from '@reeve/tasks/journal';
 
 /** The state of a durable task at the start of an attempt. */
 export interface LoadedJournal {
@@ -10,10 +11,14 @@ export interface LoadedJournal {
   readonly retry: RetryPolicy;
   /** Whether the handler that began the journal had a payload schema, if that is known. */
   readonly hasSchema?: boolean | undefined;
+  /** The code that began the journal. Empty once other code has loaded it. */
+  readonly author?: CodeStamp | undefined;
+  /** Whether this load has begun the journal, so that the handler has never run. */
+  readonly isNew?: boolean | undefined;
 }
 
 /** What a new journal records about its handler. */
-export interface JournalAuthor {
+export interface JournalAuthor extends CodeStamp {
   readonly hasSchema: boolean;
 }
 

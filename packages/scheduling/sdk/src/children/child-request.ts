@@ -41,6 +41,8 @@ export type ChildRequest =
   | { readonly do: 'read_step'; readonly taskId: TaskId }
   /** Answers the ids of the descendants that are still being cancelled with a finished task. */
   | { readonly do: 'list_stopping'; readonly taskId: TaskId }
+  /** Answers the `ChildActivity` of the asking durable task. */
+  | { readonly do: 'read_activity'; readonly knownKeys: readonly string[] }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
   /** Answers whether the asking task holds a place under a limit that the waiting task `taskId` may need. */
@@ -69,6 +71,13 @@ export type ChildRequest =
       readonly canceller?: 'parent';
     };
 
+/** Traces of a durable task's earlier attempts, on the coordinators' clock. */
+export interface ChildActivity {
+  /** When the last of the children was submitted whose key is not known yet. */
+  readonly lastSubmitAt?: number;
+  readonly lastAttemptEndedAt?: number;
+}
+
 /** The hosts of a broadcast, sorted by name. */
 export interface BroadcastHosts {
   readonly hosts: readonly string[];
@@ -77,7 +86,10 @@ export interface BroadcastHosts {
 }
 
 /** The outcome of submitting a child. */
-export type ChildPlacement = Placed;
+export interface ChildPlacement extends Placed {
+  /** Set if an earlier attempt of the durable parent has submitted the child. */
+  readonly isReplayed?: true;
+}
 
 export interface StepPlacement extends ChildPlacement {
   /** It is in the workflow's record. */

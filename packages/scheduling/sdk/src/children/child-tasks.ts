@@ -41,6 +41,7 @@ import type {
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
 import { JoinRecorder } from './join-recorder.ts';
 import type { InheritedOptions } from './parent-options.ts';
+import { readActivity } from './read-activity.ts';
 import { readWaits } from './read-waits.ts';
 import { resumeStep } from './resume-step.ts';
 import { SharedLimits } from './shared-limits.ts';
@@ -161,6 +162,8 @@ export class ChildTasks {
         return this.#readStep(request.taskId, signal);
       case 'list_stopping':
         return this.#listStopping(request.taskId);
+      case 'read_activity':
+        return readActivity(this.#handles, { ...request, taskId: parent.taskId, attempt: parent.attempt ?? 1, signal });
       case 'read_waits':
         return readWaits(this.#handles, request.taskId, signal);
       case 'describe':
@@ -279,7 +282,7 @@ export class ChildTasks {
       run: parent.redriven,
     };
     if (verb === 'submit' && record.record.listLinksTo(taskId).length > 0)
-      return this.#submit(parent, submission, signal);
+      return this.#submit(parent, submission, signal).then((placed) => ({ ...placed, isReplayed: true as const }));
     // A clean-up runs again in each run that needs it, and may create a new id.
     const [earlier] = mark === undefined && submission.attached ? record.record.listTasks(own.key) : [];
     if (earlier !== undefined) throw secondIdError(own, earlier.taskId);

@@ -138,6 +138,15 @@ export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | '
    * if (answer?.name !== 'approve') return 'declined';
    */
   readonly waitForSignal: WaitForSignal;
+  /**
+   * Resolves to false for a task that had passed this point before the call was deployed, and to true otherwise. The answer
+   * is recorded, and every call with the same name gets it.
+   *
+   * @example
+   * if (await changed('new-pricing')) await step('charge-v2', chargeWithTax);
+   * else await step('charge', charge);
+   */
+  readonly changed: (name: string) => Promise<boolean>;
   /** Submits a child task. Cancelling the parent cancels the child, unless it is detached. */
   readonly submit: SubmitDurableChild;
   /**
@@ -152,7 +161,7 @@ export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | '
   ) => Promise<AllResults<Items>>;
 }
 
-/** A durable context in which `sleepUntil`, `stream` and `publish` are optional, so that a mock may omit them. */
+/** A durable context in which `changed`, `sleepUntil`, `stream` and `publish` are optional, so that a mock may omit them. */
 export interface DurableContext
-  extends Omit<DurableHandlerContext, 'sleepUntil' | keyof StreamContext>,
-    Partial<Pick<DurableHandlerContext, 'sleepUntil' | keyof StreamContext>> {}
+  extends Omit<DurableHandlerContext, 'changed' | 'sleepUntil' | keyof StreamContext>,
+    Partial<Pick<DurableHandlerContext, 'changed' | 'sleepUntil' | keyof StreamContext>> {}

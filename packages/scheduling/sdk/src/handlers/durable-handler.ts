@@ -1,7 +1,7 @@
 import { ReeveError } from '../reeve-error.ts';
 import type { AsJson } from './as-json.ts';
 import type { DurableContext, DurableHandlerContext } from './durable-context.ts';
-import { DURABLE_MARK } from './durable-mark.ts';
+import { DURABLE_MARK, HANDLER_SOURCE } from './durable-mark.ts';
 import type { Handler, HandlerParts, NamedHandler } from './handler.ts';
 import type { Schema } from './schema.ts';
 
@@ -59,7 +59,7 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
     throw new ReeveError({ code: 'invalid_argument', advice }, 'A durable handler cannot run at most once.');
   }
   const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
-  const members = { ...parts, run: parts.run.bind(parts) };
+  const members = { ...parts, run: Object.assign(parts.run.bind(parts), { [HANDLER_SOURCE]: parts.run }) };
   const durable = { [DURABLE_MARK]: members, ...(isInstance && { [Symbol.for('reeve.handler.instance')]: true }) };
   // A worker without durable functions must not offer this handler. It would offer an object with the mark of
   // `handler()`, and each enumerable function of a default export. Some schemas are functions too.

@@ -196,7 +196,7 @@ export function isResumedFor({ retried }: FamilyTask, run: { taskId: string; red
   return retried?.resumedBy?.taskId === run.taskId && retried.resumedBy.redriven === run.redriven;
 }
 
-function toFamily(parent: FamilyTask, entries: readonly FamilyEntry[], writer: PageWriter | undefined): Family {
+export function toFamily(parent: FamilyTask, entries: readonly FamilyEntry[], writer: PageWriter | undefined): Family {
   const record = new FamilyRecord({ run: parent.run, freshRun: parent.retried?.freshRun }, entries);
   return { record, children: listOwnTasks(entries), writer };
 }

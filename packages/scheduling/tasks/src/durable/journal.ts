@@ -1,5 +1,6 @@
 import type { ReplayPosition } from '../records/task.ts';
 
+export type { CodeStamp } from '../records/journal-records.ts';
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
 export * from './clean-up.ts';
 export * from './entry-names.ts';

@@ -13,6 +13,14 @@ export interface ReceivedSignal {
   readonly by?: string;
 }
 
+/** Identifies the code that has written a record. */
+export interface CodeStamp {
+  /** The release of the worker, if it has a name. */
+  readonly release?: string;
+  /** Identifies the text of a handler that calls `changed()`. */
+  readonly sourceHash?: string;
+}
+
 /** A try of a step that threw or timed out. Times are milliseconds since the epoch on the coordinators' clock. */
 export interface FailedTry {
   /** The `attempt` that the step's function received, from 1. */
@@ -30,7 +38,7 @@ export interface FailedTry {
  * A step, sleep or signal wait of a durable task, stored in the znode `steps/<bucket>/<taskId>/<hash of name>`. Times
  * are milliseconds since the epoch on the coordinators' clock.
  */
-export interface JournalEntry {
+export interface JournalEntry extends CodeStamp {
   /** Unique within the task. */
   readonly name: string;
   readonly kind: 'step' | 'sleep' | 'signal';
@@ -88,8 +96,8 @@ export interface WakeConditions {
   readonly allOf?: readonly TaskId[];
 }
 
-/** The owner of a journal, stored in the znode `steps/<bucket>/<taskId>`. */
-export interface JournalRecord {
+/** The owner of a journal, stored in the znode `steps/<bucket>/<taskId>`. It has a stamp until other code loads the journal. */
+export interface JournalRecord extends CodeStamp {
   /** The task's `submittedAt`, which tells it apart from a deleted task with the same id. */
   readonly submittedAt: number;
   /** The run that began the journal. The ids of children derive from it. */

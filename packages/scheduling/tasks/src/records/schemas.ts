@@ -337,7 +337,10 @@ const checkpoint = z.object({
   payload: z.object({ json: z.string().exactOptional(), deflated: z.string().exactOptional() }).exactOptional(),
 });
 
+const codeStamp = { release: z.string().exactOptional(), sourceHash: z.string().exactOptional() };
+
 const journal = z.object({
+  ...codeStamp,
   submittedAt: z.number(),
   firstRun: z.int(),
   run: z.int(),
@@ -376,6 +379,7 @@ const step = z.object({
   undoes: z.string().exactOptional(),
   cleanUp: z.literal(true).exactOptional(),
   generation: count.exactOptional(),
+  ...codeStamp,
   signals: z.array(z.string()).exactOptional(),
   closed: z.literal(true).exactOptional(),
   signal: signal.exactOptional(),

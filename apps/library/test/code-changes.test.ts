@@ -1,0 +1,166 @@
+import { describe, expect, test } from '@jest/globals';
+import { type DurableHandlerContext, durableHandler, type JournalEntry } from '@reeve/sdk';
+import { toResumedJournal } from '@reeve/tasks/journal';
+import { listAllEntries } from '../src/testing/run-durable.ts';
+import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+
+type Flow = (context: DurableHandlerContext) => Promise<unknown>;
+
+function run(flow: Flow, options?: RunDurableOptions): Promise<DurableRun> {
+  return runHandler(durableHandler({ run: (_: null, context) => flow(context) }), null, { graceMs: 10, ...options });
+}
+
+const nothing: Flow = async () => {};
+const quote: Flow = ({ step }) => step('quote', () => 1);
+const nap: Flow = ({ sleep }) => sleep('nap', '1d');
+const fail = () => Promise.reject(new Error('down'));
+const ask: Flow = ({ changed }) => changed('pricing');
+
+function sequence(...flows: readonly Flow[]): Flow {
+  return async (context) => {
+    let last: unknown;
+    for (const flow of flows) last = await flow(context);
+    return last;
+  };
+}
+
+/** Runs `before` for an hour, and then continues the task with `after`. */
+async function deploy(before: Flow, after: Flow, options?: RunDurableOptions): Promise<DurableRun> {
+  return run(after, { steps: (await run(before, { stopAfter: '1h' })).steps, ...options });
+}
+
+describe('changed()', () => {
+  test('is true for a new task, whatever crashes', async () => {
+    const flow: Flow = async (context) => [
+      await context.changed('top'),
+      await sequence(quote, nap, ask)(context),
+      await context.step('pay', () => 2),
+    ];
+    const { result, steps } = await run(flow, { crashTest: true });
+    expect([result, steps.map(({ name }) => name)]).toEqual([
+      [true, true, 2],
+      ['quote', 'nap', 'pay'],
+    ]);
+  });
+
+  test.each<[string, Flow]>([
+    ['a sleep', nap],
+    ['a signal wait', ({ waitForSignal }) => waitForSignal('go', { timeout: '1d' })],
+    [
+      'the backoff of a step',
+      ({ step }) => step('try', ({ attempt }) => attempt > 1 || fail(), { retries: 1, backoff: '1d' }),
+    ],
+  ])('is true for a task in %s before it, and false for one in that call after it', async (_, wait) => {
+    expect((await deploy(sequence(quote, wait), sequence(quote, wait, ask))).result).toBe(true);
+    expect(await deploy(sequence(quote, wait), sequence(quote, ask))).toMatchObject({ result: false, elapsedMs: 0 });
+    expect(await deploy(wait, ask)).toMatchObject({ result: false, elapsedMs: 0 });
+  });
+
+  test('is false if the next step may have run without leaving a record', async () => {
+    expect((await deploy(quote, sequence(quote, ask))).result).toBe(false);
+    expect((await run(ask, { steps: [] })).result).toBe(false);
+  });
+
+  test('reads a journal of version 1.1, whose entries have no numbers', async () => {
+    const steps: JournalEntry[] = [{ name: 'quote', kind: 'step', state: 'succeeded', startedAt: 1, finishedAt: 2 }];
+    expect((await run(sequence(quote, ask), { steps })).result).toBe(false);
+    const asleep: JournalEntry = { name: 'nap', kind: 'sleep', state: 'pending', startedAt: 2, wakeAt: 9 };
+    expect((await run(sequence(quote, nap, ask), { steps: [...steps, asleep] })).result).toBe(true);
+  });
+
+  test('tells a removed step before the call from a recorded step after it', async () => {
+    expect((await deploy(sequence(quote, nap), sequence(nap, ask))).result).toBe(true);
+    const added: Flow = ({ step }) => step('audit', () => 0);
+    expect((await deploy(sequence(quote, nap), sequence(added, ask))).result).toBe(false);
+  });
+
+  test('answers each parallel branch by its own progress', async () => {
+    const before: Flow = (context) =>
+      Promise.all([sequence(quote, ({ sleep }) => sleep('rest', '2d'))(context), nap(context)]);
+    const after: Flow = (context) =>
+      Promise.all([sequence(quote, ask)(context), sequence(nap, ({ changed }) => changed('mail'))(context)]);
+    expect((await deploy(before, after)).result).toEqual([false, true]);
+  });
+
+  test('gives one name one answer, and a name with an index one per turn', async () => {
+    const loop =
+      (isNew: boolean): Flow =>
+      async ({ changed, sleep }) => {
+        const answers = [];
+        for (const turn of [0, 1]) {
+          if (isNew) answers.push(await Promise.all([changed('all'), changed('all'), changed(`turn ${turn}`)]));
+          await sleep(`nap ${turn}`, '1d');
+        }
+        return answers;
+      };
+    expect((await deploy(loop(false), loop(true))).result).toEqual([
+      [false, false, false],
+      [false, false, true],
+    ]);
+  });
+
+  test('keeps its answer in later replays, and can be removed without a wait', async () => {
+    const withCall: Flow = async (context) => [await ask(context), await sequence(quote, nap)(context)][0];
+    expect((await deploy(withCall, withCall)).result).toBe(true);
+    const { steps } = await run(withCall);
+    expect(await run(sequence(quote, nap), { steps })).toMatchObject({ outcome: 'succeeded', elapsedMs: 0 });
+  });
+
+  test('is true after a step that a manual retry repeats, and false before it', async () => {
+    const flow =
+      (isNew: boolean): Flow =>
+      async ({ step, changed }) => {
+        await step('quote', () => 1);
+        try {
+          const first = isNew && (await changed('before'));
+          await step('charge', () => isNew || fail());
+          return [first, await changed('after')];
+        } catch (error) {
+          await step('release', () => 0);
+          throw error;
+        }
+      };
+    const steps = toResumedJournal(listAllEntries((await run(flow(false))).steps));
+    expect((await run(flow(true), { steps })).result).toEqual([false, true]);
+  });
+
+  test('leads the replay for an undo into the branch that the task took', async () => {
+    const undone: string[] = [];
+    const charge =
+      (name: string): Flow =>
+      ({ step }) =>
+        step(name, () => 1, { undo: () => void undone.push(name) });
+    const after: Flow = async (context) => sequence(charge((await ask(context)) ? 'new' : 'old'), nap)(context);
+    await deploy(sequence(charge('old'), nap), after, { signal: AbortSignal.abort() });
+    await run(after, { cancelAfter: '1h' });
+    expect(undone).toEqual(['old', 'new']);
+  });
+
+  test.each<[string, Flow]>([
+    ['step_invalid', ({ changed }) => changed('')],
+    ['step_nested', (context) => context.step('outer', () => ask(context))],
+  ])('fails the task with %s', async (code, flow) => {
+    expect((await run(flow)).error?.code).toBe(code);
+  });
+});
+
+test.each([
+  ['removed', 'a b c', 'a c'],
+  ['renamed', 'a b c', 'a x c'],
+  ['reordered', 'a b c', 'c b a'],
+  ['added', 'a b c', 'a x b c'],
+  ['removed in several places', 'a b c d e', 'b d'],
+])('a step that is %s delays one replay at most', async (_, before, after) => {
+  const flow = (names: string) =>
+    sequence(
+      ...names.split(' ').map(
+        (name): Flow =>
+          ({ step }) =>
+            step(name, () => name),
+      ),
+      ({ step }) => step('last', () => 0),
+    );
+  const first = await deploy(flow(before), flow(after));
+  expect(first.elapsedMs).toBeLessThanOrEqual(2_000);
+  expect(await run(flow(after), { steps: first.steps })).toMatchObject({ outcome: 'succeeded', elapsedMs: 0 });
+});

@@ -1,0 +1,58 @@
+import type { Commit, Violation } from '../history.ts';
+import type { CheckoutPass } from '../workloads/deployments.ts';
+import { groupBy } from './groups.ts';
+import type { Ledger } from './ledger.ts';
+
+/** `changed()` is false for a task that had passed the point before the call existed, and true otherwise. It never changes. */
+export function* checkCodeChanges(
+  all: readonly CheckoutPass[],
+  { ledger, commits }: { readonly ledger: Ledger; readonly commits: readonly Commit[] },
+): Generator<Violation> {
+  for (const [taskId, passes] of groupBy(all, (pass) => pass.taskId)) {
+    const fail = (rule: string, message: string) => ({ rule, taskId, message });
+    const answered = passes.filter(({ answer }) => answer !== undefined);
+    const recordedAt = ledger.journals.listWrites(taskId).find(({ entry }) => entry.name.endsWith('pricing'))?.commit;
+    const [first] = answered;
+    if (first === undefined) continue;
+    if (recordedAt === undefined || answered.some(({ answer }) => answer !== first.answer)) {
+      yield fail('change-unstable', `changed() answered ${answered.map(({ answer }) => answer).join(', ')}`);
+      continue;
+    }
+    const earlier = passes.filter(({ start }) => start.position < recordedAt.position);
+    const decider = earlier.findLast(({ isNew }) => isNew) as CheckoutPass;
+    const old = earlier.filter(({ isNew }) => !isNew);
+    const hadPassed = old.some(({ passed }) => passed !== undefined && passed.position < decider.start.position);
+    if (hadPassed && first.answer) yield fail('change-passed', 'changed() is true, but the old code had passed it');
+    if (!hadPassed && !first.answer && !isInDoubt(decider, { old, ledger, commits }))
+      yield fail('change-not-passed', 'changed() is false, but the old code had not got there');
+  }
+}
+
+interface Evidence {
+  readonly old: readonly CheckoutPass[];
+  readonly ledger: Ledger;
+  readonly commits: readonly Commit[];
+}
+
+/** Whether old code may have got to the point, for all that the cluster can know: it had the task when the last outcome occurred. */
+function isInDoubt({ taskId, payload, attempt, start }: CheckoutPass, { old, ledger, commits }: Evidence): boolean {
+  const findWrite = (matches: (path: string, data: Record<string, unknown>) => boolean) =>
+    commits.findLast(
+      ({ position, changes }) =>
+        position < start.position &&
+        changes.some(
+          ({ path, data }) => path.endsWith(taskId) && data && matches(path, data as Record<string, unknown>),
+        ),
+    );
+  const wasLoadedByOld = findWrite((path, data) => path.includes('/steps/') && !data.sourceHash) !== undefined;
+  if (payload.before === 'nothing' || !wasLoadedByOld) return wasLoadedByOld;
+  if (payload.before !== 'child') {
+    const outcome = ledger.journals.listWrites(taskId).find(({ entry }) => entry.name === 'before' && entry.order);
+    return outcome?.entry.sourceHash === undefined;
+  }
+  // The end of a child leaves no record in its parent, so only the end of the last attempt shows that no code has seen it.
+  const child = [...ledger.tasks.values()].find(({ spec }) => spec.parent === taskId);
+  const finishedAt = child?.runs[0]?.end?.position ?? 0;
+  const lastEnd = findWrite((path, data) => path.includes('/retries/') && data.attempts === attempt - 1) ?? start;
+  return finishedAt < lastEnd.position || old.some(({ passed }) => passed !== undefined);
+}

@@ -52,7 +52,7 @@ export interface Call {
   /** The value of `finished()`. */
   status?: TaskStatus;
   /** The steps that `workflows.get()` has shown. */
-  steps?: readonly Pick<StepSummary, 'name' | 'state' | 'why'>[];
+  steps?: readonly Pick<StepSummary, 'name' | 'state' | 'why' | 'kept'>[];
   readonly isForced?: boolean;
   readonly isCascading?: boolean;
   readonly isFresh?: boolean;
@@ -120,6 +120,7 @@ export interface Payload {
   /** In a generated workflow: the path of the step, and the number of the workflow's runs in which it fails. */
   readonly node?: string;
   readonly failingRuns?: number;
+  readonly failsInRun?: number;
   /** The results of other steps that the step references. */
   readonly saw?: readonly unknown[];
   /** The fence of the attempt that submitted this child. */

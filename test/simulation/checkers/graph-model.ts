@@ -12,7 +12,7 @@ import {
   type Test,
   toUndoName,
 } from '../workloads/graph-shape.ts';
-import { endOf, hasBegun, type Subject, startOf } from './graph-runs.ts';
+import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 export interface StepState {
@@ -24,7 +24,14 @@ export interface StepState {
   readonly since: number;
   /** So are the tasks of the steps after it from before this one. */
   readonly passes: number;
+  /** And those of the clean-up steps after it from before this one. */
+  readonly changes: number;
+  /** For a skipped step: whether it has succeeded in an earlier run, and that work is still in place. */
+  readonly stands?: Answer;
 }
+
+/** `maybe` if it depends on a wait, which leaves no task, or on how far a run has come. */
+type Answer = 'yes' | 'maybe' | 'no';
 
 /** One way in which the steps may stand. There are several, because a wait leaves no task and a halt may come at any time. */
 export type World = ReadonlyMap<string, StepState>;
@@ -40,6 +47,7 @@ export interface Frame {
   readonly repeatsBefore: number;
 }
 
+const hasSucceeded = (run: Run | undefined) => run?.status?.outcome === 'succeeded';
 const isUnsuccessful = ({ is }: StepState) => ['failed', 'allowed', 'stopped', 'blocked'].includes(is);
 export const isSkipped = ({ is }: StepState) => ['stopped', 'blocked', 'untaken', 'unneeded'].includes(is);
 export const isDue = ({ is }: StepState) => !['open', 'blocked', 'untaken', 'unneeded'].includes(is);
@@ -84,7 +92,10 @@ export class GraphModel {
     return (this.#subject.stepRuns.get(`${path}/${name}#${item}`) ?? []).filter((run) => startOf(run) < position);
   }
 
-  /** A step runs again after a step before it. A clean-up also does after one that this run has stopped. */
+  /**
+   * A step that has succeeded runs again only if the caller has named it or a step before it, or if it is or follows a
+   * clean-up. That is needed again after any step before it that has run again, or that this run has stopped.
+   */
   findRepeatsBefore(frame: Frame, node: GraphNode, world: World): number {
     const upstream = listUpstream(frame.graph, node);
     const isCleanedUp = (other: GraphNode) =>
@@ -92,20 +103,64 @@ export class GraphModel {
     const isNeededAgain = [node, ...upstream].some(
       (other) => other.run !== 'succeeded' && listUpstream(frame.graph, other).some(isCleanedUp),
     );
+    const guarded = [node, ...upstream].flatMap((other) =>
+      other.run === 'succeeded' ? [] : listUpstream(frame.graph, other),
+    );
+    const repeats = (other: GraphNode) => (run: Run) =>
+      other.run !== 'succeeded' || guarded.includes(other) || isRetriedById(run, this.#subject);
     const names = frame.path === '' ? [node, ...upstream].map(({ name }) => name) : [];
     return Math.max(
       frame.repeatsBefore,
       isNeededAgain ? this.#findOwnerStart(frame) : 0,
       this.#findRestart(frame.position, ({ fromStep = '' }) => names.includes(fromStep)),
-      ...upstream.flatMap((other) => this.#listStepRuns(frame, other).map(startOf)),
+      ...upstream.flatMap((other) => this.#listStepRuns(frame, other).filter(repeats(other)).map(startOf)),
     );
   }
 
   /** Whether a retry has to keep the outcome of this run of a step or item. */
   isKept(frame: Frame, node: GraphNode, { run, world }: { readonly run: Run; readonly world: World }): boolean {
-    const undone = Math.max(...listItems(node).map((item) => this.#findUndo(frame, node, item)));
-    if (startOf(run) < Math.max(undone, this.findRepeatsBefore(frame, node, world))) return false;
+    if (startOf(run) < this.findRepeatsBefore(frame, node, world)) return false;
+    if (this.#isReplaced(frame, node) === 'yes') return true;
+    if (listItems(node).some((item) => startOf(run) < this.#findUndo(frame, node, item))) return false;
     return run.status?.outcome === 'succeeded' || this.#isSettled(frame, node);
+  }
+
+  /** Whether a fallback had done the work of the failed step when this run began, and was not undone. */
+  #isReplaced(frame: Frame, node: GraphNode): Answer {
+    const before = { ...frame, position: this.#findOwnerStart(frame) };
+    const latest = listItems(node).map((item) => this.listRuns(before, node.name, item).at(-1));
+    if (!latest.every((run) => run !== undefined) || latest.every(hasSucceeded)) return 'no';
+    const answers: Answer[] = [];
+    for (let other = findFallback(frame.graph, node); other; other = findFallback(frame.graph, other))
+      answers.push(this.#stands(frame, other, Math.max(frame.since, ...latest.map(startOf))));
+    return (['yes', 'maybe'] as const).find((answer) => answers.includes(answer)) ?? 'no';
+  }
+
+  /** Whether a step has succeeded between a position and the start of this run, and was not undone. */
+  #stands(frame: Frame, node: GraphNode, since: number): Answer {
+    if (isWait(node)) return 'maybe';
+    const before = { ...frame, position: this.#findOwnerStart(frame) };
+    const runs = listItems(node).map((item) =>
+      this.listRuns(before, node.name, item).findLast(
+        (run) => startOf(run) > Math.max(since, this.#findUndo(frame, node, item)),
+      ),
+    );
+    const isOver = (run: Run | undefined) => run !== undefined && endOf(run) < before.position;
+    const isDone = (run: Run | undefined) => run !== undefined && (hasSucceeded(run) || !isOver(run));
+    if (!runs.some(isDone)) return 'no';
+    const owners = this.#subject.stepRuns.get(`${frame.path}#`) ?? [];
+    const isBrokenOff = owners.some((run) => startOf(run) < before.position && isForcedOrLost(run, this.#subject));
+    const undos = listItems(node).flatMap((item) => this.listRuns(before, toUndoName(node.name), item));
+    const isCertain = !isBrokenOff && undos.every(hasBegun) && runs.every((run) => isOver(run) && hasSucceeded(run));
+    return isCertain ? 'yes' : 'maybe';
+  }
+
+  /** The retry of a task by its id names its step, if later steps have built on the earlier outcome. */
+  #findNaming(frame: Frame, node: GraphNode): number {
+    const starts = this.#listStepRuns(frame, node)
+      .filter((run) => !node.undo && isRetriedById(run, this.#subject))
+      .map(startOf);
+    return Math.max(0, ...starts.filter((position) => this.#isSettled({ ...frame, position }, node)));
   }
 
   /** Whether a run of the workflow has continued past the failures of the step's latest tasks. */
@@ -128,34 +183,42 @@ export class GraphModel {
 
   #listStates(frame: Frame, node: GraphNode, world: World): readonly StepState[] {
     const upstream = listDependencies(frame.graph, node).map(({ name }) => world.get(name) as StepState);
-    const inherited = Math.max(frame.since, ...upstream.map(({ passes }) => passes));
+    const changed = Math.max(frame.since, ...upstream.map(({ changes }) => changes));
+    const inherited =
+      node.run === 'succeeded' ? Math.max(frame.since, ...upstream.map(({ passes }) => passes)) : changed;
+    const from = frame.path === '' ? this.#findRestart(frame.position, ({ fromStep }) => fromStep === node.name) : 0;
+    const since = Math.max(inherited, from);
     const skip = upstream.some(({ is }) => is === 'open' || is === 'running')
       ? 'open'
       : decide(frame.graph, node, world);
-    const times = { since: inherited, passes: inherited };
-    if (skip !== undefined) return [{ is: skip, ...times }];
+    const times = { since, passes: since, changes: Math.max(since, changed) };
+    if (skip !== undefined) {
+      const answers = [since, this.findRepeatsBefore(frame, node, world)].map((at) => this.#stands(frame, node, at));
+      const isByHand = this.#listStepRuns(frame, node).some((run) => isRetriedById(run, this.#subject));
+      const stands = answers[0] === answers[1] && !isByHand ? (answers[0] as Answer) : 'maybe';
+      return [{ is: skip, ...times, stands: node.run === 'succeeded' ? stands : 'no' }];
+    }
     if (isWait(node)) {
       const ended = { is: node.kind === 'sleep' ? 'succeeded' : 'allowed', hasBegun: true, ...times } as const;
-      return [ended, { is: 'stopped', ...times }];
+      return [ended, { is: 'stopped', ...times, stands: 'maybe' }];
     }
-    const from = frame.path === '' ? this.#findRestart(frame.position, ({ fromStep }) => fromStep === node.name) : 0;
-    const since = Math.max(inherited, from);
     let choices: readonly (readonly (Run | undefined)[])[] = [[]];
     for (const item of listItems(node)) {
-      const outdated = Math.max(since, this.#findUndo(frame, node, item));
+      const outdated = Math.max(since, this.#isReplaced(frame, node) === 'no' ? this.#findUndo(frame, node, item) : 0);
       const run = this.listRuns(frame, node.name, item).findLast((one) => startOf(one) > outdated);
       const isCertain =
         run === undefined || startOf(run) > this.#findOwnerStart(frame) || this.isKept(frame, node, { run, world });
       choices = choices.flatMap((runs) => (isCertain ? [run] : [run, undefined]).map((one) => [...runs, one]));
     }
     return choices.flatMap((runs) => {
-      // A step that is only redone after its undo outdates no other.
-      const passes = Math.max(since, ...runs.flatMap((run) => (run && !node.undo ? startOf(run) : [])));
-      return this.#toStates(frame, node, runs).map((state) => ({ ...state, since, passes }));
+      const ran = Math.max(since, ...runs.flatMap((run) => (run && !node.undo ? startOf(run) : [])));
+      const passes = node.run === 'succeeded' ? Math.max(since, this.#findNaming(frame, node)) : ran;
+      const changes = Math.max(changed, ran);
+      return this.#toStates(frame, node, runs).map((state) => ({ ...state, since, passes, changes }));
     });
   }
 
-  #toStates(frame: Frame, node: GraphNode, runs: readonly (Run | undefined)[]): Omit<StepState, 'since' | 'passes'>[] {
+  #toStates(frame: Frame, node: GraphNode, runs: readonly (Run | undefined)[]): Omit<StepState, 'since' | 'passes' | 'changes'>[] {
     const present = runs.filter((run) => run !== undefined);
     if (present.some((run) => endOf(run) > frame.position)) return [{ is: 'running' }];
     // A step fails without a task if its key is taken, or its undo cannot be completed.
@@ -216,15 +279,15 @@ function decide(graph: Graph, node: GraphNode, world: World): StepState['is'] | 
 }
 
 function isOnPath({ nodes }: Graph, { after, afterAny, fallbackFor, reads = [] }: GraphNode, world: World): boolean {
-  const hasSucceeded = (name: string) => world.get(name)?.is === 'succeeded';
+  const isDone = (name: string) => world.get(name)?.is === 'succeeded';
   const isPassed = (name: string) =>
-    hasSucceeded(name) ||
+    isDone(name) ||
     (world.get(name)?.is === 'allowed' && nodes.some((one) => one.name === name && one.allowFailure));
   return (
     (fallbackFor === undefined || world.get(fallbackFor)?.is === 'allowed') &&
     after.every(isPassed) &&
-    (afterAny?.some(hasSucceeded) ?? true) &&
-    reads.every(({ from, isOptional }) => isOptional || from.some(hasSucceeded))
+    (afterAny?.some(isDone) ?? true) &&
+    reads.every(({ from, isOptional }) => isOptional || from.some(isDone))
   );
 }
 

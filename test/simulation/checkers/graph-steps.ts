@@ -93,7 +93,7 @@ function* checkReport(call: Call, context: Context): Generator<string> {
   const run = root.runs.findLast((one) => startOf(one) < to) as Run;
   if (startOf(run) > from) return;
   const shown = new Map(call.steps?.map((step) => [step.name, step]));
-  const text = call.steps?.map(({ name, state, why }) => `${name} ${why ?? state}`).join(', ');
+  const text = call.steps?.map(({ name, state, why, kept }) => `${name} ${kept ? 'kept' : (why ?? state)}`).join(', ');
   if (endOf(run) > from) {
     const frames = [from, Math.min(to, endOf(run))].map((position) => model.findFrame([], position));
     for (const problem of checkProgress(shown, frames, context)) yield `get() showed ${problem}, in: ${text}`;
@@ -114,8 +114,9 @@ function* checkReport(call: Call, context: Context): Generator<string> {
 }
 
 function matches(shown: Shown | undefined, expected: StepState): boolean {
-  const { is } = expected;
-  if (!isSkipped(expected)) return shown?.state === (is === 'allowed' ? 'failed' : is);
+  const { is, stands = 'no' } = expected;
+  if (!isSkipped(expected)) return shown?.state === (is === 'allowed' ? 'failed' : is) && !shown.kept;
+  if (stands === 'yes' || shown?.kept) return stands !== 'no' && shown?.state === 'succeeded' && shown.kept === true;
   const reasons = { stopped: ['stopped'], blocked: ['upstream_failed'] }[is as string];
   return (reasons ?? ['condition', 'not_needed', 'upstream_skipped']).includes(shown?.why ?? '');
 }

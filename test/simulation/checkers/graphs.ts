@@ -11,7 +11,7 @@ import {
   mayFail,
 } from '../workloads/graph-shape.ts';
 import { checkCleanUps } from './graph-clean-ups.ts';
-import { type Frame, GraphModel, listItems } from './graph-model.ts';
+import { GraphModel } from './graph-model.ts';
 import {
   endOf,
   type Subject as Family,
@@ -54,7 +54,6 @@ const findLatest = ({ runs }: Pick<Unit, 'runs'>, before: number) =>
   runs.findLast(({ start }) => start.position < before);
 const wasUndone = ({ undos }: Unit, run: Run | undefined, before: number) =>
   undos.some(({ start }) => run !== undefined && run.start.position < start.position && start.position < before);
-const listCauses = ({ steps }: Unit) => steps.flatMap(({ node, upstream }) => [node, ...upstream]);
 /** Whether the workflow can succeed without the unit. Only the model knows when. */
 const isConditional = ({ steps }: Unit) =>
   steps.some(({ graph, node, upstream }) =>
@@ -131,20 +130,12 @@ function wasReset(unit: Unit, { root, calls }: Subject, span: { readonly from: n
     .some((call) => call?.isFresh === true || names.includes(call?.fromStep ?? ''));
 }
 
-/** Whether a step before the unit has run again. One that was only redone after its undo outdates only clean-ups. */
-function isOutdated(unit: Unit, subject: Subject, span: { readonly from: number; readonly to: number }): boolean {
-  const { model } = subject;
-  const nodes = unit.steps.map(({ node }) => node);
-  const frames = nodes.map((_, depth) => model.findFrame(nodes.slice(0, depth), span.to));
-  const followsCleanUp = listCauses(unit).some(({ run }) => run !== 'succeeded');
-  return unit.steps.some(({ node, upstream }, depth) => {
-    const frame = frames[depth] as Frame;
-    if (followsCleanUp)
-      return model.listWorlds(frame).some((world) => model.findRepeatsBefore(frame, node, world) > span.from);
-    const runs = upstream.flatMap((other) =>
-      other.undo ? [] : listItems(other).flatMap((item) => model.listRuns(frame, other.name, item)),
-    );
-    return runs.some(({ start }) => start.position > span.from);
+/** Whether the caller has named a step before the unit, or the unit is or follows a clean-up that is needed again. */
+function isOutdated({ steps }: Unit, { model }: Subject, span: { readonly from: number; readonly to: number }): boolean {
+  const nodes = steps.map(({ node }) => node);
+  return nodes.some((node, depth) => {
+    const frame = model.findFrame(nodes.slice(0, depth), span.to);
+    return model.listWorlds(frame).some((world) => model.findRepeatsBefore(frame, node, world) > span.from);
   });
 }
 

@@ -21,6 +21,8 @@ export interface GraphNode {
   readonly ms: number;
   /** Its last part fails in this many runs of the outermost workflow. */
   readonly failingRuns: number;
+  /** It also fails in this run, counted from 1. */
+  readonly failsInRun?: number;
   readonly inner?: Graph;
   /** Its undo step, which is named by `toUndoName`. */
   readonly undo?: Pick<GraphNode, 'ms' | 'failingRuns'>;

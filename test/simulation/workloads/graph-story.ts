@@ -3,8 +3,8 @@ import { newTaskId, type RetryWorkflowOptions, type StepSummary, type TaskHandle
 import { actionsOn } from '../action.ts';
 import type { Client } from './client.ts';
 import {
-  BRANCHING_SHAPES_FROM,
   generateGraph,
+  PAYMENT_SHAPES_FROM,
   REPLAYED_SHAPES_FROM,
   toHeldKey,
   toInput,
@@ -15,7 +15,7 @@ import { type Graph, isWait } from './graph-shape.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
-const SHAPES = Array.from({ length: 4 * BRANCHING_SHAPES_FROM }, (_, shape) => shape);
+const SHAPES = Array.from({ length: 1.25 * PAYMENT_SHAPES_FROM }, (_, shape) => shape);
 const RUNS_MAX = 6;
 const LOOKS_MAX = 8;
 

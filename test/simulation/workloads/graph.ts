@@ -2,6 +2,7 @@ import type { WorkflowDefinition } from '@reeve/sdk';
 import { SeededRandom } from '@reeve/simulator';
 import type { Payload } from '../history.ts';
 import { addBranches } from './graph-branches.ts';
+import { drawPayment } from './graph-payments.ts';
 import { type Graph, type GraphNode, isWait, mayFail, type Read, type Test, toUndoName } from './graph-shape.ts';
 
 export const FAILING_RUNS_MAX = 2;
@@ -13,12 +14,15 @@ export const REPLAYED_SHAPES_FROM = 10_000;
 export const UNDO_SHAPES_FROM = 15_000;
 /** From this shape on, workflows branch, and every third has undo steps too. */
 export const BRANCHING_SHAPES_FROM = 30_000;
+/** From this shape on, a workflow is a payment with two branches. */
+export const PAYMENT_SHAPES_FROM = 120_000;
 /** Another task holds this deduplication key during the first second of a workflow. */
 export const toHeldKey = (path: string) => `held-${path.split('/')[0]}`;
 
 /** The same `shape` always gives the same graph. */
 export function generateGraph(shape: number): Graph {
   const random = new SeededRandom(shape, 'graph');
+  if (shape >= PAYMENT_SHAPES_FROM) return drawPayment(random);
   const graph = drawGraph(random, 0);
   if (shape < REPLAYED_SHAPES_FROM) return graph;
   if (shape >= BRANCHING_SHAPES_FROM) {
@@ -97,12 +101,12 @@ export function toInput({ version }: Graph): object | undefined {
   return version && { yes: true, no: false, parts: [0, 1], lanes: 2, host: 'w1' };
 }
 
-function toStep({ kind, option, ms, failingRuns, inner, reads, readsInput }: GraphNode, node: string): object {
+function toStep({ kind, option, ms, failingRuns, failsInRun, inner, reads, readsInput }: GraphNode, node: string): object {
   const waitMs = readsInput ? { $from: 'input.waitMs', default: ms } : ms;
   if (kind === 'sleep') return { sleep: waitMs };
   if (kind === 'timeout') return { signal: 'never', timeout: waitMs };
   if (kind === 'skipped') return { sleep: ms, when: { value: 1, equals: 2 } };
-  const payload: Payload = { node, ms, failingRuns, ...(reads && { saw: reads.map(toReference) }) };
+  const payload: Payload = { node, ms, failingRuns, ...(failsInRun && { failsInRun }), ...(reads && { saw: reads.map(toReference) }) };
   const part = { $from: 'item' };
   const options = {
     ...listOptions(node)[option],

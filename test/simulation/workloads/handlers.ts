@@ -82,12 +82,13 @@ export class Handlers {
     if (fails) throw new SimulationError('handler_failed', `fence ${fence}`);
   }
 
-  #failsInGraph({ node = '', part, failingRuns = 0 }: Payload, { shard, taskId }: AttemptContext): boolean {
+  #failsInGraph({ node = '', part, failingRuns = 0, failsInRun }: Payload, { shard, taskId }: AttemptContext): boolean {
     const root = this.#recorder.ledger.tasks.get(node.split('/')[0] as string);
     // A task that is retried by its id, between two runs of its workflow, succeeds.
     const ownRun = this.#recorder.ledger.tasks.get(taskId)?.runs.at(-1);
     if ((ownRun?.start.position ?? 0) > (root?.runs.at(-1)?.end?.position ?? Number.POSITIVE_INFINITY)) return false;
-    return root !== undefined && root.runs.length <= failingRuns && (part ?? shard?.index) !== 0;
+    const run = root?.runs.length;
+    return run !== undefined && (run <= failingRuns || run === failsInRun) && (part ?? shard?.index) !== 0;
   }
 
   #end(attempt: Attempt, outcome: NonNullable<Attempt['outcome']>): void {

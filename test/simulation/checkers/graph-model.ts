@@ -218,7 +218,11 @@ export class GraphModel {
     });
   }
 
-  #toStates(frame: Frame, node: GraphNode, runs: readonly (Run | undefined)[]): Omit<StepState, 'since' | 'passes' | 'changes'>[] {
+  #toStates(
+    frame: Frame,
+    node: GraphNode,
+    runs: readonly (Run | undefined)[],
+  ): Omit<StepState, 'since' | 'passes' | 'changes'>[] {
     const present = runs.filter((run) => run !== undefined);
     if (present.some((run) => endOf(run) > frame.position)) return [{ is: 'running' }];
     // A step fails without a task if its key is taken, or its undo cannot be completed.
@@ -281,8 +285,7 @@ function decide(graph: Graph, node: GraphNode, world: World): StepState['is'] | 
 function isOnPath({ nodes }: Graph, { after, afterAny, fallbackFor, reads = [] }: GraphNode, world: World): boolean {
   const isDone = (name: string) => world.get(name)?.is === 'succeeded';
   const isPassed = (name: string) =>
-    isDone(name) ||
-    (world.get(name)?.is === 'allowed' && nodes.some((one) => one.name === name && one.allowFailure));
+    isDone(name) || (world.get(name)?.is === 'allowed' && nodes.some((one) => one.name === name && one.allowFailure));
   return (
     (fallbackFor === undefined || world.get(fallbackFor)?.is === 'allowed') &&
     after.every(isPassed) &&

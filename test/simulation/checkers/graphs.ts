@@ -131,7 +131,11 @@ function wasReset(unit: Unit, { root, calls }: Subject, span: { readonly from: n
 }
 
 /** Whether the caller has named a step before the unit, or the unit is or follows a clean-up that is needed again. */
-function isOutdated({ steps }: Unit, { model }: Subject, span: { readonly from: number; readonly to: number }): boolean {
+function isOutdated(
+  { steps }: Unit,
+  { model }: Subject,
+  span: { readonly from: number; readonly to: number },
+): boolean {
   const nodes = steps.map(({ node }) => node);
   return nodes.some((node, depth) => {
     const frame = model.findFrame(nodes.slice(0, depth), span.to);

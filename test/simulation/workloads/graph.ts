@@ -101,12 +101,21 @@ export function toInput({ version }: Graph): object | undefined {
   return version && { yes: true, no: false, parts: [0, 1], lanes: 2, host: 'w1' };
 }
 
-function toStep({ kind, option, ms, failingRuns, failsInRun, inner, reads, readsInput }: GraphNode, node: string): object {
+function toStep(
+  { kind, option, ms, failingRuns, failsInRun, inner, reads, readsInput }: GraphNode,
+  node: string,
+): object {
   const waitMs = readsInput ? { $from: 'input.waitMs', default: ms } : ms;
   if (kind === 'sleep') return { sleep: waitMs };
   if (kind === 'timeout') return { signal: 'never', timeout: waitMs };
   if (kind === 'skipped') return { sleep: ms, when: { value: 1, equals: 2 } };
-  const payload: Payload = { node, ms, failingRuns, ...(failsInRun && { failsInRun }), ...(reads && { saw: reads.map(toReference) }) };
+  const payload: Payload = {
+    node,
+    ms,
+    failingRuns,
+    ...(failsInRun && { failsInRun }),
+    ...(reads && { saw: reads.map(toReference) }),
+  };
   const part = { $from: 'item' };
   const options = {
     ...listOptions(node)[option],

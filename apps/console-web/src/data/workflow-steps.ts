@@ -13,6 +13,7 @@ export function isWaitStep(step: WorkflowStep): boolean {
 /** A failed step with one task has that task's exact state, such as lost or expired. */
 export function stepStatus(step: WorkflowStep): Status {
   if (step.state === 'waiting' && isWaitStep(step)) return 'sleeping';
+  if (step.cancelled) return 'cancelled';
   const [only] = Object.keys(step.tasks) as (keyof WorkflowStep['tasks'])[];
   return step.state === 'failed' && countStepTasks(step) === 1 && only !== undefined ? only : step.state;
 }

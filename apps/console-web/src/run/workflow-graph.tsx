@@ -52,14 +52,14 @@ interface NodeProps {
 }
 
 function Node({ step, filter, centre: { x, y } = { x: 0, y: 0 } }: NodeProps) {
-  const { name, after, mayFail, undone, taskId, startedAt, finishedAt, tasks } = step;
+  const { name, after, mayFail, undone, kept, taskId, startedAt, finishedAt, tasks } = step;
   const count = countStepTasks(step);
   const status = stepStatus(step);
   const word = status === 'open' ? 'pending' : status;
   const href = count > 1 ? tasksHref(filter) : taskId && `/tasks/${taskId}`;
   const took = startedAt !== undefined && finishedAt !== undefined ? durationText(finishedAt - startedAt) : undefined;
   const extra = count > 1 ? `${numberText(tasks.succeeded ?? 0)} of ${numberText(count)}` : took;
-  const remark = undone ? 'undone' : step.state === 'failed' && mayFail ? 'allowed' : extra;
+  const remark = undone ? 'undone' : kept ? 'kept' : step.state === 'failed' && mayFail ? 'allowed' : extra;
   const box = { left: x - NODE.width / 2, top: y - NODE.height / 2, ...NODE };
   const style = Object.fromEntries(Object.entries(box).map(([side, pixels]) => [side, `${pixels}px`]));
   return (

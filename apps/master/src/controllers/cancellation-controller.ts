@@ -1,7 +1,7 @@
 import type { Logger } from '@reeve/base';
 import type { SchedulerState } from '@reeve/scheduler';
 import type { CancelledTask, CascadeStore } from '@reeve/task-store';
-import type { Layout, TaskId } from '@reeve/tasks';
+import { isStopRequest, type Layout, type TaskId } from '@reeve/tasks';
 import type { Controller, EventType } from './controller.ts';
 
 const TASKS_PER_RUN = 500;
@@ -56,6 +56,7 @@ export class CancellationController implements Controller {
   }
 
   #findReached(parent: CancelledTask): readonly { readonly parent: CancelledTask; readonly taskId: TaskId }[] {
+    if (parent.finishedZxid === undefined && isStopRequest(parent.cancellation)) return [];
     return this.#options.state.cancellations
       .listReached(parent.taskId, parent.cancellation, parent.finishedZxid)
       .map((taskId) => ({ parent, taskId }));

@@ -530,6 +530,7 @@ describe('the retry of a workflow whose fallback was not undone', () => {
       left: world.left,
       redriven: 1,
     });
+    retry.record.entries.push({ kind: 'reset', step: 'card', run: 1 });
     const message = expect.stringMatching(/still in place.*--from wallet/);
     expect(await retry.begin({ version: 3, steps }).outcome).toMatchObject({ error: { message } });
     expect(retry.asked).not.toContain('ship');

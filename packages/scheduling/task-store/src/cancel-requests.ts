@@ -5,6 +5,7 @@ import {
   decodeCancellation,
   decodeCanceller,
   encodeCancellation,
+  isStopRequest,
   isWorkflow,
   type Layout,
   type TaskId,
@@ -30,7 +31,10 @@ export function toCancellation(result: ReadResult | undefined): Cancellation | u
   return found.kind === 'found' ? found.value : {};
 }
 
-/** Returns the write that creates a request, or adds `force` or `cascade` to the existing one, if any is needed. The first canceller stands. */
+/**
+ * Returns the write that creates a request, or adds `force` or `cascade` to the existing one, if any is needed. The first
+ * canceller stands, unless it has only stopped a nested workflow.
+ */
 export function planCancelRequest(
   path: string,
   wanted: Cancellation,
@@ -40,8 +44,9 @@ export function planCancelRequest(
     return [{ op: 'create', path, data: Object.keys(wanted).length === 0 ? null : encodeCancellation(wanted) }];
   }
   const current = toCancellation(existing) ?? {};
-  const merged = buildCancellation(decodeCanceller(current), { ...wanted, ...current });
-  if (merged.force === current.force && merged.cascade === current.cascade) return [];
+  const isReplaced = isStopRequest(current) && !isStopRequest(wanted);
+  const merged = isReplaced ? wanted : buildCancellation(decodeCanceller(current), { ...wanted, ...current });
+  if (!isReplaced && merged.force === current.force && merged.cascade === current.cascade) return [];
   return [{ op: 'setData', path, data: encodeCancellation(merged), version: existing.stat.version }];
 }
 

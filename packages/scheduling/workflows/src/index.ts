@@ -10,7 +10,7 @@ export * from './outline.ts';
 export { findUndoConflict, listUndoKeys, listUnstartedUndos, type UndoKeys } from './owed-undos.ts';
 export * from './passed-clean-ups.ts';
 export * from './reference.ts';
-export { buildRerunTest, listOutdatedTasks } from './reruns.ts';
+export { buildRerunTest, findKeptSteps, type KeptSteps, listOutdatedTasks } from './reruns.ts';
 export { parseRun } from './schema.ts';
 export * from './step-outcome.ts';
 export { describeSkip, type Skip, StepRules } from './step-rules.ts';

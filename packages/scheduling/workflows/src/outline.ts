@@ -22,8 +22,12 @@ export interface StepSummary {
   readonly mayFail?: true;
   /** For an undo step, the step that it undoes. */
   readonly undoes?: StepName;
-  /** Set if its undo step has succeeded, so that a retry runs it again. */
+  /** Set if its undo step has succeeded. A retry then runs it again, unless its fallback has done the work. */
   readonly undone?: true;
+  /** Set if it has succeeded in an earlier run, and the latest run has taken another branch or ended before it. */
+  readonly kept?: true;
+  /** Set if its state is `failed` because it was cancelled. */
+  readonly cancelled?: true;
   /** `open`: the step has not been reached yet. */
   readonly state: 'open' | 'waiting' | 'running' | 'succeeded' | 'failed' | 'skipped';
   /** Why it was skipped. */
@@ -55,7 +59,7 @@ export interface OutlineOptions {
   readonly entries?: readonly JournalEntry[];
 }
 
-type Verdict = Pick<StepSummary, 'state' | 'why' | 'message'>;
+type Verdict = Pick<StepSummary, 'state' | 'why' | 'message' | 'kept'>;
 type StepRecords = NonNullable<TaskError['steps']>;
 
 const NOTHING_TO_UNDO: Verdict = { state: 'skipped', why: 'not_needed', message: 'there was nothing to undo' };
@@ -90,13 +94,17 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
     const step = workflow.steps[name] as AnyStep;
     const { undoes, afterAny, fallbackFor } = step;
     const { end } = state;
-    const links = state.isReached || end ? state.tasks : state.tasks.filter(({ run }) => run === record.run);
+    const isSettled = state.isReached || end !== undefined || (state.stands && status !== undefined);
+    const links = isSettled ? state.tasks : state.tasks.filter(({ run }) => run === record.run);
     const tasks = links.flatMap((link) => findShownTask(link, { children, record, end, step, status }) ?? []);
     const entry = waits.get(name);
     const wait = entry && isShownWait(entry, state, record.run) ? summarizeWait(entry, status) : undefined;
     const hasStarted = state.tasks.some(({ run }) => run === record.run);
     const [skip, undone] = [rules.findSkip(name, outcomes), undoes === undefined ? undefined : summaries.get(undoes)];
-    const verdict = judge({ step, end, tasks, hasStarted, wait, skip, undone, status });
+    const evidence = { step, end, tasks, hasStarted, wait, skip, undone, status };
+    // The steps after a kept one follow what this run has decided.
+    const decided = judge({ ...evidence, tasks: state.isReached || end || hasStarted ? tasks : [] });
+    const verdict = state.stands && decided.state === 'skipped' ? toKept(decided) : decided;
     const isStopped = verdict.state === 'failed' && (end ? !end.isAllowed : seemsStopped(tasks, status));
     const mayFail = rules.mayFail(name) && !isStopped;
     const summary: StepSummary = {
@@ -109,13 +117,23 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
       ...summarizeTasks(verdict.state === 'skipped' ? [] : tasks, verdict.state),
       ...(verdict.state === wait?.state && wait),
       ...verdict,
+      ...(verdict.state === 'failed' && wasCancelled(evidence) && { cancelled: true }),
     };
     summaries.set(name, summary);
     const failure = { started: summary.startedAt !== undefined, isAllowed: mayFail };
-    outcomes.set(name, toOutcome(summary.why ?? (summary.state === 'succeeded' ? 'succeeded' : 'failed'), failure));
+    outcomes.set(name, toOutcome(decided.why ?? (decided.state === 'succeeded' ? 'succeeded' : 'failed'), failure));
     if (verdict.state === 'succeeded' && undone !== undefined) summaries.set(undone.name, { ...undone, undone: true });
   }
   return [...summaries.values()];
+}
+
+function toKept({ why, message }: Verdict): Verdict {
+  const run = why === 'stopped' || why === 'upstream_failed' ? 'did not reach it' : 'took another branch';
+  return { state: 'succeeded', kept: true, message: `from an earlier run; the latest run ${run}: ${message}` };
+}
+
+function wasCancelled({ end, tasks }: Evidence): boolean {
+  return end?.isCancelled === true || tasks.find(hasFailed)?.state === 'cancelled';
 }
 
 interface TaskContext extends Pick<Evidence, 'end' | 'step' | 'status'> {
@@ -141,7 +159,9 @@ function isShownWait(entry: JournalEntry, { end, isReached, sinceRun }: StepStat
 function judge(evidence: Evidence): Verdict {
   const { step, end, tasks, wait, skip, status } = evidence;
   // A run has nothing to do for an undo that an earlier run has completed.
-  const isUndoneEarlier = step.undoes !== undefined && end?.state === 'not_needed' && tasks.length > 0;
+  const isIdle = end?.state === 'not_needed' || status?.outcome === 'succeeded';
+  const isUndoneEarlier = step.undoes !== undefined && isIdle && tasks.length > 0;
+  if (isUndoneEarlier && tasks.every(({ state }) => state === 'succeeded')) return { state: 'succeeded' };
   if (end !== undefined && !isUndoneEarlier) return readEnd(end, evidence);
   if (step.undoes !== undefined && status?.outcome === 'succeeded') return NOTHING_TO_UNDO;
   if (wait !== undefined) return wait;
@@ -173,10 +193,11 @@ function judgeTasks({ step, tasks, hasStarted, status }: Evidence): Verdict | un
 export function toStepRecords(
   outcomes: ReadonlyMap<StepName, StepOutcome>,
   errors: ReadonlyMap<StepName, string>,
+  stands: (name: StepName) => boolean,
 ): StepRecords {
   const records = [...outcomes].map(([name, outcome]) => {
     const message = errors.get(name);
-    const state = outcome.kind === 'skipped' ? outcome.why : outcome.kind;
+    const state = outcome.kind !== 'skipped' ? outcome.kind : stands(name) ? 'succeeded' : outcome.why;
     return [name, { state, ...(message !== undefined && { message }) }] as const;
   });
   return Object.fromEntries(records);

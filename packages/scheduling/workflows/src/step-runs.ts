@@ -1,6 +1,7 @@
-import type { FamilyRecord, StepEnd } from '@reeve/tasks';
+import { type FamilyRecord, readSubmitRun, type StepEnd } from '@reeve/tasks';
 import type { Dependencies } from './dependencies.ts';
 import type { StepOutcome } from './step-outcome.ts';
+import { readKeyStep } from './step-task.ts';
 import { isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 /** Stands for all runs. */
@@ -13,26 +14,61 @@ export interface StepRunsOptions {
 }
 
 /**
- * Decides which earlier tasks and waits of a step still count. A step starts over when a retry resets it, and after a
- * dependency that has run again, unless that one was only redone after its undo. A clean-up step starts over in either case.
+ * Decides which earlier tasks and waits of a step still count. A step that has succeeded and has not been undone *stands*.
+ * It starts over only if the caller names it or a step before it. The exception is a clean-up step, which is needed again
+ * after any step before it that has run again, and so are the steps after it.
  */
 export class StepRuns {
   readonly #options: StepRunsOptions;
   /** The latest run in which each step, or a step before it, has executed or was stopped. */
   readonly #changed = new Map<StepName, number>();
-  /** The latest run in which each step has executed. A skipped step takes the value of its dependencies. */
+  /** The latest run in which each step has made the steps after it start over. */
   readonly #executed = new Map<StepName, number>();
-  /** For a step that has an undo step, the first run in which it had a task. */
-  readonly #first = new Map<StepName, number>();
+  /** The latest run that the outcome of each step comes from. */
+  readonly #counted = new Map<StepName, number>();
+  /** Both by the step that they refer to. */
+  readonly #undoSteps = new Map<StepName, StepName>();
+  readonly #fallbacks = new Map<StepName, StepName>();
 
   constructor(options: StepRunsOptions) {
     this.#options = options;
+    for (const [name, { undoes, fallbackFor }] of Object.entries(options.workflow.steps)) {
+      if (undoes !== undefined) this.#undoSteps.set(undoes, name);
+      if (fallbackFor !== undefined) this.#fallbacks.set(fallbackFor, name);
+    }
   }
 
   /** The earliest run whose tasks the step may reuse. Its dependencies must have finished. */
   since(name: StepName): number {
-    const step = this.#options.workflow.steps[name];
-    return this.#readCauses(name, step && isCleanupStep(step) ? this.#changed : this.#executed);
+    return this.#readCauses(name, this.#isCleanUp(name) ? this.#changed : this.#executed);
+  }
+
+  /** The earliest run whose signals the step may take. An older approval was about other results. */
+  signalsSince(name: StepName): number {
+    return Math.max(this.since(name), this.#readCauses(name, this.#changed));
+  }
+
+  /** Whether the work of an earlier run is in place, whatever this run decides about the step. */
+  stands(name: StepName, sinceRun = this.since(name)): boolean {
+    const { run } = this.#options.record;
+    const end = this.#findOutcome(name, run);
+    return end?.state === 'succeeded' && end.run >= sinceRun && !this.#isCleanUp(name) && !this.#wasUndone(end, run);
+  }
+
+  /** For a step that has failed in an earlier run: its fallbacks, and the earliest run in which they can have replaced it. */
+  listReplacements(name: StepName): readonly { readonly name: StepName; readonly sinceRun: number }[] {
+    const end = this.#findOutcome(name, this.#options.record.run);
+    if (end?.isAllowed !== true || end.run < this.since(name)) return [];
+    const sinceRun = Math.max(this.since(name), end.executedIn ?? ANY_RUN);
+    const replacements = [];
+    for (let other = this.#fallbacks.get(name); other !== undefined; other = this.#fallbacks.get(other))
+      replacements.push({ name: other, sinceRun });
+    return replacements;
+  }
+
+  /** Whether a fallback of the step stands. The step then stays failed, even if it was undone: both would do the work. */
+  isReplaced(name: StepName): boolean {
+    return this.listReplacements(name).some((other) => this.stands(other.name, other.sinceRun));
   }
 
   /** The latest earlier run that has built on the failures of a step or its items. Those failures stand. */
@@ -43,26 +79,23 @@ export class StepRuns {
   }
 
   begin(name: StepName): void {
-    this.#executed.set(name, this.since(name));
+    const earlier = this.#isCleanUp(name) ? undefined : this.#findOutcome(name, this.#options.record.run);
+    this.#executed.set(name, Math.max(this.since(name), earlier?.executedIn ?? ANY_RUN));
     this.#changed.set(name, this.#readCauses(name, this.#changed));
   }
 
   /** Records that the outcome of the step comes from this run or a later one. */
   count(name: StepName, run: number): void {
-    for (const runs of [this.#executed, this.#changed]) runs.set(name, Math.max(run, runs.get(name) ?? run));
-  }
-
-  countFirst(name: StepName, run: number): void {
-    this.#first.set(name, Math.min(run, this.#first.get(name) ?? run));
+    for (const runs of [this.#counted, this.#changed]) runs.set(name, Math.max(run, runs.get(name) ?? run));
   }
 
   /** Returns the entry that records the end of the step in this run. */
-  finish(name: StepName, outcome: StepOutcome, { isUndoable }: { readonly isUndoable: boolean }): StepEnd {
-    const { workflow, record } = this.#options;
+  finish(name: StepName, outcome: StepOutcome): StepEnd {
+    const { record } = this.#options;
     if (outcome.kind === 'skipped' && outcome.why === 'stopped') this.#changed.set(name, record.run);
-    const step = workflow.steps[name];
-    const first = outcome.kind === 'succeeded' ? this.#first.get(name) : this.since(name);
-    if (isUndoable && step && !isCleanupStep(step) && first !== undefined) this.#executed.set(name, first);
+    const counted = this.#counted.get(name) ?? ANY_RUN;
+    if (counted > (this.#executed.get(name) ?? ANY_RUN) && (this.#isCleanUp(name) || this.#wasNamed(name, counted)))
+      this.#executed.set(name, counted);
     const [executedIn = ANY_RUN, changedIn = ANY_RUN] = [this.#executed.get(name), this.#changed.get(name)];
     return {
       kind: 'end',
@@ -70,6 +103,7 @@ export class StepRuns {
       run: record.run,
       state: outcome.kind === 'skipped' ? outcome.why : outcome.kind,
       ...(outcome.kind === 'failed' && outcome.isAllowed === true && { isAllowed: true }),
+      ...(outcome.kind === 'failed' && outcome.diagnostics?.cancelled === true && { isCancelled: true }),
       ...(executedIn > ANY_RUN && { executedIn }),
       ...(changedIn > ANY_RUN && { changedIn }),
     };
@@ -79,6 +113,40 @@ export class StepRuns {
   recall({ step, executedIn = ANY_RUN, changedIn = ANY_RUN }: StepEnd): void {
     this.#executed.set(step, executedIn);
     this.#changed.set(step, changedIn);
+  }
+
+  /**
+   * Whether the caller is the reason that a step has executed in a run, because the retry would have kept its outcome. A
+   * retry by id leaves no reset in the record, and neither does the `--from` of version 1.2, which deletes tasks.
+   */
+  #wasNamed(name: StepName, run: number): boolean {
+    const { record } = this.#options;
+    const end = this.#findOutcome(name, run);
+    // The runs of version 1.2 have recorded no ends.
+    if (end === undefined) return !record.list('end', name).some((skip) => skip.run < run);
+    if (end.state === 'succeeded') return !this.#wasUndone(end, run);
+    const isTolerated = record.list('tolerated', name).some((entry) => end.run <= entry.run && entry.run < run);
+    return isTolerated && !this.#undoSteps.has(name);
+  }
+
+  /** Returns the latest success or failure before a run. A skip changes nothing about the work of a step. */
+  #findOutcome(name: StepName, beforeRun: number): StepEnd | undefined {
+    return this.#options.record
+      .list('end', name)
+      .findLast(({ run, state }) => run < beforeRun && (state === 'succeeded' || state === 'failed'));
+  }
+
+  #wasUndone({ step, run }: StepEnd, beforeRun: number): boolean {
+    const { record } = this.#options;
+    const undo = this.#undoSteps.get(step);
+    if (undo === undefined) return false;
+    const keys = [...record.keys].filter((key) => readKeyStep(key) === undo);
+    return keys.some((key) => record.listTasks(key, run).some((link) => readSubmitRun(link) < beforeRun));
+  }
+
+  #isCleanUp(name: StepName): boolean {
+    const step = this.#options.workflow.steps[name];
+    return step !== undefined && isCleanupStep(step);
   }
 
   #readCauses(name: StepName, runs: ReadonlyMap<StepName, number>): number {

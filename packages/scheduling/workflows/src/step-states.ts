@@ -10,6 +10,8 @@ export interface StepState {
   readonly end: StepEnd | undefined;
   /** Whether all its dependencies have such an end. Otherwise it may still have to start over. */
   readonly isReached: boolean;
+  /** Whether it has succeeded in an earlier run, and has been neither undone nor named by a retry since. */
+  readonly stands: boolean;
   /** The earliest run whose tasks and waits count. */
   readonly sinceRun: number;
   /** The latest task of the step or of each item, without those that an earlier run has undone. They count once it is reached. */
@@ -47,24 +49,27 @@ export function findStepStates(
     const latest = listLatest(name, sinceRun);
     if (undoes !== undefined) {
       const tasks = latest.filter((undo) => undoesTask(undo, findPartner(undo, undoes, sinceRun)));
-      states.set(name, { end: isCurrent ? last : undefined, isReached: true, sinceRun, tasks });
+      states.set(name, { end: isCurrent ? last : undefined, isReached: true, stands: false, sinceRun, tasks });
       continue;
     }
     const isReached = (dependencies.get(name) ?? []).every((other) => states.get(other)?.end !== undefined);
+    const isReplaced = runs.isReplaced(name);
     const kept = latest.filter((link) => {
-      const undo = findPartner(link, undoNames.get(name), sinceRun);
+      const undo = isReplaced ? undefined : findPartner(link, undoNames.get(name), sinceRun);
       return (
         link.run === record.run || undo === undefined || readSubmitRun(undo) === record.run || !undoesTask(undo, link)
       );
     });
     const isLasting =
       last !== undefined &&
-      (LASTING_STATES.has(last.state) || (last.state === 'failed' && runs.findToleratingRun(name) === last.run));
+      (LASTING_STATES.has(last.state) ||
+        (last.state === 'failed' && (isReplaced || runs.findToleratingRun(name) === last.run)));
     const isSeen = (link: ChildLink) => link.run <= (last?.run ?? 0) && !isRetried(link);
     const isKept = isLasting && isReached && last.run >= sinceRun && kept.filter(isSeen).length === latest.length;
     const end = isCurrent || isKept ? last : undefined;
-    if (end !== undefined) runs.recall(end);
-    states.set(name, { end, isReached, sinceRun, tasks: kept });
+    if (end === undefined) runs.begin(name);
+    else runs.recall(end);
+    states.set(name, { end, isReached, stands: runs.stands(name), sinceRun, tasks: kept });
   }
   return states;
 }

@@ -109,8 +109,9 @@ function formatDependencies({ after, afterAny = [], fallbackFor, undoes }: StepS
   return parts.filter(Boolean).join(', ') || '-';
 }
 
-function formatState({ state, mayFail, undone }: StepSummary): string {
-  return [state, state === 'failed' && mayFail && 'allowed', undone && 'undone'].filter(Boolean).join(', ');
+function formatState({ state, mayFail, undone, kept, cancelled }: StepSummary): string {
+  const remarks = [state === 'failed' && mayFail && 'allowed', kept && 'kept', undone && 'undone'];
+  return [cancelled ? 'cancelled' : state, ...remarks].filter(Boolean).join(', ');
 }
 
 function formatElapsed({ startedAt, finishedAt }: StepSummary): string {

@@ -75,7 +75,7 @@ function addRetry(workflows: Command, act: Act): void {
       .command('retry')
       .summary('Retry the unsuccessful steps of a workflow')
       .description(
-        'Retry a finished workflow. Reruns the steps that did not succeed, the steps that depend on them, and the steps that were undone.',
+        'Retry a finished workflow. Reruns the steps that did not succeed or were undone, and the clean-up steps that it needs.',
       )
       .addArgument(nameArgument('task', '<id>'))
       .option('--from <step>', 'Also rerun this step and its dependents, even if it succeeded')

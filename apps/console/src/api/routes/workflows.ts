@@ -122,7 +122,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     operationId: 'retryWorkflow',
     summary: 'Retry a finished workflow',
     description:
-      'Reruns the steps that did not succeed, the step in `from`, all steps that depend on them, and the steps that were undone. `workflow` also requires the rights needed to submit it.',
+      'Reruns the steps that did not succeed or were undone, and the step in `from` with all steps that depend on it. `workflow` also requires the rights needed to submit it.',
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     body: z.strictObject({
       from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),

@@ -570,7 +570,15 @@ const step = z
       .optional()
       .describe('It has `allowFailure` or a fallback, so its failure does not fail the workflow.'),
     undoes: z.string().optional().describe('For an undo step, the step that it undoes.'),
-    undone: z.literal(true).optional().describe('Its undo step has succeeded, so a retry runs it again.'),
+    undone: z
+      .literal(true)
+      .optional()
+      .describe('Its undo step has succeeded. A retry then runs it again, unless its fallback has done the work.'),
+    kept: z
+      .literal(true)
+      .optional()
+      .describe('It has succeeded in an earlier run, and the latest run has taken another branch or ended before it.'),
+    cancelled: z.literal(true).optional().describe('Its `state` is `failed` because it was cancelled.'),
     state: z.enum(['open', 'waiting', 'running', 'succeeded', 'failed', 'skipped']),
     why: z
       .enum(['condition', 'not_needed', 'upstream_failed', 'upstream_skipped', 'stopped'])

@@ -106,6 +106,7 @@ export function excuseAfterSignal(result: AttemptResult, signalMs: number): Atte
 export function abortError(reason: AbortReason): TaskError {
   switch (reason) {
     case 'cancelled':
+    case 'parent_failed':
       return { code: 'cancelled', message: 'The task was cancelled' };
     case 'session_lost':
       return { code: 'worker_lost', message: 'The worker lost its session' };

@@ -48,8 +48,8 @@ export interface RunMessage {
   readonly hasJournal?: boolean | undefined;
 }
 
-/** Why a worker aborts a running attempt. */
-export type AbortReason = 'cancelled' | 'session_lost' | 'draining';
+/** Why a worker aborts a running attempt. Only a nested workflow gets `parent_failed`. */
+export type AbortReason = 'cancelled' | 'parent_failed' | 'session_lost' | 'draining';
 
 /** A chunk of an attempt's output. The stream `log` is `context.log`. */
 export interface OutputPiece {

@@ -8,6 +8,7 @@ import {
   completeAttempt,
   type DurableKind,
   findKeepableKeys,
+  isStopRequest,
   type Layout,
   type WakeConditions,
 } from '@reeve/tasks';
@@ -99,7 +100,7 @@ export class DurableAssignments {
     task.beganCancelled = task.server === undefined && task.suspending === undefined;
     if (cancellation.force === true) return this.#force(active, task);
     task.forceWait = new AbortController();
-    if (isWorkflow(active)) pool.abort(spec, 'cancelled');
+    if (isWorkflow(active)) pool.abort(spec, isStopRequest(cancellation) ? 'parent_failed' : 'cancelled');
     task.server?.cancel();
     task.suspending?.abort();
     this.#waiter.waitForForce(active.taskId, task.forceWait.signal).then(

@@ -12,6 +12,7 @@ import {
   type TaskStatus,
   toCascadeReason,
   toHaltReason,
+  toStopReason,
 } from '@reeve/tasks';
 import { type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
@@ -34,6 +35,8 @@ export interface StepTaskRequest extends TaskLookup {
   readonly isUsable: (result: unknown) => boolean;
   /** `cancel`: it started before the workflow was cancelled. `cleanup`: it keeps running after a cancellation. */
   readonly mode: 'run' | 'cancel' | 'cleanup';
+  /** Whether the task is a workflow of its own, which `stopNested` stops. */
+  readonly isNested?: boolean;
   /** The failures of this run and of those before it stand. */
   readonly toleratedIn?: number | undefined;
   /** Whether the workflow reads the result. */
@@ -52,10 +55,13 @@ export interface FinishedTask {
 
 interface PendingTask {
   mode: StepTaskRequest['mode'];
+  readonly isNested: boolean;
   /** Set by a halt. Its submit then gives up if there is no room for the task. */
   isUnwanted: boolean;
   /** Resolves when the mode becomes `cancel`. */
   readonly cancelled: Deferred<undefined>;
+  /** Resolves when a nested workflow has to stop. */
+  readonly stopped: Deferred<undefined>;
 }
 
 export interface StepTasksOptions {
@@ -76,6 +82,7 @@ export class StepTasks {
   /** The one task that a full namespace admits. */
   #exempt: PendingTask | undefined;
   #isHalted = false;
+  #stopsNested = false;
 
   constructor({ owner, requester, runLog, log }: StepTasksOptions) {
     this.history = new StepHistory(runLog, requester);
@@ -87,9 +94,11 @@ export class StepTasks {
 
   /** Runs a task to completion. Idempotent: a later attempt of the same run finds the same task in the record. */
   async run(request: StepTaskRequest): Promise<FinishedTask> {
-    const { mode } = request;
-    const pending: PendingTask = { mode, isUnwanted: this.#isHalted && mode !== 'cleanup', cancelled: deferred() };
+    const { mode, isNested = false } = request;
+    const isUnwanted = this.#isHalted && mode !== 'cleanup';
+    const pending: PendingTask = { mode, isNested, isUnwanted, cancelled: deferred(), stopped: deferred() };
     if (pending.mode === 'cancel') pending.cancelled.resolve(undefined);
+    if (this.#stopsNested) pending.stopped.resolve(undefined);
     this.#pending.add(pending);
     try {
       const [link] = this.#runLog.record.listTasks(request.key, request.sinceRun);
@@ -135,6 +144,16 @@ export class StepTasks {
     for (const pending of this.#pending) pending.isUnwanted ||= pending.mode === 'run';
   }
 
+  /** Passes the halt on to the nested workflows, except those of clean-up steps. Their running tasks finish. */
+  stopNested(): void {
+    this.#stopsNested = true;
+    for (const { stopped } of this.#pending) stopped.resolve(undefined);
+  }
+
+  #mustStop({ isNested, mode }: PendingTask): boolean {
+    return this.#stopsNested && isNested && mode === 'run';
+  }
+
   /** Cancels all unfinished tasks except those of clean-up steps. */
   cancelAll(): void {
     this.halt();
@@ -169,8 +188,8 @@ export class StepTasks {
       return finished;
     if (link.run <= (request.toleratedIn ?? Number.NEGATIVE_INFINITY)) return finished;
     // A halted run replaces no task that was retried for it, or that it has cancelled.
-    if (link.run === this.#owner.redriven ? pending.isUnwanted : !task.status && pending.mode === 'cancel')
-      return finished;
+    const isCancelled = pending.mode === 'cancel' || this.#mustStop(pending);
+    if (link.run === this.#owner.redriven ? pending.isUnwanted : !task.status && isCancelled) return finished;
     const next = status.outcome === 'succeeded' ? undefined : await this.#retryInPlace({ link, task }, request);
     return next === undefined ? this.#submit(request, pending) : this.#awaitLink(next, pending);
   }
@@ -254,11 +273,12 @@ export class StepTasks {
     return { taskId, status, run, isJoined };
   }
 
-  async #awaitOwn(
-    { cancelled }: PendingTask,
-    wait: { taskId: TaskId; how: 'submitted' | 'found' },
-  ): Promise<TaskStatus> {
+  async #awaitOwn(pending: PendingTask, wait: { taskId: TaskId; how: 'submitted' | 'found' }): Promise<TaskStatus> {
+    const { cancelled, stopped } = pending;
     void cancelled.promise.then(() => this.#cancel(wait.taskId));
+    void stopped.promise.then(async () => {
+      if (this.#mustStop(pending)) await this.#cancel(wait.taskId, { reason: toStopReason(this.#owner.taskId) });
+    });
     const status = await this.#requester
       .request<TaskStatus>({ do: 'finished', ...wait })
       .catch(async (error: unknown) => {
@@ -299,7 +319,7 @@ export class StepTasks {
   }
 
   /** Never rejects: if the cancellation is refused, the workflow waits for the task. */
-  async #cancel(taskId: TaskId, details?: { readonly reason: string; readonly force: true }): Promise<void> {
+  async #cancel(taskId: TaskId, details?: { readonly reason: string; readonly force?: true }): Promise<void> {
     try {
       const reason = toHaltReason(this.#owner.taskId);
       await this.#requester.request({ do: 'cancel', taskId, reason, canceller: 'parent', ...details });

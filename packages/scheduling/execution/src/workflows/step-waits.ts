@@ -20,8 +20,9 @@ interface StepWait {
   readonly durationMs: number | undefined;
   /** Whether a timeout in an earlier run stands. */
   readonly keepsFailure: boolean;
-  /** The earliest run whose wait and signals may be used. An approval in an older run was about other upstream results. */
+  /** The earliest run whose wait may be used, and the earliest whose pending signals may. */
   readonly sinceRun: number;
+  readonly signalsSinceRun: number;
   /** Interrupts the wait. */
   readonly stop: AbortSignal;
 }
@@ -46,7 +47,7 @@ export class StepWaits {
   }
 
   /** Idempotent: a later attempt of the same run continues the same wait. */
-  async run({ name, step, durationMs, keepsFailure, sinceRun, stop }: StepWait): Promise<EndedWait> {
+  async run({ name, step, durationMs, keepsFailure, sinceRun, signalsSinceRun, stop }: StepWait): Promise<EndedWait> {
     const { journal, suspender, record } = this.#options;
     const { run: redriven } = record;
     this.#entries ??= suspender.work(async () => new JournalEntries(journal, (await journal.load()).entries));
@@ -55,7 +56,7 @@ export class StepWaits {
     const stands = (entry: JournalEntry) => hasPassed(entry) || (keepsFailure && entry.state === 'succeeded');
     if (earlier !== undefined && earlier.run >= sinceRun && stands(earlier.entry)) return earlier;
     const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs };
-    const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(0, sinceRun) });
+    const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(0, signalsSinceRun) });
     const entry = await waits.run(request, stop);
     if (entry.state !== 'pending') return { entry, run: redriven };
     if (entries.find(entry.name) === undefined) return { entry: undefined, run: redriven };

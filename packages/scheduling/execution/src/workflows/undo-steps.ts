@@ -79,6 +79,15 @@ export class UndoSteps {
     return this.#readState(pair, item);
   }
 
+  /** Whether the task that an earlier run has submitted for a step succeeds, and was not undone. Waits for that task. */
+  async isInPlace(name: StepName, sinceRun: number): Promise<boolean> {
+    const { tasks, runLog } = this.#options;
+    const listPast = (key: string) => tasks.history.listPast({ key, sinceRun }, runLog.record.run - 1);
+    const pair = this.#pairs.get(name);
+    const { standing } = findUndoState({ tasks: await listPast(name), undos: pair ? await listPast(pair.name) : [] });
+    return standing !== undefined && (await tasks.awaitPast(standing)).outcome === 'succeeded';
+  }
+
   /** Returns the digests of the lists that a step has had since it was last undone as a whole. */
   listDigests(name: StepName): readonly string[] {
     const {
@@ -230,7 +239,6 @@ export class UndoSteps {
       history.listPast({ key: taskKey(undoneName, item?.index), sinceRun }, redriven),
       history.listPast({ key: taskKey(name, item?.index), sinceRun }, redriven - 1),
     ]);
-    for (const { submittedIn } of own) runs.countFirst(undoneName, submittedIn);
     return findUndoState({ tasks: own, undos });
   }
 

@@ -1,5 +1,5 @@
 import { messageOf } from '@reeve/base';
-import { type FamilyRecord, findCanceller, type TaskError } from '@reeve/tasks';
+import { classifyWork, type FamilyRecord, findCanceller, type TaskError } from '@reeve/tasks';
 import {
   ANY_RUN,
   type AnyStep,
@@ -9,9 +9,11 @@ import {
   digestValue,
   failuresAllowed,
   findUsage,
+  hasBranching,
   hasPassed,
   type Item,
   isCleanupStep,
+  isFanOutTask,
   isWaitStep,
   lacksResult,
   type ReadyStep,
@@ -19,6 +21,7 @@ import {
   resolveResult,
   resolveWaitMs,
   SKIP_MESSAGES,
+  type SkipReason,
   type Step,
   StepError,
   type StepName,
@@ -95,7 +98,11 @@ export class WorkflowAttempt {
   readonly #errors = new Map<StepName, string>();
   /** For a step whose failures stand, the earlier run that has built on them. */
   readonly #toleratedIn = new Map<StepName, number>();
+  /** The failed steps whose fallback stands. */
+  readonly #replaced = new Set<StepName>();
   #resultCharacters = 0;
+  /** Set when the workflow around this one has failed. */
+  #isStoppedByParent = false;
   #firstFailure: TaskFailure | undefined;
   /** Whether an undo of an earlier run, or one inside a step, has not completed. */
   #hasFailedUndo = false;
@@ -141,13 +148,15 @@ export class WorkflowAttempt {
     // A cancellation may have arrived meanwhile.
     const error = this.#cancelCause ?? result.error;
     const message = undoFailure ? `${error.message} (then undo step ${formatFailure(undoFailure)})` : error.message;
-    const steps = toStepRecords(this.#state.outcomes, this.#errors);
+    const steps = toStepRecords(this.#state.outcomes, this.#errors, (name) => this.#runs.stands(name));
     const undoFailed = (undoFailure !== undefined || this.#hasFailedUndo) && { undoFailed: true as const };
     return { kind: 'failed', error: { ...error, message, steps, ...undoFailed }, retry: 'never' };
   }
 
   #conclude(): AttemptResult {
     if (this.#cancelCause !== undefined) return this.#fail(this.#cancelCause);
+    const hasOwnFailure = this.#firstFailure !== undefined && this.#firstFailure.isStopped !== true;
+    if (this.#isStoppedByParent && !hasOwnFailure) return this.#fail(abortError('cancelled'));
     if (this.#firstFailure !== undefined)
       return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
     // A client of an earlier release can retry the failed task of a step before the workflow has finished.
@@ -169,6 +178,15 @@ export class WorkflowAttempt {
     this.#options.log(`stopping: ${cause.message}`);
     this.#halt();
     this.#tasks.cancelAll();
+  }
+
+  /** Stops as after a failure of one of its own steps, because the workflow around it has failed. */
+  stop(): void {
+    if (this.#isStoppedByParent || this.#cancelCause !== undefined) return;
+    this.#isStoppedByParent = true;
+    this.#options.log('stopping: the workflow around this one has failed');
+    this.#halt();
+    if (this.#options.run.workflow.onFailure === 'cancel') this.#tasks.cancelAll();
   }
 
   #fail(error: TaskError): AttemptResult {
@@ -213,6 +231,8 @@ export class WorkflowAttempt {
     this.#state.halt();
     this.#halted.abort();
     this.#tasks.halt();
+    // In the earlier formats, a nested workflow finishes like any running step.
+    if (this.#isStoppedByParent || hasBranching(this.#options.run.workflow)) this.#tasks.stopNested();
   }
 
   /** Starts the ready steps. Resolves when they and all their dependents have finished. */
@@ -227,7 +247,7 @@ export class WorkflowAttempt {
       if (skip === undefined) started.push(this.#runStep(ready));
       else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
       else {
-        this.#options.log(`${name} skipped: ${SKIP_MESSAGES[skip]}`);
+        this.#options.log(this.#describeSkip(name, skip));
         this.#recordEnd(name, { kind: 'skipped', why: skip });
       }
     }
@@ -238,8 +258,12 @@ export class WorkflowAttempt {
   async #skipUnlessStarted(ready: ReadyStep): Promise<void> {
     const { name, step } = ready;
     if (isWaitStep(step) || (await this.#hasStarted(name, step))) return this.#runStep(ready);
-    this.#options.log(`${name} skipped: ${SKIP_MESSAGES.stopped}`);
+    this.#options.log(this.#describeSkip(name, 'stopped'));
     return this.#finish(name, { kind: 'skipped', why: 'stopped' });
+  }
+
+  #describeSkip(name: StepName, why: SkipReason): string {
+    return `${name} ${this.#runs.stands(name) ? 'is kept from an earlier run, although' : 'skipped:'} ${SKIP_MESSAGES[why]}`;
   }
 
   #finish(name: StepName, outcome: StepOutcome): Promise<void> {
@@ -250,7 +274,7 @@ export class WorkflowAttempt {
 
   /** A replay adds nothing for a step that ends as it did before. */
   #recordEnd(name: StepName, outcome: StepOutcome): void {
-    const end = this.#runs.finish(name, outcome, { isUndoable: this.#undos.isUndoable(name) });
+    const end = this.#runs.finish(name, outcome);
     const last = this.#runLog.record.list('end', name).at(-1);
     const message = outcome.kind === 'failed' ? (this.#errors.get(name) ?? outcome.diagnostics?.error) : undefined;
     if (last?.run !== end.run || last.state !== end.state)
@@ -285,10 +309,27 @@ export class WorkflowAttempt {
   }
 
   async #recallTolerance(name: StepName, step: AnyStep): Promise<void> {
+    const { record } = this.#runLog;
+    if (record.hasEarlierRuns && (await this.#isReplaced(name))) {
+      this.#replaced.add(name);
+      this.#toleratedIn.set(name, record.run - 1);
+      return;
+    }
     const run = this.#runs.findToleratingRun(name);
     if (run === undefined) return;
     const isErased = () => this.#tasks.history.isErased(name, this.#runs.since(name));
     if (this.#state.rules.mayFail(name) || (step.failuresMax && !(await isErased()))) this.#toleratedIn.set(name, run);
+  }
+
+  /** No end shows the success of a fallback that was retried by its id, or that has outlived its run. */
+  async #isReplaced(name: StepName): Promise<boolean> {
+    if (this.#runs.isReplaced(name)) return true;
+    const { record } = this.#runLog;
+    // An earlier attempt of this run has decided to run the step.
+    if (record.listTasks(name)[0]?.run === record.run || this.#runLog.hasFailure(name)) return false;
+    for (const fallback of this.#runs.listReplacements(name))
+      if (await this.#undos.isInPlace(fallback.name, fallback.sinceRun)) return true;
+    return false;
   }
 
   /** A retry that ran the failed tasks again would repeat every later step. */
@@ -313,7 +354,8 @@ export class WorkflowAttempt {
     const stop = isCleanupStep(step) ? this.#options.signal : this.#halted.signal;
     try {
       const durationMs = resolveWaitMs(step, this.#state.scope);
-      const reuse = { sinceRun: this.#runs.since(name), keepsFailure: this.#toleratedIn.has(name) };
+      const [sinceRun, signalsSinceRun] = [this.#runs.since(name), this.#runs.signalsSince(name)];
+      const reuse = { sinceRun, signalsSinceRun, keepsFailure: this.#toleratedIn.has(name) };
       const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop });
       if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
       this.#runs.count(name, run);
@@ -388,7 +430,13 @@ export class WorkflowAttempt {
   #selectItems(name: StepName, step: Step): readonly Item[] {
     const items = selectItems(step, this.#state.scope);
     const { record } = this.#runLog;
-    const [digest, known] = [digestValue(items), this.#undos.listDigests(name)];
+    const digest = digestValue(items);
+    const known = this.#replaced.has(name)
+      ? record
+          .list('list', name)
+          .flatMap((list) => list.digest ?? [])
+          .slice(-1)
+      : this.#undos.listDigests(name);
     if (known.length === 0) this.#runLog.add({ kind: 'list', step: name, run: record.run, digest });
     if (known.every((one) => one === digest)) return items;
     const message = `The list of "each" has changed since the step began. To run all its items, retry with --from ${name}.`;
@@ -407,6 +455,7 @@ export class WorkflowAttempt {
       task = await this.#tasks.run({
         ...lookup,
         mode: this.#chooseMode(step),
+        isNested: isNestedWorkflow(step),
         toleratedIn,
         needsResult: this.#usage.results.has(name) || step.output !== undefined,
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
@@ -485,9 +534,10 @@ export class WorkflowAttempt {
     throw new StepError({ code: 'value_invalid' }, failure.message);
   }
 
-  /** Leaves out the tasks that have been undone. */
+  /** Leaves out the tasks that have been undone, unless the step stays failed. */
   async #lookup(name: StepName, item: Item | undefined): Promise<TaskLookup> {
     const lookup = this.#toLookup(name, item);
+    if (this.#replaced.has(name)) return lookup;
     const { sinceRun = lookup.sinceRun } = (await this.#undos.recall(name, item)) ?? {};
     return { ...lookup, sinceRun: Math.max(sinceRun, lookup.sinceRun) };
   }
@@ -548,6 +598,12 @@ export class WorkflowAttempt {
     const fraction = this.#state.outcomes.size / this.#state.dependencies.size;
     this.#options.progress({ fraction, note: [...this.#progressNotes.values()].join(', ') });
   }
+}
+
+/** A sharded task or a broadcast is one step, whose parts finish like any running task. */
+function isNestedWorkflow(step: Step): boolean {
+  const work = classifyWork(step.task);
+  return work.kind === 'workflow' && work.fanOut === undefined && !isFanOutTask(step);
 }
 
 function combineResults(outcomes: readonly TaskOutcome[]): StepResult {

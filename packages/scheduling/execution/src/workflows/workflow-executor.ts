@@ -26,9 +26,15 @@ interface RunningWorkflow {
   /** Aborted when this worker stops driving the workflow. */
   readonly controller: AbortController;
   /** Missing until the workflow code is loaded. */
-  attempt?: Pick<WorkflowAttempt, 'run' | 'cancel'>;
-  isCancelled: boolean;
+  attempt?: Pick<WorkflowAttempt, 'run' | 'cancel'> & Partial<Pick<WorkflowAttempt, 'stop'>>;
+  /** Why it has to clean up and end. */
+  cancelledFor?: AbortReason;
   suspender?: Suspender;
+}
+
+function notifyAttempt({ attempt, cancelledFor }: RunningWorkflow): void {
+  if (cancelledFor === 'parent_failed' && attempt?.stop) attempt.stop();
+  else if (cancelledFor !== undefined) attempt?.cancel();
 }
 
 /**
@@ -52,7 +58,7 @@ export class WorkflowExecutor implements Executor {
   }
 
   tryStart(spec: AttemptSpec): boolean {
-    const running: RunningWorkflow = { startedAt: Date.now(), controller: new AbortController(), isCancelled: false };
+    const running: RunningWorkflow = { startedAt: Date.now(), controller: new AbortController() };
     this.#running.set(spec, running);
     void this.#run(spec, running)
       .catch((error: unknown) =>
@@ -64,11 +70,12 @@ export class WorkflowExecutor implements Executor {
 
   /** A cancelled workflow keeps running, to cancel its steps and run its clean-up steps. */
   abort(spec: AttemptSpec, reason: AbortReason): void {
-    if (reason !== 'cancelled') return this.#finish(spec, toFailure(abortError(reason), 'reassign'));
+    if (reason !== 'cancelled' && reason !== 'parent_failed')
+      return this.#finish(spec, toFailure(abortError(reason), 'reassign'));
     const running = this.#running.get(spec);
     if (running === undefined) return;
-    running.isCancelled = true;
-    running.attempt?.cancel();
+    running.cancelledFor = reason;
+    notifyAttempt(running);
   }
 
   /**
@@ -135,7 +142,7 @@ export class WorkflowExecutor implements Executor {
     const { attempt } = running;
     await timer.start(() => attempt.cancel(timeoutError(timeoutMs)), signal);
     signal.throwIfAborted();
-    if (running.isCancelled) attempt.cancel();
+    notifyAttempt(running);
     const result = await attempt.run();
     running.startedAt = Date.now() - timer.elapsedMs;
     return result.kind === 'failed' ? result : (this.#checkResult(result.result) ?? result);

@@ -20,7 +20,7 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import { findCleanUpSteps } from '@reeve/tasks/journal';
-import type { Workflow } from '@reeve/workflows';
+import type { KeptSteps, Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { CleanUpStep } from '../results/task-handle.ts';
@@ -29,6 +29,7 @@ import { FoundTree } from './found-tree.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
+const WARNINGS_MAX = 3;
 const READS_IN_FLIGHT = 16;
 
 /** Ignores that another client has retried or deleted a task. */
@@ -64,6 +65,8 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
+  /** One for each workflow in which it would keep steps behind one that runs again. */
+  readonly warnings: readonly string[];
   /** Why it would repeat or build on work that it must not. */
   readonly refusal: Error | undefined;
 }
@@ -74,6 +77,7 @@ interface Findings {
     readonly isUnrecorded?: boolean;
   })[];
   readonly cleanUps: readonly string[];
+  readonly keptSteps?: KeptSteps | undefined;
   readonly refusal?: Error | undefined;
 }
 
@@ -118,6 +122,7 @@ export class RetryInspector {
   async inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
     const tree = new FoundTree();
+    const warnings: string[] = [];
     let refusal: Error | undefined;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
@@ -130,6 +135,8 @@ export class RetryInspector {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
+        if (findings.keptSteps !== undefined && warnings.length < WARNINGS_MAX)
+          warnings.push(describeKeptSteps(findings.keptSteps, parent === root ? undefined : parent.taskId));
         // Deleting and resubmitting ids can form a cycle.
         for (const child of findings.children.filter(
           ({ task }) => task.taskId !== root.taskId && !resumed.has(task.taskId),
@@ -149,6 +156,7 @@ export class RetryInspector {
       resumed: [...resumed.values()],
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
+      warnings,
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };
   }
@@ -207,7 +215,9 @@ export class RetryInspector {
     }: { readonly parent: FamilyTask; readonly family: Family } & WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
-    const { findPassedCleanUps, findStepStates, findUndoConflict, readStoredRun } = await import('@reeve/workflows');
+    const { findKeptSteps, findPassedCleanUps, findStepStates, findUndoConflict, readStoredRun } = await import(
+      '@reeve/workflows'
+    );
     const stored = readStoredRun(parent.spec.work)?.workflow;
     if (stored === undefined) return NOTHING;
     const record = family.record.toRetried(resetSteps);
@@ -238,6 +248,7 @@ export class RetryInspector {
       corrected && findUndoConflict({ stored, corrected, record: family.record, resetSteps, from, readUndo });
     return {
       children,
+      keptSteps: findKeptSteps(corrected ?? stored, states),
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))),
       refusal:
         conflict === undefined
@@ -303,6 +314,18 @@ function undoneWorkError(taskId: TaskId, child: { readonly taskId: TaskId; reado
     { code: 'task_not_resumable', taskId },
     `Task ${taskId} cannot resume, because its child ${child.taskId} would build on the step ${JSON.stringify(child.undoneStep)}, which was undone. To start over, retry the task with \`fresh\` (--fresh). If the child does not need that step, retry the child first.`,
   );
+}
+
+/** @param nested the workflow that has the steps, unless it is the retried task */
+function describeKeptSteps({ rerun, kept }: KeptSteps, nested: TaskId | undefined): string {
+  const list = (names: readonly string[]) =>
+    `${names
+      .slice(0, NAMED_MAX)
+      .map((name) => JSON.stringify(name))
+      .join(', ')}${names.length > NAMED_MAX ? ' and more' : ''}`;
+  const place = nested === undefined ? '' : ` in workflow ${nested}`;
+  const option = nested === undefined && rerun.length === 1 ? `--from ${rerun[0]}` : '--fresh';
+  return `This retry runs ${list(rerun)} again${place}, but keeps the results of later steps: ${list(kept)}. Their work stays in place, even if the new outcome differs and another branch runs as well. To run them again, cancel the task and retry it with ${option}.`;
 }
 
 /** Explains the clean-up steps that the retry of a task has passed. */

@@ -38,10 +38,10 @@ export interface RetryRequest extends CallOptions {
 interface RetryFindings {
   /** The clean-up steps that the retry passes. */
   readonly cleanUps: readonly CleanUpStep[];
-  readonly warning: string | undefined;
+  readonly warnings: readonly string[];
 }
 
-const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], refusal: undefined };
+const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], warnings: [], refusal: undefined };
 
 /**
  * Retries finished tasks. It checks what it can in advance, and then changes only the task itself, in one conditional write.
@@ -63,7 +63,7 @@ export class TaskRetrier {
     const { retried, fresh = false, finishedUntil, change, isById, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
     const changes = (root && change?.(root)) ?? {};
-    const { resumed, found, cleanUps } =
+    const { resumed, found, cleanUps, warnings } =
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
@@ -88,7 +88,7 @@ export class TaskRetrier {
       options,
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
-    return { cleanUps, warning };
+    return { cleanUps, warnings: warning === undefined ? warnings : [...warnings, warning] };
   }
 
   #findReused(restart: Restart, options: CallOptions): Promise<string | undefined> {

@@ -197,13 +197,13 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     try {
       // The next run changes the journal.
       const kept = options.fresh ? undefined : await findKeptStepsWarning(this.#context, this.taskId, options);
-      const { cleanUps, warning: reused } = await new TaskRetrier(this.#context).retry(this.taskId, {
+      const { cleanUps, warnings } = await new TaskRetrier(this.#context).retry(this.taskId, {
         ...options,
         retried,
         change,
         isById: true,
       });
-      const warning = [cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps), kept, reused]
+      const warning = [cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps), kept, ...warnings]
         .filter(Boolean)
         .join(' ');
       const handle = new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);

@@ -53,7 +53,7 @@ export interface RetryResult {
   readonly taskId: TaskId;
   /** Up to 100 clean-up steps that ran before this retry, which keeps the steps that they may have reversed. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** Names the `cleanUps`, and the kept steps that followed an undone one. It says how to start over. */
+  /** Names the `cleanUps`, and the kept steps that follow one that runs again. It says how to start over. */
   readonly warning?: string;
 }
 

@@ -93,8 +93,8 @@ export class Workflows {
   }
 
   /**
-   * Retries a finished workflow under the same id. Succeeded steps keep their results, unless they were undone or a
-   * dependency runs again. The result names the clean-up steps that the retry passes.
+   * Retries a finished workflow under the same id. Succeeded steps keep their results, unless they were undone or follow
+   * a step that you name. The result names the clean-up steps that the retry passes.
    */
   async retry(taskId: string, { from, workflow: corrected, ...options }: RetryWorkflowOptions = {}): RetryPromise {
     const { by: _, fresh: __, ...call } = options;

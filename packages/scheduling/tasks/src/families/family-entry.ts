@@ -36,6 +36,8 @@ export interface StepEnd {
   readonly message?: string;
   /** The workflow has continued past the failure. */
   readonly isAllowed?: true;
+  /** The step has failed because it was stopped or its task was cancelled. */
+  readonly isCancelled?: true;
   /** The earliest runs whose tasks the steps, and the clean-up steps, after this one may reuse. Default: any. */
   readonly executedIn?: number;
   readonly changedIn?: number;

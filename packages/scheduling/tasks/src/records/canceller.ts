@@ -15,6 +15,7 @@ const CANCELLERS = ['operator', 'handler', 'parent', 'deadline', 'replacement'] 
  */
 export const DEADLINE_EXCEEDED = 'deadline_exceeded';
 const PARENT_REASON = /^(?:parent task [\da-f-]{36} was cancelled|workflow [\da-f-]{36} is stopping)$/;
+const STOP_REASON = /^workflow [\da-f-]{36} has failed$/;
 
 /** The reason of a child that is cancelled with its parent. */
 export function toCascadeReason(parent: TaskId): string {
@@ -24,6 +25,16 @@ export function toCascadeReason(parent: TaskId): string {
 /** The reason of a step that its workflow cancels. */
 export function toHaltReason(workflow: TaskId): string {
   return `workflow ${workflow} is stopping`;
+}
+
+/** The reason of a nested workflow whose outer workflow has failed. */
+export function toStopReason(workflow: TaskId): string {
+  return `workflow ${workflow} has failed`;
+}
+
+/** Whether a request only stops a nested workflow: it starts no further steps, and its running ones finish. */
+export function isStopRequest({ source, reason = '', force, cascade }: Cancellation): boolean {
+  return source === 'parent' && STOP_REASON.test(reason) && !force && !cascade;
 }
 
 /** Decodes who made a cancellation request of any release. */

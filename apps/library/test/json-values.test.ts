@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { handler, type Schema } from '@reeve/sdk';
+import { durableHandler, handler, type Schema } from '@reeve/sdk';
 import { describeEmptied } from '@reeve/sdk/in-handler';
 import { atTestEnd } from '@reeve/testkit';
 import { runHandler, startReeve } from '../src/testing.ts';
@@ -18,6 +18,20 @@ function schema<T>(isValid: (value: T) => boolean, path?: readonly string[]): Sc
   return { '~standard': { version: 1, vendor: 'test', validate } };
 }
 
+class Answer {
+  readonly parts = ['hello'];
+  get text(): string {
+    return this.parts.join();
+  }
+}
+
+class Counter {
+  #count = 0;
+  next(): number {
+    return ++this.#count;
+  }
+}
+
 describe('describeEmptied()', () => {
   test.each<[string, unknown]>([
     ['Map', new (class extends Map {})()],
@@ -27,6 +41,9 @@ describe('describeEmptied()', () => {
     ['Headers', new Headers()],
     ['Uint8Array', new Uint8Array(1)],
     ['Promise', Promise.resolve()],
+    ['Answer', new Answer()],
+    ['Reply', new (class Reply extends Answer {})()],
+    ['Counter', new Counter()],
     ['Generator', (function* () {})()],
   ])('names the path of a %s', (type, value) => {
     const described = describeEmptied({ ok: {}, list: [1, { 'a b': value }] }, 'payload');
@@ -40,7 +57,10 @@ describe('describeEmptied()', () => {
       Buffer.from('a'),
       new (class Money {
         cents = 1;
+        format() {}
       })(),
+      new (class Empty {})(),
+      Object.assign(new Answer(), { toJSON: () => 'hello' }),
       Object.create(null),
     ];
     const cycle: Record<string, unknown> = { kept };
@@ -75,6 +95,22 @@ test('each kind of value causes one warning per handler, and the task still runs
     'handler "nobody": payload',
     'handler "workflow:flow": payload.input.ids',
   ]);
+});
+
+test('the getters that a step result loses cause one warning per handler, and the task still runs', async () => {
+  const warnings = recordWarnings();
+  const agent = durableHandler({
+    name: 'agent',
+    async run(_: null, { step }) {
+      await step('plain', () => ({ list: [{ at: new Date() }] }));
+      await step('first', () => ({ answer: new Answer() }));
+      return step('second', () => new Answer());
+    },
+  });
+  const { result, log } = await runHandler(agent, null);
+  expect(result).toEqual({ parts: ['hello'] });
+  expect(warnings).toEqual([expect.stringMatching(/step\("first"\)\.answer .* Answer, .*"text".*plain object/)]);
+  expect(JSON.stringify(log)).toContain('Data is lost in the step result');
 });
 
 describe('a payload schema', () => {

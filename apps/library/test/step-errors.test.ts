@@ -11,11 +11,12 @@ test('onError receives each failed try of a step once, and steps() lists them ev
   const ask = ({ step }: DurableContext) => step('model', refuse, { retries: 1, backoff: 1 });
   const handlers = {
     awaited: durableHandler({ run: (_, context) => ask(context) }),
+    undoable: durableHandler({ run: (_, { step }) => step('model', refuse, { retries: 1, backoff: 1, undo() {} }) }),
     floating: durableHandler({ run: async (_, context) => void ask(context) }),
   };
   const events: { readonly taskId?: string; readonly event: string }[] = [];
   const worker = await runWorker({ connect, handlers, signals: [], onError: (_, facts) => events.push(facts) });
-  const tasks = [await reeve.submit('awaited'), await reeve.submit('floating')];
+  const tasks = [await reeve.submit('awaited'), await reeve.submit('floating'), await reeve.submit('undoable')];
   await Promise.all(tasks.map((task) => task.finished()));
   await worker.drain();
   for (const task of tasks) {

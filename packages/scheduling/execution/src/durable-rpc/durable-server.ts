@@ -50,6 +50,8 @@ export class DurableServer {
   readonly #cancelled = deferred<DurableAnswer>();
   readonly #waits = new Map<number, AbortController>();
   readonly #writes = new Set<Promise<DurableAnswer>>();
+  /** The number of failed tries of each step that waits for another one. */
+  readonly #failures = new Map<string, number>();
   readonly #incompleteSteps = new Map<string, CleanUpStep>();
   /** The last write that waits for an upload, its own or an earlier one. Entries must be written in order. */
   #delayed: Promise<DurableAnswer> | undefined;
@@ -141,9 +143,12 @@ export class DurableServer {
     else if (step !== undefined) this.#incompleteSteps.set(step.name, step);
   }
 
-  /** Only a failed try writes a step as pending with an error. */
-  #logRetry({ name: step, state, error, failures, wakeAt: retryAt }: JournalEntry): void {
-    if (state !== 'pending' || error === undefined) return;
+  /** A step with an `undo` is written again before its next try, with the same error. Only a failed try raises `failures`. */
+  #logRetry({ name: step, state, error, failures = 0, wakeAt: retryAt }: JournalEntry): void {
+    const known = this.#failures.get(step) ?? 0;
+    if (state === 'pending' && failures > 0) this.#failures.set(step, failures);
+    else this.#failures.delete(step);
+    if (state !== 'pending' || error === undefined || failures <= known) return;
     const { taskId, logger } = this.#options;
     const facts = { taskId, step, failures, code: error.cause?.code, reason: error.message, retryAt };
     logger.warn({ event: 'step_retrying', ...facts }, 'a step failed and will be retried');
@@ -160,6 +165,8 @@ export class DurableServer {
     const [journal, cancellation] = await Promise.all([store.open(author), readCancellation()]);
     if (journal === 'taken') return TAKEN;
     for (const entry of journal.entries) this.undo.observe(entry);
+    for (const { name, state, failures } of journal.entries)
+      if (state === 'pending' && failures !== undefined) this.#failures.set(name, failures);
     const loading = values.load(journal.entries, this.#closed.signal);
     const entries = await (holdsSlot ? loading.catch(ignoreCodes('blob_store_unavailable')) : loading);
     if (entries === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };

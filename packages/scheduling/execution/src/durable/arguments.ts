@@ -95,7 +95,8 @@ export function toSignalRequest(name: string, options: SignalWaitOptions, intere
 }
 
 /** Copies a step's result through JSON. A value that JSON would silently empty or drop is an error. */
-export function toStoredResult(name: string, result: unknown): unknown {
+export function toStoredResult(name: string, result: unknown, onInstance: () => void): unknown {
+  let hasInstance = false;
   const refuse = (reason: string) =>
     misuse(
       'step_result_invalid',
@@ -104,16 +105,24 @@ export function toStoredResult(name: string, result: unknown): unknown {
   const replacer = (key: string, value: unknown) => {
     const found = findNonJson(value);
     if (found !== undefined) throw refuse(`${key === '' ? 'it' : `the property ${quoteValue(key)}`} is ${found}`);
+    hasInstance ||= isInstance(value);
     return value;
   };
   try {
     const json = JSON.stringify(result, replacer) as string | undefined;
     if (json === undefined) return undefined;
     if (isNestedDeeper(json, NESTING_MAX)) throw refuse(`it is nested more than ${NESTING_MAX} levels deep`);
+    if (hasInstance) onInstance();
     return JSON.parse(json);
   } catch (error) {
     throw error instanceof MisuseError ? error : refuse(messageOf(error).replace(/\n.*/s, '').slice(0, 200));
   }
+}
+
+/** JSON may drop a part of such a value, for example the getters of its class. */
+function isInstance(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
+  return Object.getPrototypeOf(value) !== Object.prototype;
 }
 
 function findNonJson(value: unknown): string | undefined {

@@ -28,7 +28,11 @@ export interface DurableStepsOptions {
   readonly run: number;
   /** The task's retry policy, which is the default of each step. */
   readonly retry: RetryPolicy;
-  readonly attempt: { readonly streams: AttemptStreams | undefined; readonly message: Pick<RunMessage, 'deferrals'> };
+  readonly attempt: {
+    readonly streams: AttemptStreams | undefined;
+    readonly message: Pick<RunMessage, 'deferrals'>;
+    warnIfEmptied(value: unknown, what: 'step result', root: string): void;
+  };
 }
 
 /** The arguments of `context.step()`. */
@@ -238,7 +242,8 @@ export class DurableSteps {
     // A streaming client returns its partial output when its signal fires, which looks like a complete result.
     if (stopError !== undefined || end.kind === 'abandoned') return { entry };
     if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, triedAt, before });
-    const value = toStoredResult(name, end.value);
+    const warn = () => attempt.warnIfEmptied(end.value, 'step result', `step(${quoteValue(name)})`);
+    const value = toStoredResult(name, end.value, warn);
     const optional = {
       ...(value !== undefined && { value }),
       ...(failures !== undefined && { failures }),

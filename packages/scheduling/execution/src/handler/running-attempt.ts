@@ -189,8 +189,8 @@ export class RunningAttempt {
   }
 
   /** The log of this attempt gets the warning too, because a process warning is easy to miss in a worker. */
-  warnIfEmptied(value: unknown, what: 'result' | 'state'): void {
-    const warning = warnIfEmptied(value, { what, of: 'handler', name: this.handler });
+  warnIfEmptied(value: unknown, what: 'result' | 'step result' | 'state', root?: string): void {
+    const warning = warnIfEmptied(value, { what, of: 'handler', name: this.handler, root });
     if (warning !== undefined) this.log(`Warning: ${warning}`);
   }
 

@@ -8,9 +8,11 @@ const LEVELS_MAX = 50;
 /** Bounds the memory of a process that passes ever new names. */
 const WARNINGS_MAX = 1_000;
 const PATH_CHARACTERS_MAX = 200;
+const GETTERS_MAX = 5;
 
 const BINARY_FIX = 'Pass its bytes as Base64 text, or store them elsewhere and pass the address.';
 const ERROR_FIX = 'Pass the fields that you need, such as { message: error.message }.';
+const FIELDS_FIX = 'Copy the fields that you need into a plain object, or give the class a toJSON() method.';
 const ENTRIES_FIX = 'Convert it with Object.fromEntries(value) or [...value].';
 
 const FIXES: ReadonlyMap<string, string> = new Map([
@@ -32,17 +34,28 @@ interface Emptied {
   /** The keys that lead to it, innermost first. */
   readonly keys: (string | number)[];
   readonly type: string;
+  /** What JSON drops. Default: its content. */
+  readonly lost?: string;
   readonly fix: string;
+}
+
+/** What a class and its base classes declare. */
+interface ClassMembers {
+  readonly getters: readonly string[];
+  readonly hasMethods: boolean;
 }
 
 /** The value in a warning. */
 export interface ValueSubject {
-  readonly what: 'payload' | 'result' | 'state';
+  readonly what: 'payload' | 'result' | 'step result' | 'state';
   readonly of: 'handler' | 'signal';
   readonly name: string;
+  /** The start of the path. Default: `what`. */
+  readonly root?: string | undefined;
 }
 
 const warned = new Set<string>();
+const classes = new WeakMap<object, ClassMembers>();
 let objectsLeft = 0;
 
 /** Describes the first part of a value that JSON empties, with its path and the fix. */
@@ -53,7 +66,7 @@ export function describeEmptied(value: unknown, root: string): string | undefine
     const found = find(value, LEVELS_MAX);
     if (found === undefined) return undefined;
     const path = (root + found.keys.reverse().map(formatKey).join('')).slice(0, PATH_CHARACTERS_MAX);
-    return `${path} is an instance of ${found.type}, whose content JSON does not keep. ${found.fix}`;
+    return `${path} is an instance of ${found.type}, whose ${found.lost ?? 'content'} JSON does not keep. ${found.fix}`;
   } catch {
     // A getter has thrown. Encoding the value reports that.
     return undefined;
@@ -61,8 +74,8 @@ export function describeEmptied(value: unknown, root: string): string | undefine
 }
 
 /** Emits a process warning, once for each subject. Returns its text if it has done so. */
-export function warnIfEmptied(value: unknown, { what, of, name }: ValueSubject): string | undefined {
-  const problem = describeEmptied(value, what);
+export function warnIfEmptied(value: unknown, { what, of, name, root = what }: ValueSubject): string | undefined {
+  const problem = describeEmptied(value, root);
   if (problem === undefined) return undefined;
   const subject = `the ${what} of ${of} ${quoteValue(name)}`;
   if (warned.has(subject) || warned.size === WARNINGS_MAX) return undefined;
@@ -103,10 +116,42 @@ function findInMember(member: unknown, key: string | number, levels: number): Em
 /** Uses the tag, which unlike `instanceof` also works for a value from another realm. */
 function classify(value: object): Emptied | undefined {
   const type = Object.prototype.toString.call(value).slice('[object '.length, -1).slice(0, PATH_CHARACTERS_MAX);
-  if (type === 'Object' || BOXES.has(type)) return undefined;
+  if (BOXES.has(type)) return undefined;
+  if (type === 'Object') return classifyInstance(value);
   const fix = ArrayBuffer.isView(value) ? BINARY_FIX : FIXES.get(type);
-  if (fix === undefined && Object.keys(value).length > 0) return undefined;
+  if (fix === undefined && Object.keys(value).length > 0) return classifyInstance(value);
   return { keys: [], type, fix: fix ?? 'Convert it to plain objects, arrays, strings and numbers.' };
+}
+
+/** JSON writes only own properties. It drops the getters of a class, and all of an instance whose state is private. */
+function classifyInstance(value: object): Emptied | undefined {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === null) return undefined;
+  const { getters, hasMethods } = readMembers(prototype);
+  if (getters.length === 0 && !hasMethods) return undefined;
+  const lost = getters.filter((name) => !Object.prototype.propertyIsEnumerable.call(value, name));
+  if (lost.length === 0 && Object.keys(value).length > 0) return undefined;
+  const type = String(prototype.constructor?.name || 'a class').slice(0, PATH_CHARACTERS_MAX);
+  if (lost.length === 0) return { keys: [], type, fix: FIELDS_FIX };
+  const names = lost.slice(0, GETTERS_MAX).map(quoteValue).join(', ') + (lost.length > GETTERS_MAX ? ' and more' : '');
+  return { keys: [], type, lost: `getters (${names})`, fix: FIELDS_FIX };
+}
+
+/** Calls no getter. It skips the last prototype of the chain, which is the `Object.prototype` of some realm. */
+function readMembers(prototype: object): ClassMembers {
+  const known = classes.get(prototype);
+  if (known !== undefined) return known;
+  const base = Object.getPrototypeOf(prototype) as object | null;
+  const inherited = base === null ? undefined : readMembers(base);
+  const own = Object.entries(base === null ? {} : Object.getOwnPropertyDescriptors(prototype));
+  const members = {
+    getters: [...new Set([...own.flatMap(([name, { get }]) => (get ? name : [])), ...(inherited?.getters ?? [])])],
+    hasMethods:
+      inherited?.hasMethods === true ||
+      own.some(([name, { value }]) => name !== 'constructor' && typeof value === 'function'),
+  };
+  classes.set(prototype, members);
+  return members;
 }
 
 function formatKey(key: string | number): string {

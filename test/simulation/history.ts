@@ -60,6 +60,8 @@ export interface Call {
   readonly fromStep?: string | undefined;
   /** The clean-up steps of the task itself that its retry has reported. Undefined if the retry was asked to pass them. */
   readonly cleanUps?: readonly string[];
+  /** The waits whose signals its retry has reported as kept. */
+  readonly keptSignals?: readonly string[];
   /** Whether the handler of the task's parent made the call. */
   readonly isByParent?: boolean;
   /** Whether an earlier pass of that durable handler has completed the call. A replay does not send it again. */

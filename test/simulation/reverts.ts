@@ -118,6 +118,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['clean-up-unnamed'],
     plan: 'retry-names-clean-up.plan',
   },
+  'timeout-kept': {
+    bug: 'a retry after an undo replays the timeout of a signal wait',
+    patches: [{ find: 'hasUndo && isSignalTimeout(entry)', replace: 'false' }],
+    rules: ['timeout-kept'],
+    plan: 'retry-of-waits.plan',
+  },
+  'signal-unnamed': {
+    bug: 'a retry silently keeps a signal that followed an undone step',
+    patches: [{ find: 'order <= since || undone.has(name)', replace: 'true' }],
+    rules: ['signal-unnamed'],
+    plan: 'retry-of-waits.plan',
+  },
   'clean-up-only-once': {
     bug: 'a manual retry skips the clean-up that an earlier run has recorded',
     patches: [{ find: 'if (!this.#named.has(order) || !this.#isReacting)', replace: 'if (true)' }],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, type JournalEntry, RetryAfter } from '@reeve/sdk';
-import { describeKeptSteps, isStepEntry, toResumedJournal } from '@reeve/tasks/journal';
+import { isStepEntry, listKeptOutcomes, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -155,9 +155,71 @@ describe('the retry of an undone step', () => {
       await step('charge', act('charge'), undo('refund'));
       throw new Error('no');
     };
+    const ended = listAllEntries((await run(flow)).steps);
+    expect(listKeptOutcomes(ended)).toEqual([{ kind: 'step', name: 'print', after: 'reserve' }]);
+    const { log } = await run(flow, { steps: toResumedJournal(ended) });
+    expect(JSON.stringify(log)).toMatch(/reserve.* was undone.*step .*print.*--fresh/);
+  });
+
+  test('names a kept signal, also when the step is undone for the second time', async () => {
+    const { act, undo } = createLog();
+    const flow: Flow = async ({ step, waitForSignal }) => {
+      await waitForSignal('start');
+      await step('offer', act('offer'), undo('retract'));
+      await waitForSignal('review');
+      throw new Error('no');
+    };
+    const first = listAllEntries((await run(flow, { signals: [{ name: 'start' }, { name: 'review' }] })).steps);
+    const second = listAllEntries((await run(flow, { steps: toResumedJournal(first) })).steps);
+    for (const entries of [first, second])
+      expect(listKeptOutcomes(entries)).toEqual([{ kind: 'signal', name: 'review', after: 'offer' }]);
+  });
+
+  const fail = () => Promise.reject(new Error('no'));
+  test.each<[string, Flow, boolean, string]>([
+    ['waits again if the handler threw', fail, true, 'approved'],
+    ['waits again if the next step failed', ({ step }) => step('book', fail), true, 'approved'],
+    [
+      'waits again if the next step was undone',
+      ({ step }) => step('x', () => {}, { undo() {} }).then(fail),
+      true,
+      'approved',
+    ],
+    [
+      'waits again if the handler still throws after a step',
+      ({ step }) => step('tell', () => {}).then(fail),
+      true,
+      'approved',
+    ],
+    [
+      'keeps it after a step that stands',
+      ({ step }) => step('x', () => {}).then(() => step('y', fail)),
+      true,
+      'failed',
+    ],
+    ['keeps it after a signal', (c) => c.waitForSignal('late').then(() => c.step('y', fail)), true, 'failed'],
+    ['keeps it if nothing was undone', fail, false, 'failed'],
+  ])('after a signal timeout, %s', async (_, onTimeout, hasUndo, expected) => {
+    const flow: Flow = async (context) => {
+      await context.step('hold', () => {}, hasUndo ? { undo() {} } : {});
+      return (await context.waitForSignal('review', { timeout: '1h' })) ? 'approved' : onTimeout(context);
+    };
+    const steps = toResumedJournal(listAllEntries((await run(flow, { signals: [{ name: 'late' }] })).steps));
+    const { result, outcome } = await run(flow, { steps, signals: [{ name: 'review' }] });
+    expect(result ?? outcome).toBe(expected);
+  });
+
+  test('gives each reopened wait its whole timeout, from when the handler reaches it', async () => {
+    const flow: Flow = async ({ step, waitForSignal }) => {
+      await step('hold', () => {}, { undo() {} });
+      for (const name of ['first', 'second']) await waitForSignal(name, { timeout: '1h' });
+      await step('tell', () => {});
+      throw new Error('no');
+    };
     const steps = toResumedJournal(listAllEntries((await run(flow)).steps));
-    expect(describeKeptSteps(steps)).toMatch(/"reserve" was undone.*later steps: "print"\. .*--fresh/);
-    expect(JSON.stringify((await run(flow, { steps })).log)).toContain('was undone');
+    const [first, second] = listAllEntries((await run(flow, { steps })).steps).filter(({ kind }) => kind === 'signal');
+    expect(first?.order).not.toBe(steps.find(({ name }) => name === 'first')?.order);
+    expect(second?.wakeAt).toBeGreaterThanOrEqual(Number(first?.wakeAt) + 3_600_000);
   });
 
   test('keeps the timers that ended before the step, or began after it', () => {

@@ -30,6 +30,14 @@ const book = durableHandler({
   },
 });
 
+const quote = durableHandler({
+  async run(_: null, { step, waitForSignal }) {
+    const seat = await step('offer', () => ++seats, { undo: () => {} });
+    await waitForSignal('review');
+    return step('book', () => (seat === 1 ? Promise.reject(new Error('no')) : seat), { retries: 0 });
+  },
+});
+
 function ticket(text: string): string {
   ran.push(`print ${text}`);
   if (broken === 'ticket') throw new Error('The printer is down');
@@ -37,7 +45,7 @@ function ticket(text: string): string {
 }
 
 beforeAll(async () => {
-  const cluster = await startReeve({ handlers: { book, ticket } });
+  const cluster = await startReeve({ handlers: { book, quote, ticket } });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
 }, 60_000);
@@ -74,10 +82,26 @@ test.each<[string, Plan, typeof broken]>([
   ['a succeeded child whose payload is the same', 'constant', 'end'],
 ])('a retry resumes with %s', async (_, plan, fault) => {
   const task = await failOnce(plan, fault);
-  const { warning = '' } = await task.retry();
-  expect(warning.includes('later steps: "label"')).toBe(plan === 'constant');
+  const { kept = [] } = await task.retry();
+  expect(kept.map(({ kind, name }) => `${kind} ${name}`)).toEqual(
+    plan === 'first' ? [] : ['step label', 'child ticket'],
+  );
   expect(await task.result()).toEqual(['seat 2', 'any']);
   ran.length = 0;
+});
+
+test('a bulk retry leaves out a task that would keep a signal after an undone step, and a retry by id names it', async () => {
+  const task = await reeve.submit('quote', null);
+  await task.sendSignal('review');
+  await task.finished();
+  const filter = { handler: 'quote' };
+  expect(await reeve.tasks.retry(filter)).toMatchObject({ done: 0, leftOut: { cleanedUp: 1 } });
+  expect(await reeve.tasks.retry(filter, { includeCleanedUp: true, dryRun: true })).toMatchObject({ tasks: 1 });
+  expect(await task.retry()).toMatchObject({
+    kept: [{ taskId: task.taskId, kind: 'signal', name: 'review', after: 'offer' }],
+    warning: expect.stringMatching(/"offer" was undone.*signal "review".*--fresh/),
+  });
+  expect(await task.result()).toBe(2);
 });
 
 test('a retry fails if a succeeded child was given the undone result', async () => {

@@ -82,8 +82,12 @@ function findNestedReceiver({ changes }: Commit, outer: string, tasks: ReadonlyM
   return undefined;
 }
 
-/** A manual retry runs an undone step or a clean-up again. The checkers of generated tasks decide whether it may. */
-function isRenewed({ generation = 0, startedAt }: JournalEntry, entry: JournalEntry | undefined): boolean {
+/** A manual retry runs an undone step, a clean-up or a wait that has timed out again. The checkers of generated tasks decide whether it may. */
+function isRenewed(
+  { kind, signal, generation = 0, startedAt }: JournalEntry,
+  entry: JournalEntry | undefined,
+): boolean {
+  if (kind === 'signal') return signal === undefined && entry?.state === 'pending';
   if (entry?.generation === undefined) return false;
   return entry.generation > generation || (entry.generation === generation && entry.startedAt > startedAt);
 }

@@ -29,8 +29,11 @@ const EXPECTED_ERRORS = new Set([
   'not_selected',
 ]);
 
-function toOwnCleanUps(task: TaskHandle, { cleanUps }: Pick<RetryResult, 'cleanUps'>): Pick<Call, 'cleanUps'> {
-  return { cleanUps: cleanUps.flatMap(({ taskId, step }) => (taskId === task.taskId ? step : [])) };
+function toOwnCleanUps(task: TaskHandle, { cleanUps, kept = [] }: RetryResult): Pick<Call, 'cleanUps' | 'keptSignals'> {
+  return {
+    cleanUps: cleanUps.flatMap(({ taskId, step }) => (taskId === task.taskId ? step : [])),
+    keptSignals: kept.flatMap(({ taskId, kind, name }) => (taskId === task.taskId && kind === 'signal' ? name : [])),
+  };
 }
 
 export interface ClientOptions {

@@ -1,9 +1,13 @@
 import type { TaskCleanUps } from '@reeve/console/answers';
 import { request } from './api.ts';
 
-export type CleanUps = TaskCleanUps['cleanUps'];
+export type CleanUps = TaskCleanUps;
 
-/** Reads the clean-up steps that the retry of a task would pass. @throws RequestError */
-export async function readCleanUps(taskId: string): Promise<CleanUps> {
-  return (await request<TaskCleanUps>(`/tasks/${taskId}/clean-ups`)).cleanUps;
+/** Reads the clean-up steps that the retry of a task would pass, and what it would keep after an undone step. @throws RequestError */
+export function readCleanUps(taskId: string): Promise<CleanUps> {
+  return request<TaskCleanUps>(`/tasks/${taskId}/clean-ups`);
+}
+
+export function needsConfirmation({ cleanUps, kept = [] }: CleanUps): boolean {
+  return cleanUps.length + kept.length > 0;
 }

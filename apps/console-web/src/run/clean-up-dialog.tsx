@@ -38,17 +38,42 @@ export function CleanUpDialog({ taskId, cleanUps, onSubmit, onClose }: Props) {
   );
 }
 
-export function CleanUpWarning({ taskId, cleanUps }: WarningProps) {
+export function CleanUpWarning({ taskId, cleanUps: { cleanUps, kept = [] } }: WarningProps) {
   return (
     <>
-      <p>These clean-up steps have run, and may have reversed steps that succeeded:</p>
+      <NamedList
+        taskId={taskId}
+        intro="These clean-up steps have run, and may have reversed steps that succeeded:"
+        items={cleanUps.map((one) => ({ taskId: one.taskId, name: one.step }))}
+      />
+      <NamedList
+        taskId={taskId}
+        intro="Resuming keeps these results, although they may have used or approved a step that was undone:"
+        items={kept.map((one) => ({ ...one, note: `(${one.kind}, after ${one.after})` }))}
+      />
+    </>
+  );
+}
+
+interface ListProps {
+  readonly taskId: string;
+  readonly intro: string;
+  readonly items: readonly { readonly taskId: string; readonly name: string; readonly note?: string }[];
+}
+
+function NamedList({ taskId, intro, items }: ListProps) {
+  if (items.length === 0) return null;
+  return (
+    <>
+      <p>{intro}</p>
       <ul class="plain-list">
-        {cleanUps.slice(0, NAMED_MAX).map((one) => (
-          <li key={`${one.taskId} ${one.step}`}>
-            <strong>{one.step}</strong> {one.taskId !== taskId && <a href={`/tasks/${one.taskId}`}>in a child task</a>}
+        {items.slice(0, NAMED_MAX).map((one) => (
+          <li key={`${one.taskId} ${one.name} ${one.note}`}>
+            <strong>{one.name}</strong> {one.note}{' '}
+            {one.taskId !== taskId && <a href={`/tasks/${one.taskId}`}>in a child task</a>}
           </li>
         ))}
-        {cleanUps.length > NAMED_MAX && <li>and more</li>}
+        {items.length > NAMED_MAX && <li>and more</li>}
       </ul>
     </>
   );

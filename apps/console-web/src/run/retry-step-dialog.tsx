@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { shellWord } from '../components/dialogs/shell-word.ts';
 import { post } from '../data/api.ts';
-import { type CleanUps, readCleanUps } from '../data/clean-ups.ts';
+import { type CleanUps, needsConfirmation, readCleanUps } from '../data/clean-ups.ts';
 import { CleanUpWarning } from './clean-up-dialog.tsx';
 
 interface Props {
@@ -19,6 +19,7 @@ export function RetryStepDialog({ workflow: { task, steps }, from, onRetried, on
   const [cleanUps, setCleanUps] = useState<CleanUps | Error>();
   const [fresh, setFresh] = useState(false);
   useEffect(() => void readCleanUps(task.taskId).then(setCleanUps, setCleanUps), [task.taskId]);
+  const found = cleanUps instanceof Error ? undefined : cleanUps;
   const retry = async () => {
     await post(`/workflows/${task.taskId}/retry`, fresh ? { fresh } : { from });
     onClose();
@@ -29,15 +30,15 @@ export function RetryStepDialog({ workflow: { task, steps }, from, onRetried, on
       title={`Retry from step ${from}?`}
       verb="Retry"
       command={`reeve workflows retry ${task.taskId} ${fresh ? '--fresh' : `--from ${shellWord(from)}`}`}
-      isReady={Array.isArray(cleanUps)}
+      isReady={found !== undefined}
       onSubmit={retry}
       onClose={onClose}
     >
       <p>{describeRetry(from, steps)}</p>
       {cleanUps instanceof Error && <p class="error-text">{cleanUps.message}</p>}
-      {Array.isArray(cleanUps) && cleanUps.length > 0 && (
+      {found !== undefined && needsConfirmation(found) && (
         <>
-          <CleanUpWarning taskId={task.taskId} cleanUps={cleanUps} />
+          <CleanUpWarning taskId={task.taskId} cleanUps={found} />
           <label class="choice">
             <input type="checkbox" checked={fresh} onChange={() => setFresh(!fresh)} />
             Retry from start instead: every step runs again.

@@ -5,7 +5,7 @@ import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { isWorkflow } from '../components/text/task-name.ts';
 import { navigate } from '../data/address.ts';
 import { post, type RequestError } from '../data/api.ts';
-import { type CleanUps, readCleanUps } from '../data/clean-ups.ts';
+import { type CleanUps, needsConfirmation, readCleanUps } from '../data/clean-ups.ts';
 import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
 import { CleanUpDialog } from './clean-up-dialog.tsx';
@@ -46,8 +46,8 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
     onDone(message);
   };
   const changeOrAsk = async (what: keyof typeof CONFIRMATIONS) => {
-    const cleanUps = what === 'retry' ? await readCleanUps(taskId) : [];
-    return cleanUps.length > 0 ? setDialog(cleanUps) : change(what);
+    const cleanUps = what === 'retry' ? await readCleanUps(taskId) : undefined;
+    return cleanUps !== undefined && needsConfirmation(cleanUps) ? setDialog(cleanUps) : change(what);
   };
   const immediately = (what: keyof typeof CONFIRMATIONS) => ({
     onClick: () => void changeOrAsk(what).catch(fail),

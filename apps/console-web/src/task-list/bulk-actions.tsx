@@ -4,7 +4,7 @@ import { type PendingChange, pendingChange } from '../components/dialogs/change-
 import { countText } from '../components/text/format.ts';
 import type { Filter } from '../data/address.ts';
 import { post } from '../data/api.ts';
-import { readCleanUps } from '../data/clean-ups.ts';
+import { type CleanUps, readCleanUps } from '../data/clean-ups.ts';
 
 const FINISHED = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'];
 
@@ -24,14 +24,21 @@ interface Props {
   readonly onDone: () => void;
 }
 
+/** Says why a retry of several tasks leaves this one out. */
+function describeRisk({ cleanUps: [cleanUp], kept = [] }: CleanUps): string | undefined {
+  if (cleanUp !== undefined) return `The clean-up step "${cleanUp.step}" has run.`;
+  const signal = kept.find(({ kind }) => kind === 'signal');
+  return signal && `The signal "${signal.name}" may have approved the undone step "${signal.after}".`;
+}
+
 /** Actions on the selected tasks, or on all tasks that match a filter. The unfiltered list offers none. */
 export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
   const [notice, setNotice] = useState('');
   const each = async (what: 'retry' | 'cancel') => {
     const change = async (taskId: string) => {
-      const [cleanUp] = what === 'retry' ? await readCleanUps(taskId) : [];
-      if (cleanUp === undefined) return post(`/tasks/${taskId}/${what}`);
-      return Promise.reject({ message: `The clean-up step "${cleanUp.step}" has run. Open the task to retry it.` });
+      const risk = what === 'retry' ? describeRisk(await readCleanUps(taskId)) : undefined;
+      if (risk === undefined) return post(`/tasks/${taskId}/${what}`);
+      return Promise.reject({ message: `${risk} Open the task to retry it.` });
     };
     const results = await Promise.allSettled([...selected].map(change));
     const skipped = results.filter(({ status }) => status === 'rejected').length;

@@ -68,6 +68,7 @@ export type { TaskFate } from './results/task-fates.ts';
 export type {
   CancelOptions,
   CleanUpStep,
+  KeptResult,
   DurableTaskHandle,
   PendingSignal,
   RetryOptions,

@@ -11,12 +11,16 @@ const listUndos = (passes: readonly Pass[]) => listExecutions(passes).filter(({ 
 const listCalls = (passes: readonly Pass[]) => passes.flatMap(({ calls }) => calls);
 const isWork = ({ kind }: ContextCall) => kind === 'step' || kind === 'result';
 const hasSucceeded = ({ kind, end, error }: ContextCall) => kind === 'step' && end !== undefined && !error;
+export const isTimeout = ({ kind, end, error, value }: ContextCall): boolean =>
+  kind === 'signal' && end !== undefined && !error && value === undefined;
+export const hasBegunUndo = ({ undoFrom }: Subject): boolean => undoFrom < NEVER;
 
 export function* checkCompensation(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind !== 'durable') return;
   yield* checkUndos(subject, evidence);
   yield* checkUndoOrder(subject);
   yield* checkRetriedSteps(subject, evidence);
+  yield* checkRetriedWaits(subject, evidence);
   yield* checkRetryAnswers(subject, evidence);
   yield* checkCleanUpKeys(subject, evidence);
   yield* checkAutomaticRetries(subject, evidence);
@@ -248,7 +252,50 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
   }
 }
 
-/** A retry by id names the clean-up with which the run has ended, and a bulk retry leaves the task out unless it is asked not to. */
+/** After an undo, a wait that has timed out begins again, unless the handler has built on that timeout. */
+function* checkRetriedWaits(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const last = listEarlierRuns(subject, evidence).at(-1);
+  const final = last?.passes.at(-1);
+  if (last === undefined || final?.error === undefined || !hasBegunUndo(last)) return;
+  if (!evidence.calm.covers({ from: last.from, to: subject.to }) || findForcedMs(last, evidence) < NEVER) return;
+  const mayStand = ({ kind, error, value, instruction }: ContextCall) =>
+    !error && (kind === 'step' ? !instruction.args.undo : kind === 'signal' && value !== undefined);
+  const fatal = final.calls.find(({ error }) => isDeepStrictEqual(error, final.error));
+  for (const { name, end } of final.calls.filter(isTimeout)) {
+    const hasContinuedIn = (pass: Pass) => {
+      const since = positionOf(pass.calls.find((call) => call.name === name)?.end);
+      const later = [...pass.calls.filter(mayStand), ...evidence.submissions.filter((one) => one.pass === pass)];
+      return later.some(({ start }) => start.position > since);
+    };
+    const isRepeated = (findLastWrite(subject, name)?.commit.atMs ?? 0) >= subject.from;
+    const isReplayed = !isRepeated && listCalls(subject.passes).some((call) => call.name === name && isTimeout(call));
+    if (isReplayed && !last.passes.some(hasContinuedIn))
+      yield ['timeout-kept', `wait ${name} got the timeout of the run that was undone`];
+    const isBuiltOn = final.calls.some(
+      (call) =>
+        hasSucceeded(call) &&
+        mayStand(call) &&
+        positionOf(end) < call.start.position &&
+        call.start.position < positionOf(fatal?.start),
+    );
+    if (isRepeated && isBuiltOn && final.error.code === 'step_failed' && last.run.status?.outcome === 'failed')
+      yield ['both-branches', `wait ${name} began again, although the handler had gone on from its timeout`];
+  }
+}
+
+/** The waits that the handler began after a step which the run has undone, and whose signal may have approved that step. */
+function listSignalsAfterUndone(run: Subject, { calls }: Pass): readonly string[] {
+  const findResult = (name: string) =>
+    positionOf(run.journal.find(({ entry }) => entry.name === name && entry.state === 'succeeded')?.commit);
+  const undone = calls.filter((call) => hasSucceeded(call) && isUndoneIn(run, call.name));
+  const follows = ({ name, start }: ContextCall) =>
+    undone.some((step) => positionOf(step.end) < start.position && findResult(step.name) < findResult(name));
+  return calls
+    .filter((call) => call.kind === 'signal' && call.value !== undefined && follows(call))
+    .map(({ name }) => name);
+}
+
+/** A retry by id names the clean-up with which the run has ended and the signals after an undone step. A bulk retry leaves such a task out. */
 function* checkRetryAnswers(subject: Subject, evidence: Evidence): Generator<Finding> {
   const { task, run, passes } = subject;
   const final = passes.at(-1);
@@ -273,6 +320,10 @@ function* checkRetryAnswers(subject: Subject, evidence: Evidence): Generator<Fin
   );
   if (cleanUp !== undefined && !retry.cleanUps.includes(cleanUp.name))
     yield ['clean-up-unnamed', `a retry passed the clean-up step ${cleanUp.name} silently`];
+  for (const name of listSignalsAfterUndone(subject, final)) {
+    if (!retry.keptSignals?.includes(name))
+      yield ['signal-unnamed', `a retry kept the signal of wait ${name} silently`];
+  }
 }
 
 /** A repeated clean-up has a new idempotency key if other work has succeeded since it last ran, and the old one if none has run. */

@@ -49,9 +49,11 @@ export function findEndMs({ end, abort }: Execution): number {
   return Math.min(timeOf(end), timeOf(abort) + GRACE_MS);
 }
 
+const isReopenedWait = ({ entry }: JournalWrite) => entry.kind === 'signal' && entry.signals === undefined;
+
 /** A retry runs failed steps and refused submits again, and so may take another branch. Each pass then waits once for the calls of the old one. */
 export function findReplayPauseMs(
-  { identity, from, passes: own }: Subject,
+  { identity, from, journal, passes: own }: Subject,
   { subjects, submissions }: Evidence,
 ): number {
   const earlier = subjects.filter((other) => other.identity === identity && other.from < from);
@@ -80,7 +82,9 @@ export function findReplayPauseMs(
   const leavesCleanUp = own.some(({ calls }, at) =>
     calls.some((call) => call.kind !== 'decision' && isLeftBehind(call, at)),
   );
-  return leavesCleanUp || earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
+  // So does a retry that reopens a timeout which it had kept.
+  const reopensWait = journal.some((write) => write.commit.atMs >= from && isReopenedWait(write));
+  return leavesCleanUp || reopensWait || earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
 }
 
 /** A joined task that was cancelled with its parent may have an ancestor in common with the joiner, which waits to learn that. */
@@ -223,7 +227,9 @@ export function findClosedMs({ kind, races = [] }: ContextCall): number {
 /** When the wait began at the latest: when it was first recorded. */
 export function findBeginMs({ name, start }: ContextCall, { subject, pass }: Caller): number {
   const { to } = findPeriod(pass, subject);
-  const writes = subject.journal.filter(({ entry, commit }) => entry.name === name && commit.atMs <= to);
+  const writes = subject.journal.filter(
+    (write) => write.entry.name === name && write.commit.atMs <= to && !isReopenedWait(write),
+  );
   const recorded = writes.find(({ commit }) => commit.atMs >= subject.from) ?? writes.at(-1);
   return recorded?.commit.atMs ?? start.atMs;
 }

@@ -1,6 +1,6 @@
 /* Guarantees 1 and 2: recorded work is not repeated, and a replay sees what the earlier passes saw. */
 import type { ContextCall, Pass, SeenError } from '../../swarm/observations.ts';
-import { findRenewedMs } from './compensation.ts';
+import { findRenewedMs, hasBegunUndo, isTimeout } from './compensation.ts';
 import { type Evidence, type Finding, findPeriod, listPassesOfWork, type Subject } from './subject.ts';
 import { positionOf, timeOf } from './timing.ts';
 
@@ -19,7 +19,7 @@ export function* checkReplay(subject: Subject, evidence: Evidence): Generator<Fi
   yield* checkEffects(subject, [...earlier, subject], evidence);
   const passes = subject.passes.toSorted((a, b) => a.fence - b.fence);
   for (const [i, pass] of passes.entries()) {
-    for (const previous of passes.slice(0, i)) yield* comparePasses(subject, previous, pass);
+    for (const previous of passes.slice(0, i)) yield* comparePasses(subject, [previous, pass], earlier);
     yield* checkSuccessesKept(pass, earlier, (name) => findRenewedMs(name, subject, evidence));
   }
 }
@@ -71,7 +71,11 @@ function listSettled({ calls }: Pass, untilMs: number): ContextCall[] {
 }
 
 /** What the later pass sees begins with what the earlier pass saw, unless it ends sooner. */
-function* comparePasses(subject: Subject, earlier: Pass, later: Pass): Generator<Finding> {
+function* comparePasses(
+  subject: Subject,
+  [earlier, later]: readonly [Pass, Pass],
+  runs: readonly Subject[],
+): Generator<Finding> {
   const [before, after] = [earlier, later].map((pass) => listSettled(pass, findPeriod(pass, subject).to)) as [
     ContextCall[],
     ContextCall[],
@@ -80,6 +84,13 @@ function* comparePasses(subject: Subject, earlier: Pass, later: Pass): Generator
   const final = before.at(-1);
   if (final?.kind === 'result' && final.error?.code === 'task_deadlock' && earlier.error?.code === 'task_deadlock')
     before.pop();
+  // A timeout that a retry has kept after an undo begins again if the handler still throws an error of its own.
+  const isInherited = ({ name, end }: ContextCall) =>
+    !subject.journal.some(
+      ({ entry, commit }) => entry.name === name && commit.atMs >= subject.from && commit.position < positionOf(end),
+    );
+  const doubted = before.findIndex((call) => isTimeout(call) && isInherited(call));
+  if (doubted !== -1 && earlier.error?.code === 'own' && runs.some(hasBegunUndo)) before.length = doubted;
   for (const kind of ['decision', 'call']) {
     const select = (calls: ContextCall[]) =>
       calls.filter((call) => (call.kind === 'decision') === (kind === 'decision'));
@@ -99,15 +110,17 @@ function* comparePasses(subject: Subject, earlier: Pass, later: Pass): Generator
   }
 }
 
-/** A retry keeps what has succeeded, unless it was undone or was a clean-up. */
+/** A retry keeps what has succeeded, unless it was undone or was a clean-up. After an undo, a timeout is no success. */
 function* checkSuccessesKept(
   { calls }: Pass,
   earlier: readonly Subject[],
   findRenewed: (name: string) => number,
 ): Generator<Finding> {
+  const undoneMs = earlier.findLast(hasBegunUndo)?.to ?? Number.NEGATIVE_INFINITY;
   const successes = earlier
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.calls))
-    .filter(({ kind, end, error }) => kind !== 'decision' && end !== undefined && error === undefined);
+    .filter(({ kind, end, error }) => kind !== 'decision' && end !== undefined && error === undefined)
+    .filter((call) => !isTimeout(call) || timeOf(call.end) > undoneMs);
   for (const call of calls) {
     const first = successes.find(
       ({ name, kind, end }) => name === call.name && kind === call.kind && timeOf(end) > findRenewed(name),

@@ -211,7 +211,7 @@ function addRetry(tasks: Command, act: Act): void {
     .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work')
     .option(
       '--include-cleaned-up',
-      'Also resume tasks whose clean-up steps have run and may have reversed earlier steps',
+      'Also resume tasks whose clean-up may have reversed kept steps, or that keep a signal after an undone step',
     );
   withSettings(withBulkOptions(command))
     .addHelpText(

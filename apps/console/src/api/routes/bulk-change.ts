@@ -42,7 +42,10 @@ const order = z
       description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
     }),
     once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
-    includeCleanedUp: z.boolean().optional().describe('Also resume the tasks whose clean-up steps have run.'),
+    includeCleanedUp: z
+      .boolean()
+      .optional()
+      .describe('Also resume the tasks whose clean-up steps have run, or that keep a signal after an undone step.'),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({
       description:

@@ -37,7 +37,8 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, signal } = context;
       const { taskId } = await readRequestedTask(context);
-      return { cleanUps: [...(await new RetryInspector(getSession(state.reeve)).findCleanUps(taskId, { signal }))] };
+      const { cleanUps, kept } = await new RetryInspector(getSession(state.reeve)).findRisks(taskId, { signal });
+      return { cleanUps: [...cleanUps], ...(kept.length > 0 && { kept: [...kept] }) };
     },
   }),
   route({

@@ -278,8 +278,8 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
       return runOnce(context, async (newTaskId) => {
         const { by, fresh = false } = context.body;
         const options = { signal: context.signal, fresh, by: formatAuthor(context.caller, by) };
-        const { taskId, cleanUps, warning } = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
-        const passed = warning !== undefined && { cleanUps: [...cleanUps], warning };
+        const { taskId, cleanUps, kept, warning } = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
+        const passed = warning !== undefined && { cleanUps: [...cleanUps], ...(kept && { kept: [...kept] }), warning };
         return {
           taskId: task.taskId,
           done: 'retried',

@@ -153,8 +153,12 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
           signal,
           by: formatAuthor(caller, body.by),
         };
-        const { cleanUps, warning } = await state.reeve.workflows.retry(taskId, options);
-        return { taskId, done: 'retried', ...(warning !== undefined && { cleanUps: [...cleanUps], warning }) };
+        const { cleanUps, kept, warning } = await state.reeve.workflows.retry(taskId, options);
+        return {
+          taskId,
+          done: 'retried',
+          ...(warning !== undefined && { cleanUps: [...cleanUps], ...(kept && { kept: [...kept] }), warning }),
+        };
       });
     },
   }),

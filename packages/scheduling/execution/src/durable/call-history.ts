@@ -24,6 +24,8 @@ export interface PastCall {
   readonly step: string | undefined;
   /** The key, if the call is a submit. */
   readonly child: string | undefined;
+  /** The name, if the call is a signal wait. */
+  readonly wait: string | undefined;
   /** The function of a step, or the handler of a child. */
   readonly work: unknown;
   readonly startedAt: number;
@@ -54,7 +56,7 @@ export interface StepRoles {
   /** The keys of the children that were submitted as a clean-up. */
   readonly cleanUpChildren: readonly string[];
   readonly guardedChild: GuardedChild | undefined;
-  /** The failed steps that the handler has caught, and then had further effects. */
+  /** The failed steps and signal timeouts after which the handler has had further effects. */
   readonly caught: readonly string[];
   /** Those of them that may have caused `ownError`. A failure whose fallback has succeeded is not in doubt. */
   readonly doubtful: readonly string[];
@@ -70,6 +72,8 @@ interface Ending {
   readonly mayBeRetried: boolean;
   /** Whether the step has an effect that outlasts the task's failure. */
   readonly hasEffect: (step: string) => boolean;
+  /** The outcome of a signal wait, if it has one that a retry decides about. */
+  readonly findWaitOutcome: (wait: string) => 'signal' | 'timeout' | undefined;
 }
 
 /** Follows the calls of one pass, to tell afterwards which steps were a clean-up. */
@@ -77,6 +81,7 @@ export class CallHistory {
   /** The steps, the submits and the failed calls. */
   readonly #calls = new Set<PastCall>();
   readonly #failures: PastCall[] = [];
+  readonly #waits: PastCall[] = [];
   /** With the time at which the handler received each. */
   readonly #childFailures = new Map<ChildFailure, number>();
   readonly #places = new Map<PastCall, CallPlace>();
@@ -89,6 +94,11 @@ export class CallHistory {
   /** The steps that the handler has called. */
   get steps(): readonly string[] {
     return [...this.#calls].flatMap(({ step }) => step ?? []);
+  }
+
+  /** The signal waits that the handler has called. */
+  get waits(): readonly string[] {
+    return this.#waits.flatMap(({ wait }) => wait ?? []);
   }
 
   /** The keys of the children that the handler has submitted, in order. */
@@ -142,18 +152,27 @@ export class CallHistory {
     return [...this.#calls].filter((call) => call.step !== undefined && call.startedAt < startedAt);
   }
 
+  /** The keys of the children that the handler has submitted after it had received the outcome of one of these steps. */
+  listChildrenAfter(steps: ReadonlySet<string>): readonly string[] {
+    const calls = [...this.#calls];
+    const ends = calls.flatMap(({ step, endedAt }) => (step !== undefined && steps.has(step) ? (endedAt ?? []) : []));
+    const since = Math.min(...ends);
+    return calls.flatMap(({ child, startedAt, errors }) => (startedAt > since && !errors ? (child ?? []) : []));
+  }
+
   hasEnded(step: string): boolean {
     return [...this.#calls].some((call) => call.step === step && call.endedAt !== undefined);
   }
 
   /** A member of the context has to call it directly, because `findPlace` skips a fixed number of frames. */
-  begin({ step, child, work }: Partial<Pick<PastCall, 'step' | 'child' | 'work'>> = {}): PastCall {
+  begin({ step, child, wait, work }: Partial<Pick<PastCall, 'step' | 'child' | 'wait' | 'work'>> = {}): PastCall {
     this.#time += 1;
     if (child !== undefined) this.#children.push(child);
     const isTraced = step !== undefined || (child !== undefined && this.#children.length <= TRACED_SUBMITS_MAX);
     const trace = isTraced ? captureTrace() : undefined;
-    const call = { step, child, work, startedAt: this.#time, lastFailure: this.#failures.at(-1), trace };
+    const call = { step, child, wait, work, startedAt: this.#time, lastFailure: this.#failures.at(-1), trace };
     if (isWork(call)) this.#calls.add(call);
+    if (wait !== undefined) this.#waits.push(call);
     return call;
   }
 
@@ -171,7 +190,7 @@ export class CallHistory {
     this.#childFailures.set(failure, this.#time);
   }
 
-  findRoles({ thrown, mayBeRetried, hasEffect }: Ending): StepRoles {
+  findRoles({ thrown, mayBeRetried, hasEffect, findWaitOutcome }: Ending): StepRoles {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
     const isCauseUnknown = thrown !== undefined && fatal.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
     const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
@@ -188,11 +207,17 @@ export class CallHistory {
     const effects = [...this.#calls].filter(({ step, child, errors }) =>
       step === undefined ? child !== undefined && !errors : hasEffect(step),
     );
-    const lastEffectAt = effects.reduce(
-      (last, { startedAt }) => (startedAt < fatalAt ? Math.max(last, startedAt) : last),
-      0,
-    );
-    const caught = this.#failures.filter(({ endedAt = 0 }) => endedAt < lastEffectAt);
+    const findLastStart = (calls: readonly PastCall[]) =>
+      calls.reduce((last, { startedAt }) => (startedAt < fatalAt ? Math.max(last, startedAt) : last), 0);
+    const lastEffectAt = findLastStart(effects);
+    const listWaits = (outcome: 'signal' | 'timeout') =>
+      this.#waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
+    // A loop that reminds after each timeout must not wait again for the signal that its last turn has received.
+    const continuedAt = Math.max(lastEffectAt, findLastStart(listWaits('signal')));
+    const caught = [
+      ...this.#failures.filter(({ step, endedAt = 0 }) => step !== undefined && endedAt < lastEffectAt),
+      ...listWaits('timeout').filter(({ endedAt = continuedAt }) => endedAt < continuedAt),
+    ];
     const fallbacks = isCauseUnknown
       ? effects.filter((call) => call.lastFailure && this.findPlace(call) === 'catch')
       : [];
@@ -284,7 +309,7 @@ function toQueuedSite({ trace, work }: PastCall): string | undefined {
 }
 
 function toNames(calls: readonly PastCall[]): readonly string[] {
-  return calls.flatMap(({ step }) => step ?? []);
+  return calls.flatMap(({ step, wait }) => step ?? wait ?? []);
 }
 
 /** The error, its causes, and the members of an `AggregateError`. */

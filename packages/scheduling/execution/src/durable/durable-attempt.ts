@@ -1,7 +1,13 @@
 import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
 import type { ChildActivity } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
-import { describeKeptSteps, type FinalFailure, findFinalFailure, OPEN_BLOCK_ENTRY } from '@reeve/tasks/journal';
+import {
+  describeKeptOutcomes,
+  type FinalFailure,
+  findEarlierRuns,
+  findFinalFailure,
+  OPEN_BLOCK_ENTRY,
+} from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
@@ -172,8 +178,8 @@ export class DurableAttempt {
     const finalFailure = findFinalFailure(this.#loaded.entries);
     if (finalFailure !== undefined) return this.#undo(handler, finalFailure);
     const { attempt, retriesLeft = 0 } = this.#attempt.message;
-    const kept = attempt === 1 ? describeKeptSteps(this.#loaded.entries) : undefined;
-    if (kept !== undefined) this.#attempt.logger.warn(kept);
+    const kept = attempt === 1 ? findEarlierRuns(this.#loaded.entries)?.kept : undefined;
+    if (kept !== undefined) this.#attempt.logger.warn(describeKeptOutcomes(this.#attempt.taskId, kept));
     const mayLackRecord = this.#isFromOldWorker && retriesLeft < this.#loaded.retry.attemptsMax - 1;
     const createGate = (pass: Replay) => RetryGuard.create(pass, { mayLackRecord });
     const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate });
@@ -369,9 +375,12 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
     },
     waitForSignal: (name, options: SignalWaitOptions = {}) => {
       const interest = new Interest();
-      return Object.assign(replay.expose(waitForSignal(name, options, interest), history.begin(), WaitPromise), {
-        interest,
-      });
+      return Object.assign(
+        replay.expose(waitForSignal(name, options, interest), history.begin({ wait: name }), WaitPromise),
+        {
+          interest,
+        },
+      );
     },
   };
   return members as DurableMembers;

@@ -26,6 +26,18 @@ export function isInterrupted({ state, error }: JournalEntry): boolean {
   return state === 'failed' && error?.code === ABORTED.code;
 }
 
+/** A signal wait that is to begin again. It accepts no signals, and its times only keep its duration. */
+export function toReopenedWait({ name, kind, startedAt, wakeAt = startedAt }: JournalEntry): JournalEntry {
+  return { name, kind, state: 'pending', closed: true, startedAt, wakeAt };
+}
+
+/** The timeout of a reopened wait starts when the handler reaches it, which may be days later. */
+function beginIfReopened(entry: JournalEntry, now: number): JournalEntry {
+  const { closed, signals, startedAt, wakeAt = startedAt } = entry;
+  if (closed === undefined || signals !== undefined) return entry;
+  return { ...entry, startedAt: now, wakeAt: now + wakeAt - startedAt };
+}
+
 /** A sleep, or a wait for a signal. */
 export interface WaitRequest {
   readonly name: string;
@@ -80,7 +92,7 @@ export class DurableWaits {
     if (recorded !== undefined && recorded.state !== 'pending') return recorded;
     const startedAt = journal.now();
     const endAt = durationMs === undefined ? wakeAt : startedAt + durationMs;
-    const { closed: _, ...entry }: JournalEntry = recorded ?? {
+    const { closed: _, ...entry }: JournalEntry = (recorded && beginIfReopened(recorded, startedAt)) ?? {
       name,
       kind,
       state: 'pending',

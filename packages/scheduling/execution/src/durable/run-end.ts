@@ -7,11 +7,14 @@ import {
   guessCleanUp,
   INTERRUPTION_ENTRY,
   isHandlerStep,
+  isSignalTimeout,
+  KEPT_MAX,
   RUN_END_ENTRY,
   type RunEnd,
   toReopened,
 } from '@reeve/tasks/journal';
 import type { StepRoles } from './call-history.ts';
+import { toReopenedWait } from './durable-waits.ts';
 import type { Replay, ReplayEnd } from './replay.ts';
 
 /** Keeps the entry well below the size limit. */
@@ -30,11 +33,13 @@ export const EMPTY_RUN_END: RunEnd = {
   cleanUpChildren: [],
 };
 
+type Roles = StepRoles & Required<Pick<RunEnd, 'laterChildren'>>;
+
 export function findStepRoles(
   replay: Replay,
   end: ReplayEnd,
   { mayBeRetried }: { readonly mayBeRetried: boolean },
-): StepRoles {
+): Roles {
   const { entries, history } = replay;
   const interruptedAt = entries.find(INTERRUPTION_ENTRY)?.order;
   const isSuccess = end.kind === 'returned' && interruptedAt === undefined;
@@ -42,19 +47,34 @@ export function findStepRoles(
     const { state, undoable = false, order = 0 } = entries.find(name) ?? {};
     return state === 'succeeded' && (isSuccess || !undoable) && order < (interruptedAt ?? Number.POSITIVE_INFINITY);
   };
-  const roles = history.findRoles({ thrown: end.kind === 'threw' ? end : undefined, mayBeRetried, hasEffect });
-  return interruptedAt === undefined ? roles : { ...roles, suspected: [], doubtful: [], ownError: undefined };
+  // Only a retry after an undo decides about waits.
+  const willUndo = !isSuccess && listUndoable(replay).size > 0;
+  const findWaitOutcome = (name: string) => {
+    const entry = entries.find(name);
+    if (!willUndo || entry?.state !== 'succeeded') return undefined;
+    return isSignalTimeout(entry) ? 'timeout' : 'signal';
+  };
+  const thrown = end.kind === 'threw' ? end : undefined;
+  const roles = history.findRoles({ thrown, mayBeRetried, hasEffect, findWaitOutcome });
+  const later = willUndo ? history.listChildrenAfter(listUndoable(replay)) : [];
+  const laterChildren = later.filter((key) => !roles.cleanUpChildren.includes(key)).slice(0, KEPT_MAX);
+  const interrupted = interruptedAt !== undefined && { suspected: [], doubtful: [], ownError: undefined };
+  return { ...roles, ...interrupted, laterChildren };
+}
+
+function listUndoable({ entries }: Replay): ReadonlySet<string> {
+  return new Set(entries.all.flatMap(({ name, undoable }) => (undoable === true ? name : [])));
 }
 
 /** Writes nothing if a retry needs to know nothing. @param isRequired whether a missing record would be mistaken for one of version 1.2 */
 export async function recordRunEnd(
   replay: Replay,
-  { roles, isRequired }: { readonly roles: StepRoles; readonly isRequired: boolean },
+  { roles, isRequired }: { readonly roles: Roles; readonly isRequired: boolean },
 ): Promise<void> {
   const { entries, history, earlierRuns } = replay;
   const toOrders = (names: readonly string[]) => names.flatMap((name) => entries.find(name)?.order ?? []);
   const previous = findRunEnd(entries.all) ?? EMPTY_RUN_END;
-  const reached = new Set(toOrders(history.steps));
+  const reached = new Set(toOrders([...history.steps, ...history.waits]));
   // This attempt may have ended sooner than the one before.
   const merge = (kind: 'cleanUp' | 'suspected' | 'caught' | 'doubtful') => [
     ...previous[kind].filter((order) => previous.reached.includes(order) && !reached.has(order)),
@@ -76,8 +96,10 @@ export async function recordRunEnd(
   };
   const allReached = [...new Set([...previous.reached, ...reached])];
   const guardedChild = previous.guardedChild ?? roles.guardedChild;
+  const laterChildren = [...new Set([...(previous.laterChildren ?? []), ...roles.laterChildren])].slice(0, KEPT_MAX);
   const isNeeded =
     isRequired ||
+    laterChildren.length > 0 ||
     guardedChild !== undefined ||
     guessCleanUp(entries.all).length > 0 ||
     earlierRuns !== undefined ||
@@ -89,6 +111,7 @@ export async function recordRunEnd(
     submits: history.children.length - roles.cleanUpChildren.length,
     ...(roles.ownError && { thrownAt: roles.ownError.thrownAt }),
     ...(guardedChild && { guardedChild }),
+    ...(laterChildren.length > 0 && { laterChildren }),
   };
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
 }
@@ -100,20 +123,20 @@ export async function writeRunEnd({ entries, journal }: Replay, value: RunEnd): 
 
 /**
  * Call it when the handler has thrown an error of its own. If a manual retry has got no further than the last run, although
- * all its steps have succeeded, a caught failure must be the cause. Reopens those steps, and returns whether there were any.
+ * all its steps have succeeded, a caught failure must be the cause. Reopens those calls, and returns whether there were any.
  */
 export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, roles: StepRoles): Promise<boolean> {
   if (earlierRuns === undefined) return false;
-  const steps = entries.all.filter(isHandlerStep);
-  const ran = steps.filter(({ order = 0 }) => order > earlierRuns.lastOrder);
+  const calls = entries.all.filter((entry) => isHandlerStep(entry) || isSignalTimeout(entry));
+  const ran = calls.filter(({ order = 0 }) => order > earlierRuns.lastOrder);
   // Another pass would leave a new clean-up behind, of which no retry has warned.
   const cleanUp = new Set([...roles.cleanUp, ...roles.suspected]);
-  if (ran.some(({ name, state }) => state === 'failed' || cleanUp.has(name))) return false;
+  if (ran.some((entry) => entry.state === 'failed' || isSignalTimeout(entry) || cleanUp.has(entry.name))) return false;
   if (ran.length > 0 && roles.ownError?.thrownAt !== earlierRuns.thrownAt) return false;
-  const doubtful = steps.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order));
-  await Promise.all(
-    doubtful.map((entry) => entries.record({ ...toReopened(entry, entry.generation), ...pickUndoable(entry) })),
-  );
+  const doubtful = calls.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order));
+  const reopen = (entry: JournalEntry) =>
+    isSignalTimeout(entry) ? toReopenedWait(entry) : { ...toReopened(entry, entry.generation), ...pickUndoable(entry) };
+  await Promise.all(doubtful.map((entry) => entries.record(reopen(entry))));
   return doubtful.length > 0;
 }
 

@@ -186,7 +186,7 @@ export class RetryScope {
     return this.#isReplaced(taskId);
   }
 
-  /** Returns the tasks whose retry would pass a hand-written clean-up, their own or a descendant's. */
+  /** Returns the tasks whose retry would pass a hand-written clean-up or keep the approval of undone work, also a descendant's. */
   async #findCleanedUp(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlySet<TaskId>> {
     const { connection, layout } = this.#session;
     const found = new Set<TaskId>();
@@ -197,7 +197,8 @@ export class RetryScope {
       const hasJournal = await connection.run((client, request) => existAll(client, paths, request), { signal });
       const resumable = taskIds.filter((taskId, at) => hasJournal[at] || this.#workflows.has(taskId));
       await eachLimited(resumable, SEARCHES_IN_FLIGHT, async (taskId) => {
-        if ((await inspector.findCleanUps(taskId, { signal }).catch(ignoreChanged))?.length) found.add(taskId);
+        const risks = await inspector.findRisks(taskId, { signal }).catch(ignoreChanged);
+        if (risks?.cleanUps.length || risks?.kept.some(({ kind }) => kind === 'signal')) found.add(taskId);
       });
     }
     return found;

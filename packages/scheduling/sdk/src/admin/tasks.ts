@@ -53,7 +53,10 @@ export interface BulkRetryOptions extends BulkOptions {
   readonly fresh?: boolean | undefined;
   /** Also retries at-most-once tasks, which may already have done their work. */
   readonly includeOnce?: boolean | undefined;
-  /** Also resumes the tasks whose clean-up steps have run, although those may have reversed the steps that are kept. */
+  /**
+   * Also resumes the tasks whose clean-up steps have run, although those may have reversed the steps that are kept, and the
+   * tasks that keep a signal which may have approved an undone step.
+   */
   readonly includeCleanedUp?: boolean | undefined;
 }
 

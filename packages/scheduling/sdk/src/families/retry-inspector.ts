@@ -8,6 +8,7 @@ import {
   readFamilyOutlines,
   readFamilyTask,
   requireResumable,
+  SignalStore,
   TaskStoreError,
 } from '@reeve/task-store';
 import {
@@ -16,14 +17,15 @@ import {
   type HandlerCall,
   hasUndoSteps,
   isSettledChild,
+  type JournalEntry,
   listOwnTasks,
   type TaskId,
 } from '@reeve/tasks';
-import { findCleanUpSteps } from '@reeve/tasks/journal';
+import { findCleanUpSteps, findFirstUndone, type KeptOutcome, limitKept, listKeptOutcomes } from '@reeve/tasks/journal';
 import type { KeptSteps, Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
-import type { CleanUpStep } from '../results/task-handle.ts';
+import type { CleanUpStep, KeptResult } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
 
@@ -67,6 +69,8 @@ export interface Inspection {
   readonly cleanUps: readonly CleanUpStep[];
   /** One for each workflow in which it would keep steps behind one that runs again. */
   readonly warnings: readonly string[];
+  /** The successes that it would keep, although they followed an undone step. Signals come first. */
+  readonly kept: readonly KeptResult[];
   /** Why it would repeat or build on work that it must not. */
   readonly refusal: Error | undefined;
 }
@@ -78,6 +82,7 @@ interface Findings {
   })[];
   readonly cleanUps: readonly string[];
   readonly keptSteps?: KeptSteps | undefined;
+  readonly kept?: readonly KeptOutcome[];
   readonly refusal?: Error | undefined;
 }
 
@@ -113,14 +118,15 @@ export class RetryInspector {
     return this.#run((client, request) => new FamilyStore(this.toTarget(client)).read(parent, request), options);
   }
 
-  /** Returns none for a task that is not in the tree. @throws ReeveError `task_not_finished` */
-  async findCleanUps(taskId: TaskId, options: CallOptions): Promise<readonly CleanUpStep[]> {
+  /** Finds what an operator should know before a retry: nothing for a task that is not in the tree. @throws ReeveError `task_not_finished` */
+  async findRisks(taskId: TaskId, options: CallOptions): Promise<Pick<Inspection, 'cleanUps' | 'kept'>> {
     const root = await this.readRoot(taskId, options);
-    return root === undefined ? [] : (await this.inspect(root, {}, options)).cleanUps;
+    return root === undefined ? { cleanUps: [], kept: [] } : this.inspect(root, {}, options);
   }
 
   async inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
+    const kept: KeptResult[] = [];
     const tree = new FoundTree();
     const warnings: string[] = [];
     let refusal: Error | undefined;
@@ -137,6 +143,7 @@ export class RetryInspector {
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
         if (findings.keptSteps !== undefined && warnings.length < WARNINGS_MAX)
           warnings.push(describeKeptSteps(findings.keptSteps, parent === root ? undefined : parent.taskId));
+        kept.push(...(findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })));
         // Deleting and resubmitting ids can form a cycle.
         for (const child of findings.children.filter(
           ({ task }) => task.taskId !== root.taskId && !resumed.has(task.taskId),
@@ -157,6 +164,7 @@ export class RetryInspector {
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
       warnings,
+      kept: limitKept(kept),
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };
   }
@@ -200,8 +208,24 @@ export class RetryInspector {
     return {
       children: children.map((task) => ({ task, by: 'primary', isUnrecorded: found.has(task.taskId) })),
       cleanUps: findCleanUpSteps(entries),
+      kept: [...listKeptOutcomes(entries), ...(await this.#findKeptSignals(client, { parent, entries }, request))],
       refusal: early && undoneWorkError(parent.taskId, early),
     };
+  }
+
+  /** An approval that came too late for its wait is kept too, and the retry's wait would take it. An answer is discarded. */
+  async #findKeptSignals(
+    client: Coordination,
+    { parent, entries }: { readonly parent: FamilyTask; readonly entries: readonly JournalEntry[] },
+    request: RequestOptions,
+  ): Promise<readonly KeptOutcome[]> {
+    const after = findFirstUndone(entries)?.name;
+    if (after === undefined) return [];
+    const pending = await new SignalStore(client, this.#session.layout).readPending(parent.taskId, request);
+    const names = pending.flatMap(({ record }) =>
+      record?.submittedAt === parent.spec.submittedAt && record.wait === undefined ? record.name : [],
+    );
+    return [...new Set(names)].map((name) => ({ kind: 'signal', name, after }));
   }
 
   async #examineWorkflow(

@@ -13,7 +13,6 @@ import { findSuitedWorker } from '@reeve/task-store/families';
 import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
-import type { CleanUpStep } from '../results/task-handle.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
 import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } from './retry-inspector.ts';
@@ -35,13 +34,9 @@ export interface RetryRequest extends CallOptions {
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
 }
 
-interface RetryFindings {
-  /** The clean-up steps that the retry passes. */
-  readonly cleanUps: readonly CleanUpStep[];
-  readonly warnings: readonly string[];
-}
+type RetryFindings = Pick<Inspection, 'cleanUps' | 'kept' | 'warnings'>;
 
-const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], warnings: [], refusal: undefined };
+const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], kept: [], warnings: [], refusal: undefined };
 
 /**
  * Retries finished tasks. It checks what it can in advance, and then changes only the task itself, in one conditional write.
@@ -63,7 +58,7 @@ export class TaskRetrier {
     const { retried, fresh = false, finishedUntil, change, isById, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
     const changes = (root && change?.(root)) ?? {};
-    const { resumed, found, cleanUps, warnings } =
+    const { resumed, found, cleanUps, kept, warnings } =
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
@@ -88,7 +83,7 @@ export class TaskRetrier {
       options,
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
-    return { cleanUps, warnings: warning === undefined ? warnings : [...warnings, warning] };
+    return { cleanUps, kept, warnings: warning === undefined ? warnings : [...warnings, warning] };
   }
 
   #findReused(restart: Restart, options: CallOptions): Promise<string | undefined> {

@@ -19,9 +19,9 @@ import {
   type TaskStatus,
   type WaitingReason,
 } from '@reeve/tasks';
+import { describeKeptOutcomes } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { findKeptStepsWarning } from '../durable/kept-steps.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
 import { describeCleanUps } from '../families/retry-inspector.ts';
 import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
@@ -180,8 +180,8 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
 
   /** Like `retry`, for a workflow whose steps or definition change. */
   async retryWith(change: RetryRequest['change'], options?: RetryOptions): Promise<RetryResult> {
-    const { taskId, cleanUps, warning } = await this.#rerun(change, options);
-    return { taskId, cleanUps, ...(warning !== undefined && { warning }) };
+    const { taskId, cleanUps, kept, warning } = await this.#rerun(change, options);
+    return { taskId, cleanUps, ...(kept && { kept }), ...(warning !== undefined && { warning }) };
   }
 
   rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & RetryResult> {
@@ -195,19 +195,21 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     requireBoolean(options.fresh, 'fresh');
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
-      // The next run changes the journal.
-      const kept = options.fresh ? undefined : await findKeptStepsWarning(this.#context, this.taskId, options);
-      const { cleanUps, warnings } = await new TaskRetrier(this.#context).retry(this.taskId, {
+      const { cleanUps, kept, warnings } = await new TaskRetrier(this.#context).retry(this.taskId, {
         ...options,
         retried,
         change,
         isById: true,
       });
-      const warning = [cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps), kept, ...warnings]
+      const warning = [
+        cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
+        kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
+        ...warnings,
+      ]
         .filter(Boolean)
         .join(' ');
       const handle = new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
-      return Object.assign(handle, { cleanUps, ...(warning !== '' && { warning }) });
+      return Object.assign(handle, { cleanUps, ...(kept.length > 0 && { kept }), ...(warning !== '' && { warning }) });
     } catch (error) {
       if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
       const run = await this.#findArchived(error, options);

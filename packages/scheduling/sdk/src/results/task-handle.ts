@@ -47,13 +47,26 @@ export interface CleanUpStep {
   readonly step: string;
 }
 
+/** A success that a retry keeps, although it followed a step that was undone and runs again. */
+export interface KeptResult {
+  /** The retried task, or a descendant that resumes with it. */
+  readonly taskId: TaskId;
+  readonly kind: 'step' | 'child' | 'signal';
+  /** The name of the step or wait, the key of the child, or the name of a signal that no wait has received. */
+  readonly name: string;
+  /** The undone step. */
+  readonly after: string;
+}
+
 /** The result of a manual retry. */
 export interface RetryResult {
   /** The task that runs. For an archived task, that is a new one. */
   readonly taskId: TaskId;
   /** Up to 100 clean-up steps that ran before this retry, which keeps the steps that they may have reversed. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** Names the `cleanUps`, and the kept steps that follow one that runs again. It says how to start over. */
+  /** Up to 100 steps, children and signals of durable tasks that may rest on an undone result. Absent if there are none. */
+  readonly kept?: readonly KeptResult[];
+  /** Names the `cleanUps`, and the kept results that follow a step that runs again. It says how to start over. */
   readonly warning?: string;
 }
 

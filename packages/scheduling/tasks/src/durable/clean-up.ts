@@ -24,7 +24,7 @@ export interface CleanUpSteps {
 export interface RunEnd extends CleanUpSteps {
   /** The steps that the handler reached. */
   readonly reached: readonly number[];
-  /** The failures of steps and children that the handler caught and built on. */
+  /** The failures of steps and children, and the signal timeouts, that the handler caught and built on. */
   readonly caught: readonly number[];
   /** The children behind those failures, which a retry of the task leaves as they are. */
   readonly settledChildren: readonly TaskId[];
@@ -39,6 +39,17 @@ export interface RunEnd extends CleanUpSteps {
   readonly guardedChild?: GuardedChild;
   /** The keys of the children that a `catch` or `finally` block has submitted. */
   readonly cleanUpChildren: readonly string[];
+  /** The keys of the first other children that were submitted after a step with an `undo`. */
+  readonly laterChildren?: readonly string[];
+}
+
+/** A success that a manual retry keeps, although it followed a step that was undone and runs again. */
+export interface KeptOutcome {
+  readonly kind: 'step' | 'child' | 'signal';
+  /** The name of the step or wait, the key of the child, or the name of a signal that no wait has received. */
+  readonly name: string;
+  /** The undone step. */
+  readonly after: string;
 }
 
 /** The first child of a clean-up, which the next attempt has to reach too. */
@@ -66,6 +77,7 @@ export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
   readonly submits?: number;
   /** The caught failures that run again if the handler gets no further with them. */
   readonly doubtful: readonly number[];
+  readonly kept?: readonly KeptOutcome[];
 }
 
 export function findRunEnd(entries: readonly JournalEntry[]): RunEnd | undefined {

@@ -1,10 +1,10 @@
 import type { JournalEntry } from '../records/task.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseUndoName } from './entry-names.ts';
-import { listUndoneSteps } from './undo.ts';
+import { listKeptOutcomes } from './kept-outcomes.ts';
+import { findFinalFailure, listUndoneSteps } from './undo.ts';
 
 const CHILDREN_MAX = 200;
-const KEPT_NAMES_MAX = 10;
 const DISCARDED_MAX = 10_000;
 const AFTER_UNDONE_MAX = 10_000;
 
@@ -13,51 +13,35 @@ export function toReopened({ name, kind, startedAt }: JournalEntry, generation: 
   return { name, kind, state: 'pending', ...(generation !== undefined && { generation }), startedAt };
 }
 
+export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean {
+  return kind === 'signal' && state === 'succeeded' && signal === undefined;
+}
+
 /**
  * Returns the journal with which a manual retry begins. Undone steps and failures are discarded, except for the failures
  * that the handler has built on. An entry that does not change keeps its identity.
+ *
+ * A signal timeout counts as a failure only after an undo. Handlers of version 1.2 rely on a retry to continue past one at once.
  */
 export function toResumedJournal(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const end = findRunEnd(entries);
   const undone = listUndoneSteps(entries);
   const caught = new Set<number | undefined>(end?.caught);
   const undoneSteps = entries.filter(({ name }) => undone.has(name));
+  const hasUndo = findFinalFailure(entries) !== undefined;
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     if (name === EARLIER_RUNS_ENTRY || parseUndoName(name) !== undefined) return [];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
-    if (isTimer(entry) && undoneSteps.some((step) => hasOvertaken(step, entry))) return [];
-    if (state !== 'failed' || caught.has(order)) return [entry];
+    if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
+    if (entry.kind === 'sleep' && undoneSteps.some((step) => hasOvertaken(step, entry))) return [];
+    const isFailure = state === 'failed' || (hasUndo && isSignalTimeout(entry));
+    if (!isFailure || caught.has(order)) return [entry];
     // A step that was interrupted may have had its effect, and is undone if the retry ends before it has run again.
     if (entry.undoable === true) return [{ ...toReopened(entry, generation), undoable: true }];
     return generation === undefined ? [] : [toReopened(entry, generation)];
   });
   return [...resumed, ...describeEarlierRuns(entries, resumed)];
-}
-
-/**
- * Returns a warning if a manual retry keeps steps that followed an undone one, because their results may derive from it.
- *
- * @param resumed the journal with which the retry begins, in the order in which its entries were first recorded
- */
-export function describeKeptSteps(resumed: readonly JournalEntry[]): string | undefined {
-  const first = resumed.findIndex(({ state, generation }) => state === 'pending' && generation !== undefined);
-  const undone = resumed[first];
-  if (undone === undefined) return undefined;
-  const { cleanUp, suspected } = listCleanUp(resumed);
-  const named = new Set<number | undefined>([...cleanUp, ...suspected]);
-  const kept = resumed
-    .slice(first)
-    .filter((entry) => isHandlerStep(entry) && entry.state === 'succeeded' && !named.has(entry.order))
-    .filter(({ name, startedAt }) => !name.startsWith('reeve:') && startedAt >= undone.startedAt);
-  if (kept.length === 0) return undefined;
-  const quote = ({ name }: JournalEntry) => JSON.stringify(name.slice(0, 200));
-  const names = kept.slice(0, KEPT_NAMES_MAX).map(quote).join(', ') + (kept.length > KEPT_NAMES_MAX ? ' and more' : '');
-  return `The step ${quote(undone)} was undone and runs again, but this retry keeps the results of later steps: ${names}. If they have used its result, cancel the task and retry it with --fresh. A step that has an "undo" runs again too.`;
-}
-
-function isTimer({ kind, state, wakeAt }: JournalEntry): boolean {
-  return kind === 'sleep' || (kind === 'signal' && state === 'pending' && wakeAt !== undefined);
 }
 
 /** Whether the step ended while the timer ran. If that was a race, the step's next run would lose it to the expired timer. */
@@ -66,10 +50,12 @@ function hasOvertaken({ order, startedAt, finishedAt = startedAt }: JournalEntry
   return timer.startedAt < finishedAt || timer.startedAt <= startedAt;
 }
 
-/** The numbers of the outcomes in `resumed` whose calls may have begun after the first undone step had ended. */
+/** The numbers of the outcomes in `resumed` whose calls may have begun after the first undone step or repeated wait had ended. */
 function listAfterUndone(entries: readonly JournalEntry[], resumed: readonly JournalEntry[]): readonly number[] {
   const undone = listUndoneSteps(entries);
-  const steps = entries.filter(({ name, order }) => undone.has(name) && order !== undefined);
+  const isRepeated = (entry: JournalEntry) =>
+    undone.has(entry.name) || (isSignalTimeout(entry) && !resumed.includes(entry));
+  const steps = entries.filter((entry) => isRepeated(entry) && entry.order !== undefined);
   if (steps.length === 0) return [];
   const first = Math.min(...steps.map(({ order = 0 }) => order));
   const endedAt = Math.min(...steps.map(({ startedAt, finishedAt = startedAt }) => finishedAt));
@@ -101,7 +87,8 @@ function describeEarlierRuns(
     (entry) => isHandlerStep(entry) && entry.generation !== undefined && entry.state !== 'succeeded',
   );
   const afterUndone = [...new Set([...(earlier?.afterUndone ?? []), ...listAfterUndone(entries, resumed)])];
-  const lists = [cleanUp, suspected, doubtful, children, afterUndone];
+  const keptOutcomes = listKeptOutcomes(entries);
+  const lists = [cleanUp, suspected, doubtful, children, afterUndone, keptOutcomes];
   if (lists.every(({ length }) => length === 0) && !keepsUndo && !hasUnfinishedRepeat) return [];
   const inheritsCleanUp =
     [...cleanUp, ...suspected].some((order) => order <= (earlier?.lastOrder ?? 0)) ||
@@ -120,6 +107,7 @@ function describeEarlierRuns(
     submits: inheritsCleanUp ? (earlier?.submits ?? 0) : submits,
     doubtful,
     ...(thrownAt !== undefined && { thrownAt }),
+    ...(keptOutcomes.length > 0 && { kept: keptOutcomes }),
   };
   return [{ name: EARLIER_RUNS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: endedAt }];
 }

@@ -143,7 +143,7 @@ function readMembers(prototype: object): ClassMembers {
   if (known !== undefined) return known;
   const base = Object.getPrototypeOf(prototype) as object | null;
   const inherited = base === null ? undefined : readMembers(base);
-  const own = Object.entries(base === null ? {} : Object.getOwnPropertyDescriptors(prototype));
+  const own = base === null ? [] : Object.entries<PropertyDescriptor>(Object.getOwnPropertyDescriptors(prototype));
   const members = {
     getters: [...new Set([...own.flatMap(([name, { get }]) => (get ? name : [])), ...(inherited?.getters ?? [])])],
     hasMethods:

@@ -60,6 +60,8 @@ const OWN_FRAMES = 3;
 const SCRIPTS_MAX = 200;
 
 const scripts = new Map<string, Script>();
+/** The hashes of the scripts that have started a worker. A bundle has many frames, and is read and hashed for only one. */
+const preloaded = new Set<string>();
 let entry: Frame | undefined;
 
 /** Its frame marks where those of the handler end. @param run calls the handler */
@@ -79,8 +81,11 @@ export function captureTrace(): Error {
 
 /** Reads the scripts of the caller. If a compiler has changed them, this is the inspection that serves all later steps. */
 export function preloadScripts(): void {
-  for (const frame of toFrames(captureTrace()).filter(isInScript))
-    readScript(frame.getScriptHash(), frame.getFileName() ?? '');
+  for (const frame of toFrames(captureTrace()).filter(isInScript)) {
+    const sha256 = frame.getScriptHash();
+    if (!preloaded.has(sha256)) readScript(sha256, frame.getFileName() ?? '');
+    if (preloaded.size < SCRIPTS_MAX) preloaded.add(sha256);
+  }
 }
 
 export function findPlace(trace: Error): CallPlace {

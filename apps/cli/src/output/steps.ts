@@ -50,6 +50,9 @@ export function renderSteps(
         undone.has(entry.name) ? colors.dim : (paints[toState(entry, view) as keyof typeof paints] ?? colors.dim),
     },
     { head: 'TOOK', text: formatElapsed, align: 'right' },
+    ...(entries.some(({ release }) => release)
+      ? [{ head: 'RELEASE', text: ({ release = '' }: JournalEntry) => release }]
+      : []),
     { head: 'DETAILS', text: (entry) => formatDetails(entry, view) },
   ];
   return [renderTable(columns, entries, output), ...renderFailedTries(entries, output, view)].join('\n\n');

@@ -173,6 +173,7 @@ export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefi
     to: finishedAt ?? startedAt,
     error,
     failedTries,
+    ...(entry.release !== undefined && { origin: `on release ${entry.release}` }),
   };
   if (state === 'failed')
     return { ...event, status: error?.code === 'aborted' ? 'cancelled' : 'failed', note: error?.message };

@@ -10,6 +10,7 @@ import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
 import { CleanUpDialog } from './clean-up-dialog.tsx';
 import { RerunDialog } from './rerun-dialog.tsx';
+import { RetryFromDialog } from './retry-from-dialog.tsx';
 import { SignalDialog } from './signal-dialog.tsx';
 
 const CONFIRMATIONS = {
@@ -70,6 +71,9 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
           Retry from start…
         </GuardedButton>
       )}
+      {status && !task.archived && !isWorkflow(spec.work) && (
+        <RetryFromButton taskId={taskId} journal={journal} onSubmit={(body) => change('retry', body)} />
+      )}
       {isDelayed && (
         <GuardedButton look="primary" data-key="s" {...immediately('start')}>
           Run now
@@ -112,6 +116,31 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
       )}
       {dialog === 'signal' && <SignalDialog taskId={taskId} waits={waits} onSent={finish} onClose={close} />}
       {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}
+    </>
+  );
+}
+
+interface RetryFromProps extends Pick<Props, 'journal'> {
+  readonly taskId: string;
+  readonly onSubmit: (body: object) => Promise<void>;
+}
+
+function RetryFromButton({ taskId, journal, onSubmit }: RetryFromProps) {
+  const [isOpen, setIsOpen] = useState(false);
+  const steps = userSteps(journal).filter(({ undoes }) => undoes === undefined);
+  const close = () => setIsOpen(false);
+  if (steps.length === 0) return null;
+  return (
+    <>
+      <GuardedButton onClick={() => setIsOpen(true)}>Retry from step…</GuardedButton>
+      {isOpen && (
+        <RetryFromDialog
+          taskId={taskId}
+          steps={steps}
+          onSubmit={(body) => onSubmit(body).then(close)}
+          onClose={close}
+        />
+      )}
     </>
   );
 }

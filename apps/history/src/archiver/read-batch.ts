@@ -148,6 +148,7 @@ function toStep({
   finishedAt,
   failures,
   failedTries,
+  release,
   error,
 }: JournalEntry): ArchivedStep {
   return {
@@ -158,6 +159,7 @@ function toStep({
     ...(finishedAt !== undefined && { finishedAt }),
     ...(failures !== undefined && { failures }),
     ...(failedTries && { failedTries }),
+    ...(release !== undefined && { release }),
     ...(error && { message: error.message.slice(0, STEP_MESSAGE_MAX) }),
   };
 }

@@ -99,6 +99,7 @@ export class ChildAnswers {
     if (request.do === 'submit') return { taskId: this.#submit(request).taskId, how: 'submitted' };
     if (request.do === 'is_blocking') return false;
     if (request.do === 'read_activity') return {};
+    if (request.do === 'find_rewound_run') return undefined;
     if (
       request.do === 'submit_step' ||
       request.do === 'resume_step' ||

@@ -5,7 +5,7 @@ import type { Aggregate } from './statistics/aggregate.ts';
 /** A step of an archived run, without its value. */
 export type ArchivedStep = Pick<
   JournalEntry,
-  'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures' | 'failedTries'
+  'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures' | 'failedTries' | 'release'
 > & {
   /** The start of its error message. */
   readonly message?: string;

@@ -37,9 +37,9 @@ export interface ChangeCounts {
   readonly by: readonly TaskGroup[];
 }
 
-/** A selected task that is not retried after all, because of its relatives. */
+/** A selected task that is not retried after all, because of its relatives. `unmatched`: it lacks the step to begin from. */
 export interface LeftOutTask {
-  readonly reason: keyof ChangeCounts['leftOut'];
+  readonly reason: keyof ChangeCounts['leftOut'] | 'unmatched';
   readonly spec: TaskSpec;
 }
 
@@ -109,7 +109,7 @@ export class ChangeCount {
   leaveOut(tasks: Iterable<LeftOutTask>): this {
     for (const { reason, spec } of tasks) {
       this.#tasks -= 1;
-      this.#leftOut[reason] += 1;
+      if (reason !== 'unmatched') this.#leftOut[reason] += 1;
       const key = toGroupKey(extractKind(spec));
       const group = this.#groups.get(key);
       if (group !== undefined && group.tasks > 1) this.#groups.set(key, { ...group, tasks: group.tasks - 1 });

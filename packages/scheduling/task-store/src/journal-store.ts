@@ -10,12 +10,14 @@ import {
   type JournalRecord,
   type Layout,
   type Refusal,
+  rewindJournal,
   type TaskId,
   toClosed,
   toResumedJournal,
   type WaitTerms,
 } from '@reeve/tasks';
 import { hashEntryName } from './entry-hash.ts';
+import { readFamilyOutlines } from './families/family-task.ts';
 import { addBucket } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
 import { PastTries } from './past-tries.ts';
@@ -36,6 +38,9 @@ export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'>
 
 /** Each conflict means that a signal has arrived since the read, or that a nested workflow has begun or ended a wait. */
 const CONFLICTS_MAX = 1_000;
+
+/** A replay looks a rewound step up by this much of the hash of its name. */
+const SHORT_HASH_LENGTH = 10;
 
 /** What a new journal records about its handler. */
 type Author = Pick<JournalRecord, 'hasSchema' | 'release' | 'sourceHash'>;
@@ -72,7 +77,7 @@ export class JournalStore {
   async open(handler: Author = {}): Promise<StoredJournal | Taken> {
     const { taskId } = this.#owner;
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
-    const { journal, parts } = this.#planOpen(stored, handler);
+    const { journal, parts } = this.#planOpen(stored, handler, await this.#rewind(stored));
     let refusal = parts.length === 0 ? undefined : await this.#write(parts);
     if (refusal !== 'taken' && refusal?.code === 'no_node' && stored === undefined) {
       await addBucket(this.#client, this.#layout.steps, taskId);
@@ -86,10 +91,24 @@ export class JournalStore {
     return journal;
   }
 
+  /** Returns the entries that remain if a retry since the last load began from a step. */
+  async #rewind(stored: StoredJournal | undefined): Promise<readonly JournalEntry[]> {
+    const { taskId, run } = this.#owner;
+    if (stored === undefined || stored.record.run === run) return stored?.entries ?? [];
+    const [task] = await readFamilyOutlines({ client: this.#client, layout: this.#layout }, [taskId]);
+    const from = task?.retried?.from;
+    if (from === undefined || from.run <= stored.record.run) return stored.entries;
+    return rewindJournal(stored.entries, {
+      ...from,
+      toHash: (name) => hashEntryName(name).slice(0, SHORT_HASH_LENGTH),
+    });
+  }
+
   /** Clients of earlier releases retry and delete tasks without knowing of journals, so the worker reconciles them. */
   #planOpen(
     stored: StoredJournal | undefined,
     handler: Author,
+    inherited: readonly JournalEntry[],
   ): { journal: StoredJournal; parts: readonly TransactionPart[] } {
     const { taskId, submittedAt, run } = this.#owner;
     const isOwn = stored?.record.submittedAt === submittedAt;
@@ -104,7 +123,7 @@ export class JournalStore {
     const before = new Map(stored?.entries.map((entry) => [entry.name, entry]));
     // The new run may never reach a wait of the last one, so each is closed until it does.
     const close = (entry: JournalEntry) => (isOpenWait(entry) ? toClosed(entry) : entry);
-    const entries = isOwn ? toResumedJournal(stored.entries).map(close) : [];
+    const entries = isOwn ? toResumedJournal(inherited).map(close) : [];
     if (isOwn) this.#pastTries.remember(stored.entries, entries);
     const kept = new Set(entries.map(({ name }) => name));
     const parts: TransactionPart[] = [

@@ -13,6 +13,7 @@ import {
   type Layout,
   noticeMark,
   type PrepareRequest,
+  parseSignalName,
   type RecordPage,
   type Retried,
   type SpecChange,
@@ -32,7 +33,7 @@ import {
   splitGenerations,
 } from './families/needed-tasks.ts';
 import { keepJoiners } from './join-store.ts';
-import { addBucket, planJournalDeletes } from './journal-folders.ts';
+import { addBucket, listFolders, planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
 import { type WriteItems, writeMulti } from './multi-write.ts';
 import { notifyJoiners, planOwedNotices } from './owed-notices.ts';
@@ -76,6 +77,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly retried?: Retried | undefined;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean;
+  /** The step from which a durable task runs again. Discards its pending signals. It requires `run` and `retried`. */
+  readonly fromStep?: string | undefined;
   /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
   readonly request?: PrepareRequest | undefined;
   /** Pages to add to the task's family record. */
@@ -153,12 +156,13 @@ export class TaskChangesStore {
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
-    const { retried, fresh, request: _, pages: __, payload: ___, ...options } = redrive;
+    const { retried, fresh, fromStep, request: _, pages: __, payload: ___, ...options } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
       if (fresh !== true) await requireResumable(target, taskId, options);
-      const parts = await this.#planNextRun(run, redrive, options);
+      const stale = fromStep === undefined ? [] : await this.#planSignalDeletes(taskId, options);
+      const parts = [...(await this.#planNextRun(run, redrive, options)), ...stale];
       await markReopenedReaders(target, run, options);
       await notifyJoiners({ ...target, write: this.#write }, [run], options);
       // The check comes last, because the first operation that is denied names the missing role.
@@ -190,14 +194,22 @@ export class TaskChangesStore {
 
   async #planNextRun(
     run: TaskRun,
-    { retried, fresh, request, pages = [], payload }: RedriveOptions,
+    { retried, fresh, fromStep, request, pages = [], payload }: RedriveOptions,
     options: RedriveOptions,
   ): Promise<readonly TransactionPart[]> {
     const { taskId, spec } = run;
     const { data, stat } = run.znode;
-    const freshRun = fresh === true ? runNumber(stat.version, spec) + 1 : decodeRetried(data)?.freshRun;
+    const [earlier, next] = [decodeRetried(data), runNumber(stat.version, spec) + 1];
+    const freshRun = fresh === true ? next : earlier?.freshRun;
+    // The run that was to rewind the journal may have ended without loading it.
+    const from = fromStep === undefined ? earlier?.from : { step: fromStep, run: next };
     const finished = retried && (await this.#readFinishedZxid(taskId, options));
-    const record = retried && { ...retried, ...finished, ...(freshRun !== undefined && { freshRun }) };
+    const record = retried && {
+      ...retried,
+      ...finished,
+      ...(freshRun !== undefined && { freshRun }),
+      ...(from && { from }),
+    };
     const znode = payload === undefined ? run.znode : { ...run.znode, data: withPayload(taskId, data, payload) };
     const [write, ...others] = (await this.#planRedrive({ ...run, znode }, record, options)).parts;
     // The primary must see the request before the deletion of the status lets it assign the task.
@@ -207,6 +219,13 @@ export class TaskChangesStore {
       ...pages.map(toPagePart),
       ...others,
     ];
+  }
+
+  /** An approval of the old result must not approve the new one. The receipts stay, so a repeated call is still a duplicate. */
+  async #planSignalDeletes(taskId: TaskId, options: RequestOptions): Promise<readonly TransactionPart[]> {
+    const folder = this.#layout.signalsOf(taskId);
+    const [names = []] = await listFolders(this.#client, [folder], options);
+    return names.filter(parseSignalName).map((name) => ({ op: 'delete', path: `${folder}/${name}` }));
   }
 
   /** Replaces the request about an earlier run, if the primary has not deleted it yet. */

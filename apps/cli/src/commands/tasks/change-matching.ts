@@ -39,6 +39,8 @@ export interface RawChange extends RawFilter {
   readonly cascade?: true;
   readonly force?: true;
   readonly fresh?: true;
+  readonly from?: string;
+  readonly fromRelease?: string;
 }
 
 /** Options that cannot be combined with task ids. */
@@ -56,7 +58,8 @@ const BULK_OPTIONS = [
 /** Whether tasks are selected by filter rather than by id. @throws CliError `usage` for both or neither */
 export function isByFilter(ids: readonly string[], raw: RawChange): boolean {
   const given = BULK_OPTIONS.filter((name) => raw[name] !== undefined);
-  const isFiltered = raw.all === true || FILTER_OPTIONS.some((name) => raw[name] !== undefined);
+  const isByRelease = ids.length === 0 && raw.fromRelease !== undefined;
+  const isFiltered = raw.all === true || isByRelease || FILTER_OPTIONS.some((name) => raw[name] !== undefined);
   if (ids.length > 0 && given.length > 0)
     throw usageError('Task ids cannot be combined with filter options', 'Pass either ids or filters.');
   if (ids.length === 0 && !isFiltered)
@@ -159,7 +162,7 @@ async function changeAll(
   const late = new AbortController();
   stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
   const { signal } = late;
-  const { to, perSecond, reason, cascade, force, fresh } = raw;
+  const { to, perSecond, reason, cascade, force, fresh, from, fromRelease } = raw;
   const order = {
     do: what,
     to,
@@ -168,6 +171,8 @@ async function changeAll(
     cascade,
     force,
     fresh,
+    from,
+    fromRelease,
     by: localIdentity(),
     taskIds,
     finishedUntil,

@@ -53,7 +53,8 @@ export async function retryTasks(context: Context, ids: readonly string[], raw: 
   if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
   const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
-    const result = await task.retry({ signal: context.signal, by, ...defined({ fresh: raw.fresh }) });
+    const { fresh, from, fromRelease } = raw;
+    const result = await task.retry({ signal: context.signal, by, from, fromRelease, ...defined({ fresh }) });
     const { taskId } = result;
     if (taskId !== task.taskId) return { done: `submitted again as ${taskId}`, newTaskId: taskId };
     return { done: 'waiting again', ...warnOfCleanUps(context.output, result) };

@@ -208,6 +208,11 @@ function addRetry(tasks: Command, act: Act): void {
     )
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
     .option('--fresh', 'Run all steps of durable tasks and workflows again, and discard pending signals')
+    .option('--from <step>', 'Also rerun this step and everything after it, with new idempotency keys')
+    .option(
+      '--from-release <name>',
+      'Select the durable tasks with a step of this release, and rerun each from the first',
+    )
     .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work')
     .option(
       '--include-cleaned-up',
@@ -219,6 +224,7 @@ function addRetry(tasks: Command, act: Act): void {
       examples(
         'reeve tasks retry 01a1f9d8-ea13-7650-9fc1-40191144f53a',
         'reeve tasks retry --handler resize --since 2h --per-second 50',
+        'reeve tasks retry --from-release v42',
       ),
     )
     .action((ids: readonly string[], raw: RawChange, self: Command) =>

@@ -10,6 +10,8 @@ interface BulkChange {
   readonly to?: string;
   readonly once?: 'too';
   readonly fresh?: true;
+  readonly from?: string;
+  readonly fromRelease?: string;
   readonly includeCleanedUp?: true;
   readonly perSecond?: number;
 }
@@ -17,7 +19,8 @@ interface BulkChange {
 const TAG = 'tag.';
 
 /** Builds the equivalent CLI command, which asks for confirmation when run. */
-export function changeCommand({ do: what, filter, to, once, fresh, includeCleanedUp, perSecond }: BulkChange): string {
+export function changeCommand(change: BulkChange): string {
+  const { do: what, filter, to, once, fresh, from, fromRelease, includeCleanedUp, perSecond } = change;
   const conditions = Object.entries(filter).flatMap(([name, values]) =>
     [values].flat().map((value) => toFlag(name, value)),
   );
@@ -27,6 +30,8 @@ export function changeCommand({ do: what, filter, to, once, fresh, includeCleane
     ...(to === undefined ? [] : [`--to ${shellWord(to)}`]),
     ...(once === undefined ? [] : ['--include-once']),
     ...(fresh ? ['--fresh'] : []),
+    ...(from === undefined ? [] : [`--from ${shellWord(from)}`]),
+    ...(fromRelease === undefined ? [] : [`--from-release ${shellWord(fromRelease)}`]),
     ...(includeCleanedUp ? ['--include-cleaned-up'] : []),
     ...(perSecond === undefined ? [] : [`--per-second ${perSecond}`]),
   ].join(' ');

@@ -9,6 +9,7 @@ import { State } from '../text/status.tsx';
 import { Copyable, Count, Span } from '../text/text.tsx';
 import { changeCommand } from './change-command.ts';
 import { Dialog } from './dialog.tsx';
+import { type RetryStart, RetryStartChoice } from './retry-start-choice.tsx';
 
 type Change = 'retry' | 'cancel' | 'move' | 'delete';
 
@@ -58,6 +59,7 @@ function useBulkChange(asked: PendingChange) {
   const [preview, setPreview] = useState<ChangePreview>();
   const [includeOnce, setIncludeOnce] = useState(false);
   const [afterCleanUp, setAfterCleanUp] = useState<AfterCleanUp>('skip');
+  const [start, setStart] = useState<RetryStart>({});
   const [rate, setRate] = useState('');
   const [to, setTo] = useState('');
   const [tried, setTried] = useState<{ readonly taskId: string }>();
@@ -67,6 +69,7 @@ function useBulkChange(asked: PendingChange) {
     ...asked,
     ...(includeOnce && { once: 'too' as const }),
     ...AFTER_CLEAN_UP[afterCleanUp].body,
+    ...start,
     ...(asked.do === 'move' && { to: to.trim() || 'default' }),
   };
   const showError = (error: unknown) => setStep({ is: 'failed', errorText: (error as Error).message });
@@ -83,7 +86,7 @@ function useBulkChange(asked: PendingChange) {
     return () => {
       isStale = true;
     };
-  }, [includeOnce, afterCleanUp, tried]);
+  }, [includeOnce, afterCleanUp, start, tried]);
   const run = async (limit?: number) => {
     setStep({ is: 'running' });
     const body = { ...change, upTo: preview?.upTo, ...(rate && { perSecond: Number(rate) }), ...(limit && { limit }) };
@@ -111,12 +114,43 @@ function useBulkChange(asked: PendingChange) {
       setAfterCleanUp(value);
     },
   };
-  return { change, step, preview, tried, includeOnce, toggleOnce, cleanUps, rate, setRate, to, setTo, run };
+  const chooseStart = (value: RetryStart) => {
+    setStep({ is: 'counting' });
+    setStart(value);
+  };
+  return {
+    change,
+    step,
+    preview,
+    tried,
+    includeOnce,
+    toggleOnce,
+    cleanUps,
+    chooseStart,
+    rate,
+    setRate,
+    to,
+    setTo,
+    run,
+  };
 }
 
 function Change({ asked }: { readonly asked: PendingChange }) {
-  const { change, step, preview, tried, includeOnce, toggleOnce, cleanUps, rate, setRate, to, setTo, run } =
-    useBulkChange(asked);
+  const {
+    change,
+    step,
+    preview,
+    tried,
+    includeOnce,
+    toggleOnce,
+    cleanUps,
+    chooseStart,
+    rate,
+    setRate,
+    to,
+    setTo,
+    run,
+  } = useBulkChange(asked);
   const verb = VERBS[asked.do];
   const tasks = preview?.tasks ?? 0;
   return (
@@ -134,6 +168,9 @@ function Change({ asked }: { readonly asked: PendingChange }) {
           Include at-most-once tasks{preview?.leftOut.once ? ` (${preview.leftOut.once})` : ''}. Their side effects may
           be repeated.
         </label>
+      )}
+      {asked.do === 'retry' && step.is !== 'running' && step.is !== 'done' && (
+        <RetryStartChoice onChange={chooseStart} />
       )}
       <CleanUpChoice {...cleanUps} skipped={preview?.leftOut.cleanedUp ?? 0} />
       {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (

@@ -23,7 +23,7 @@ import { describeSearchRange } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
 import { KEY_HEADER, readFirstUse, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
-import { cancelFields, retryFields } from '../schemas/change-fields.ts';
+import { cancelFields, retryFields, retryStartFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filter } from '../schemas/task-filter.ts';
 
@@ -54,6 +54,7 @@ const order = z
     reason: z.string().max(500).optional().describe('Cancellation reason.'),
     ...cancelFields,
     ...retryFields,
+    ...retryStartFields,
     dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
   })
   .meta({ id: 'ChangeRequest' });
@@ -96,6 +97,8 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
               chosen,
               includeOnce,
               fresh: body.fresh,
+              from: body.from,
+              fromRelease: body.fromRelease,
               includeCleanedUp: body.includeCleanedUp,
             }).add(index)
           : undefined;
@@ -175,9 +178,16 @@ function withSelectedLatest(group: TaskGroup, { index, chosen, leftOut }: Select
 
 /** @throws ApiError `invalid_argument` for an option of another action */
 function checkOptions(body: z.infer<typeof order>): void {
-  const actions = { cascade: 'cancel', force: 'cancel', fresh: 'retry', includeCleanedUp: 'retry' } as const;
+  const actions = {
+    cascade: 'cancel',
+    force: 'cancel',
+    fresh: 'retry',
+    from: 'retry',
+    fromRelease: 'retry',
+    includeCleanedUp: 'retry',
+  } as const;
   for (const [option, action] of Object.entries(actions)) {
-    if (body[option as keyof typeof actions] !== true || body.do === action) continue;
+    if (!body[option as keyof typeof actions] || body.do === action) continue;
     throw new ApiError({ code: 'invalid_argument', advice: 'Remove it.' }, `"${option}" requires "do": "${action}".`);
   }
 }

@@ -10,7 +10,7 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, keyLines, requireSame, runOnce, SUBMIT_KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
-import { cancelFields, retryFields } from '../schemas/change-fields.ts';
+import { cancelFields, retryFields, retryStartFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { taskRequest } from '../schemas/task-request.ts';
@@ -268,16 +268,21 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     operationId: 'retryTask',
     summary: 'Retry a finished task from its first attempt',
     description:
-      'A durable task keeps its successful steps, unless `fresh` is set. An archived task is submitted as a new task, `newTaskId`; if it has steps, that requires `fresh`.',
-    body: z.strictObject({ ...retryFields, by: authorField }),
-    about: ({ params, body: { fresh } }) => ({ ...params, ...(fresh && { fresh }) }),
+      'A durable task keeps its successful steps, unless `fresh`, `from` or `fromRelease` is set. An archived task is submitted as a new task, `newTaskId`; if it has steps, that requires `fresh`.',
+    body: z.strictObject({ ...retryFields, ...retryStartFields, by: authorField }),
+    about: ({ params, body: { fresh, from, fromRelease } }) => ({
+      ...params,
+      ...(fresh && { fresh }),
+      ...(from && { from }),
+      ...(fromRelease && { fromRelease }),
+    }),
     headers: KEY_HEADER,
     response: responses.changed,
     run: async (context) => {
       const task = await openRequestedTask(context);
       return runOnce(context, async (newTaskId) => {
-        const { by, fresh = false } = context.body;
-        const options = { signal: context.signal, fresh, by: formatAuthor(context.caller, by) };
+        const { by, fresh = false, from, fromRelease } = context.body;
+        const options = { signal: context.signal, fresh, from, fromRelease, by: formatAuthor(context.caller, by) };
         const { taskId, cleanUps, kept, warning } = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
         const passed = warning !== undefined && { cleanUps: [...cleanUps], ...(kept && { kept: [...kept] }), warning };
         return {

@@ -6,6 +6,12 @@ export const cancelFields = {
   force: z.boolean().optional().describe('Skip the clean-up steps of a cancelled durable handler or workflow.'),
 };
 
+/** Where the retry of a durable task begins. In bulk, each also selects the tasks that have such a step. */
+export const retryStartFields = {
+  from: z.string().optional().describe('Also rerun this step and everything after it, with new idempotency keys.'),
+  fromRelease: z.string().optional().describe('Like `from`, with the first step that was recorded on this release.'),
+};
+
 /** The options of a retry, for one task or in bulk. */
 export const retryFields = {
   fresh: z.boolean().optional().describe('Rerun all steps of a durable task or workflow, and discard its signals.'),

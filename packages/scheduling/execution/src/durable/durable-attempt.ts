@@ -6,6 +6,7 @@ import {
   type FinalFailure,
   findEarlierRuns,
   findFinalFailure,
+  findRewoundSteps,
   OPEN_BLOCK_ENTRY,
 } from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
@@ -252,7 +253,8 @@ export class DurableAttempt {
       onIdle: host.isIsolated ? undefined : () => attempt.beginWait(),
     });
     const { run: firstRun, retry } = this.#loaded;
-    const steps = new DurableSteps(replay, { taskId, run: firstRun, retry, attempt });
+    const rewound = findRewoundSteps(this.#loaded.entries);
+    const steps = new DurableSteps(replay, { taskId, run: firstRun, rewound, retry, attempt });
     this.#children = undefined;
     const openChildren = () => {
       this.#children ??= new DurableChildren({ replay, submitter: attempt.children, taskId, run: firstRun });

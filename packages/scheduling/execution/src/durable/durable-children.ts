@@ -12,7 +12,7 @@ import {
 } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { findCanceller } from '@reeve/tasks/canceller';
-import { AWAITED_TASKS_MAX } from '@reeve/tasks/journal';
+import { AWAITED_TASKS_MAX, REWIND_ENTRY } from '@reeve/tasks/journal';
 import type { CallLimits } from '../handler/call-limits.ts';
 import type { ChildSubmitter, Submission, SubmittedHandler } from '../handler/child-submitter.ts';
 import { ChildTask } from '../handler/child-task.ts';
@@ -182,9 +182,10 @@ export class DurableChildren {
 
   /** A child that an earlier pass has submitted ignores the arguments of a replay, such as a delay that is negative by now. */
   async #findSubmitted(key: string, error: unknown): Promise<ChildPlacement> {
-    const { submitter, taskId: parent, run } = this.#parent;
+    const { replay, submitter, taskId: parent, run } = this.#parent;
     if (!(error instanceof ReeveError && error.code === 'invalid_task')) throw error;
-    const taskId = childId({ taskId: parent, redriven: run }, { key });
+    const rewoundRun = replay.entries.find(REWIND_ENTRY) && (await submitter.call({ do: 'find_rewound_run', key }));
+    const taskId = childId({ taskId: parent, redriven: (rewoundRun as number | undefined) ?? run }, { key });
     await submitter.call({ do: 'describe', taskId }).catch(() => Promise.reject(error));
     return { taskId, how: 'found' };
   }

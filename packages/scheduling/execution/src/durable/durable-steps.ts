@@ -4,7 +4,7 @@ import { onAbort } from '@reeve/base/signals';
 import { type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RetryPolicy, TaskError, TaskId } from '@reeve/tasks';
-import { toReopened, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
+import { type RewoundSteps, toReopened, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { limitDeferral, toBackoff } from '@reeve/tasks/retry';
 import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
 import type { RunMessage } from '../attempt/messages.ts';
@@ -17,6 +17,7 @@ import type { PastCall } from './call-history.ts';
 import { dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
+import { toHash } from './order-log.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
 import { pickUndoable } from './run-end.ts';
@@ -26,6 +27,7 @@ export interface DurableStepsOptions {
   readonly taskId: TaskId;
   /** The run that began the journal. */
   readonly run: number;
+  readonly rewound: RewoundSteps | undefined;
   /** The task's retry policy, which is the default of each step. */
   readonly retry: RetryPolicy;
   readonly attempt: {
@@ -261,10 +263,12 @@ export class DurableSteps {
   }
 
   #execute(execution: StepExecution, { step, entry }: { step: Step; entry: JournalEntry }): Promise<StepEnd> {
-    const { taskId, run: firstRun } = this.#options;
+    const { taskId, run: firstRun, rewound } = this.#options;
     const { run } = step;
     const { name, failures = 0, generation = 0 } = entry;
-    const subject = generation === 0 ? 'step' : `step.${generation}`;
+    const rewoundIn = rewound?.[toHash(entry.undoes ?? name)];
+    const subject =
+      (generation === 0 ? 'step' : `step.${generation}`) + (rewoundIn === undefined ? '' : `@${rewoundIn}`);
     const context: StepContext = {
       get idempotencyKey() {
         return createHash('sha256').update(`${taskId} ${firstRun} ${subject} ${name}`).digest('hex').slice(0, 32);

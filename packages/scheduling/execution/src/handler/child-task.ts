@@ -63,9 +63,14 @@ export class ChildTask<Result> implements TaskHandle<Result> {
     await this.#worker.call({ do: 'start', taskId: this.taskId }, options);
   }
 
-  async retry({ by, fresh, ...options }: RetryOptions = {}): Promise<void> {
+  async retry({ by, fresh, from, fromRelease, ...options }: RetryOptions = {}): Promise<void> {
     requireText(by, 'by');
-    const details = { ...(by !== undefined && { by }), ...(fresh !== undefined && { fresh }) };
+    const details = {
+      ...(by !== undefined && { by }),
+      ...(fresh !== undefined && { fresh }),
+      ...(from !== undefined && { from }),
+      ...(fromRelease !== undefined && { fromRelease }),
+    };
     const result = await this.#worker.call({ do: 'retry', taskId: this.taskId, ...details }, options);
     // The call has no result, which the replay of a durable handler would have to repeat.
     const { warning } = (result ?? {}) as { readonly warning?: string };

@@ -4,6 +4,7 @@ import type { Change } from '@reeve/task-index';
 import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { parseRetryStart } from '../families/retry-start.ts';
 import { TaskRetrier } from '../families/task-retrier.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import type { TaskIdSequence } from './queued-tasks.ts';
@@ -27,6 +28,8 @@ export interface ChangeOrder {
   readonly cascade?: boolean | undefined;
   /** For a retry; see `RetryOptions`. */
   readonly fresh?: boolean | undefined;
+  readonly from?: string | undefined;
+  readonly fromRelease?: string | undefined;
   /** The author, for the audit trail. */
   readonly by: string;
 }
@@ -123,10 +126,13 @@ async function retryAll(step: Step): Promise<void> {
 async function retryOne({ retrier, retryOrder, order, signal }: Step, taskId: TaskId): Promise<keyof Step['counts']> {
   const { by, fresh = false, finishedUntil, scope } = order;
   if (retryOrder?.isSuperseded(taskId) || (await scope?.hasRerun(taskId, signal))) return 'skipped';
+  const start = parseRetryStart(order);
   try {
-    await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, fresh, finishedUntil });
+    await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, fresh, start, finishedUntil });
     return 'done';
   } catch (error) {
+    // Another retry has discarded the step since the selection.
+    if (start !== undefined && codeOf(error) === 'invalid_argument') return 'skipped';
     const outcome = toRetryOutcome(codeOf(error));
     if (outcome === undefined) throw error;
     return outcome;

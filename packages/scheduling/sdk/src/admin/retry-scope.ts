@@ -17,7 +17,9 @@ import type { ReeveSession } from '../connection/session-access.ts';
 import { shareScan } from '../families/family-session.ts';
 import { readReactions } from '../families/parent-reactions.ts';
 import { ignoreChanged, RetryInspector } from '../families/retry-inspector.ts';
+import { parseRetryStart, type StartOptions } from '../families/retry-start.ts';
 import { readRecord } from '../workflows/workflow-report.ts';
+import { findTasksWithoutStart } from './retry-steps.ts';
 
 const READ_MAX = 1_000;
 const SEARCHES_IN_FLIGHT = 16;
@@ -37,7 +39,7 @@ interface Member {
   readonly retriedAt: number | undefined;
 }
 
-interface Selection {
+interface Selection extends StartOptions {
   /** The tasks to retry. */
   readonly chosen: IndexFilter;
   readonly includeOnce: boolean;
@@ -89,7 +91,23 @@ export class RetryScope {
     return this;
   }
 
+  /** With `from` or `fromRelease`, only the tasks that have such a step count as selected. @throws ReeveError `invalid_argument` */
   async findLeftOut(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
+    const start = parseRetryStart(this.#selection);
+    if (start === undefined) return this.#findRelated(selected, signal);
+    const taskIds = [...selected];
+    const unmatched = await findTasksWithoutStart(this.#session, { taskIds, start }, signal);
+    const matched = taskIds.filter((taskId) => !unmatched.has(taskId));
+    const leftOut = new Map(await this.#findRelated(matched, signal));
+    await this.#readWithAncestors([...unmatched], signal);
+    for (const taskId of unmatched) {
+      const spec = this.#members.get(taskId)?.spec;
+      if (spec !== undefined) leftOut.set(taskId, { reason: 'unmatched', spec });
+    }
+    return leftOut;
+  }
+
+  async #findRelated(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const leftOut = new Map<TaskId, LeftOutTask>();
     await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
     await this.#readMarkers(selected, signal);

@@ -26,13 +26,20 @@ export async function selectTasks(
   choice: ChangeChoice,
   { limit = Number.POSITIVE_INFINITY, onScanned, ...options }: SelectOptions,
 ): Promise<Selection> {
-  const { signal, fresh, includeCleanedUp } = options;
+  const { signal, fresh, from, fromRelease, includeCleanedUp } = options;
   const chosen = chosenBy(choice);
   const counted = new ChangeCount(choice);
   let taskIds = new TaskIdList();
   const scope =
     choice.do === 'retry'
-      ? new RetryScope(session, { chosen, fresh, includeCleanedUp, includeOnce: choice.once !== undefined })
+      ? new RetryScope(session, {
+          chosen,
+          fresh,
+          from,
+          fromRelease,
+          includeCleanedUp,
+          includeOnce: choice.once !== undefined,
+        })
       : undefined;
   // A retry also depends on descendants, whatever their state.
   const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release };

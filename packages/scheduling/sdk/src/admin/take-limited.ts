@@ -13,7 +13,7 @@ import { TaskDeleter } from './task-deleter.ts';
 const IN_FLIGHT = 16;
 
 /** The settings of a change that decide to which tasks it applies. */
-export type ChangeSettings = Pick<ChangeOrder, 'to' | 'force' | 'cascade' | 'fresh'>;
+export type ChangeSettings = Pick<ChangeOrder, 'to' | 'force' | 'cascade' | 'fresh' | 'from' | 'fromRelease'>;
 
 interface LimitOptions extends ChangeSettings {
   readonly choice: ChangeChoice;

@@ -51,6 +51,10 @@ export interface BulkRetryOptions extends BulkOptions {
   readonly by?: string | undefined;
   /** Discards the recorded steps and pending signals of durable tasks. */
   readonly fresh?: boolean | undefined;
+  /** Selects the durable tasks that have recorded this step, and reruns it and everything after it. */
+  readonly from?: string | undefined;
+  /** Selects the durable tasks that have recorded a step on this release, and reruns each from its first such step. */
+  readonly fromRelease?: string | undefined;
   /** Also retries at-most-once tasks, which may already have done their work. */
   readonly includeOnce?: boolean | undefined;
   /**
@@ -92,7 +96,7 @@ type AnyOptions = BulkCancelOptions & BulkRetryOptions & Partial<BulkMoveOptions
 
 const OWN_OPTIONS: Readonly<Record<Change, readonly (keyof AnyOptions)[]>> = {
   cancel: ['by', 'reason', 'cascade', 'force'],
-  retry: ['by', 'fresh', 'includeOnce', 'includeCleanedUp'],
+  retry: ['by', 'fresh', 'from', 'fromRelease', 'includeOnce', 'includeCleanedUp'],
   move: ['to'],
   delete: [],
 };
@@ -154,7 +158,9 @@ export class Tasks {
     checkOptions(action, options);
     const { signal = new AbortController().signal, dryRun, limit, includeOnce, by = 'sdk', ...rest } = options;
     const upTo = parseUpTo(options.upTo);
-    const filter = parseChangeFilter(action, given, Math.min(upTo, Date.now()));
+    // A release selects tasks by itself.
+    const wanted = options.fromRelease !== undefined && Object.keys(given ?? {}).length === 0 ? { since: 0 } : given;
+    const filter = parseChangeFilter(action, wanted, Math.min(upTo, Date.now()));
     const choice = { do: action, filter, upTo, once: includeOnce ? ('too' as const) : undefined };
     const { counts, incomplete, archived, ...selected } = await selectTasks(this.#session, choice, {
       ...rest,

@@ -43,6 +43,8 @@ export type ChildRequest =
   | { readonly do: 'list_stopping'; readonly taskId: TaskId }
   /** Answers the `ChildActivity` of the asking durable task. */
   | { readonly do: 'read_activity'; readonly knownKeys: readonly string[] }
+  /** Answers `FamilyRecord.findRewoundRun`. */
+  | { readonly do: 'find_rewound_run'; readonly key: string }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
   /** Answers whether the asking task holds a place under a limit that the waiting task `taskId` may need. */
@@ -59,7 +61,14 @@ export type ChildRequest =
       readonly entries: readonly FamilyEntry[];
       readonly task?: TaskRequest;
     }
-  | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string; readonly fresh?: boolean }
+  | {
+      readonly do: 'retry';
+      readonly taskId: TaskId;
+      readonly by?: string;
+      readonly fresh?: boolean;
+      readonly from?: string;
+      readonly fromRelease?: string;
+    }
   | {
       readonly do: 'cancel';
       readonly taskId: TaskId;

@@ -164,6 +164,8 @@ export class ChildTasks {
         return this.#listStopping(request.taskId);
       case 'read_activity':
         return readActivity(this.#handles, { ...request, taskId: parent.taskId, attempt: parent.attempt ?? 1, signal });
+      case 'find_rewound_run':
+        return this.#openRecord(parent, signal).then(({ record }) => record.findRewoundRun(request.key));
       case 'read_waits':
         return readWaits(this.#handles, request.taskId, signal);
       case 'describe':
@@ -271,9 +273,11 @@ export class ChildTasks {
   }
 
   /** Writes the child and its link in one transaction. The link to a task that exists already follows in a second one. */
-  async #submitLinked(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildPlacement> {
+  async #submitLinked(asking: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildPlacement> {
     const { do: verb, mark, entries = [], isUnwanted } = submission;
-    const record = await this.#openRecord(parent, signal);
+    const record = await this.#openRecord(asking, signal);
+    const rewoundRun = record.record.findRewoundRun(mark && 'key' in mark ? mark.key : (submission.childKey ?? ''));
+    const parent = rewoundRun === undefined ? asking : { ...asking, redriven: rewoundRun };
     const taskId = mark === undefined ? taskIdOf(submission.task.id as string) : childId(parent, mark);
     const own: ChildLink = {
       kind: 'child',

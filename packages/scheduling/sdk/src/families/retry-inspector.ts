@@ -13,6 +13,7 @@ import {
 } from '@reeve/task-store';
 import {
   type ChildLink,
+  FamilyRecord,
   type FoundChild,
   type HandlerCall,
   hasUndoSteps,
@@ -28,6 +29,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { CleanUpStep, KeptResult } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
+import type { Rewind } from './retry-start.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
@@ -37,8 +39,10 @@ const READS_IN_FLIGHT = 16;
 /** Ignores that another client has retried or deleted a task. */
 export const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
 
-/** What the retry of a workflow changes. */
+/** What the retry of a workflow or durable task changes. */
 export interface WorkflowChanges {
+  /** Set if a durable task runs again from a step. */
+  readonly rewind?: Rewind | undefined;
   /** The steps that start over. */
   readonly resetSteps?: readonly string[] | undefined;
   /** The one of them that the operator has named. */
@@ -179,7 +183,11 @@ export class RetryInspector {
     // An outline lacks the definition of a large workflow.
     const parent = task.kind === 'workflow' ? await readFamilyTask(target, task.taskId, request) : task;
     if (parent?.run !== task.run) return NOTHING;
-    const family = await new FamilyStore(target).read(parent, request);
+    const stored = await new FamilyStore(target).read(parent, request);
+    const added = changes.rewind?.entries;
+    const family = added
+      ? { ...stored, record: new FamilyRecord(stored.record, [...stored.record.entries, ...added]) }
+      : stored;
     const findings = await (parent.kind === 'workflow'
       ? this.#examineWorkflow(client, { parent, family, ...changes }, request)
       : this.#examineDurable(client, { parent, family, by }, request));

@@ -23,7 +23,9 @@ export async function findReusedChildrenWarning(
 ): Promise<string | undefined> {
   const reused: TaskId[] = [];
   const seen = new Set([restart.root.taskId]);
-  let taskIds = restart.fresh ? restart.family.children : await listRestartedTasks(restart);
+  let taskIds = restart.fresh
+    ? restart.family.children
+    : (restart.rewind?.children ?? (await listRestartedTasks(restart)));
   while (taskIds.length > 0 && reused.length <= NAMED_MAX) {
     // Deleting and resubmitting ids can form a cycle.
     const unseen = taskIds.filter((taskId) => !seen.has(taskId) && seen.add(taskId));

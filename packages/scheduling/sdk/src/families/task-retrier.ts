@@ -11,11 +11,14 @@ import {
 } from '@reeve/task-store';
 import { findSuitedWorker } from '@reeve/task-store/families';
 import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
+import type { RetryStart } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
 import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } from './retry-inspector.ts';
+import { planRewind, unknownStartError } from './retry-start.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
 const CHECKS_IN_FLIGHT = 16;
@@ -26,6 +29,7 @@ const KEY_WAIT_MS = 2_000;
 export interface RetryRequest extends CallOptions {
   readonly retried: Retried;
   readonly fresh?: boolean | undefined;
+  readonly start?: RetryStart | undefined;
   /** Refuses a run that finished later. */
   readonly finishedUntil?: number | undefined;
   /** Waits for the primary to retry the children of a durable task, and searches for what to warn about. */
@@ -55,9 +59,12 @@ export class TaskRetrier {
    * @throws ReeveError `task_not_resumable` or `key_taken`, and then nothing is retried
    */
   async retry(taskId: TaskId, request: RetryRequest): Promise<RetryFindings> {
-    const { retried, fresh = false, finishedUntil, change, isById, ...options } = request;
+    const { retried, fresh = false, start, finishedUntil, change, isById, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
-    const changes = (root && change?.(root)) ?? {};
+    const changes: WorkflowChanges = root
+      ? { ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
+      : {};
+    const { rewind } = changes;
     const { resumed, found, cleanUps, kept, warnings } =
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
     const family =
@@ -68,15 +75,26 @@ export class TaskRetrier {
       await this.#admitMasters(taskId, resumed, options);
     }
     const steps = fresh ? [] : (changes.resetSteps ?? []);
-    const startsOver = isById && root && family && (fresh || steps.length > 0);
+    const startsOver = isById && root && family && (fresh || steps.length > 0 || rewind);
     const warning = startsOver ? await this.#findReused({ root, family, fresh, ...changes }, options) : undefined;
-    const pages = root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
+    const pages = rewind
+      ? family?.writer?.toPages(rewind.entries)
+      : root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
     const work = root?.spec.work;
     const payload =
       changes.workflow && work?.kind === 'handler'
         ? { ...(work.payload as object), workflow: changes.workflow }
         : undefined;
-    const write = { run: root?.run, retried, fresh, finishedUntil, request: prepare, pages, payload };
+    const write = {
+      run: root?.run,
+      retried,
+      fresh,
+      fromStep: rewind?.step,
+      finishedUntil,
+      request: prepare,
+      pages,
+      payload,
+    };
     const { connection, layout } = this.#session;
     await connection.runGuarded(
       (client, call) => new TaskChangesStore(client, layout).redrive(taskId, { ...call, ...write }),
@@ -84,6 +102,26 @@ export class TaskRetrier {
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
     return { cleanUps, kept, warnings: warning === undefined ? warnings : [...warnings, warning] };
+  }
+
+  /** @throws ReeveError `invalid_argument` if the task has no such step */
+  async #planStart(root: FamilyTask, start: RetryStart, options: CallOptions): Promise<WorkflowChanges> {
+    if (root.kind === 'workflow' && 'step' in start) {
+      const { readStoredRun } = await import('@reeve/workflows');
+      const workflow = readStoredRun(root.spec.work)?.workflow;
+      if (workflow === undefined) throw unknownStartError(start, []);
+      requireStep(workflow, start.step);
+      return { resetSteps: [start.step], from: start.step };
+    }
+    if (root.kind !== 'durable') throw unknownStartError(start, []);
+    const family = await this.#inspector.readFamily(root, options);
+    const rewind = await this.#session.connection.run(
+      (client, request) => planRewind(this.#inspector.toTarget(client), { root, family, start }, request),
+      options,
+    );
+    if (!(await this.#mayGetOldWorker(root, options))) return { rewind };
+    const message = `Cannot retry task ${root.taskId} from a step, because a worker older than version 1.3 could run it.`;
+    throw new ReeveError({ code: 'refused', taskId: root.taskId, advice: 'Upgrade its workers first.' }, message);
   }
 
   #findReused(restart: Restart, options: CallOptions): Promise<string | undefined> {

@@ -24,6 +24,7 @@ import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
 import { describeCleanUps } from '../families/retry-inspector.ts';
+import { parseRetryStart, unknownStartError } from '../families/retry-start.ts';
 import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
@@ -190,14 +191,16 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
 
   async #rerun(
     change: RetryRequest['change'],
-    { by, newTaskId, ...options }: RetryOptions = {},
+    { by, newTaskId, from, fromRelease, ...options }: RetryOptions = {},
   ): Promise<StreamingTaskHandle<Result> & RetryResult> {
     requireBoolean(options.fresh, 'fresh');
+    const start = parseRetryStart({ from, fromRelease, fresh: options.fresh });
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const { cleanUps, kept, warnings } = await new TaskRetrier(this.#context).retry(this.taskId, {
         ...options,
         retried,
+        start,
         change,
         isById: true,
       });
@@ -214,6 +217,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
       if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
       const run = await this.#findArchived(error, options);
       if (options.fresh !== true) refuseRecordedWork(run);
+      if (start !== undefined) throw unknownStartError(start, []);
       const spec = toRetrySpec(run, { now: retried.at, ...shortText(by, 'by') });
       const placed = await this.#context.archive?.submitter
         .submitSpec(spec, newTaskId, options)

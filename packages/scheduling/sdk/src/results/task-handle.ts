@@ -36,6 +36,10 @@ export interface RetryOptions extends CallOptions {
   readonly by?: string;
   /** Discards the recorded steps and pending signals of a durable task, so that it starts from the beginning. */
   readonly fresh?: boolean;
+  /** Also reruns this step and everything after it, with new idempotency keys, even if it succeeded. */
+  readonly from?: string | undefined;
+  /** Like `from`, with the first step of a durable task that a worker of this release has recorded. */
+  readonly fromRelease?: string | undefined;
   /** The id of the new task, if this one is archived. Repeating the call with the same id creates one task. */
   readonly newTaskId?: string;
 }

@@ -13,6 +13,7 @@ import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AnyDefinition, CheckedSteps, WorkflowInput } from './workflow-definition.ts';
 import { buildWorkflowReport, readDefinition, toChildTask, type WorkflowReport } from './workflow-report.ts';
+import { requireStep } from './require-step.ts';
 import { checkedWorkflow } from './workflow-request.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */
@@ -145,16 +146,4 @@ async function checkDefinition(name: string, definition: AnyDefinition) {
   const { input, ...rest }: AnyDefinition = { ...definition };
   const schema = input?.['~standard'] === undefined ? undefined : input;
   return { schema, workflow: await checkedWorkflow(name, schema ? rest : definition) };
-}
-
-function requireStep({ steps }: Workflow, name: string): void {
-  if (!Object.hasOwn(steps, name)) {
-    const advice = `Available steps: ${Object.keys(steps).join(', ')}.`;
-    throw new ReeveError({ code: 'invalid_argument', advice }, `Unknown step ${JSON.stringify(name.slice(0, 200))}.`);
-  }
-  const undoes = steps[name]?.undoes;
-  if (undoes !== undefined) {
-    const advice = `Name the step that it undoes, "${undoes}". Any retry completes an undo that has failed.`;
-    throw new ReeveError({ code: 'invalid_argument', advice }, `Cannot retry from the undo step "${name}".`);
-  }
 }

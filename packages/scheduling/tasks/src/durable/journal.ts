@@ -6,6 +6,7 @@ export * from './clean-up.ts';
 export * from './entry-names.ts';
 export * from './kept-outcomes.ts';
 export * from './resumed-journal.ts';
+export * from './rewind.ts';
 export * from './undo.ts';
 
 /** Maximum number of entries in a task's journal. */

@@ -96,8 +96,16 @@ export interface RunHalt {
   readonly cause?: TaskError;
 }
 
+/** A durable task is retried from a step. The children that it submits anew derive their ids from `run`. */
+export interface ChildRewind {
+  readonly kind: 'rewind';
+  readonly run: number;
+  /** The first child that is discarded. So are all that were linked after it. */
+  readonly taskId: TaskId;
+}
+
 export type StepEntry = StepEnd | StepList | StepFailure | StepTolerance | StepReset | ForeignWait;
-export type FamilyEntry = ChildLink | StepEntry | RunHalt;
+export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind;
 
 const run = z.int();
 const step = z.string();
@@ -114,6 +122,7 @@ const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal(['tolerated', 'reset']), run, step }),
   z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
   z.object({ kind: z.literal('halt'), run }),
+  z.object({ kind: z.literal('rewind'), run, taskId }),
 ]);
 
 /** Skips the kinds of entries that a later release has added. */

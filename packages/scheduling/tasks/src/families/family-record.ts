@@ -21,12 +21,14 @@ export class FamilyRecord {
   readonly #byStep = new Map<string, StepEntry[]>();
   #halt: RunHalt | undefined;
   #hasEarlierRuns = false;
+  #rewoundIn: number | undefined;
 
   /** @param entries in the order in which they were written */
   constructor({ run, freshRun = Number.NEGATIVE_INFINITY }: RecordedRun, entries: readonly FamilyEntry[] = []) {
     this.run = run;
     // The write of an aborted attempt can land after those of the next run.
-    for (const entry of entries.toSorted((a, b) => a.run - b.run)) if (entry.run >= freshRun) this.add(entry);
+    const current = entries.filter((entry) => entry.run >= freshRun).sort((a, b) => a.run - b.run);
+    for (const entry of dropRewound(current)) this.add(entry);
   }
 
   get entries(): readonly FamilyEntry[] {
@@ -52,8 +54,14 @@ export class FamilyRecord {
     if (entry.kind === 'child') {
       append(this.#byKey, entry.key, entry);
       append(this.#byTask, entry.taskId, entry);
-    } else if (entry.kind !== 'halt') append(this.#byStep, `${entry.kind} ${entry.step}`, entry);
+    } else if (entry.kind === 'rewind') this.#rewoundIn = entry.run;
+    else if (entry.kind !== 'halt') append(this.#byStep, `${entry.kind} ${entry.step}`, entry);
     else if (entry.run === this.run) this.#halt = entry;
+  }
+
+  /** The run from which the id of a durable task's child derives, if a retry from a step has discarded any children. */
+  findRewoundRun(key: string): number | undefined {
+    return this.#rewoundIn && (this.#byKey.get(key)?.at(-1)?.run ?? this.#rewoundIn);
   }
 
   /** Returns the record as a retry that starts these steps over would find it. */
@@ -92,6 +100,17 @@ export function toResets(steps: readonly string[], run: number): readonly Family
 /** Lists the tasks that the parent has submitted itself. */
 export function listOwnTasks(entries: readonly FamilyEntry[]): readonly TaskId[] {
   return [...new Set(entries.flatMap((entry) => (entry.kind === 'child' && !entry.joined ? entry.taskId : [])))];
+}
+
+function dropRewound(entries: readonly FamilyEntry[]): readonly FamilyEntry[] {
+  const kept: FamilyEntry[] = [];
+  for (const entry of entries) {
+    const first =
+      entry.kind === 'rewind' ? kept.findIndex((one) => one.kind === 'child' && one.taskId === entry.taskId) : -1;
+    if (first !== -1) kept.length = first;
+    kept.push(entry);
+  }
+  return kept;
 }
 
 function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {

@@ -1,0 +1,81 @@
+/** What a manual retry `from` a step does to a journal. */
+import type { JournalEntry } from '../records/task.ts';
+import { findRunEnd } from './clean-up.ts';
+import { EARLIER_RUNS_ENTRY, ORDER_PREFIX, PAYLOAD_ENTRY, parseUndoName, RUN_END_ENTRY } from './entry-names.ts';
+
+/** Its value is a `RewoundSteps`. */
+export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
+
+/** By the hash of a step's name, the latest run that has started it over. That run is part of its idempotency key. */
+export type RewoundSteps = Readonly<Record<string, number>>;
+
+/** Where a retry begins: at a step or wait, or at the first step that a worker of a release has recorded. */
+export type RetryStart = { readonly step: string } | { readonly release: string };
+
+interface Rewind {
+  readonly step: string;
+  readonly run: number;
+  readonly toHash: (name: string) => string;
+}
+
+/** Keeps the entry below the size limit. */
+const REWOUND_STEPS_MAX = 10_000;
+const ORDER_LOG = new RegExp(`^${ORDER_PREFIX}\\d+$`);
+/** These describe the whole task, whenever they were recorded. */
+const UNPLACED: ReadonlySet<string> = new Set([PAYLOAD_ENTRY, RUN_END_ENTRY, EARLIER_RUNS_ENTRY, REWIND_ENTRY]);
+
+/** The steps and waits from which a retry can begin. */
+export function listRetrySteps(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+  return entries.filter(({ name }) => !name.startsWith('reeve:'));
+}
+
+/** A wait runs no code of its release, and starting it over would discard its signal. */
+export function findRetryStep(entries: readonly JournalEntry[], start: RetryStart): JournalEntry | undefined {
+  return listRetrySteps(entries).find(({ name, kind, release }) =>
+    'step' in start ? name === start.step : kind === 'step' && release === start.release,
+  );
+}
+
+export function findRewoundSteps(entries: readonly JournalEntry[]): RewoundSteps | undefined {
+  return entries.find(({ name }) => name === REWIND_ENTRY)?.value as RewoundSteps | undefined;
+}
+
+/**
+ * Discards a step and what was recorded after it. An entry that does not change keeps its identity.
+ *
+ * @param entries in the order in which they were first recorded
+ */
+export function rewindJournal(
+  entries: readonly JournalEntry[],
+  { step, run, toHash }: Rewind,
+): readonly JournalEntry[] {
+  const first = entries.findIndex(({ name }) => name === step);
+  const from = entries[first];
+  if (from === undefined) return entries;
+  const isPlaced = ({ name }: JournalEntry) =>
+    !UNPLACED.has(name) && !ORDER_LOG.test(name) && parseUndoName(name) === undefined;
+  const later = entries.slice(first).filter(isPlaced);
+  const cut = Math.min(...later.flatMap(({ order }) => order ?? []));
+  // A timer that was still running may have raced with the step, whose next run would lose to it at once.
+  const isOvertaken = ({ kind, state, signal, order = 0, wakeAt = Number.POSITIVE_INFINITY }: JournalEntry) =>
+    kind !== 'step' && signal === undefined && (state === 'succeeded' ? order > cut : wakeAt > from.startedAt);
+  const discarded = new Set([...later, ...entries.filter(isOvertaken)]);
+  const kept = entries.filter((entry) => !discarded.has(entry) && entry.name !== REWIND_ENTRY);
+  const steps = listRetrySteps(later).filter(({ kind }) => kind === 'step');
+  const rewound = [...Object.entries(findRewoundSteps(entries) ?? {}), ...steps.map(({ name }) => [toHash(name), run])];
+  const value: RewoundSteps = Object.fromEntries(rewound.slice(-REWOUND_STEPS_MAX));
+  return [
+    ...kept.map((entry) => withoutOutcomesSince(entry, cut)),
+    { name: REWIND_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: from.startedAt },
+  ];
+}
+
+/** The next run gives these numbers to other outcomes. */
+function withoutOutcomesSince(entry: JournalEntry, cut: number): JournalEntry {
+  const end = findRunEnd([entry]);
+  if (end !== undefined) return { ...entry, value: { ...end, doubtful: end.doubtful.filter((order) => order < cut) } };
+  if (!ORDER_LOG.test(entry.name)) return entry;
+  const numbers = Object.entries(entry.value as Readonly<Record<string, number>>);
+  const earlier = numbers.filter(([, order]) => order < cut);
+  return earlier.length === numbers.length ? entry : { ...entry, value: Object.fromEntries(earlier) };
+}

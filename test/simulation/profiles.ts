@@ -39,6 +39,7 @@ const ALL_STORIES = {
   approvals: 0,
   checkout: 0,
   deploy: 0,
+  repair: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -204,6 +205,7 @@ const STORY_PROFILES = {
     durationMs: 4_500,
     streams: [
       { everyMs: 160, untilMs: 2_500, weights: { checkout: 1 } },
+      { everyMs: 500, fromMs: 600, untilMs: 2_000, isPrompt: true, weights: { repair: 1 } },
       { everyMs: 5_000, fromMs: 700, untilMs: 701, isPrompt: true, weights: { deploy: 1 } },
       { everyMs: 700, fromMs: 800, isPrompt: true, weights: EXITS, on: /^w/, choices: { downMs: [10] } },
       { everyMs: 600, weights: LINKS },

@@ -9,6 +9,7 @@ import type { ApprovalRun, Change, History, Moment, Violation } from './history.
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
 import type { Deployments } from './workloads/deployments.ts';
+import type { RepairEffect } from './workloads/repairs.ts';
 
 /** The folders of one run: 1,800 creates that no checker reads. */
 const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
@@ -32,6 +33,7 @@ export class Recorder {
   readonly ownIds = new Map<string, TaskId>();
   readonly approvalRuns: ApprovalRun[] = [];
   readonly deployments: Deployments = { isDeployed: false, passes: [] };
+  readonly repairEffects: RepairEffect[] = [];
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

@@ -9,6 +9,7 @@ import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
 import { checkNotices } from './checkers/notices.ts';
 import { checkHandlerStarts, checkRates } from './checkers/rates.ts';
+import { checkRepairs } from './checkers/repairs.ts';
 import { checkRetain } from './checkers/retain.ts';
 import { checkSignalAudit } from './checkers/signal-audit.ts';
 import { checkStops } from './checkers/stops.ts';
@@ -69,6 +70,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   const { violations, ledger, history } = recorder;
   for (const violation of checkCodeChanges(recorder.deployments.passes, { ledger, commits: history.commits }))
     recorder.report(violation);
+  for (const violation of checkRepairs(recorder.repairEffects, history.calls)) recorder.report(violation);
   for (const violation of checkRates(ledger.tasks, history.commits)) recorder.report(violation);
   const faults = plan.steps.filter(({ action }) => isKeyOf(FAULTS, action) || isKeyOf(STORE_FAULTS, action));
   if (faults.length === 1 && faults[0]?.action === 'partition') {

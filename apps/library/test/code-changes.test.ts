@@ -10,7 +10,6 @@ function run(flow: Flow, options?: RunDurableOptions): Promise<DurableRun> {
   return runHandler(durableHandler({ run: (_: null, context) => flow(context) }), null, { graceMs: 10, ...options });
 }
 
-const nothing: Flow = async () => {};
 const quote: Flow = ({ step }) => step('quote', () => 1);
 const nap: Flow = ({ sleep }) => sleep('nap', '1d');
 const fail = () => Promise.reject(new Error('down'));

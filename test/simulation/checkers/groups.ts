@@ -27,8 +27,8 @@ export function* checkGroups(tasks: ReadonlyMap<string, Task>): Generator<Violat
   for (const group of groupBy(all, ({ spec }) => spec.schedule?.name).values()) yield* checkSchedule(group);
   for (const [parentId, children] of groupBy(all, ({ spec }) => spec.parent)) {
     const parent = tasks.get(parentId);
-    // `checkCodeChanges` checks a checkout.
-    if (parent === undefined || readHandler(parent) === 'checkout') continue;
+    // `checkCodeChanges` and `checkRepairs` check these parents.
+    if (parent === undefined || ['checkout', 'repair'].includes(readHandler(parent) ?? '')) continue;
     yield* readPayload(parent).children === undefined
       ? checkWorkflow(parent, children)
       : checkChildren(parent, children);

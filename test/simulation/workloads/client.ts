@@ -94,6 +94,7 @@ export class Client {
       ...(options?.cascade && { isCascading: true }),
       ...(options?.force && { isForced: true }),
       ...(options?.fresh && { isFresh: true }),
+      ...(options?.from && { fromStep: options.from }),
     };
     return this.#record(method, task, async (call) => {
       Object.assign(call, flags);

@@ -6,6 +6,7 @@ import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import { SimulationError } from '../simulation-error.ts';
 import { loadCheckout } from './deployments.ts';
+import { loadRepair } from './repairs.ts';
 
 /** The user code of all simulated workers. An outcome names the fence of its attempt, so that checkers can trace it. */
 export class Handlers {
@@ -25,6 +26,7 @@ export class Handlers {
     return {
       work: (payload: Payload, context: AttemptContext) => this.#record(process, payload, context),
       checkout: loadCheckout(this.#recorder),
+      repair: loadRepair(this.#recorder),
       stages: durableHandler({
         run: async (payload: Payload, { submit }) => {
           for (const part of [0, 1])

@@ -7,6 +7,7 @@ import { approvalsStory } from './approvals.ts';
 import type { Client } from './client.ts';
 import { checkoutStory, deployStory } from './deployments.ts';
 import { graphStory } from './graph-story.ts';
+import { repairStory } from './repairs.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
 import { uniqueBurstStory } from './unique-burst.ts';
@@ -207,6 +208,7 @@ export const STORIES = {
   approvals: approvalsStory,
   checkout: checkoutStory,
   deploy: deployStory,
+  repair: repairStory,
   'workflow-waits': workflowWaitsStory,
 
   /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */

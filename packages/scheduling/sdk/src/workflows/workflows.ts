@@ -11,9 +11,9 @@ import type { SubmittedTask } from '../results/submitted-task.ts';
 import type { DurableTaskHandle, RetryOptions, RetryPromise } from '../results/task-handle.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
+import { requireStep } from './require-step.ts';
 import type { AnyDefinition, CheckedSteps, WorkflowInput } from './workflow-definition.ts';
 import { buildWorkflowReport, readDefinition, toChildTask, type WorkflowReport } from './workflow-report.ts';
-import { requireStep } from './require-step.ts';
 import { checkedWorkflow } from './workflow-request.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */

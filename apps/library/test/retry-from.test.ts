@@ -45,11 +45,23 @@ const approval = durableHandler({
   },
 });
 
+const booking = durableHandler({
+  run: async (order: string, { step, submit }) => {
+    const act =
+      (name: string) =>
+      ({ idempotencyKey }: { idempotencyKey: string }) =>
+        note(order, name, idempotencyKey);
+    await step('reserve', act('reserve'), { undo: (_, undo) => act('release')(undo) });
+    await step('print', act('print'));
+    await (await submit('part', [order, 'ticket'], { childKey: 'ticket' })).result();
+  },
+});
+
 let reeve: Reeve;
 let connect: string;
 
 beforeAll(async () => {
-  const started = await startReeve({ handlers: { checkout, approval, part }, onError: () => {} });
+  const started = await startReeve({ handlers: { checkout, approval, booking, part }, onError: () => {} });
   atTestEnd(started.stop);
   ({ reeve, connect } = started);
 });
@@ -84,6 +96,15 @@ test('retry({ from }) does not retry a discarded child, and a later retry resume
   const [first, second, third, ...others] =
     effects.get('b')?.flatMap(([name, id]) => (name === 'label' ? id : [])) ?? [];
   expect([second === first, third === second, others]).toEqual([false, true, []]);
+});
+
+test('retry({ from }) repeats what has built on an undone step, and undoes the new run with a new key', async () => {
+  broken.add('e ticket');
+  const task = await reeve.submit('booking', 'e');
+  await task.finished();
+  expect((await task.retry({ from: 'reserve' })).warning).toBeUndefined();
+  await task.finished();
+  expect([listEffects('e'), countKeys('e')]).toEqual(['reserve print ticket release reserve print ticket release', 8]);
 });
 
 test('retry({ from }) discards pending signals', async () => {

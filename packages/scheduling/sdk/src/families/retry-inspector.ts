@@ -29,7 +29,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { CleanUpStep, KeptResult } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
-import type { Rewind } from './retry-start.ts';
+import { listKeptBefore, type Rewind } from './retry-start.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
@@ -190,7 +190,7 @@ export class RetryInspector {
       : stored;
     const findings = await (parent.kind === 'workflow'
       ? this.#examineWorkflow(client, { parent, family, ...changes }, request)
-      : this.#examineDurable(client, { parent, family, by }, request));
+      : this.#examineDurable(client, { parent, family, by, rewind: changes.rewind }, request));
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
       if (refusal !== undefined) return { ...findings, refusal };
@@ -200,7 +200,12 @@ export class RetryInspector {
 
   async #examineDurable(
     client: Coordination,
-    { parent, family, by }: { readonly parent: FamilyTask; readonly family: Family; readonly by: ResumedTask['by'] },
+    {
+      parent,
+      family,
+      by,
+      rewind,
+    }: { readonly parent: FamilyTask; readonly family: Family; readonly by: ResumedTask['by'] } & WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
     const families = new FamilyStore(this.toTarget(client));
@@ -216,7 +221,9 @@ export class RetryInspector {
     return {
       children: children.map((task) => ({ task, by: 'primary', isUnrecorded: found.has(task.taskId) })),
       cleanUps: findCleanUpSteps(entries),
-      kept: [...listKeptOutcomes(entries), ...(await this.#findKeptSignals(client, { parent, entries }, request))],
+      kept: rewind
+        ? listKeptBefore(rewind, { entries, family })
+        : [...listKeptOutcomes(entries), ...(await this.#findKeptSignals(client, { parent, entries }, request))],
       refusal: early && undoneWorkError(parent.taskId, early),
     };
   }

@@ -7,7 +7,15 @@ import {
   readJournalZnodes,
 } from '@reeve/task-store';
 import { type FamilyEntry, listOwnTasks, type TaskId } from '@reeve/tasks';
-import { findRetryStep, listRetrySteps, type RetryStart } from '@reeve/tasks/journal';
+import {
+  findRetryStep,
+  type JournalEntry,
+  type KeptOutcome,
+  listKeptOutcomes,
+  listRetrySteps,
+  type RetryStart,
+  rewindJournal,
+} from '@reeve/tasks/journal';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryOptions } from '../results/task-handle.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
@@ -93,6 +101,15 @@ export async function planRewind(
     children: children.map((child) => child.taskId),
     entries: [{ kind: 'rewind', run: lastRun + 1, taskId: firstChild.taskId }],
   };
+}
+
+/** Like `listKeptOutcomes`, without what starts over. @param family with the entries of the rewind */
+export function listKeptBefore(
+  { step }: Rewind,
+  { entries, family }: { readonly entries: readonly JournalEntry[]; readonly family: Family },
+): readonly KeptOutcome[] {
+  const kept = listKeptOutcomes(rewindJournal(entries, { step, run: family.record.run + 1, toHash: (name) => name }));
+  return kept.filter(({ kind, name }) => kind !== 'child' || family.record.listTasks(name).length > 0);
 }
 
 function requireReplaceable({ root, family }: RewindRequest, children: readonly FamilyTask[]): void {

@@ -62,5 +62,5 @@ export function describeKeptOutcomes(
   const subject =
     steps.length === 1 ? `step ${steps[0]} was undone and runs` : `steps ${steps.join(', ')} were undone and run`;
   const list = names.join(', ') + (kept.length > NAMED_MAX ? ' and more' : '');
-  return `The ${subject} again, but this retry keeps what followed: ${list}. If any of these has used or approved the undone result, cancel the task and run "reeve tasks retry ${root} --fresh".`;
+  return `The ${subject} again, but this retry keeps what followed: ${list}. If any of these has used or approved the undone result, cancel the task and run "reeve tasks retry ${root} --fresh", or retry it with --from and the undone step.`;
 }

@@ -1,7 +1,14 @@
 /** What a manual retry `from` a step does to a journal. */
 import type { JournalEntry } from '../records/task.ts';
 import { findRunEnd } from './clean-up.ts';
-import { EARLIER_RUNS_ENTRY, ORDER_PREFIX, PAYLOAD_ENTRY, parseUndoName, RUN_END_ENTRY } from './entry-names.ts';
+import {
+  EARLIER_RUNS_ENTRY,
+  ORDER_PREFIX,
+  PAYLOAD_ENTRY,
+  parseUndoName,
+  RUN_END_ENTRY,
+  UNDOING_ENTRY,
+} from './entry-names.ts';
 
 /** Its value is a `RewoundSteps`. */
 export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
@@ -22,7 +29,13 @@ interface Rewind {
 const REWOUND_STEPS_MAX = 10_000;
 const ORDER_LOG = new RegExp(`^${ORDER_PREFIX}\\d+$`);
 /** These describe the whole task, whenever they were recorded. */
-const UNPLACED: ReadonlySet<string> = new Set([PAYLOAD_ENTRY, RUN_END_ENTRY, EARLIER_RUNS_ENTRY, REWIND_ENTRY]);
+const UNPLACED: ReadonlySet<string> = new Set([
+  PAYLOAD_ENTRY,
+  RUN_END_ENTRY,
+  EARLIER_RUNS_ENTRY,
+  UNDOING_ENTRY,
+  REWIND_ENTRY,
+]);
 
 /** The steps and waits from which a retry can begin. */
 export function listRetrySteps(entries: readonly JournalEntry[]): readonly JournalEntry[] {

@@ -19,6 +19,7 @@ import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
+import { KEEPER_PREFIX, toReleaseOptions } from './workloads/releases.ts';
 
 const SESSION_TIMEOUT_MS = 2_000;
 const CLIENT_TIMEOUT_MS = 120_000;
@@ -40,6 +41,8 @@ export interface Node {
   /** Set once it has started. `drain` waits for running tasks; `stop` aborts them. */
   shutdown?: { drain(): Promise<void>; stop(): Promise<void>; readonly workerId?: string } | undefined;
   client?: Client;
+  /** The number of the release that a worker runs from its next start. Default: 1. */
+  release?: number;
 }
 
 /** The real masters, workers and SDK clients of one run, each in a simulated process that is restarted when it exits. */
@@ -76,6 +79,23 @@ export class Cluster {
   /** Starts the node `name`: `m1` is a master, `w1` a worker, `c1` a client. */
   add(name: string): void {
     const node: Node = { name, process: this.#spawn(name) };
+    this.nodes.set(name, node);
+    this.#boot(node);
+  }
+
+  /** Gives a worker the next release. `keeperMs` later, its old release gets a worker for pinned tasks, unless it has one. */
+  upgrade(node: Node, keeperMs: number): void {
+    const { release = 1 } = node;
+    const { pins } = this.#recorder;
+    node.release = release + 1;
+    pins.newest = Math.max(pins.newest, node.release);
+    this.world.timeline.after(keeperMs, () => this.#addKeeper(release));
+  }
+
+  #addKeeper(release: number): void {
+    const name = `${KEEPER_PREFIX}${release}`;
+    if (this.nodes.has(name)) return;
+    const node: Node = { name, release, process: this.#spawn(name) };
     this.nodes.set(name, node);
     this.#boot(node);
   }
@@ -225,6 +245,8 @@ export class Cluster {
         drainMs: 500,
         graceMs: GRACE_MS,
         signals: [],
+        ...(this.#setup.pinned === 1 && { release: 'v1' }),
+        ...(this.#setup.releases === 1 && toReleaseOptions(name, node.release ?? 1, this.#recorder)),
       });
     } else {
       const reeve = await connect({ ...common, connectTimeoutMs: SESSION_TIMEOUT_MS, timeoutMs: CLIENT_TIMEOUT_MS });

@@ -91,6 +91,13 @@ export const EXIT_FAULTS = {
   leave: fault({}, ({ cluster, node }) => cluster.remove(node)),
   drain: fault({ downMs: DOWN_MS }, (target, { downMs }) => shutDown(target, 'drain', downMs)),
   stop: fault({ downMs: DOWN_MS }, (target, { downMs }) => shutDown(target, 'stop', downMs)),
+  /** Restarts a worker with the next release. */
+  upgrade: fault({ keeperMs: [0, 400, 3_000], killed: [0, 0, 1] }, (target, { keeperMs, killed }) => {
+    const { cluster, node } = target;
+    cluster.upgrade(node, keeperMs);
+    if (killed === 1 || node.shutdown === undefined) cluster.restart(node, 10);
+    else shutDown(target, 'drain', 10);
+  }),
 } as const;
 
 /** Faults of the coordinator that leads. */

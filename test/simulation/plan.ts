@@ -47,6 +47,7 @@ export function targetsFor(setup: Setup, action: ActionName): readonly string[] 
   if (isKeyOf(COORDINATOR_FAULTS, action)) return ['coordinator'];
   if (isKeyOf(STORE_FAULTS, action)) return ['store'];
   if (isKeyOf(STORIES, action) || isKeyOf(OPERATOR_ACTIONS, action)) return nodeNames(setup, 'clients');
+  if (action === 'upgrade') return nodeNames(setup, 'workers');
   if (action === 'leave') return nodeNames(setup, 'workers').slice(1);
   const servers = ['primary', ...nodeNames(setup, 'masters'), ...nodeNames(setup, 'workers')];
   return isKeyOf(EXIT_FAULTS, action) ? servers : [...servers, ...nodeNames(setup, 'clients')];

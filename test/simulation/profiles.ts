@@ -40,6 +40,7 @@ const ALL_STORIES = {
   checkout: 0,
   deploy: 0,
   repair: 0,
+  release: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -221,12 +222,29 @@ const STORY_PROFILES = {
       { everyMs: 150, untilMs: 200, isPrompt: true, weights: { approvals: 1 } },
     ],
   },
+  /** Workers get new releases while pinned and unpinned tasks sleep, fail and are moved. */
+  releases: {
+    durationMs: 4_000,
+    setup: { releases: 1 },
+    streams: [
+      { everyMs: 200, untilMs: 2_000, isPrompt: true, weights: { release: 1 } },
+      { everyMs: 900, weights: { upgrade: 1 } },
+      { everyMs: 500, weights: LINKS },
+      { everyMs: 1_200, weights: EXITS, on: /^(w|primary)/ },
+    ],
+  },
 } as const satisfies Record<string, Profile>;
 
 /** These generate their tasks. `swarm` uses patterns for two of three seeds, and a theme for half of the others. */
 const SWARM_PROFILES = { swarm: undefined, ...THEMES };
 
-export const PROFILES = { ...STORY_PROFILES, ...SWARM_PROFILES, patterns: undefined, blobs: undefined };
+export const PROFILES = {
+  ...STORY_PROFILES,
+  ...SWARM_PROFILES,
+  patterns: undefined,
+  blobs: undefined,
+  pinned: undefined,
+};
 
 export type ProfileName = keyof typeof PROFILES;
 
@@ -256,6 +274,7 @@ const BLOB_PROFILES: Readonly<Record<number, ProfileName>> = { 0: 'retention', 2
 
 export function generatePlan(seed: number, name: ProfileName): Plan {
   if (name === 'blobs') return withBlobStore(generatePlan(seed, BLOB_PROFILES[seed % 8] ?? 'swarm'));
+  if (name === 'pinned') return withPinnedHandlers(generatePlan(seed, 'swarm'));
   if (name === 'patterns') return generatePatternPlan(seed);
   if (isSwarmProfile(name)) return generateSwarmPlan(seed, SWARM_PROFILES[name]);
   const profile: Profile = STORY_PROFILES[name];
@@ -274,6 +293,10 @@ export function generatePlan(seed: number, name: ProfileName): Plan {
     ...generateSteps(stream, { setup, random, untilMs: profile.durationMs }),
   ]);
   return { setup, steps: steps.sort((a, b) => a.atMs - b.atMs) };
+}
+
+function withPinnedHandlers({ setup, steps }: Plan): Plan {
+  return { setup: { ...setup, pinned: 1 }, steps };
 }
 
 /** Sends every value of a plan through a blob store that has faults. */

@@ -350,6 +350,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['at-most-once'],
     plan: 'once-of-handler.plan',
   },
+  'pin-ignored': {
+    bug: 'a task of a pinned handler resumes on a new release',
+    patches: [{ find: 'if (pinnedHandlers === undefined ||', replace: 'if (true ||' }],
+    rules: ['pin'],
+    plan: 'pinned-releases.plan',
+  },
   'serial-order': {
     bug: 'tasks of a serial key start out of order',
     patches: [

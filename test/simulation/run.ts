@@ -8,6 +8,7 @@ import { checkCodeChanges } from './checkers/code-changes.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
 import { checkNotices } from './checkers/notices.ts';
+import { checkPins } from './checkers/pins.ts';
 import { checkHandlerStarts, checkRates } from './checkers/rates.ts';
 import { checkRepairs } from './checkers/repairs.ts';
 import { checkRetain } from './checkers/retain.ts';
@@ -27,6 +28,7 @@ import { listConnectTimes } from './runtime/socket.ts';
 import type { Setup } from './setup.ts';
 import { OPERATOR_ACTIONS, Operator } from './swarm/operator.ts';
 import type { Client } from './workloads/client.ts';
+import { TOOLS_WORKER } from './workloads/releases.ts';
 import { STORIES } from './workloads/stories.ts';
 
 /** How long the cluster has after the last step to finish all tasks and clean up. No process is restarted to help it. */
@@ -78,6 +80,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   }
   for (const violation of ledger.journals.findLeftovers(ledger.tasks)) recorder.report(violation);
   for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
+  for (const violation of checkPins(recorder.pins, ledger.tasks, history)) recorder.report(violation);
   for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
   for (const violation of checkNotices(history.commits)) recorder.report(violation);
@@ -144,6 +147,7 @@ class Run {
       await runUntil(world, () => this.#store?.isReady === true, STARTUP_MS);
     }
     add('workers', 'clients');
+    if (this.#setup.releases === 1) cluster.add(TOOLS_WORKER);
     return (await runUntil(world, isUp, STARTUP_MS)) === 'done';
   }
 

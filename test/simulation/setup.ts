@@ -14,6 +14,10 @@ export const DEFAULT_SETUP = {
   clockSkewMs: 0,
   /** `w1` runs the generated durable tasks (1) or plain tasks (2) with its fallback handler. */
   fallback: 0,
+  /** 1: the workers have releases, and run only the story `release`. */
+  releases: 0,
+  /** 1: the generated durable handlers are pinned, all to one release. */
+  pinned: 0,
   /** 1: every value goes through a blob store. */
   blobs: 0,
   /** The bandwidth of each connection of a master, worker or client, in kilobytes per second and direction. 0: unlimited. */

@@ -117,6 +117,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   hold_ignored: 'Submit the task with the key that its handler passes to `RetryAfter`.',
   namespace_unbounded: 'Set a quota with `reeve namespaces limit`. In `default`, give the queues a maximum backlog.',
   notices_not_delivered: 'See `reason`. The console may lack the `operator` role.',
+  pin_not_recorded: 'Upgrade the application that submitted the task, and run `reeve access apply`.',
   once_not_recorded: 'Upgrade the application that submitted the task, and run `reeve access apply`.',
   open_to_everybody: 'Apply [roles](../operations/access-control.md), unless the network is trusted.',
   primary_failed: 'See `reason`. The master starts a new term on its own.',

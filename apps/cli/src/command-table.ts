@@ -58,6 +58,7 @@ export const groups: readonly Group[] = [
         names: ['workers', 'masters'],
         load: async () => (await import('./commands/cluster/members-command.ts')).addMembers,
       },
+      { names: ['releases'], load: async () => (await import('./commands/cluster/releases-command.ts')).addReleases },
       { names: ['fleet'], load: async () => (await import('./commands/fleets/command.ts')).addFleets },
       {
         names: ['namespaces'],

@@ -26,6 +26,7 @@ describe('completionReply()', () => {
         'signal',
         'retry',
         'move',
+        'repin',
         'delete',
         'help',
       ],

@@ -27,6 +27,16 @@ test('findProblems() reports a parent and child that deadlock on a limit', () =>
   expect(problemsWith(1, 'limit_held_by_parents')).toMatchObject([{ code: 'cannot_start', severity: 'error' }]);
 });
 
+test('findProblems() reports sleeping tasks whose release has no worker', () => {
+  const kind = { queue: 'default', handler: 'order', repeat: 'repeatable', attemptsMax: 1 } as const;
+  const open = [kind, { ...kind, pinnedTo: 'v1' }].map((one) => ({ kind: one, ready: 0, delayed: 2, running: 0 }));
+  const cluster = { at: 0, value: QUIET } as unknown as Sources['cluster'];
+  const sources = { index: new TaskIndex(), cluster, schedules: [], waiting: [], now: 0, coordinators: undefined };
+  expect(findProblems({ ...sources, open })).toMatchObject([
+    { code: 'release_not_served', severity: 'error', tasks: 2, filter: { pinnedTo: 'v1' } },
+  ]);
+});
+
 test('findProblems() reports a primary whose terms keep failing', () => {
   const primary = { masterId: 'a', failing: { terms: 3, reason: 'quota exceeded' } };
   const cluster = { at: 0, value: { ...QUIET, primary } } as unknown as Sources['cluster'];

@@ -24,7 +24,7 @@
 {{- $namespace = required (printf "Autoscaling of workers.%s requires REEVE_NAMESPACE as a plain value." $name) .value | include "reeve.text" }}
 {{- end }}{{ end }}
 {{- with regexFind " (-n|--namespace)[ =][^ ]+" (printf " %s" (join " " $values.args)) }}{{ $namespace = regexFind "[^ =]+$" . }}{{ end }}
-{{- $unmet := list "labels_not_offered" "memory_not_offered" "resources_not_offered" }}
+{{- $unmet := list "release_not_served" "labels_not_offered" "memory_not_offered" "resources_not_offered" }}
 {{- if $values.handlers }}{{ $unmet = append $unmet "handler_not_loaded" }}{{ end }}
 {{- if $values.commands }}{{ $unmet = append $unmet "commands_not_run" }}{{ end }}
 {{- $cluster := printf "%s,reeve_namespace=%q" (tpl $.Values.prometheus.selector $) $namespace | trimPrefix "," }}

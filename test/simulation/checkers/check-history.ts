@@ -5,6 +5,7 @@ import { checkCalls } from './calls.ts';
 import { checkGraphs, findGraphRoot } from './graphs.ts';
 import { checkGroups, groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
+import { isReleaseTask } from './pins.ts';
 import { checkDevices } from './resources.ts';
 import { readHandler, readJob, type Task } from './task.ts';
 
@@ -12,9 +13,11 @@ import { readHandler, readJob, type Task } from './task.ts';
 export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
   const attempts = groupBy(history.attempts, ({ taskId }) => taskId);
   const calls = groupBy(history.calls, ({ taskId }) => taskId);
-  // `checkSwarm` checks the generated tasks.
+  // `checkSwarm` checks the generated tasks, and `checkPins` those of releases.
   const tasks = new Map(
-    [...ledger.tasks].filter(([, task]) => readJob(task) === undefined && task.spec.queue !== NOTICE_QUEUE),
+    [...ledger.tasks].filter(
+      ([, task]) => readJob(task) === undefined && task.spec.queue !== NOTICE_QUEUE && !isReleaseTask(task),
+    ),
   );
   for (const task of tasks.values()) {
     // The passes of this durable handler are not recorded. `checkGraphs` checks its children.

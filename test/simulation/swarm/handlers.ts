@@ -31,14 +31,15 @@ export class GeneratedHandlers {
   }
 
   /** The handlers to pass to the worker in `process`. */
-  bind(process: SimProcess, { fallback }: Setup) {
+  bind(process: SimProcess, { fallback, pinned: pins }: Setup) {
+    const pinned = pins === 1;
     const run = (job: Job, context: object) => this.#run(process, job, context as Context);
     const validate = (job: unknown) => ({ value: { ...(job as Job), stamp: ++this.#stamps } });
     const payload = { '~standard': { version: 1, vendor: 'swarm', validate } } as const;
-    const durable = durableHandler({ run, payload });
+    const durable = durableHandler({ run, payload, pinned });
     const plainNames = { 'free-plain': run, 'metered-plain': handler({ run, payload }) };
     const durableNames = {
-      'free-durable': process.name === 'w2' ? durable : durableHandler({ run }),
+      'free-durable': process.name === 'w2' ? durable : durableHandler({ run, pinned }),
       'metered-durable': durable,
     };
     const variants = [

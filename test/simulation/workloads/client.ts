@@ -69,6 +69,24 @@ export class Client {
     return tasks;
   }
 
+  async submitNamed(handler: string, payload: unknown, options: SubmitHandlerOptions): Promise<TaskHandle> {
+    const start = this.#options.recorder.now();
+    const task = await this.reeve.submit(handler, payload, options);
+    this.recordSubmit(task, start);
+    return task;
+  }
+
+  /** Moves a task to the newest release, or unpins it. Does nothing if it is not pinned. */
+  async repin({ taskId }: TaskHandle, target: 'newest' | 'none'): Promise<void> {
+    const { recorder } = this.#options;
+    const move = { taskId, to: target === 'none' ? undefined : `v${recorder.pins.newest}`, start: recorder.now() };
+    recorder.pins.moves.push(move);
+    await this.reeve.tasks.repin(taskId, { to: move.to ?? null, force: true }).then(
+      () => Object.assign(move, { end: recorder.now() }),
+      (error: unknown) => codeOf(error) === 'invalid_argument' || Promise.reject(error),
+    );
+  }
+
   recordSubmit({ taskId }: TaskHandle, start: Call['start']): void {
     const { recorder, process } = this.#options;
     recorder.history.calls.push({ method: 'submit', taskId, start, end: recorder.now() });

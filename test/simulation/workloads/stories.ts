@@ -7,6 +7,7 @@ import { approvalsStory } from './approvals.ts';
 import type { Client } from './client.ts';
 import { checkoutStory, deployStory } from './deployments.ts';
 import { graphStory } from './graph-story.ts';
+import { releaseStory } from './releases.ts';
 import { repairStory } from './repairs.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
@@ -240,6 +241,8 @@ export const STORIES = {
     });
     await sleep((ticks + 1) * 1_000);
   }),
+
+  release: releaseStory,
 } as const;
 
 export type StoryName = keyof typeof STORIES;

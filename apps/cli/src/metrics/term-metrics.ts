@@ -19,6 +19,7 @@ export class TermMetrics {
   readonly #workers: Gauge<'namespace' | 'fleet' | 'state'>;
   readonly #slots: Gauge<'namespace' | 'fleet' | 'state'>;
   readonly #resources: Gauge<'namespace' | 'fleet' | 'resource' | 'state'>;
+  readonly #pinned: Gauge<'namespace' | 'release'>;
   readonly #tenants: TenantMetrics;
 
   constructor(registry: Registry, labels: BoundedLabels) {
@@ -47,6 +48,7 @@ export class TermMetrics {
     this.#blocked = new Gauge(
       named('reeve_tasks_blocked', 'Due tasks that cannot start, by reason', 'queue', 'reason'),
     );
+    this.#pinned = new Gauge(named('reeve_pinned_tasks', 'Unfinished tasks that are pinned to a release', 'release'));
     this.#workers = new Gauge(named('reeve_workers', 'Connected workers, by state', 'fleet', 'state'));
     this.#resources = new Gauge(
       named(
@@ -75,12 +77,15 @@ export class TermMetrics {
   refresh(master: RunningMaster): void {
     for (const gauge of [this.#tasks, this.#oldest, this.#blocked, this.#workers, this.#slots, this.#resources])
       gauge.reset();
+    this.#pinned.reset();
     this.#tenants.reset();
-    for (const [namespace, { queues, tenants, fleets, now }] of master.surveys()) {
+    for (const [namespace, { queues, tenants, fleets, releases, now }] of master.surveys()) {
       for (const queue of queues) this.#showQueue(namespace, queue);
       this.#tenants.show(namespace, tenants);
       this.#showAges(namespace, queues, now);
       for (const fleet of fleets) this.#showFleet(namespace, fleet);
+      // Not bounded over time like other labels: a release that was reported as "other" would appear to be unneeded.
+      for (const [release, tasks] of releases) this.#pinned.set({ namespace, release }, tasks);
     }
   }
 

@@ -13,6 +13,7 @@ export const DONE: Readonly<Record<Change, string>> = {
   retry: 'retried',
   cancel: 'cancelled',
   move: 'moved',
+  repin: 'repinned',
   delete: 'deleted',
 };
 
@@ -21,6 +22,7 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
   retry: (which) => `Retry ${which}?`,
   cancel: (which) => `Cancel ${which}?`,
   move: (which, to) => `Move ${which} to ${to}?`,
+  repin: (which, to) => (to === undefined ? `Unpin ${which}?` : `Pin ${which} to ${to}?`),
   delete: (which) => `Delete ${which}, including payloads, results and logs?`,
 };
 
@@ -88,6 +90,7 @@ const SKIPPED: Readonly<Record<Change, string>> = {
   retry: 'their state changed, an unfinished task needs them, or a newer task replaces them',
   cancel: 'their state changed',
   move: 'their state changed',
+  repin: 'their state changed or they have that pin already',
   delete: 'their state changed or an unfinished task needs them',
 };
 

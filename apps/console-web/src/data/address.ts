@@ -60,6 +60,7 @@ export const FILTER_NAMES = [
   'worker',
   'host',
   'release',
+  'pinnedTo',
   'text',
   'since',
   'until',

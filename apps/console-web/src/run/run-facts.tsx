@@ -42,6 +42,14 @@ export function RunFacts({ task: { taskId, spec, status, retried } }: { readonly
             ['Order', spec.keepOrder && 'Kept during retries'],
             ['Rate limit cost', listPairs(spec.cost)],
             ['Deduplication key', unique?.key],
+            [
+              'Pinned to',
+              spec.pinnedTo && (
+                <a key="p" href={tasksHref({ pinnedTo: spec.pinnedTo })}>
+                  {spec.pinnedTo}
+                </a>
+              ),
+            ],
             ['Required labels', listPairs(spec.on)],
             ['Resources', listPairs(spec.needs)],
             ['Memory', memoryMb && `${numberText(memoryMb)} MiB`],

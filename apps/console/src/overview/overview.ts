@@ -44,7 +44,7 @@ export function buildOverview(sources: OverviewSources): Overview {
     tasks: counts,
     queues,
     reasons: summarizeReasons(waiting),
-    problems: findProblems({ ...sources, waiting }),
+    problems: findProblems({ ...sources, waiting, open }),
     perMinute: {
       submitted: [...rates.perMinute('submitted', now)],
       succeeded: [...rates.perMinute('succeeded', now)],

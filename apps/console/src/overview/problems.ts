@@ -1,9 +1,10 @@
-import { type FailureGroup, failuresSince, type TaskIndex } from '@reeve/task-index';
+import { type FailureGroup, failuresSince, type OpenTasks, type TaskIndex } from '@reeve/task-index';
 import type { Problem } from '../api/schemas/responses.ts';
 import { formatDuration } from '../api/schemas/time-input.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
 import { findHistoryProblems } from './history-problems.ts';
+import { findReleaseProblems } from './release-problems.ts';
 import type { WaitingKind } from './waiting.ts';
 
 const MINUTE_MS = 60_000;
@@ -34,6 +35,7 @@ interface Sources {
   readonly coordinators: Ensemble | undefined;
   readonly schedules: readonly ScheduleHealth[];
   readonly waiting: readonly WaitingKind[];
+  readonly open?: readonly OpenTasks[];
   readonly now: number;
 }
 
@@ -52,6 +54,7 @@ export function findProblems(sources: Sources): Problem[] {
     ...missingPrimary(sources),
     ...failingPrimary(sources),
     ...missingCoordinators(sources),
+    ...strandedTasks(sources),
     ...unstartableTasks(sources),
     ...failing(sources),
     ...highLatency(sources),
@@ -125,6 +128,14 @@ const INTENTIONAL_REASONS: ReadonlySet<string> = new Set([
   'key_rate_limited',
   'key_held',
 ]);
+
+function strandedTasks({ open = [], cluster }: Sources): readonly Problem[] {
+  return summarizeTail(findReleaseProblems(open, cluster.value.workers), (others) => {
+    const tasks = others.reduce((sum, problem) => sum + problem.tasks, 0);
+    const message = `${numberText(tasks)} more pinned tasks have no worker; run "reeve releases"`;
+    return { code: 'release_not_served', severity: 'error', message, tasks, page: '/machines' };
+  });
+}
 
 function unstartableTasks({ waiting, now }: Sources): readonly Problem[] {
   const found = new Map<string, CountedProblem & { readonly since: number }>();
@@ -201,6 +212,7 @@ function highLatency({ waiting, cluster, now }: Sources): readonly Problem[] {
   for (const { kind, reason, readySince = now } of waiting)
     if (
       !PERSISTENT_REASONS.has(reason.code) &&
+      reason.code !== 'release_not_served' &&
       !INTENTIONAL_REASONS.has(reason.code) &&
       now - readySince > (lateness.get(kind.queue) ?? LATE_MS) &&
       readySince < (oldest.get(kind.queue)?.since ?? now)

@@ -22,7 +22,7 @@ export function explainKinds(
 }
 
 /** Builds a representative spec for a task kind. */
-function toSampleSpec({ queue, handler, command = '', on, memoryMb, needs }: TaskKind): TaskSpec {
+function toSampleSpec({ queue, handler, command = '', on, memoryMb, needs, pinnedTo }: TaskKind): TaskSpec {
   return {
     ...SPEC_DEFAULTS,
     work: handler === undefined ? { kind: 'command', argv: [command] } : { kind: 'handler', handler, payload: null },
@@ -30,6 +30,7 @@ function toSampleSpec({ queue, handler, command = '', on, memoryMb, needs }: Tas
     ...(on && { on }),
     ...(memoryMb !== undefined && { memoryMb }),
     ...(needs && { needs }),
+    ...(pinnedTo !== undefined && { pinnedTo }),
     submittedAt: 0,
   };
 }

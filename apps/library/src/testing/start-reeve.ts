@@ -56,13 +56,20 @@ export async function startReeve({
     const target = { connect, root: '/reeve', namespace: 'default', ...UNSECURED };
     const workerOptions = { ...options, ...target, signals: [], drainMs: 1 };
     const startWorker = (given: ProgramWorkerOptions['handlers'] | WorkerDefinition) =>
-      isWorkerDefinition(given) ? runWorker(given, workerOptions) : runWorker({ ...workerOptions, handlers: given });
+      isWorkerDefinition(given)
+        ? runWorker(given, { ...workerOptions, ...toRelease(given.handlers) })
+        : runWorker({ ...workerOptions, ...toRelease(given), handlers: given });
     [reeve, worker] = await Promise.all([connectTo(target), isList(files) ? undefined : startWorker(files)]);
     return { connect, reeve, stop };
   } catch (error) {
     await stop();
     throw error;
   }
+}
+
+/** A pinned handler needs a worker with a release. */
+function toRelease(handlers: object): Pick<ProgramWorkerOptions, 'release'> {
+  return Object.values(handlers).some((handler) => handler?.pinned === true) ? { release: 'test' } : {};
 }
 
 function isList(handlers: object): handlers is readonly string[] {

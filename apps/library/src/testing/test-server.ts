@@ -2,10 +2,10 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf, silent } from '@reeve/base';
+import { codeOf, messageOf, silent } from '@reeve/base';
 import { runMaster } from '@reeve/master';
 import { coordinatorConfig, createServer } from '@reeve/server';
-import { runWorker } from '@reeve/worker';
+import { type RunningWorker, runWorker, type WorkerOptions } from '@reeve/worker';
 import { makeTemporaryDirectory } from '@reeve/worker/temporary-directory';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 
@@ -41,7 +41,7 @@ async function start(): Promise<string> {
   const members = [
     ...(history ? [import('@reeve/history').then(({ runHistory }) => runHistory({ connect, database }))] : []),
     runMaster({ connect }),
-    runWorker({ connect, handlers, commands: 'allowed', name: 'test' }),
+    startWorker({ connect, handlers, commands: 'allowed', name: 'test' }),
   ];
   for (const member of members) {
     member.then(
@@ -51,6 +51,14 @@ async function start(): Promise<string> {
   }
   await Promise.all(members);
   return connect;
+}
+
+/** Only a pinned handler needs a release, and only a worker that has loaded the modules can tell that there is one. */
+function startWorker(options: WorkerOptions): Promise<RunningWorker> {
+  return runWorker(options).catch((error: unknown) => {
+    if (codeOf(error) !== 'worker_options_invalid') throw error;
+    return runWorker({ ...options, release: 'test' });
+  });
 }
 
 function send(message: FromTestServer): void {

@@ -96,7 +96,8 @@ export class CountsController implements Controller {
       await this.#count(round, tasks);
       if (this.#isStopped) return;
     }
-    const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies });
+    const pins = state.census.endRound(round);
+    const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies, pins });
     await this.#publish(data);
     this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS, round.tallies.size / QUEUES_PER_MS);
     this.#isBusy = false;

@@ -14,6 +14,9 @@ const REFUSED_PAUSE_MS = 100;
 /** A batch's lifetime. Its remaining tasks then get individual assignments, which every release understands. */
 const BATCH_LIFETIME_MS = 1_000;
 
+/** What a handler can add to the spec of its task. */
+type HandlerMark = 'once' | 'pin';
+
 export interface AssignerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
@@ -42,7 +45,7 @@ export class Assigner {
   readonly #dissolving = new Set<GivenBatch>();
   /** The decisions for tasks whose children have to be retried first. The slots of their workers bound them. */
   readonly #unprepared: Unprepared[] = [];
-  #hasWarnedDenied = false;
+  readonly #warnedDenied = new Set<HandlerMark>();
   isDissolving = false;
 
   constructor(options: AssignerOptions) {
@@ -88,21 +91,25 @@ export class Assigner {
     const planned = unprepared.length === 0 ? given : given.filter((decision) => !hasRequest(decision));
     const ignored = planned.filter(({ record }) => record === 'ignored').map(({ taskId }) => taskId);
     if (ignored.length > 0) await reopenRecords(this.#options, ignored);
-    const decisions = planned.some(({ once }) => once !== undefined) ? await this.#markOnce(planned) : planned;
+    const marked = planned.some(({ once }) => once !== undefined) ? await this.#mark(planned, 'once') : planned;
+    const decisions = marked.some(({ pin }) => pin !== undefined) ? await this.#mark(marked, 'pin') : marked;
     if (restore?.suspects(decisions) !== true) return this.#assignAll(decisions);
     const { allowed, withheld } = await restore.screen(decisions);
     for (const { decision, refusal } of withheld) this.#withhold(decision, refusal);
     return this.#assignAll(allowed);
   }
 
-  /** Stores the `once` of handlers in the specs, where bulk retries and restores find it. Returns the decisions that stand. */
-  async #markOnce(decisions: readonly Decision[]): Promise<readonly Decision[]> {
-    const unmarked = decisions.filter(({ once }) => once !== undefined);
-    const refusals = await this.#options.store.markOnce(unmarked.map(({ taskId }) => taskId));
+  /** Stores the `once` or the pin of handlers in the specs, where every reader finds it. Returns the decisions that stand. */
+  async #mark(decisions: readonly Decision[], mark: HandlerMark): Promise<readonly Decision[]> {
+    const { store } = this.#options;
+    const unmarked = decisions.filter((decision) => decision[mark] !== undefined);
+    const refusals = await (mark === 'pin'
+      ? store.pin(unmarked)
+      : store.markOnce(unmarked.map(({ taskId }) => taskId)));
     const withheld = new Set<Decision>();
     for (const [at, decision] of unmarked.entries()) {
       const refusal = refusals[at];
-      if (refusal?.code === 'no_auth') this.#warnDenied(decision);
+      if (refusal?.code === 'no_auth') this.#warnDenied(decision, mark);
       if (refusal === undefined || refusal.code === 'no_auth') continue;
       withheld.add(decision);
       this.#withhold(decision, refusal);
@@ -110,14 +117,21 @@ export class Assigner {
     return decisions.filter((decision) => !withheld.has(decision));
   }
 
-  /** The assignment still keeps the task from being repeated automatically. */
-  #warnDenied({ taskId }: Decision): void {
-    if (this.#hasWarnedDenied) return;
-    this.#hasWarnedDenied = true;
-    this.#options.logger.warn(
-      { event: 'once_not_recorded', taskId },
-      "a task's ACL denies recording the `once` of its handler; it runs at most once, but a bulk retry may include it",
-    );
+  #warnDenied({ taskId }: Decision, mark: HandlerMark): void {
+    if (this.#warnedDenied.has(mark)) return;
+    this.#warnedDenied.add(mark);
+    const { logger } = this.#options;
+    if (mark === 'pin')
+      logger.warn(
+        { event: 'pin_not_recorded', taskId },
+        "a task's ACL denies pinning it; it may resume on another release",
+      );
+    // The assignment still keeps the task from being repeated automatically.
+    else
+      logger.warn(
+        { event: 'once_not_recorded', taskId },
+        "a task's ACL denies recording the `once` of its handler; it runs at most once, but a bulk retry may include it",
+      );
   }
 
   #withhold(decision: Decision, refusal: Refusal | undefined): void {

@@ -15,6 +15,7 @@ import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import { countSlots, type PathKind, type RecordResult, type UniqueRecord, type WorkerRecord } from '@reeve/tasks';
 import { type BeforeDelete, type Controller, type EventType, isTaskState } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
+import { surveyReleases } from '../controllers/release-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
 import type { KeySweeper } from '../controllers/key-sweeper.ts';
 import type { PrimaryCount } from '../election/master-count.ts';
@@ -53,6 +54,8 @@ export interface TermSurvey {
   readonly queues: readonly QueueSurvey[];
   readonly tenants: readonly TenantSurvey[];
   readonly fleets: readonly FleetSurvey[];
+  /** The number of pinned tasks by release. */
+  readonly releases: ReadonlyMap<string, number>;
   /** The coordinators' time in milliseconds since the epoch. */
   readonly now: number;
 }
@@ -155,7 +158,9 @@ export class Scheduler {
   /** Returns detailed statistics. Scans every ready task. */
   survey(): TermSurvey {
     const fleets = surveyFleets(this.#state);
-    return { queues: this.#state.survey(), tenants: surveyTenants(this.#state.shares), fleets, now: this.#clock.now() };
+    const now = this.#clock.now();
+    const releases = surveyReleases(this.#state, now);
+    return { queues: this.#state.survey(), tenants: surveyTenants(this.#state.shares), fleets, releases, now };
   }
 
   /** Handles a change below the root. */

@@ -15,6 +15,7 @@ export { withSender } from './durable/signals.ts';
 export { type Incomplete, toIncomplete } from './history/history-client.ts';
 export { mergePages } from './history/merge-pages.ts';
 export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
+export { explainStranded } from './query/releases.ts';
 export { explainTasks } from './query/explain-tasks.ts';
 export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
 export {

@@ -57,6 +57,8 @@ export type {
 export type { FindQuery } from './query/find-task.ts';
 export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
+export type { ReleaseSummary } from './query/releases.ts';
+export type { RepinOptions } from './admin/repin-tasks.ts';
 export type { SlotShare } from './query/slot-shares.ts';
 export type { AnyOf, FilterTime, TaskFilter, TaskPhase, TaskState } from './query/task-filter.ts';
 export type { ListOptions, PageOptions, TaskPage, TaskSummary } from './query/task-list.ts';

@@ -23,6 +23,7 @@ import { type FindQuery, findTask } from './query/find-task.ts';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
 import { OverviewReader } from './query/overview-reader.ts';
+import { listReleases, type ReleaseSummary } from './query/releases.ts';
 import { FILTER_FIELDS, toIndexFilter } from './query/task-filter.ts';
 import type { ListOptions, TaskPage } from './query/task-list.ts';
 import { Rates } from './rates/rates.ts';
@@ -262,6 +263,11 @@ export class Reeve {
       (client, request) => new MembershipReader(client, this.#layout, request).workers(),
       options,
     );
+  }
+
+  /** Lists the releases that have workers or pinned tasks, and whether each is still needed. */
+  releases(options?: CallOptions): Promise<readonly ReleaseSummary[]> {
+    return listReleases(this.#session, options);
   }
 
   /** Lists the primary and standby masters. */

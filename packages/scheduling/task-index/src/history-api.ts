@@ -31,7 +31,8 @@ export interface ArchivedRun {
 }
 
 /** Selects tasks by their latest archived run. Values within a field are ORed, and fields are ANDed. */
-export interface HistoryFilter extends Omit<IndexFilter, 'state' | 'phase' | 'key' | 'awaitingSignal'> {
+export interface HistoryFilter
+  extends Omit<IndexFilter, 'state' | 'phase' | 'key' | 'awaitingSignal' | 'pinnedTo' | 'isPinned'> {
   readonly state?: readonly Outcome[] | undefined;
   readonly errorCode?: readonly string[] | undefined;
 }

@@ -30,6 +30,9 @@ export interface IndexFilter {
   readonly host?: readonly string[] | undefined;
   /** Last ran on a worker with one of these releases. */
   readonly release?: readonly string[] | undefined;
+  /** Pinned to one of these releases. An archived task has no pin, because its retry is a new task. */
+  readonly pinnedTo?: readonly string[] | undefined;
+  readonly isPinned?: true | undefined;
   /** Each named tag must have one of its listed values. */
   readonly tag?: Readonly<Record<string, readonly string[]>> | undefined;
   /** Case-insensitive search in the first `PAYLOAD_TEXT_MAX` characters of the payload or command. */
@@ -46,7 +49,7 @@ export interface IndexFilter {
 }
 
 /** The fields that a user can set. A bulk change derives the others. */
-export type FilterField = Exclude<keyof IndexFilter, 'repeat' | 'exceptQueue'>;
+export type FilterField = Exclude<keyof IndexFilter, 'repeat' | 'exceptQueue' | 'isPinned'>;
 
 /** The fields that hold a time. */
 export const TIME_FIELDS = ['since', 'until', 'finishedSince', 'finishedUntil'] as const;

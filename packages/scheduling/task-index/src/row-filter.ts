@@ -44,6 +44,8 @@ export function cellMask(rows: IndexRows, filter: IndexFilter): Uint8Array {
       isAmong(filter.handler, ({ handler }) => handler),
       isAmong(filter.command, ({ command }) => command),
       isAmong(filter.schedule, ({ schedule }) => schedule),
+      isAmong(filter.pinnedTo, ({ pinnedTo }) => pinnedTo),
+      filter.isPinned && (({ pinnedTo }) => pinnedTo !== undefined),
       isAmong(filter.repeat && [filter.repeat], ({ repeat }) => repeat),
     ]),
     worker: valueMask(rows.workers, [

@@ -6,7 +6,7 @@ import { extractKind } from './task-kind.ts';
 import type { IndexedState } from './task-row.ts';
 
 /** The bulk operations. */
-export type Change = 'retry' | 'cancel' | 'move' | 'delete';
+export type Change = 'retry' | 'cancel' | 'move' | 'repin' | 'delete';
 
 /** A bulk operation and the tasks it selects. */
 export interface ChangeChoice {
@@ -48,12 +48,14 @@ const DEFAULT_STATES: Readonly<Record<Change, readonly IndexedState[]>> = {
   retry: ['failed', 'lost', 'expired'],
   cancel: ['waiting', 'running'],
   move: ['waiting'],
+  repin: ['waiting', 'running'],
   delete: OUTCOMES,
 };
 const POSSIBLE: Readonly<Record<Change, ReadonlySet<IndexedState>>> = {
   retry: new Set(OUTCOMES),
   cancel: new Set(['waiting', 'running']),
   move: new Set(['waiting']),
+  repin: new Set(['waiting', 'running', ...OUTCOMES]),
   delete: new Set(OUTCOMES),
 };
 
@@ -66,7 +68,16 @@ export function chosenBy({ do: what, filter, upTo, once }: ChangeChoice): IndexF
   const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, upTo + 1);
   // The deliveries of webhooks are Reeve's own tasks. Stopping the application's tasks must not lose their webhooks.
   const sparesNotices = (what === 'cancel' || what === 'move') && (filter.queue ?? filter.handler) === undefined;
-  return { ...filter, state, ...repeat, ...later, until, ...(sparesNotices && { exceptQueue: NOTICE_QUEUE }) };
+  const pinned = what === 'repin' && { isPinned: true as const };
+  return {
+    ...filter,
+    state,
+    ...pinned,
+    ...repeat,
+    ...later,
+    until,
+    ...(sparesNotices && { exceptQueue: NOTICE_QUEUE }),
+  };
 }
 
 function skipsAtMostOnce({ do: what, once }: Pick<ChangeChoice, 'do' | 'once'>): boolean {

@@ -5,7 +5,8 @@ import type { TaskKind } from './task-row.ts';
 const NAME_MAX = 128;
 
 /** Extracts the attributes that many tasks share. */
-export function extractKind({ work, queue, repeat, on, memoryMb, needs, schedule, retry }: TaskSpec): TaskKind {
+export function extractKind(spec: TaskSpec): TaskKind {
+  const { work, queue, repeat, on, memoryMb, needs, pinnedTo, schedule, retry } = spec;
   return {
     queue,
     ...(work.kind === 'handler'
@@ -15,6 +16,7 @@ export function extractKind({ work, queue, repeat, on, memoryMb, needs, schedule
     ...(on && { on }),
     ...(memoryMb !== undefined && { memoryMb }),
     ...(needs && { needs }),
+    ...(pinnedTo !== undefined && { pinnedTo }),
     ...(schedule && { schedule: schedule.name }),
     attemptsMax: retry.attemptsMax,
   };

@@ -38,8 +38,9 @@ import { appendGap, toArchivedZxid } from './history-store.ts';
 import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
+import { NO_VERSION, planFirstPin } from './pin-writes.ts';
 import { readOutlines } from './read-pages.ts';
-import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { readAll, toQuietWrite, toRecordResult, toSpecResult } from './read-records.ts';
 import { SignalStore } from './signal-store.ts';
 import type { SpecCache } from './spec-cache.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -163,14 +164,22 @@ export class PrimaryStore {
     const writes = paths.map((path, at): TransactionPart => {
       const result = results[at];
       const spec = findValue(toSpecResult(result));
-      // No znode has this version, so a task that was deleted and submitted again is refused too.
+      // A task that was deleted and submitted again is refused too.
       if (spec === undefined || result === undefined || !('data' in result))
-        return { op: 'check', path, version: 2 ** 31 - 1 };
-      const { version, mtime } = result.stat;
+        return { op: 'check', path, version: NO_VERSION };
+      const { version } = result.stat;
       if (spec.repeat === 'once') return { op: 'check', path, version };
-      const handlerOnce = { version: version + 1, previousWriteAt: mtime };
+      const handlerOnce = toQuietWrite(spec, result);
       return { op: 'setData', path, data: changedSpec(result.data, { handlerOnce }), version };
     });
+    return this.write({ items: writes, toParts: (part) => [part], skipsDenied: true });
+  }
+
+  /** Pins waiting tasks to the releases of their workers. Idempotent. Refusals are as for `markOnce`. */
+  async pin(tasks: readonly Pick<Decision, 'taskId' | 'pin'>[]): Promise<Refusals> {
+    const paths = tasks.map(({ taskId }) => this.#layout.task(taskId));
+    const results = await readAll(this.#client, paths);
+    const writes = paths.map((path, at) => planFirstPin(path, results[at], tasks[at]?.pin as string));
     return this.write({ items: writes, toParts: (part) => [part], skipsDenied: true });
   }
 

@@ -14,6 +14,7 @@ import {
   findPayloadBlob,
   findValue,
   hasDeadline,
+  type QuietWrite,
   RecordError,
   type RecordName,
   type RecordResult,
@@ -88,7 +89,7 @@ const TRANSIT_MS_MAX = 100;
  * wrong. If both clocks agree, the written due time is kept.
  *
  * Deadlines count from the due time, so a spec that has one gets that time as `notBefore`. A manual retry, move or start
- * writes the znode, and so restarts them. The write of `handlerOnce` does not.
+ * writes the znode, and so restarts them. The writes of `handlerOnce` and of a pin do not.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
   const decoded = toRecordResult('spec', result, decodeSpec);
@@ -99,9 +100,19 @@ export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskS
   const times = readOriginalTimes(result);
   const found = correctClockSkew(times.ctime === stored.ctime ? stored : { ...stored, ctime: times.ctime });
   if (found.kind !== 'found' || !hasDeadline(found.value)) return found;
-  const { handlerOnce } = found.value;
-  const mtime = handlerOnce?.version === found.version ? handlerOnce.previousWriteAt : times.mtime;
+  const mtime = findRestartTime(found.value, result);
   return found.value.notBefore > mtime ? found : { ...found, value: { ...found.value, notBefore: mtime }, isDue: true };
+}
+
+/** Returns the time of the last write that restarted the task's deadlines. */
+function findRestartTime({ handlerOnce, pinWrite }: TaskSpec, znode: Znode): number {
+  const quiet = [handlerOnce, pinWrite].find((write) => write?.version === znode.stat.version);
+  return quiet?.previousWriteAt ?? readOriginalTimes(znode).mtime;
+}
+
+/** Describes the next write of a task's znode, so that it does not restart the deadlines. */
+export function toQuietWrite(spec: TaskSpec, znode: Znode): QuietWrite {
+  return { version: znode.stat.version + 1, previousWriteAt: findRestartTime(spec, znode) };
 }
 
 /** Decodes an assignment and the spec embedded in it. Returns undefined if they must be read separately. */

@@ -19,6 +19,7 @@ import {
   type SpecChange,
   type TaskId,
   toPagePart,
+  withoutPin,
   withRetried,
 } from '@reeve/tasks';
 import { planCancelRequest } from './cancel-requests.ts';
@@ -37,6 +38,7 @@ import { addBucket, listFolders, planJournalDeletes } from './journal-folders.ts
 import { planUndoneMarkers } from './key-holders.ts';
 import { type WriteItems, writeMulti } from './multi-write.ts';
 import { notifyJoiners, planOwedNotices } from './owed-notices.ts';
+import { planPin } from './pin-writes.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toRecordResult } from './read-records.ts';
 import {
@@ -210,7 +212,8 @@ export class TaskChangesStore {
       ...(freshRun !== undefined && { freshRun }),
       ...(from && { from }),
     };
-    const znode = payload === undefined ? run.znode : { ...run.znode, data: withPayload(taskId, data, payload) };
+    const kept = fresh === true ? withoutPin(data) : data;
+    const znode = { ...run.znode, data: payload === undefined ? kept : withPayload(taskId, kept, payload) };
     const [write, ...others] = (await this.#planRedrive({ ...run, znode }, record, options)).parts;
     // The primary must see the request before the deletion of the status lets it assign the task.
     return [
@@ -302,6 +305,24 @@ export class TaskChangesStore {
     };
     const isDone: RunChange['isDone'] = (before, now) =>
       isRunOver(before, now) || now?.spec?.queue === queue || now?.spec?.queue !== before.spec?.queue;
+    return this.#change(taskIds, { plan, isDone }, options);
+  }
+
+  /** Moves pinned tasks, finished or not, to another release, or unpins them. A running attempt is not affected. */
+  repin(
+    taskIds: readonly TaskId[],
+    release: string | undefined,
+    { queuedUntil, ...options }: OpenRunOptions = {},
+  ): Promise<ChangedTasks> {
+    const plan: RunChange['plan'] = async (runs) =>
+      runs.flatMap((run): RunWrite[] => {
+        const { taskId, znode, spec } = run;
+        if (spec?.pinnedTo === undefined || spec.pinnedTo === release || isQueuedAfter(run, queuedUntil)) return [];
+        return [{ run, parts: [planPin({ path: this.#layout.task(taskId), znode, spec }, release)] }];
+      });
+    // The primary may have pinned an unpinned task again, even to the same release.
+    const isDone: RunChange['isDone'] = (before, now) =>
+      now?.spec?.pinWrite?.version !== before.spec?.pinWrite?.version;
     return this.#change(taskIds, { plan, isDone }, options);
   }
 

@@ -30,6 +30,7 @@ const STUCK: ReadonlySet<string> = new Set([
   'queue_not_served',
   'handler_not_loaded',
   'commands_not_run',
+  'release_not_served',
   'labels_not_offered',
   'memory_not_offered',
   'resources_not_offered',

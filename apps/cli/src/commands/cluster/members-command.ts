@@ -82,7 +82,10 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
       text: ({ record }) => (record?.isDisconnected ? 'disconnected' : (record?.phase ?? '?')),
       paint: ({ record }) => (record?.phase === 'accepting' ? colors.green : colors.yellow),
     },
-    { head: 'RELEASE', text: ({ record }) => record?.labels.release ?? '' },
+    {
+      head: 'RELEASE',
+      text: ({ record }) => (record?.labels.release ?? '') + (record?.pinnedOnly ? ' (pinned only)' : ''),
+    },
     { head: 'QUEUES', text: ({ record }) => record?.queues.join(', ') ?? '?' },
     { head: 'OFFERS', text: formatOffers },
     { head: 'HANDLERS', text: formatHandlers },

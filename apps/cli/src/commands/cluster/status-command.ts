@@ -75,7 +75,7 @@ async function watchStatus(context: Context): Promise<ExitCode> {
 /** Formats the cluster overview as text. */
 export function formatOverview(overview: Overview, output: Pick<Output, 'colors' | 'width'>, now: number): string {
   const { colors } = output;
-  const { primary, masters, workers, slots, tasks, oldestWaitingSince } = overview;
+  const { primary, masters, workers, slots, tasks, reasons, oldestWaitingSince } = overview;
   const since = primary === undefined ? '' : `, epoch ${primary.epoch}, for ${ago(primary.since, now)}`;
   const oldest = oldestWaitingSince === undefined ? '' : colors.dim(`  oldest waiting ${ago(oldestWaitingSince, now)}`);
   const failing = primary?.failing === undefined ? undefined : formatPrimaryFailure(primary.failing);
@@ -83,11 +83,12 @@ export function formatOverview(overview: Overview, output: Pick<Output, 'colors'
     [
       ['primary', primary === undefined ? colors.red('none') : `${colors.green(primary.masterId)}${since}`],
       ['problem', failing],
+      ['stranded', reasonLines(reasons.filter(isStranded))],
       ['masters', String(masters)],
       ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
       ['tasks', tasksLine(overview, output) + oldest],
       ['lost', lostLines(overview)],
-      ['waiting', reasonLines(overview)],
+      ['waiting', reasonLines(reasons.filter((reason) => !isStranded(reason)))],
     ],
     output,
   );
@@ -108,7 +109,12 @@ function lostLines({ lostWorkers = [] }: Overview): string | undefined {
   return truncateLines(lines, 'lost workers');
 }
 
-function reasonLines({ reasons }: Overview): string | undefined {
+/** These get lines of their own, because the more frequent reasons would crowd them out. */
+function isStranded({ code }: Overview['reasons'][number]): boolean {
+  return code === 'release_not_served';
+}
+
+function reasonLines(reasons: Overview['reasons']): string | undefined {
   const lines = reasons.map(({ tasks, message }) => `${withThousands(tasks)} ×  ${message}`);
   return truncateLines(lines, 'reasons');
 }

@@ -40,6 +40,7 @@ interface RawWorker extends RawStart, RawMetrics, RawResources, RawTaskLogs {
   readonly name?: string;
   readonly fleet?: string;
   readonly release?: string;
+  readonly pinnedOnly?: true;
   readonly label?: Pairs;
   readonly sessionTimeout?: number;
   readonly memory?: number;
@@ -102,6 +103,7 @@ export function addWorker(program: Command, act: Act): void {
     .option('--name <name>', 'Prefix of the worker id (default: host name)')
     .option('--fleet <name>', 'Fleet that this worker belongs to (default: "default")')
     .option('--release <name>', 'Name of the code that this worker runs, such as v42 (default: $REEVE_RELEASE)')
+    .option('--pinned-only', "Take only the tasks that are pinned to this worker's release")
     .option('--label <name=value>', 'Label that tasks can select with --on (repeatable)', addPair)
     .option(
       '--session-timeout <duration>',
@@ -257,6 +259,7 @@ async function toWorkerOptions(
     ...(raw.name === undefined ? {} : { name: raw.name }),
     ...(raw.fleet === undefined ? {} : { fleet: raw.fleet }),
     ...(raw.release === undefined ? {} : { release: raw.release }),
+    ...(raw.pinnedOnly && { pinnedOnly: true }),
     ...(raw.label === undefined ? {} : { labels: raw.label }),
     ...(raw.resource && { resources: raw.resource }),
     ...(raw.devices && { devices: raw.devices }),

@@ -10,6 +10,7 @@ import type { RawChange } from './change-matching.ts';
 import type { RawCancel, RawMove } from './change-tasks.ts';
 import { type RawFilter, withFilter } from './filter-options.ts';
 import type { RawList } from './list-tasks.ts';
+import type { RawRepin } from './repin-tasks.ts';
 import type { RawSignal } from './signal-task.ts';
 import type { RawStreamTask } from './stream-task.ts';
 import type { RawTaskLogs } from './task-logs.ts';
@@ -31,6 +32,7 @@ export function addTasks(program: Command, act: Act): void {
   addSignal(tasks, act);
   addRetry(tasks, act);
   addMove(tasks, act);
+  addRepin(tasks, act);
   addDelete(tasks, act);
 }
 
@@ -244,6 +246,25 @@ function addMove(tasks: Command, act: Act): void {
     .addHelpText('after', examples('reeve tasks move --queue images --to images-2'))
     .action((ids: readonly string[], raw: RawMove, self: Command) =>
       act(self, async (context) => (await import('./change-tasks.ts')).moveTasks(context, ids, raw)),
+    );
+}
+
+function addRepin(tasks: Command, act: Act): void {
+  const command = tasks
+    .command('repin')
+    .description('Move pinned tasks to another release, from their next attempt on.')
+    .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
+    .option('--to <release>', 'Destination release')
+    .addOption(
+      new Option('--unpin', 'Let the tasks resume on any worker, where a pinned handler pins them again').conflicts(
+        'to',
+      ),
+    )
+    .option('--force', 'Accept a release that has no connected worker');
+  withSettings(withBulkOptions(command))
+    .addHelpText('after', examples('reeve tasks repin --pinned-to v41 --to v42'))
+    .action((ids: readonly string[], raw: RawRepin, self: Command) =>
+      act(self, async (context) => (await import('./repin-tasks.ts')).repinTasks(context, ids, raw)),
     );
 }
 

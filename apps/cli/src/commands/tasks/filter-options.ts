@@ -25,6 +25,7 @@ export interface RawFilter {
   readonly worker?: readonly string[];
   readonly host?: readonly string[];
   readonly release?: readonly string[];
+  readonly pinnedTo?: readonly string[];
   readonly tag?: Readonly<Record<string, readonly string[]>>;
   readonly text?: readonly string[];
   readonly since?: string;
@@ -51,6 +52,7 @@ const OPTIONS: Readonly<Record<FilterField, true>> = {
   worker: true,
   host: true,
   release: true,
+  pinnedTo: true,
   tag: true,
   text: true,
   since: true,
@@ -93,6 +95,7 @@ export function withFilter(command: Command): Command {
     .option('--worker <id>', 'Filter by current or last worker', addText)
     .addOption(nameOption('host', '--host <name>', 'Filter by the host on which the task finished').argParser(addText))
     .option('--release <name>', 'Filter by the release of the last worker', addText)
+    .option('--pinned-to <release>', 'Filter by the release that the task is pinned to', addText)
     .option('--tag <name=value>', 'Filter by tag, such as customer=42', addTagValue)
     .option('--text <text>', 'Filter by text in the payload or command', addText)
     .option('--since <time>', 'Submitted at or after this time: 2h, 02:47, "yesterday 14:00", 2026-01-31T08:00:00Z')

@@ -73,7 +73,12 @@ function renderName({ workerId, record, problem, drain }: WorkerSummary) {
   return (
     <>
       <WorkerLink name={workerId} isRowLink />
-      {record?.labels.release && <span class="subtext wrapped">release {record.labels.release}</span>}
+      {record?.labels.release && (
+        <span class="subtext wrapped">
+          release {record.labels.release}
+          {record.pinnedOnly && ', pinned tasks only'}
+        </span>
+      )}
       {record?.phase === 'draining' && (
         <span class="subtext">{drain ? 'draining' : record.isDisconnected ? 'disconnected' : 'shutting down'}</span>
       )}

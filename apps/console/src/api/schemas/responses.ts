@@ -473,6 +473,7 @@ const taskSpec = z
     deadlineMs: z.int().optional().describe('Overall deadline, counted from "notBefore".'),
     shard: z.object({ index: count, count }).optional(),
     fairnessKey: z.string().optional().describe('Tenant for fair scheduling.'),
+    pinnedTo: z.string().optional().describe('Release whose workers alone run it.'),
     tags: labels.optional(),
     parent: taskId.optional(),
     childKey,

@@ -65,6 +65,7 @@ export const filterFields = {
   worker: names.describe('Id of the worker that ran the latest attempt.'),
   host: names.describe('Host that ran the latest attempt. Does not match running tasks.'),
   release: names.meta({ description: 'The "release" label of the worker that ran the latest attempt.' }),
+  pinnedTo: names.meta({ description: 'Release that the task is pinned to. Does not match archived tasks.' }),
   tag: z
     .record(z.string(), name, 'must include the tag name, as in tag.customer=42')
     .refine(

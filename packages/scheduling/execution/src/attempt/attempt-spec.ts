@@ -32,6 +32,7 @@ export interface AttemptSpec {
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
   readonly fairnessKey?: string | undefined;
+  readonly pinnedTo?: string | undefined;
   /** Set if the task has a parent. */
   readonly isChild?: true | undefined;
   /** Number of retries that the policy allows if this attempt fails. Default: 0. */

@@ -17,6 +17,7 @@ import type { RunningAttempt } from './running-attempt.ts';
 
 /** A handler together with the parts of its worker definition that apply to each attempt. */
 export interface HostedHandler extends Handler {
+  readonly pinned?: boolean | undefined;
   readonly middleware?: readonly Middleware[] | undefined;
   readonly onFailure?: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
   readonly replayHooks?: ReplayHooks | undefined;

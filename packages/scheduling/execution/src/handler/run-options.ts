@@ -10,6 +10,8 @@ export interface HandlerRunOptions {
   readonly concurrency?: number;
   /** Whether it is a durable handler. */
   readonly durable?: true;
+  /** Whether it pins its tasks to the worker's release. */
+  readonly pinned?: true;
   /** The options of tasks whose submitter did not set them. */
   readonly defaults?: AttemptOptions;
   /** The queue that its tasks are submitted to by default. */
@@ -33,6 +35,7 @@ function toRunOptions(handler: HostedHandler): HandlerRunOptions {
     ...(isolate !== undefined && { isolate }),
     ...(concurrency !== undefined && { concurrency }),
     ...(isDurable(handler) && { durable: true }),
+    ...(handler.pinned === true && isDurable(handler) && { pinned: true }),
     ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
     ...(defaults?.queue !== undefined && { queue: defaults.queue }),
   };

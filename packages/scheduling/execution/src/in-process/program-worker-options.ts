@@ -31,6 +31,8 @@ export interface ProgramWorkerOptions
   readonly fleet?: string | undefined;
   /** The name of the code that it runs, such as a version or a commit hash. Default: the label `release`, or `REEVE_RELEASE`. */
   readonly release?: string | undefined;
+  /** Takes only the tasks that are pinned to its release, so that all others go to the current one. Default: false. */
+  readonly pinnedOnly?: boolean | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /** The counted resources that tasks can ask for with `needs`, such as `{ cpu: 16, memory: '64G' }`. */
   readonly resources?: ResourceAmounts | undefined;

@@ -69,7 +69,7 @@ export async function runInProcess(
   } catch (error) {
     signals.close();
     await stopHooks();
-    throw translateError(error, settings.connect, settings.root, 'worker');
+    throw translateError(toArgumentError(error), settings.connect, settings.root, 'worker');
   }
 }
 
@@ -83,8 +83,12 @@ function resolveSettings(options: WorkerRunSettings): WorkerSettings {
   try {
     return completeSettings({ ...known, ...resolveTarget(options), concurrency, logger: observed });
   } catch (error) {
-    throw error instanceof WorkerOptionsError ? new ReeveError({ code: 'invalid_argument' }, error.message) : error;
+    throw toArgumentError(error);
   }
+}
+
+function toArgumentError(error: unknown): unknown {
+  return error instanceof WorkerOptionsError ? new ReeveError({ code: 'invalid_argument' }, error.message) : error;
 }
 
 /** The default logger is silent, and a worker that waits for the coordinators must not be. */

@@ -21,6 +21,7 @@ const SETTINGS = [
   'name',
   'fleet',
   'release',
+  'pinnedOnly',
   'labels',
   'resources',
   'devices',

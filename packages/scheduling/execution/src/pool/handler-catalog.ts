@@ -25,6 +25,11 @@ export class HandlerCatalog {
     return [...this.#options].flatMap(([name, options]) => (options?.defaults?.repeat === 'once' ? [name] : []));
   }
 
+  /** The handlers that pin their tasks. */
+  get pinnedNames(): readonly string[] {
+    return [...this.#options].flatMap(([name, options]) => (options?.pinned ? [name] : []));
+  }
+
   get hasDurableFallback(): boolean {
     return this.#options.get(FALLBACK_HANDLER)?.durable === true;
   }
@@ -41,6 +46,10 @@ export class HandlerCatalog {
 
   findDefaults(work: HandlerWork): AttemptOptions | undefined {
     return this.#options.get(this.#resolve(work))?.defaults;
+  }
+
+  isPinned(work: HandlerWork): boolean {
+    return this.#options.get(this.#resolve(work))?.pinned === true;
   }
 
   isIsolated({ work }: AttemptSpec): boolean {

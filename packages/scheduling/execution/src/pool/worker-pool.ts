@@ -26,7 +26,7 @@ export interface WorkerPool {
   /** The loaded handlers. HTTP workers have none. */
   readonly handlers?: Pick<
     HandlerCatalog,
-    'hasDurableFallback' | 'findDefaults' | 'isDurable' | 'onceNames' | 'queues'
+    'hasDurableFallback' | 'findDefaults' | 'isDurable' | 'isPinned' | 'onceNames' | 'pinnedNames' | 'queues'
   >;
   /** Changes the number of slots. Running attempts continue. */
   resize(slots: number): void;

@@ -144,6 +144,7 @@ function toAttemptSpec(
     tags,
     fairnessKey: spec.value.fairnessKey,
     isChild: spec.value.parent === undefined ? undefined : true,
+    pinnedTo: spec.value.pinnedTo,
     retriesLeft: retriesLeft(assignment, retry),
     deferrals: progress?.deferrals || undefined,
     redriven: runNumber(spec.version, spec.value),

@@ -21,8 +21,9 @@ export class ChildService {
   /** Never rejects. @param run the run from which the ids of children derive */
   answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
     const wait = this.#waits.get(spec) ?? this.#track(spec);
-    const { taskId, tags, fairnessKey, attempt, isChild, workerId, batch } = spec;
-    const parent = { taskId, redriven: run, tags, fairnessKey, attempt, isChild, holder: { workerId, batch } };
+    const { taskId, tags, fairnessKey, pinnedTo, attempt, isChild, workerId, batch } = spec;
+    const holder = { workerId, batch };
+    const parent = { taskId, redriven: run, tags, fairnessKey, pinnedTo, attempt, isChild, holder };
     if (this.#loaded !== undefined) return this.#loaded.answer(parent, request, wait.signal);
     this.#loading += 1;
     return this.#open().then((tasks) => {

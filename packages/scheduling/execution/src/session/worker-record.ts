@@ -5,11 +5,12 @@ import type { WorkerSettings } from '../worker/worker-options.ts';
 export interface WorkerState extends Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'> {
   readonly hasDurableFallback?: boolean | undefined;
   readonly onceHandlers?: readonly string[] | undefined;
+  readonly pinnedHandlers?: readonly string[] | undefined;
 }
 
 /** Builds the record with which a worker registers. */
 export function workerRecord(settings: WorkerSettings, state: WorkerState): WorkerRecord {
-  const { handlers, startedAt, phase, hasDurableFallback, onceHandlers = [] } = state;
+  const { handlers, startedAt, phase, hasDurableFallback, onceHandlers = [], pinnedHandlers = [] } = state;
   const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs, resources, devices } = settings;
   const runs: WorkerRecord['runs'] = [
     ...(handlers.length > 0 ? (['handlers'] as const) : []),
@@ -30,6 +31,8 @@ export function workerRecord(settings: WorkerSettings, state: WorkerState): Work
     queues,
     handlers,
     ...(onceHandlers.length > 0 && { onceHandlers }),
+    ...(pinnedHandlers.length > 0 && { pinnedHandlers }),
+    ...(settings.pinnedOnly && { pinnedOnly: true }),
     runs,
     phase,
     labels,

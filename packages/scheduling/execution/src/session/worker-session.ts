@@ -58,6 +58,7 @@ import { computeLease, type Lease } from './lease.ts';
 import { LiveSettings } from './live-settings.ts';
 import { logCompletion } from './log-completion.ts';
 import { OutputRecorder } from './output-recorder.ts';
+import { findPinError, isPinnedElsewhere } from './pinned-work.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import { tryRecordStop } from './record-stop.ts';
 import { withHandlerDefaults } from './task-defaults.ts';
@@ -427,7 +428,10 @@ export class WorkerSession {
     if (this.#pace === 'idle') this.#tick();
     if (this.#phase !== 'accepting' || this.#assignments.size > ASSIGNMENTS_MAX) return this.#handBackOne(active);
     if (this.#isLate(this.#lateArrivals, active, assignment.ctime)) return this.#handBackOne(active);
-    const error = validateAssignment(task, this.workerId, this.#options.settings.commands);
+    if (isPinnedElsewhere(task, receiver.release)) return this.#handBackOne(active);
+    const { settings, pool } = this.#options;
+    const error =
+      validateAssignment(task, this.workerId, settings.commands) ?? findPinError(task, receiver.release, pool);
     if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
     else if (error !== undefined) this.#failUnstarted(active, error);
     else if (active.attemptSpec !== undefined) this.#prepare(active, active.attemptSpec, task);
@@ -665,8 +669,12 @@ export class WorkerSession {
     const { settings, handlers, startedAt } = this.#options;
     const { queues } = this.#live;
     const phase = this.#phase === 'accepting' ? 'accepting' : 'draining';
-    const { hasDurableFallback, onceNames: onceHandlers } = this.#options.pool.handlers ?? {};
-    const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers } as const;
+    const {
+      hasDurableFallback,
+      onceNames: onceHandlers,
+      pinnedNames: pinnedHandlers,
+    } = this.#options.pool.handlers ?? {};
+    const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers, pinnedHandlers } as const;
     const record = workerRecord({ ...settings, slots: this.slots, queues }, state);
     const { remote } = this.#options;
     // HTTP workers cannot run workflows.

@@ -100,6 +100,8 @@ export interface WorkerOptions {
   readonly fleet?: string;
   /** The name of the code that it runs, which becomes its label `release`. Default: that label, or `REEVE_RELEASE`. */
   readonly release?: string;
+  /** Takes only the tasks that are pinned to its release. Default: false. */
+  readonly pinnedOnly?: boolean;
   readonly labels?: Readonly<Record<string, string>>;
   /** The counted resources that its tasks share, such as `{ cpu: 16, memory: '64G' }`. */
   readonly resources?: ResourceAmounts;
@@ -207,6 +209,7 @@ export function completeSettings({
     servesHandlerQueues: options.queues === undefined,
     commands: 'refused' as const,
     fleet: 'default',
+    pinnedOnly: false,
     sessionTimeoutMs: 10_000,
     startTimeoutMs: START_TIMEOUT_MS,
     graceMs: 2_000,
@@ -256,6 +259,10 @@ function check(settings: WorkerSettings): void {
         `must be 1 to 64 characters from A-Z a-z 0-9 . _ -, such as "web-1"; got "${String(settings[option]).slice(0, 200)}"`,
       );
   }
+  if (typeof settings.pinnedOnly !== 'boolean')
+    throw invalid('pinnedOnly', `must be true or false; got ${JSON.stringify(settings.pinnedOnly)?.slice(0, 200)}`);
+  if (settings.pinnedOnly && !settings.labels[RELEASE_LABEL])
+    throw invalid('pinnedOnly', 'requires a release. Name it with --release, the option `release` or REEVE_RELEASE');
   if (settings.queues.length === 0) throw invalid('queues', 'must list at least one queue');
   // Masters cannot read the record of a worker with an invalid queue name.
   const illegal = settings.queues.find((queue) => !isQueueName(queue));

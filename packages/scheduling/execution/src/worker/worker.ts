@@ -9,6 +9,7 @@ import { Layout, STREAM_TAKEN } from '@reeve/tasks';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
 import { ChildService } from '../session/child-service.ts';
+import { requirePinningMasters, requireRelease } from '../session/pinned-work.ts';
 import { WorkerSession } from '../session/worker-session.ts';
 import type { RunningWorker, WorkerReport } from './running-worker.ts';
 import { SelfCheck } from './self-check.ts';
@@ -107,6 +108,7 @@ class Worker implements RunningWorker {
     try {
       const [handlers] = await Promise.all([this.#pool.start(), this.#settings.taskLogs?.served]);
       this.#handlers = handlers;
+      requireRelease(this.#settings, this.#pool);
       await this.#check?.run(this.#pool);
       await retryStart(() => this.#open(), {
         timeoutMs: this.#settings.startTimeoutMs,
@@ -147,6 +149,7 @@ class Worker implements RunningWorker {
       const layout = new Layout(root);
       await initialise(client, layout);
       await requireRoomForWorker(client, layout);
+      await requirePinningMasters(client, this.#settings, this.#pool);
       this.#workerId = `${name}-${randomBytes(5).toString('hex')}`;
       await this.#begin(client, new WorkerStore(client, this.#workerId, layout));
     } catch (error) {

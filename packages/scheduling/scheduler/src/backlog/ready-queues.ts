@@ -46,9 +46,10 @@ export class ReadyQueues {
 }
 
 function toKey(requirements: TaskRequirements): string {
-  const { queue, repeat, prefetch, handler, hasJournal, hasLinks, on, memoryMb, needs, feature } = requirements;
+  const { queue, repeat, prefetch, handler, hasJournal, hasLinks, on, memoryMb, needs, feature, isPinned } =
+    requirements;
   const key = `${queue} ${repeat} ${prefetch}${hasJournal ? '+journal' : ''}${hasLinks ? '+links' : ''} ${handler ?? ''}`;
   return (on ?? memoryMb ?? needs ?? feature) === undefined
     ? key
-    : `${JSON.stringify([on, memoryMb, needs, feature])} ${key}`;
+    : `${JSON.stringify([on, memoryMb, needs, feature, isPinned])} ${key}`;
 }

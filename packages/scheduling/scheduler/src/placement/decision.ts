@@ -1,4 +1,4 @@
-import { type Assignment, hasFeature, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
+import { type Assignment, findNewPin, hasFeature, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { Charge } from '../gates/token-buckets.ts';
 import type { WorkerLoad } from './worker-load.ts';
@@ -16,6 +16,8 @@ export interface Decision {
   readonly once?: 'by_handler';
   /** Set if its worker would not continue its family record, which has to be marked as incomplete first. */
   readonly record?: 'ignored';
+  /** The release to which its handler pins it. Its spec must record that before it is assigned. */
+  readonly pin?: string;
   /** What it takes from rate limits, if anything. */
   readonly charges?: readonly Charge[];
 }
@@ -33,6 +35,8 @@ export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonl
   };
   if (becomesOnce) decision.once = 'by_handler';
   if (task.requirements?.hasLinks && !hasFeature(load.record, 'families')) decision.record = 'ignored';
+  const pin = findNewPin(load.record, task.requirements as TaskRequirements);
+  if (pin !== undefined) decision.pin = pin;
   if (unstarted !== undefined) decision.unstarted = unstarted;
   if (task.isUntried && assignment.repeat === 'repeatable' && load.record.takes === 'batches')
     decision.batch = 'possible';

@@ -1,4 +1,4 @@
-import type { TaskRequirements } from '@reeve/tasks';
+import { findNewPin, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { Contenders } from '../fairness/contenders.ts';
@@ -136,7 +136,10 @@ class Placement {
     const isShared = groups.length !== 1;
     if (isShared && !this.#leastLoaded.has(readyQueue)) this.#leastLoaded.set(readyQueue, new LeastLoaded(groups));
     const load = (isShared ? this.#leastLoaded.get(readyQueue) : groups[0])?.pick(prefetch);
-    if (load === undefined || head.largeBytes === 0 || prefetch !== 'allowed') return load;
+    if (load === undefined || prefetch !== 'allowed') return load;
+    // A task that was queued at a worker when it stopped would stay pinned to a release on which it has never run.
+    if (findNewPin(load.record, requirements) !== undefined && load.room('never') === 0) return undefined;
+    if (head.largeBytes === 0) return load;
     return fitsPrefetch(head.largeBytes, load.tasks - load.record.slots) ? load : undefined;
   }
 

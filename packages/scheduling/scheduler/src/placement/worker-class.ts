@@ -4,8 +4,8 @@ import type { WorkerLoad } from './worker-load.ts';
 
 /** Identifies a class by every field that `offers` reads, except for labels and the host, which may differ in each worker. */
 export function toClassKey(record: WorkerRecord): string {
-  const { queues, handlers, runs, workflows, features, memoryMb, resources, devices } = record;
-  return JSON.stringify([queues, handlers, runs, workflows, features, memoryMb, resources, devices]);
+  const { queues, handlers, runs, workflows, features, memoryMb, resources, devices, pinnedOnly } = record;
+  return JSON.stringify([queues, handlers, runs, workflows, features, memoryMb, resources, devices, pinnedOnly]);
 }
 
 /** Workers with equal offers. Eligibility is computed once per class, so a worker joins or leaves in O(log n). */

@@ -3,6 +3,7 @@ import {
   type CountedAs,
   classifyWaiting,
   findValue,
+  type PinCount,
   type QueueTallies,
   type RecordResult,
   type RetryRecord,
@@ -12,6 +13,7 @@ import {
 } from '@reeve/tasks';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 import type { Counter, Phase, TaskView } from '../cluster/task-view.ts';
+import { PinnedTasks } from './pinned-tasks.ts';
 
 /** A task whose records must be read before it can be counted, as it was when the round began. */
 export interface UncountedTask {
@@ -35,6 +37,13 @@ export interface CensusRound {
   readonly uncounted: readonly UncountedTask[];
 }
 
+/** The unfinished pinned tasks. */
+export interface PinSurvey {
+  /** Every task that was pinned before this time is included. */
+  readonly asOf: number;
+  readonly pins: readonly PinCount[];
+}
+
 /**
  * Counts tasks by queue and state. Events move a task between counters, and what they do not reveal, such as an outcome,
  * is read in rounds. A round costs in proportion to the queues and the changed tasks, whatever the backlog.
@@ -47,6 +56,9 @@ export class TaskCensus {
   readonly #reading = new Set<TaskView>();
   readonly #dueTimes = new Map<TaskView, number>();
   readonly #timers = new TimerHeap<TaskView>((view, at) => this.#dueTimes.get(view) === at);
+  readonly #pinned = new PinnedTasks();
+  /** When the last complete round began. */
+  #countedAt: number | undefined;
   #inherited: Iterable<TaskView>;
   #hasChanged = true;
   #isStopped = false;
@@ -66,6 +78,12 @@ export class TaskCensus {
     return this.#unread.size;
   }
 
+  /** Returns undefined until the first round of the term is complete. */
+  findPins(now: number): PinSurvey | undefined {
+    if (this.#countedAt === undefined) return undefined;
+    return { asOf: this.#unread.size + this.#reading.size === 0 ? now : this.#countedAt, pins: this.#pinned.list() };
+  }
+
   /** Ignores the reads that are still in flight. */
   stop(): void {
     this.#isStopped = true;
@@ -75,6 +93,7 @@ export class TaskCensus {
   taskChanged(view: TaskView, before: Phase): void {
     const { phase, counter } = view;
     if (phase === before) return;
+    if (phase === 'absent' || phase === 'finished') this.#pinned.forget(view);
     if (phase === 'absent') this.#move(view, undefined);
     else if (phase === 'assigned' && counter !== undefined) this.#count(view, counter.queue, { state: 'running' });
     else this.#invalidate(view, before === 'finished' ? undefined : counter?.queue);
@@ -91,6 +110,7 @@ export class TaskCensus {
   /** Takes a current spec that the scheduler has read, which saves reading it again. */
   offerSpec(view: TaskView, spec: TaskSpec, now: number): void {
     if (view.counter !== undefined || this.#isStopped) return;
+    this.#pinned.learn(view, spec);
     if (view.phase === 'waiting' && !view.retried) this.#count(view, spec.queue, classifyWaiting({ spec }, now));
     else this.#invalidate(view, spec.queue);
   }
@@ -125,12 +145,20 @@ export class TaskCensus {
     const queue = spec?.kind === 'found' ? spec.value.queue : (task.queue ?? UNKNOWN_QUEUE);
     const counted = classify(task.phase, records, now);
     if (counted !== undefined) addToTallies(tallies, { queue, state: counted.state }, 1);
+    // A task with a counter has had its current spec read since the round began, or before.
+    if (spec?.kind === 'found' && task.view.counter === undefined) this.#pinned.learn(task.view, spec.value);
     if (!this.#reading.has(task.view)) return false;
     const hasChanged = this.#hasChanged;
     if (counted === undefined) this.#move(task.view, this.#findCounter(queue, 'unreadable'));
     else this.#count(task.view, queue, counted);
     this.#hasChanged = hasChanged;
     return true;
+  }
+
+  /** Call once each uncounted task of the round has been passed to `learn`. Returns the pinned tasks. */
+  endRound({ now }: CensusRound): readonly PinCount[] {
+    this.#countedAt = now;
+    return this.#pinned.list();
   }
 
   /** Also drops the counters that have no tasks. */

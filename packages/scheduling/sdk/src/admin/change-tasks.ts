@@ -19,7 +19,7 @@ const IN_FLIGHT = 16;
 /** A bulk change and its settings. */
 export interface ChangeOrder {
   readonly do: Change;
-  /** The target queue of a move. */
+  /** The target queue of a move, or the release of a repin. Without a release, a repin unpins. */
   readonly to?: string | undefined;
   readonly perSecond?: number | undefined;
   readonly reason?: string | undefined;
@@ -162,6 +162,16 @@ async function moveAll({ session, taskIds, order, signal, counts }: Step): Promi
   counts.skipped += taskIds.length - moved.length;
 }
 
+async function repinAll({ session, taskIds, order, signal, counts }: Step): Promise<void> {
+  const { to, queuedUntil } = order;
+  const changed = await session.connection.runGuarded(
+    (client, request) => new TaskChangesStore(client, session.layout).repin(taskIds, to, { ...request, queuedUntil }),
+    { signal },
+  );
+  counts.done += changed.length;
+  counts.skipped += taskIds.length - changed.length;
+}
+
 /** Also erases the tasks from history, including those that exist only there. */
 async function deleteAll(step: Step): Promise<void> {
   const { session, deleter, taskIds, order, signal, counts } = step;
@@ -186,4 +196,4 @@ async function findArchived({ session, taskIds, order, signal }: Step): Promise<
   return archived.filter((taskId) => (runs?.get(taskId)?.status.finishedAt ?? 0) <= finishedUntil);
 }
 
-const CHANGES = { retry: retryAll, cancel: cancelAll, move: moveAll, delete: deleteAll };
+const CHANGES = { retry: retryAll, cancel: cancelAll, move: moveAll, repin: repinAll, delete: deleteAll };

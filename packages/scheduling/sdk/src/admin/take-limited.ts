@@ -91,12 +91,20 @@ function listMoves(session: ReeveSession, selected: TaskIdSequence, { choice, to
   return { taskIds: flatten(selected), findChangeable };
 }
 
+function listRepins(session: ReeveSession, selected: TaskIdSequence, { choice, to, signal }: LimitOptions): Candidates {
+  const findChangeable = async (taskIds: readonly TaskId[]) => {
+    const specs = await readQueued(session, taskIds, { queuedUntil: choice.upTo, signal });
+    return [...specs].flatMap(([taskId, spec]) => ((findValue(spec)?.pinnedTo ?? to) === to ? [] : taskId));
+  };
+  return { taskIds: flatten(selected), findChangeable };
+}
+
 function listDeletions(session: ReeveSession, selected: TaskIdSequence, { signal }: LimitOptions): Candidates {
   const deleter = new TaskDeleter(session);
   return { taskIds: flatten(selected), findChangeable: (some) => deleter.findDeletable(some, { signal }) };
 }
 
-const CANDIDATES = { retry: listRetries, cancel: listCancellations, move: listMoves, delete: listDeletions };
+const CANDIDATES = { retry: listRetries, cancel: listCancellations, move: listMoves, repin: listRepins, delete: listDeletions };
 
 function* flatten(taskIds: TaskIdSequence): Iterable<TaskId> {
   for (const some of slices(taskIds)) yield* some;

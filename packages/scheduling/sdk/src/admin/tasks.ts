@@ -15,8 +15,10 @@ import {
   requireQueueName,
   requireText,
 } from '../submit/argument-checks.ts';
+import { taskIdOf } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
 import { changeTasks } from './change-tasks.ts';
+import { type RepinOptions, repinTask, requireRepinTarget } from './repin-tasks.ts';
 import { selectTasks } from './select-tasks.ts';
 
 /** Options of every bulk change. It has no overall deadline; each of its requests has the connection's timeout. */
@@ -98,8 +100,11 @@ const OWN_OPTIONS: Readonly<Record<Change, readonly (keyof AnyOptions)[]>> = {
   cancel: ['by', 'reason', 'cascade', 'force'],
   retry: ['by', 'fresh', 'from', 'fromRelease', 'includeOnce', 'includeCleanedUp'],
   move: ['to'],
+  repin: ['to', 'force'],
   delete: [],
 };
+
+const BULK_OPTIONS = ['dryRun', 'limit', 'perSecond', 'upTo'];
 
 /** Lists, counts and changes tasks by filter. Each call reads the candidates, so `state` and `since` make it faster. */
 export class Tasks {
@@ -147,6 +152,23 @@ export class Tasks {
   /** Moves waiting tasks that have no attempts to another queue. */
   move(filter: TaskFilter, options: BulkMoveOptions): Promise<BulkResult> {
     return this.#change('move', filter, options);
+  }
+
+  /** Moves one pinned task to another release, from its next attempt on. Rejects with `invalid_argument` if it is not pinned. */
+  repin(taskId: string, options: RepinOptions): Promise<void>;
+  /**
+   * Moves pinned tasks to another release: the unfinished ones, unless the filter has a `state`.
+   *
+   * @example
+   * await reeve.tasks.repin({ pinnedTo: 'v41' }, { to: 'v42' });
+   */
+  repin(filter: TaskFilter, options: RepinOptions & BulkOptions): Promise<BulkResult>;
+  async repin(which: string | TaskFilter, options: RepinOptions & BulkOptions): Promise<unknown> {
+    requireFields(options, 'option', ['to', 'force', 'signal', ...(typeof which === 'string' ? [] : BULK_OPTIONS)]);
+    await requireRepinTarget(this.#session, options);
+    if (typeof which === 'string') return void (await repinTask(this.#session, taskIdOf(which), options));
+    const { to, ...rest } = options;
+    return this.#change('repin', which, to === null ? rest : { ...rest, to });
   }
 
   /** Deletes finished tasks with their payloads, results and logs, also from history. */
@@ -225,7 +247,7 @@ function parseChangeFilter(action: Change, given: TaskFilter, now: number): Inde
 }
 
 function checkOptions(action: Change, options: AnyOptions): void {
-  requireFields(options, 'option', [...OWN_OPTIONS[action], 'dryRun', 'limit', 'perSecond', 'upTo', 'signal']);
+  requireFields(options, 'option', [...OWN_OPTIONS[action], ...BULK_OPTIONS, 'signal']);
   for (const name of ['dryRun', 'cascade', 'force', 'fresh', 'includeOnce', 'includeCleanedUp'] as const)
     requireBoolean(options[name], name);
   for (const name of ['limit', 'perSecond'] as const) requireCount(options[name], name);
@@ -235,6 +257,6 @@ function checkOptions(action: Change, options: AnyOptions): void {
       throw invalidArgument(`\`${name}\` must have at most ${CANCEL_REASON_MAX} characters.`);
   }
   if (action === 'move') requireQueueName(options.to, 'to');
-  if (options.to === NOTICE_QUEUE)
+  if (action === 'move' && options.to === NOTICE_QUEUE)
     throw invalidArgument(`Queue "${NOTICE_QUEUE}" is reserved for Reeve's notifications.`);
 }

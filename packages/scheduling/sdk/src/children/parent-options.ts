@@ -10,6 +10,8 @@ const PARENTS_MAX = 100;
 export interface InheritedOptions {
   readonly tags?: Tags | undefined;
   readonly fairnessKey?: string | undefined;
+  /** Applies only to the children that this release serves. */
+  readonly pinnedTo?: string | undefined;
   /** See `TaskSpec.ancestors`. */
   readonly ancestors?: readonly TaskId[] | undefined;
 }
@@ -44,7 +46,7 @@ export class ParentOptions {
       if (found?.kind !== 'found') return undefined;
       const spec = found.value;
       const ancestors = await readAncestors({ client, layout }, { taskId: parent, spec }, request);
-      return { tags: spec.tags, fairnessKey: spec.fairnessKey, ancestors };
+      return { tags: spec.tags, fairnessKey: spec.fairnessKey, pinnedTo: spec.pinnedTo, ancestors };
     }, options);
     // Do not cache a miss, because this server may be lagging.
     if (inherited === undefined) return {};

@@ -7,6 +7,11 @@ import type { Schema } from './schema.ts';
 
 /** The definition of a durable handler, as passed to `durableHandler()`. */
 export interface DurableHandlerParts<Input, Payload, Result> extends Omit<HandlerParts<Input, Payload, Result>, 'run'> {
+  /**
+   * Keeps each task on the release on which it began, along with those of its children that the release serves. Its
+   * workers must name their release. Default: false, so that a task resumes on any worker.
+   */
+  readonly pinned?: boolean;
   /** Runs from the top when the task starts, and again whenever it resumes. The return value is stored as JSON. */
   run(payload: Payload, context: DurableHandlerContext): Result | Promise<Result>;
 }
@@ -57,6 +62,10 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
   if (parts.defaults?.once === true || parts.defaults?.repeat === 'once') {
     const advice = 'Remove "once", and submit the at-most-once work as a child task.';
     throw new ReeveError({ code: 'invalid_argument', advice }, 'A durable handler cannot run at most once.');
+  }
+  if (parts.pinned !== undefined && typeof parts.pinned !== 'boolean') {
+    const advice = 'The worker names the release, with --release or REEVE_RELEASE.';
+    throw new ReeveError({ code: 'invalid_argument', advice }, '`pinned` must be true or false.');
   }
   const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
   const members = { ...parts, run: Object.assign(parts.run.bind(parts), { [HANDLER_SOURCE]: parts.run }) };

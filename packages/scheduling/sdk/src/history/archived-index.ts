@@ -12,16 +12,19 @@ import { type Incomplete, toIncomplete } from './history-client.ts';
 
 const PAGE_SIZE = 1_000;
 
-/** Returns undefined if the filter matches only unfinished tasks. */
+/** Returns undefined if the filter matches only unfinished or pinned tasks. */
 export function toHistoryFilter({
   state,
   phase,
   key,
   awaitingSignal,
+  pinnedTo,
+  isPinned,
   ...rest
 }: IndexFilter): HistoryFilter | undefined {
   const outcomes = state?.filter((one): one is Outcome => one !== 'waiting' && one !== 'running');
-  if ((phase ?? key ?? awaitingSignal) !== undefined || outcomes?.length === 0) return undefined;
+  if ((phase ?? key ?? awaitingSignal ?? pinnedTo ?? isPinned) !== undefined || outcomes?.length === 0)
+    return undefined;
   return { ...rest, state: outcomes };
 }
 

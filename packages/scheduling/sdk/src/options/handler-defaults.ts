@@ -1,5 +1,6 @@
 import type { AttemptOptions } from '@reeve/tasks';
 import { RETRIES_MAX } from '@reeve/tasks/task';
+import { isDurable } from '../handlers/durable-mark.ts';
 import type { Handler } from '../handlers/handler.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
@@ -54,6 +55,8 @@ const HANDLER_OPTIONS = {
   nested: { under: 'defaults', names: OPTION_NAMES },
 };
 
+const DURABLE_OPTIONS = { ...HANDLER_OPTIONS, of: 'durableHandler()', known: [...HANDLER_OPTIONS.known, 'pinned'] };
+
 /**
  * Validates a handler's options when a worker loads it. `handler()` does not, so that `reeve/handlers` loads without the
  * option table.
@@ -62,7 +65,8 @@ const HANDLER_OPTIONS = {
  */
 export function checkHandler(handler: Handler, name: string): void {
   // The other fields of a class instance are its own state.
-  if (!(Symbol.for('reeve.handler.instance') in handler)) warnUnknownOptions(handler, HANDLER_OPTIONS);
+  if (!(Symbol.for('reeve.handler.instance') in handler))
+    warnUnknownOptions(handler, isDurable(handler) ? DURABLE_OPTIONS : HANDLER_OPTIONS);
   if (handler.defaults !== undefined) checkDefaults(handler.defaults, name);
 }
 

@@ -3,12 +3,20 @@ import { countSlots, type Layout, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
-import { MembershipReader } from './membership-reader.ts';
-import { byBacklog, type LostWorker, type Overview, type QueueSummary, type TaskCounts } from './overview.ts';
+import { MembershipReader, type WorkerSummary } from './membership-reader.ts';
+import {
+  byBacklog,
+  type LostWorker,
+  type Overview,
+  type QueueSummary,
+  type ReasonSummary,
+  type TaskCounts,
+} from './overview.ts';
+import { explainStranded } from './releases.ts';
 import { type CountedQueues, countQueues, sumTallies } from './task-counts.ts';
 import { readSpecs } from './task-records.ts';
 import { listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
-import { type Waiting, waitingReasons } from './waiting-reasons.ts';
+import { REASONS_MAX, type Waiting, waitingReasons } from './waiting-reasons.ts';
 
 /** Builds the cluster overview. It works without a master. */
 export class OverviewReader {
@@ -36,7 +44,8 @@ export class OverviewReader {
       this.#readWaiting(sample, running),
     ]);
     const [oldest] = waiting;
-    const reasons = await waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary });
+    const sampled = await waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary });
+    const reasons = sampled.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) }));
     const [lost, namespaces] = await Promise.all([
       this.#lostWorkers(),
       readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
@@ -50,7 +59,7 @@ export class OverviewReader {
       counts: counted.counts,
       queues: toQueueSummaries(counted),
       ...(oldest === undefined ? {} : { oldestWaitingSince: taskIdTime(oldest.taskId) }),
-      reasons: reasons.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) })),
+      reasons: withExactStranded(reasons, counted, workers),
       ...(namespaces.length > 0 && { namespaces }),
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),
     };
@@ -79,6 +88,18 @@ export class OverviewReader {
     }
     return waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1));
   }
+}
+
+/** A sample could miss the few tasks that are left on an old release. */
+function withExactStranded(
+  reasons: readonly ReasonSummary[],
+  { pins }: CountedQueues,
+  workers: readonly WorkerSummary[],
+): readonly ReasonSummary[] {
+  if (pins === undefined) return reasons;
+  const stranded = explainStranded(pins, workers).map(({ release: _, ...reason }) => reason);
+  const others = reasons.filter(({ code }) => code !== 'release_not_served');
+  return [...stranded, ...others].slice(0, REASONS_MAX).sort((a, b) => b.tasks - a.tasks);
 }
 
 function toTaskCounts({ queues, counts }: CountedQueues, sizes: readonly BucketSize[]): TaskCounts {

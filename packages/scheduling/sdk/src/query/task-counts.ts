@@ -5,6 +5,7 @@ import {
   addToTallies,
   COUNTED_STATES,
   type CountedState,
+  type CountsRecord,
   classifyWaiting,
   decodeCounts,
   findValue,
@@ -22,7 +23,7 @@ import { type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
 const WAIT_MS_MAX = 5_000;
 const POLL_MS = 50;
 
-export interface CountedQueues {
+export interface CountedQueues extends Pick<CountsRecord, 'pins'> {
   readonly queues: QueueTallies;
   readonly counts: 'exact' | 'estimated';
 }
@@ -33,9 +34,18 @@ export async function countQueues(
   scan: ScanOptions,
   primary: PrimarySummary | undefined,
 ): Promise<CountedQueues> {
+  const { queues, pins } = (await readPublishedCounts(client, scan, primary)) ?? {};
+  return { ...(queues === undefined ? await countSample(client, scan) : { queues, counts: 'exact' }), pins };
+}
+
+/** Returns undefined without a primary that keeps up. */
+export async function readPublishedCounts(
+  client: Coordination,
+  scan: ScanOptions,
+  primary: PrimarySummary | undefined,
+): Promise<CountsRecord | undefined> {
   const isCounting = primary !== undefined && primary.failing === undefined && hasFeature(primary, 'counts');
-  const queues = isCounting ? await awaitPublished(client, scan, primary.epoch) : undefined;
-  return queues === undefined ? countSample(client, scan) : { queues, counts: 'exact' };
+  return isCounting ? await awaitPublished(client, scan, primary.epoch) : undefined;
 }
 
 /** Adds up tallies. `waiting` is the sum of the four phases. */
@@ -50,13 +60,13 @@ async function awaitPublished(
   client: Coordination,
   { layout, request }: ScanOptions,
   epoch: number,
-): Promise<QueueTallies | undefined> {
+): Promise<CountsRecord | undefined> {
   const zxid = await readChangeZxid(client, layout, request);
   const deadline = performance.now() + Math.min(WAIT_MS_MAX, (request.timeoutMs ?? Infinity) / 3);
   for (let delayMs = POLL_MS; ; delayMs *= 1.25) {
     const [found] = await readAll(client, [layout.counts], request);
     const record = found !== undefined && 'data' in found ? decodeCounts(found.data) : undefined;
-    if (record?.epoch === epoch && record.zxid >= zxid) return record.queues;
+    if (record?.epoch === epoch && record.zxid >= zxid) return record;
     if (performance.now() + delayMs > deadline) return undefined;
     await sleep(delayMs);
   }

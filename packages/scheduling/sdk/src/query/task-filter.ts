@@ -49,6 +49,8 @@ export interface TaskFilter {
   readonly host?: AnyOf<string> | undefined;
   /** The `release` label of the last worker. */
   readonly release?: AnyOf<string> | undefined;
+  /** The release that the task is pinned to. Does not match archived tasks. */
+  readonly pinnedTo?: AnyOf<string> | undefined;
   /** Each named tag must match. */
   readonly tags?: Readonly<Record<string, AnyOf<string>>> | undefined;
   /** Text in the first 1,024 characters of the payload or command, ignoring case. */
@@ -94,6 +96,7 @@ const PARSERS: { readonly [Field in Exclude<FilterField, 'tag'>]: Parser<Field> 
   worker: parseNames,
   host: parseNames,
   release: parseNames,
+  pinnedTo: parseNames,
   tags: parseTagValues,
   text: parseNames,
   since: parseTime,

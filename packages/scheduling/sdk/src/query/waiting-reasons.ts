@@ -8,7 +8,7 @@ import type { Running, ScanOptions } from './task-scan.ts';
 import { buildExplainer, NO_PRIMARY, readWaitingFacts } from './waiting-facts.ts';
 
 /** The maximum number of distinct reasons to return. */
-const REASONS_MAX = 100;
+export const REASONS_MAX = 100;
 
 const GROUP_PREFIXES: Readonly<Record<string, string>> = {
   not_due: 'not due yet; earliest',

@@ -15,6 +15,7 @@ import {
   tagsWithin,
   withInput,
 } from '@reeve/tasks';
+import { ChildPins } from '../children/child-pins.ts';
 import { type InheritedOptions, ParentOptions } from '../children/parent-options.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -89,6 +90,7 @@ export class Submitter {
   readonly #layout: Layout;
   readonly #admission: Admission;
   readonly #parentOptions: ParentOptions;
+  readonly #childPins: ChildPins;
   readonly #writer: TaskWriter;
   readonly #uploader: PayloadUploader;
   readonly #retryMarkers: RetryMarkers;
@@ -101,6 +103,7 @@ export class Submitter {
     this.#layout = layout;
     this.#admission = new Admission(connection, layout);
     this.#parentOptions = new ParentOptions(connection, layout);
+    this.#childPins = new ChildPins(connection, layout);
     this.#writer = new TaskWriter(connection, layout);
     this.#uploader = new PayloadUploader(connection, layout);
     this.#retryMarkers = new RetryMarkers(connection, layout);
@@ -220,7 +223,9 @@ export class Submitter {
     options: OrderedCallOptions,
     parent: TaskId | undefined,
   ): Promise<readonly Placed[]> {
-    const tasks = parent === undefined ? requested : await this.#toChildren(requested, parent, options);
+    const own = parent === undefined ? requested : await this.#toChildren(requested, parent, options);
+    // The tasks of one call have the same parent.
+    const tasks = own[0]?.spec.pinnedTo === undefined ? own : await this.#childPins.confirm(own);
     try {
       const admitting = this.#admission.check(tasks, options);
       if (admitting !== undefined) await admitting;
@@ -375,12 +380,14 @@ function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
   return { ...task, spec: { trace: task.spans === 'child' ? { as: 'child', ...trace } : trace, ...task.spec } };
 }
 
-function asChild(task: OwnTask, parent: TaskId, { tags, fairnessKey, ancestors }: InheritedOptions): OwnTask {
+function asChild(task: OwnTask, parent: TaskId, inherited: InheritedOptions): OwnTask {
+  const { tags, fairnessKey, ancestors, pinnedTo } = inherited;
   // On Node.js 20, a literal that starts with a spread and then adds a field is ten times slower to build and to read.
   const spec: WritableSpec = { parent, ...task.spec };
   if (tags !== undefined && Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
   if (fairnessKey !== undefined) spec.fairnessKey ??= fairnessKey;
   if (ancestors !== undefined && ancestors.length > 0) spec.ancestors = ancestors;
+  if (pinnedTo !== undefined) spec.pinnedTo = pinnedTo;
   return { ...task, spec };
 }
 
@@ -485,6 +492,8 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     attached: undefined,
     // Earlier releases do not store it.
     explicit: undefined,
+    pinnedTo: undefined,
+    pinWrite: undefined,
   };
   const inherited = (a.parent ?? b.parent) === undefined ? {} : { tags: undefined, fairnessKey: undefined };
   const moved = (a.moved ?? b.moved) === undefined ? {} : { queue: undefined, moved: undefined };

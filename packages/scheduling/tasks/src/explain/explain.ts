@@ -2,6 +2,8 @@ import { splitAttempts } from '../lifecycle/resumptions.ts';
 import type { Retried } from '../lifecycle/retried.ts';
 import { describeShare, type HeldShare } from '../limits/fairness.ts';
 import { isSerialKey } from '../limits/limit-key.ts';
+import { RELEASE_LABEL } from '../names/release-name.ts';
+import { describeUnservedPin } from '../placement/pins.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from '../placement/task-requirements.ts';
 import { hasLabels, readLabel } from '../placement/worker-demands.ts';
 import { toSpecVersion, toSpecVersionMax } from '../records/features.ts';
@@ -81,6 +83,7 @@ export interface WaitingReason {
     | 'queue_not_served'
     | 'handler_not_loaded'
     | 'commands_not_run'
+    | 'release_not_served'
     | 'labels_not_offered'
     | 'memory_not_offered'
     | 'resources_not_offered'
@@ -104,7 +107,23 @@ export interface WaitingReason {
 /** Explains why a task is waiting, given all live workers. */
 export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   if (task.cancel !== undefined) return describeCancelled(task, workers, now);
-  return describeWait(task, now) ?? describeDue(task, workers, now);
+  // A sleeping task is reported at once, so that an operator can act before it is due.
+  const stranded =
+    task.spec.pinnedTo === undefined ? undefined : describeMissingRelease(toRequirements(task.spec), workers);
+  return stranded ?? describeWait(task, now) ?? describeDue(task, workers, now);
+}
+
+function describeMissingRelease(
+  { isPinned, on, queue, handler }: TaskRequirements,
+  workers: readonly BusyWorker[],
+): WaitingReason | undefined {
+  const release = isPinned && on?.[RELEASE_LABEL];
+  if (release === undefined) return undefined;
+  const message = describeUnservedPin(
+    { release, queue, handler },
+    workers.map(({ record }) => record),
+  );
+  return message === undefined ? undefined : { code: 'release_not_served', message };
 }
 
 /** Returns undefined if the task is due. */
@@ -216,6 +235,8 @@ export function describeMissingWorker(
   requirements: TaskRequirements,
   workers: readonly BusyWorker[],
 ): WaitingReason | undefined {
+  const stranded = describeMissingRelease(requirements, workers);
+  if (stranded !== undefined) return stranded;
   if (workers.length === 0) return { code: 'no_worker', message: 'no worker is running' };
   const { queue, handler } = requirements;
   if (workers.some(({ record }) => offers(record, requirements))) return undefined;
@@ -223,6 +244,11 @@ export function describeMissingWorker(
     return { code: 'queue_not_served', message: `no worker serves queue ${queue}` };
   const eligible = workers.map(({ record }) => record).filter((record) => runsWork(record, requirements));
   if (eligible.length > 0) return describeUnmetDemand(requirements, eligible);
+  if (workers.some(({ record }) => record.pinnedOnly && runsWork(record, { ...requirements, isPinned: true })))
+    return {
+      code: 'queue_not_served',
+      message: `the workers of queue ${queue} that could run it take only pinned tasks; start a worker of the current release`,
+    };
   const { feature, ...withoutFeature } = requirements;
   if (feature !== undefined && workers.some(({ record }) => runsWork(record, withoutFeature)))
     return {

@@ -43,6 +43,12 @@ export function withRetried(data: Buffer | null, retried: Retried | undefined): 
   return Buffer.from(JSON.stringify({ ...rest, ...(retried && { retried }) }));
 }
 
+/** Removes the pin from an encoded task record, for a run that keeps nothing of the earlier ones. */
+export function withoutPin(data: Buffer | null): Buffer | null {
+  const { pinnedTo, ...rest } = tryParseObject(data) ?? {};
+  return pinnedTo === undefined ? data : Buffer.from(JSON.stringify(rest));
+}
+
 function tryParseObject(data: Uint8Array | null): Record<string, unknown> | undefined {
   const raw = tryParseJson(data);
   return isRecord(raw) ? raw : undefined;

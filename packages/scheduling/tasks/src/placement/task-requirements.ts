@@ -5,6 +5,7 @@ import {
   hasUndoSteps,
   hasWaitSteps,
 } from '../lifecycle/workflow-handler.ts';
+import { RELEASE_LABEL } from '../names/release-name.ts';
 import { findPayloadBlob } from '../records/blobs.ts';
 import { hasFeature } from '../records/features.ts';
 import { FALLBACK_HANDLER, RECORD_BYTES_MAX, type TaskSpec, type WorkerRecord } from '../records/task.ts';
@@ -20,6 +21,8 @@ export interface TaskRequirements extends WorkerDemands {
   readonly hasJournal?: true;
   /** A parent with a family record. A worker of an earlier release would submit children without recording them. */
   readonly hasLinks?: true;
+  /** It is pinned to the release that `on` requires. */
+  readonly isPinned?: true;
   readonly repeat: TaskSpec['repeat'];
   /**
    * Whether it may be queued at a worker before a slot is free. At-most-once tasks, and tasks with concurrency keys, resources, a large payload or a
@@ -36,7 +39,8 @@ export interface TaskRequirements extends WorkerDemands {
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
-  const { work, queue, repeat, keys, on, memoryMb, needs } = spec;
+  const { work, queue, repeat, keys, memoryMb, needs, pinnedTo } = spec;
+  const on = pinnedTo === undefined ? spec.on : { ...spec.on, [RELEASE_LABEL]: pinnedTo };
   const handler = work.kind === 'handler' ? work.handler : undefined;
   const isHeldBack = repeat === 'once' || keys !== undefined || spec.startWithinMs !== undefined || needs !== undefined;
   const workClass = classifyWork(work);
@@ -51,7 +55,7 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
   const feature = (isWorkflow ? findStepFeature(work) : undefined) ?? ofValue;
   if (on === undefined && memoryMb === undefined && needs === undefined && feature === undefined) return plain;
   const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
-  return { ...plain, ...demands, ...(feature && { feature }) };
+  return { ...plain, ...demands, ...(feature && { feature }), ...(pinnedTo !== undefined && { isPinned: true }) };
 }
 
 function findStepFeature(work: TaskSpec['work']): TaskRequirements['feature'] {
@@ -76,6 +80,7 @@ export function runsOnce({ handlers, onceHandlers }: WorkerRecord, { handler, is
 export function runsWork(record: WorkerRecord, requirements: TaskRequirements): boolean {
   const { queue, handler, feature, isWorkflow, hasJournal } = requirements;
   if (!record.queues.includes(queue) || (feature !== undefined && !hasFeature(record, feature))) return false;
+  if (record.pinnedOnly && !requirements.isPinned) return false;
   if (requirements.hasLinks && !hasFeature(record, 'families')) return false;
   if (handler === undefined) return record.runs.includes('commands');
   if (record.workflows === 'run' && isWorkflow === true) return true;

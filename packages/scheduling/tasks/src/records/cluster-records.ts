@@ -16,12 +16,17 @@ export interface WorkerRecord {
   readonly handlers: readonly string[];
   /** Those of them that have the default `once`. */
   readonly onceHandlers?: readonly string[];
+  /** Those of them that pin their tasks to its release. */
+  readonly pinnedHandlers?: readonly string[];
+  /** It takes only the tasks that are pinned to its release. */
+  readonly pinnedOnly?: true;
   /** Includes `commands` if it may run commands. */
   readonly runs: readonly ('handlers' | 'commands')[];
   /** `draining`: it finishes its tasks and takes no new ones. */
   readonly phase: 'accepting' | 'draining';
   /** Set if it is `draining` only because its connection has broken. */
   readonly isDisconnected?: true;
+  /** The label `release` names its release. */
   readonly labels: Readonly<Record<string, string>>;
   /** The memory available to each task in MiB, if known. */
   readonly memoryMb?: number;

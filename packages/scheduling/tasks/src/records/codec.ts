@@ -85,6 +85,8 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     explicit,
     repeat: repeat === SPEC_DEFAULTS.repeat ? undefined : repeat,
     handlerOnce: spec.handlerOnce,
+    pinnedTo: spec.pinnedTo,
+    pinWrite: spec.pinWrite,
     keys,
     keepOrder: spec.keepOrder,
     cost: spec.cost,
@@ -136,12 +138,13 @@ function withDefaults(raw: Raw): Raw {
 }
 
 /**
- * A change to a waiting task: a new queue, the removal of its delay, or the `once` of its handler. That leaves the stored
+ * A change to a task: a new queue, the removal of its delay, its pin, or the `once` of its handler. That leaves the stored
  * `repeat` alone, because a client of an earlier release compares it when it repeats the submit.
  */
 export type SpecChange =
   | { readonly queue: string }
   | { readonly notBefore: 0 }
+  | ({ readonly pinnedTo: string | undefined } & Required<Pick<TaskSpec, 'pinWrite'>>)
   | Required<Pick<TaskSpec, 'handlerOnce'>>;
 
 /** Applies a change to an encoded spec, preserving its version and fields from later releases. */

@@ -1,5 +1,6 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
+import type { PinCount } from '../placement/pins.ts';
 import type { RetryRecord, TaskSpec } from './task.ts';
 
 /** Each task is counted under one of these: its phase while it waits, and otherwise its state. */
@@ -35,6 +36,8 @@ export interface CountsRecord {
   readonly zxid: number;
   /** Absent if they are too many to store. */
   readonly queues?: QueueTallies | undefined;
+  /** The unfinished pinned tasks. Absent if they are too many to store, or the primary is of an earlier release. */
+  readonly pins?: readonly PinCount[] | undefined;
 }
 
 /** How a task is counted. With `until`, it becomes `ready` at that time. */
@@ -66,14 +69,22 @@ export function addToTallies(
   tallies.set(queue, tally);
 }
 
-export function encodeCounts({ queues, ...position }: CountsRecord): Buffer {
-  const data = Buffer.from(JSON.stringify({ v: 1, ...position, queues: queues && [...queues] }));
-  return data.length <= COUNTS_BYTES_MAX ? data : encodeCounts(position);
+/** Leaves out the queues, and then the pins, until the record fits. */
+export function encodeCounts({ queues, pins, ...position }: CountsRecord): Buffer {
+  const data = Buffer.from(JSON.stringify({ v: 1, ...position, queues: queues && [...queues], pins }));
+  return data.length <= COUNTS_BYTES_MAX ? data : encodeCounts({ ...position, pins: queues && pins });
 }
 
 /** Returns undefined for an unreadable record, which the primary's next write replaces. */
 export function decodeCounts(data: Buffer | null): CountsRecord | undefined {
   const queues = z.array(z.tuple([z.string(), z.record(z.string(), z.int())])).transform((all) => new Map(all));
-  const record = z.object({ v: z.literal(1), epoch: z.int(), zxid: z.number(), queues: queues.optional() });
+  const pin = z.object({ release: z.string(), queue: z.string(), handler: z.string().optional(), tasks: z.int() });
+  const record = z.object({
+    v: z.literal(1),
+    epoch: z.int(),
+    zxid: z.number(),
+    queues: queues.optional(),
+    pins: z.array(pin).optional(),
+  });
   return record.safeParse(tryParseJson(data)).data;
 }

@@ -16,6 +16,7 @@ export type Feature =
   | 'history'
   | 'keep_order'
   | 'kept_keys'
+  | 'pinning'
   | 'rates'
   | 'resources'
   | 'shards'
@@ -34,6 +35,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
   'history',
   'keep_order',
   'kept_keys',
+  'pinning',
   'rates',
   'resources',
   'shards',

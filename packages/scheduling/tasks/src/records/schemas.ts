@@ -57,6 +57,8 @@ const tick = z.object({
 
 const retainMs = count.exactOptional();
 
+const quietWrite = z.object({ version: count, previousWriteAt: z.number() }).exactOptional();
+
 const spec = z.object({
   work,
   queue: queueName,
@@ -71,7 +73,9 @@ const spec = z.object({
     .max(KEYS_MAX + 1)
     .exactOptional(),
   keepOrder: z.literal(true).exactOptional(),
-  handlerOnce: z.object({ version: count, previousWriteAt: z.number() }).exactOptional(),
+  handlerOnce: quietWrite,
+  pinnedTo: z.string().exactOptional(),
+  pinWrite: quietWrite,
   cost: z.record(z.string(), count).exactOptional(),
   unique: z
     .object({
@@ -272,6 +276,8 @@ const worker = z.object({
   queues: z.array(queueName),
   handlers: z.array(z.string()),
   onceHandlers: z.array(z.string()).exactOptional(),
+  pinnedHandlers: z.array(z.string()).exactOptional(),
+  pinnedOnly: z.literal(true).exactOptional(),
   runs: z.array(z.enum(['handlers', 'commands'])),
   phase: z.enum(['accepting', 'draining']),
   labels: strings,

@@ -82,7 +82,15 @@ export interface Shard {
   readonly count: number;
 }
 
-/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual changes and `handlerOnce` rewrite it. */
+/** A write of a spec that does not restart the task's deadlines. */
+export interface QuietWrite {
+  /** The version that the write gave the task's znode. */
+  readonly version: number;
+  /** The time of the last other write, from which the deadlines keep counting. */
+  readonly previousWriteAt: number;
+}
+
+/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual changes, `handlerOnce` and pins rewrite it. */
 export interface TaskSpec {
   readonly work: Work;
   /** The queue name: up to 128 letters, digits, `.`, `_` and `-`. Default: `default`. */
@@ -106,12 +114,11 @@ export interface TaskSpec {
   /** `once` makes it an at-most-once task (invariant I5). It finishes as `lost` if its outcome is unknown. */
   readonly repeat: 'repeatable' | 'once';
   /** Set by the primary if `repeat` is `once` because of the handler's default. It describes the write that set it. */
-  readonly handlerOnce?: {
-    /** The version that the write gave the task's znode. */
-    readonly version: number;
-    /** The time of the write before it, from which the deadlines keep counting. */
-    readonly previousWriteAt: number;
-  };
+  readonly handlerOnce?: QuietWrite;
+  /** The release whose workers alone run it. */
+  readonly pinnedTo?: string;
+  /** The last write that changed `pinnedTo`. */
+  readonly pinWrite?: QuietWrite;
   /** Up to 4 concurrency keys, each `family:value`. */
   readonly keys?: readonly string[];
   /** It holds its serial keys while it waits for a retry or after a deferral, so that later tasks do not pass it. */
@@ -163,7 +170,7 @@ export interface TaskSpec {
   readonly notify?: string;
   /** The span that submitted it. */
   readonly trace?: TraceContext;
-  /** Number of changes while it waited: moves to another queue, immediate starts, and `handlerOnce`. */
+  /** Number of changes while it waited: moves to another queue, immediate starts, `handlerOnce` and pins. */
   readonly moved?: number;
   /** Orders tasks with a serial key that were submitted in one transaction. */
   readonly position?: number;

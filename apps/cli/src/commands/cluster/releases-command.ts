@@ -1,0 +1,66 @@
+import type { ReleaseSummary } from '@reeve/sdk';
+import type { Command } from 'commander';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { count, withThousands } from '../../output/format.ts';
+import type { Output } from '../../output/output.ts';
+import { type Column, renderTable } from '../../output/table.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+
+/** `reeve releases`. */
+export function addReleases(program: Command, act: Act): void {
+  const command = program
+    .command('releases')
+    .summary('List releases and their pinned tasks')
+    .description('List the releases that have workers or pinned tasks, and whether each is still needed.')
+    .option(
+      '--check <release>',
+      'Exit with 0 if the workers of this release can stop, and with 1 if it is still needed',
+    );
+  withSettings(command)
+    .addHelpText(
+      'after',
+      examples('reeve releases', 'reeve releases --check v41', 'reeve releases --json | jq .needed'),
+    )
+    .action((raw: { readonly check?: string }, self: Command) =>
+      act(self, (context) => showReleases(context, raw.check)),
+    );
+}
+
+async function showReleases(context: Context, checked: string | undefined): Promise<ExitCode> {
+  const { output, signal } = context;
+  const releases = await withReeve(context, (reeve) => reeve.releases({ signal }));
+  if (checked !== undefined) {
+    const summary = releases.find(({ release }) => release === checked) ?? { release: checked, ...UNUSED };
+    await output.show(summary, () => formatVerdict(summary));
+    return summary.needed ? EXIT_CODES.failed : EXIT_CODES.ok;
+  }
+  if (output.format === 'json') for (const release of releases) await output.json(release);
+  else if (releases.length > 0) await output.line(renderTable(releaseColumns(output), releases, output));
+  else output.note('No worker has a release. Name it with "reeve worker --release NAME".');
+  return EXIT_CODES.ok;
+}
+
+const UNUSED = { workers: 0, pinnedOnlyWorkers: 0, pinnedTasks: 0, strandedTasks: 0, needed: false };
+
+function formatVerdict({ release, workers, pinnedTasks, needed }: ReleaseSummary): string {
+  if (pinnedTasks > 0) return `Release ${release} is needed by ${count(pinnedTasks, 'pinned task')}.`;
+  if (needed) return `Release ${release} can still get pinned tasks. Restart its workers with --pinned-only first.`;
+  return `Release ${release} is not needed: it has no pinned tasks${workers === 0 ? ' and no workers' : ''}.`;
+}
+
+function releaseColumns({ colors }: Output): readonly Column<ReleaseSummary>[] {
+  return [
+    { head: 'RELEASE', text: ({ release }) => release },
+    { head: 'WORKERS', text: ({ workers }) => withThousands(workers), align: 'right' },
+    { head: 'PINNED TASKS', text: ({ pinnedTasks }) => withThousands(pinnedTasks), align: 'right' },
+    { head: 'STATE', text: formatState, paint: ({ strandedTasks }) => (strandedTasks > 0 ? colors.red : String) },
+  ];
+}
+
+function formatState({ workers, pinnedOnlyWorkers, strandedTasks, needed }: ReleaseSummary): string {
+  if (strandedTasks > 0) return `no worker for ${count(strandedTasks, 'task')}`;
+  if (workers > pinnedOnlyWorkers) return 'takes new tasks';
+  return needed ? 'needed by pinned tasks' : 'not needed';
+}

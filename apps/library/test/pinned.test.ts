@@ -77,6 +77,10 @@ test('a pinned task stays on its release until it is moved or starts over', asyn
   await retried.sendSignal('pay');
   expect(await retried.result()).toEqual(['v2', 'v2', 'v2']);
 
+  await kept.retry({ fromRelease: 'v1' });
+  await kept.sendSignal('pay');
+  expect(await kept.result()).toEqual(['v2', 'v2', 'v2']);
+
   const last = await beginOrder();
   const plain = await reeve.submit('label', null, { delay: '1h' });
   await expect(reeve.tasks.repin(plain.taskId, { to: 'v1' })).rejects.toMatchObject({ code: 'invalid_argument' });

@@ -96,6 +96,12 @@ export class TaskRetrier {
       payload,
     };
     const { connection, layout } = this.#session;
+    // Otherwise the repair would run on the release whose work it replaces.
+    if (start !== undefined && 'release' in start && root?.spec.pinnedTo === start.release && root.status !== undefined)
+      await connection.runGuarded(
+        (client, call) => new TaskChangesStore(client, layout).repin([taskId], undefined, call),
+        options,
+      );
     await connection.runGuarded(
       (client, call) => new TaskChangesStore(client, layout).redrive(taskId, { ...call, ...write }),
       options,

@@ -15,7 +15,6 @@ export { withSender } from './durable/signals.ts';
 export { type Incomplete, toIncomplete } from './history/history-client.ts';
 export { mergePages } from './history/merge-pages.ts';
 export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
-export { explainStranded } from './query/releases.ts';
 export { explainTasks } from './query/explain-tasks.ts';
 export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
 export {
@@ -30,6 +29,7 @@ export {
 } from './query/limits.ts';
 export { MembershipReader } from './query/membership-reader.ts';
 export { warnAboutOldMasters } from './query/old-masters.ts';
+export { explainStranded } from './query/releases.ts';
 export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
 export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from './query/waiting-facts.ts';
 export {

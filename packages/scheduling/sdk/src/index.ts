@@ -32,6 +32,7 @@ export type {
 } from '@reeve/tasks';
 export type { Reference, StepSummary } from '@reeve/workflows';
 export type { QueueOptions, QueueReport, QueueSettings, Queues } from './admin/queues.ts';
+export type { RepinOptions } from './admin/repin-tasks.ts';
 export type {
   BulkCancelOptions,
   BulkMoveOptions,
@@ -58,7 +59,6 @@ export type { FindQuery } from './query/find-task.ts';
 export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
 export type { ReleaseSummary } from './query/releases.ts';
-export type { RepinOptions } from './admin/repin-tasks.ts';
 export type { SlotShare } from './query/slot-shares.ts';
 export type { AnyOf, FilterTime, TaskFilter, TaskPhase, TaskState } from './query/task-filter.ts';
 export type { ListOptions, PageOptions, TaskPage, TaskSummary } from './query/task-list.ts';
@@ -70,8 +70,8 @@ export type { TaskFate } from './results/task-fates.ts';
 export type {
   CancelOptions,
   CleanUpStep,
-  KeptResult,
   DurableTaskHandle,
+  KeptResult,
   PendingSignal,
   RetryOptions,
   RetryPromise,

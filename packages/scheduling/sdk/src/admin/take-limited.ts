@@ -104,7 +104,13 @@ function listDeletions(session: ReeveSession, selected: TaskIdSequence, { signal
   return { taskIds: flatten(selected), findChangeable: (some) => deleter.findDeletable(some, { signal }) };
 }
 
-const CANDIDATES = { retry: listRetries, cancel: listCancellations, move: listMoves, repin: listRepins, delete: listDeletions };
+const CANDIDATES = {
+  retry: listRetries,
+  cancel: listCancellations,
+  move: listMoves,
+  repin: listRepins,
+  delete: listDeletions,
+};
 
 function* flatten(taskIds: TaskIdSequence): Iterable<TaskId> {
   for (const some of slices(taskIds)) yield* some;

@@ -44,10 +44,7 @@ export async function listReleases(
   return summarizeReleases(published?.pins ?? (await scanPins(session, options)), toRecords(workers));
 }
 
-function summarizeReleases(
-  pins: readonly PinCount[],
-  workers: readonly WorkerRecord[],
-): readonly ReleaseSummary[] {
+function summarizeReleases(pins: readonly PinCount[], workers: readonly WorkerRecord[]): readonly ReleaseSummary[] {
   const names = [
     ...pins.map(({ release }) => release),
     ...workers.flatMap(({ labels }) => labels[RELEASE_LABEL] || []),

@@ -56,6 +56,8 @@ export interface ReplayHooks {
   readonly codeId?: string | undefined;
   /** Called with the name of each step, wait and child that the handler reaches. */
   readonly onCall: (name: string) => void;
+  /** Called before each pass through the handler. */
+  onPass?(replay: Replay): void;
 }
 
 interface DurableParts {
@@ -270,6 +272,7 @@ export class DurableAttempt {
       this.#replay = replay;
       passes.set(attempt, replay);
       attempt.setPass(replay);
+      this.#hooks?.onPass?.(replay);
       const end = await replay.run(() => enterHandler(handler));
       attempt.setPass(undefined);
       return end;

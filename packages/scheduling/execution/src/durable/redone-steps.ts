@@ -45,7 +45,8 @@ export class RedoneSteps {
 }
 
 /** The blob of a workflow holds only a part of its payload, which is not compared. */
-function hasPayload({ payload = null, payloadBlob }: Extract<Work, { kind: 'handler' }>, json: string): boolean {
+export function hasPayload(work: Extract<Work, { kind: 'handler' }>, json: string): boolean {
+  const { payload = null, payloadBlob } = work;
   if (payloadBlob !== undefined) return payload !== null || payloadBlob.sha256 === hash('sha256', json);
   return isDeepStrictEqual(JSON.parse(JSON.stringify(payload)), JSON.parse(json));
 }

@@ -1,4 +1,4 @@
-import type { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { setCurrentTaskProvider, setWaitListener } from '@reeve/sdk/current-task';
 import type { RunningAttempt } from './running-attempt.ts';
 
@@ -9,6 +9,12 @@ export function trackCurrentAttempt(context: AsyncLocalStorage<RunningAttempt>):
   tracked = context;
   setCurrentTaskProvider(() => context.getStore()?.taskId);
   setWaitListener(() => context.getStore()?.beginWait() ?? (() => {}));
+}
+
+/** Runs code as part of an attempt that has no executor. */
+export function runAsAttempt(attempt: RunningAttempt, run: () => void): void {
+  if (tracked === undefined) trackCurrentAttempt(new AsyncLocalStorage());
+  tracked?.run(attempt, run);
 }
 
 /** The attempt whose code is calling. */

@@ -59,6 +59,10 @@ export const groups: readonly Group[] = [
         load: async () => (await import('./commands/cluster/members-command.ts')).addMembers,
       },
       { names: ['releases'], load: async () => (await import('./commands/cluster/releases-command.ts')).addReleases },
+      {
+        names: ['check-release'],
+        load: async () => (await import('./commands/cluster/check-release-command.ts')).addCheckRelease,
+      },
       { names: ['fleet'], load: async () => (await import('./commands/fleets/command.ts')).addFleets },
       {
         names: ['namespaces'],

@@ -1,4 +1,12 @@
 /** `reeve/testing`: helpers for testing handlers and applications. */
+export type {
+  HandlerReport,
+  ReleaseGroup,
+  ReleaseGroupKind,
+  ReleaseReport,
+  ReleaseSeverity,
+} from '@reeve/execution/release-report';
+export { type CheckReleaseOptions, checkRelease } from './testing/check-release.ts';
 export type { SubmittedChild } from './testing/child-answers.ts';
 export type {
   CrashTestOptions,

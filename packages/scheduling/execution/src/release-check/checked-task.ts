@@ -1,0 +1,29 @@
+/* What the process with the new code gets to know about tasks. Plain data, because it crosses a process boundary. */
+import type { ChildLink, JournalEntry, JournalRecord, RetryRecord, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
+import type { RecordedCall } from './recorded-calls.ts';
+
+/** An unfinished task. */
+export interface CheckedTask {
+  readonly taskId: TaskId;
+  readonly spec: TaskSpec;
+  readonly attempts: Pick<RetryRecord, 'attempts' | 'workersLost' | 'deferrals'>;
+  /** Absent if the task has not begun. */
+  readonly journal?: CheckedJournal | undefined;
+}
+
+export interface CheckedJournal extends Pick<JournalRecord, 'firstRun' | 'hasSchema'> {
+  readonly entries: readonly JournalEntry[];
+  readonly calls: readonly RecordedCall[];
+  readonly links: readonly Pick<ChildLink, 'key' | 'taskId' | 'joined'>[];
+  /** Whether the handler has been interrupted in this run. */
+  readonly isCancelled: boolean;
+}
+
+/** A task that a replay asks about. Its status has the result, also a large one. */
+export type ChildState =
+  | { readonly kind: 'found'; readonly spec: TaskSpec; readonly status?: TaskStatus | undefined }
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'unreadable'; readonly reason: string };
+
+/** Never rejects. */
+export type ReadChild = (taskId: TaskId) => Promise<ChildState>;

@@ -1,0 +1,102 @@
+import { childId } from '@reeve/sdk/child-id';
+import type { ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk/in-handler';
+import { isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { toHash } from '../durable/order-log.ts';
+import { hasPayload } from '../durable/redone-steps.ts';
+import type { CheckedJournal, ChildState, ReadChild } from './checked-task.ts';
+import type { ChangedChild, NewCall } from './judge-replay.ts';
+
+const POLLS_MAX = 100;
+
+type Submit = Extract<ChildRequest, { readonly do: 'submit' }>;
+
+export interface DryChildrenOptions {
+  readonly taskId: TaskId;
+  readonly journal: CheckedJournal;
+  readonly readChild: ReadChild;
+  readonly onNewCall: (call: Pick<NewCall, 'kind' | 'name'>) => void;
+  /** Called when the replay asks for the state of a child. */
+  readonly onAwait: (taskId: TaskId) => void;
+}
+
+/** Answers the requests of a replay about its children from what is stored. It submits and changes nothing. */
+export class DryChildren {
+  /** The children that the replay has submitted differently, by key, with a hash of each new request. */
+  readonly changed = new Map<string, ChangedChild & { readonly hash: string }>();
+  /** Why a child could not be read. */
+  problem: string | undefined;
+  readonly #options: DryChildrenOptions;
+  readonly #links: ReadonlyMap<string, CheckedJournal['links'][number]>;
+  readonly #keys = new Map<TaskId, string>();
+  readonly #polls = new Map<TaskId, number>();
+  readonly #states = new Map<TaskId, Promise<ChildState>>();
+
+  constructor(options: DryChildrenOptions) {
+    this.#options = options;
+    this.#links = new Map(options.journal.links.map((link) => [link.key, link]));
+  }
+
+  /** Resolves to undefined if a worker would have to write or to wait. */
+  async answer(request: ChildRequest): Promise<ChildAnswer | undefined> {
+    if (request.do === 'submit') return this.#submit(request);
+    if (request.do === 'is_blocking') return { kind: 'done', value: false };
+    if (!('taskId' in request)) return undefined;
+    const { taskId } = request;
+    if (request.do !== 'finished' && request.do !== 'describe')
+      return void this.#options.onNewCall({ kind: 'change', name: this.#keys.get(taskId) ?? taskId });
+    this.#options.onAwait(taskId);
+    const child = await this.#read(taskId);
+    if (child.kind === 'unreadable') return undefined;
+    if (child.kind === 'missing')
+      return { kind: 'failed', facts: { code: 'task_unknown', taskId }, message: `Task ${taskId} does not exist.` };
+    const { spec, status } = child;
+    if (request.do === 'finished') return status && { kind: 'done', value: status };
+    // A loop that polls an unfinished child would never end.
+    const polls = (this.#polls.get(taskId) ?? 0) + 1;
+    this.#polls.set(taskId, polls);
+    if (status === undefined && polls > POLLS_MAX) return undefined;
+    const state = status?.outcome ?? 'running';
+    const report: TaskReport = { taskId, state, spec, ...(status && { status }), attempts: [] };
+    return { kind: 'done', value: report };
+  }
+
+  async #submit({ task, mark, childKey = '' }: Submit): Promise<ChildAnswer | undefined> {
+    const { taskId: parent, journal, onNewCall } = this.#options;
+    const key = mark !== undefined && 'key' in mark ? mark.key : childKey;
+    const link = this.#links.get(key);
+    if (link?.joined === true) return { kind: 'done', value: { taskId: link.taskId, how: 'joined' } };
+    const given = mark ? childId({ taskId: parent, redriven: journal.firstRun }, mark) : String(task.id).toLowerCase();
+    // A worker of version 1.2 has linked no children.
+    const taskId = link?.taskId ?? (given as TaskId);
+    const child = await this.#read(taskId);
+    if (child.kind === 'missing' && link === undefined) onNewCall({ kind: 'child', name: key });
+    else if (child.kind === 'missing') this.problem ??= `the child ${taskId} has been deleted`;
+    if (child.kind !== 'found') return undefined;
+    const what = given === taskId ? findChange(child.spec, task) : 'id';
+    if (what !== undefined)
+      this.changed.set(key, { key, what, hash: toHash(JSON.stringify([given, task.handler, task.payload])) });
+    this.#keys.set(taskId, key);
+    return { kind: 'done', value: { taskId, how: 'found' } };
+  }
+
+  #read(taskId: TaskId): Promise<ChildState> {
+    const known = this.#states.get(taskId);
+    if (known !== undefined) return known;
+    const reading = this.#options.readChild(taskId).then((child) => {
+      if (child.kind === 'unreadable') this.problem ??= child.reason;
+      return child;
+    });
+    this.#states.set(taskId, reading);
+    return reading;
+  }
+}
+
+function findChange(spec: TaskSpec, task: Submit['task']): ChangedChild['what'] | undefined {
+  const { work } = spec;
+  // A sharded child is stored as a workflow.
+  if (work.kind !== 'handler' || isWorkflow(spec)) return undefined;
+  if (work.handler !== task.handler) return 'handler';
+  // A debounced submit and a restart replace the payload.
+  if (spec.unique !== undefined || 'restarted' in spec) return undefined;
+  return hasPayload(work, JSON.stringify(task.payload ?? null)) ? undefined : 'payload';
+}

@@ -1,0 +1,250 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type Deferred, deferred } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
+import { onAbort } from '@reeve/base/signals';
+import type { AttemptResult, JournalEntry, RetryPolicy } from '@reeve/tasks';
+import { findFinalFailure, listStepsToUndo, toChildLabel } from '@reeve/tasks/journal';
+import { decideWait } from '@reeve/tasks/waits';
+import type { HandlerMessage, RunMessage } from '../attempt/messages.ts';
+import { RESERVED_PREFIX } from '../durable/arguments.ts';
+import type { ReplayHooks } from '../durable/durable-attempt.ts';
+import type { Journal } from '../durable/journal.ts';
+import { misuse } from '../durable/misuse-error.ts';
+import type { Pace, Replay } from '../durable/replay.ts';
+import { listSkipped } from '../durable/skipped-outcomes.ts';
+import { runAsAttempt } from '../handler/current-attempt.ts';
+import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
+import { RunningAttempt } from '../handler/running-attempt.ts';
+import type { CheckedJournal, ReadChild } from './checked-task.ts';
+import { DryChildren } from './dry-children.ts';
+import type { NewCall, ObservedReplay, Position } from './judge-replay.ts';
+import { type RecordedCall, toResultId } from './recorded-calls.ts';
+
+const NEW_CALLS_MAX = 100;
+const RESOLVED = Promise.resolve();
+const STOPPED = { kind: 'failed', facts: { code: 'aborted' }, message: 'The release check has ended' } as const;
+
+export interface DryRunOptions {
+  readonly handler: HostedHandler;
+  readonly message: RunMessage;
+  readonly journal: CheckedJournal;
+  readonly retry: RetryPolicy;
+  readonly readChild: ReadChild;
+}
+
+/**
+ * One attempt of a durable handler on the worker's own engine, without effects. The clock stands still, and records and
+ * output are dropped. A step that has to run and a new child are held, so each branch stops where its journal ends.
+ */
+export class DryRun {
+  readonly children: DryChildren;
+  readonly #options: DryRunOptions;
+  readonly #attempt: RunningAttempt;
+  readonly #now = Date.now();
+  readonly #recordedIds: ReadonlySet<string>;
+  readonly #isUndoing: boolean;
+  /** The recorded calls that the handler is expected to make, and has not made yet. */
+  readonly #unreached = new Set<string>();
+  readonly #reached = new Map<string, Position>();
+  readonly #newCalls = new Map<string, NewCall>();
+  readonly #pauses = new Set<() => void>();
+  readonly #stopped = deferred();
+  /** The reads and short waits in flight, after which the engine continues. */
+  readonly #pending = new Set<Promise<unknown>>();
+  #recorded: readonly RecordedCall[];
+  #pass: Replay | undefined;
+  #result: AttemptResult | undefined;
+  #progress: Deferred<void> | undefined;
+  #isStopped = false;
+
+  constructor(options: DryRunOptions) {
+    const { message, journal, readChild } = options;
+    this.#options = options;
+    this.#recorded = journal.calls;
+    this.#recordedIds = new Set(journal.calls.map(({ id }) => id));
+    this.#isUndoing = findFinalFailure(journal.entries) !== undefined;
+    this.children = new DryChildren({
+      taskId: message.taskId,
+      journal,
+      readChild: (taskId) => this.#track(readChild(taskId)),
+      onNewCall: (call) => this.#onNewCall(call),
+      onAwait: (taskId) => this.#onCall(toResultId(taskId)),
+    });
+    this.#attempt = new RunningAttempt(message, {
+      // A held step must outlast its own timeout.
+      graceMs: Number.POSITIVE_INFINITY,
+      isIsolated: true,
+      send: (sent) => void this.#serve(sent),
+      writeWorkerLog: () => {},
+      onAbandon: () => {},
+    });
+  }
+
+  start(): void {
+    const attempt = this.#attempt;
+    const replayHooks: ReplayHooks = {
+      openJournal: () => this.#openJournal(),
+      pace: this.#createPace(),
+      onCall: (id) => this.#onCall(id),
+      onPass: (pass) => this.#onPass(pass),
+    };
+    const handlers = new Map([[attempt.handler, { ...this.#options.handler, onFailure: undefined, replayHooks }]]);
+    void Promise.resolve(attempt.result()).then((result) => {
+      this.#result = result;
+      this.#notify();
+    });
+    runAsAttempt(attempt, () => runHandler(attempt, handlers));
+  }
+
+  /** Whether the attempt has ended, or has made every recorded call. */
+  get isComplete(): boolean {
+    const isBlind = this.children.problem !== undefined;
+    return this.#result !== undefined || isBlind || (this.#pass !== undefined && this.#unreached.size === 0);
+  }
+
+  /** Resolves when only code outside steps or `endPauses` can get the replay any further. */
+  async settle(): Promise<void> {
+    for (await nextTurn(); this.#pending.size > 0; await nextTurn()) await Promise.all(this.#pending);
+  }
+
+  /** Resolves when the handler gets further. */
+  awaitProgress(): Promise<void> {
+    this.#progress ??= deferred();
+    return this.#progress.promise;
+  }
+
+  /** Makes the engine give up on the calls that it is waiting for. Returns false if it is waiting for none. */
+  endPauses(): boolean {
+    const pauses = [...this.#pauses];
+    for (const end of pauses) end();
+    return pauses.length > 0;
+  }
+
+  observe(): ObservedReplay {
+    return {
+      recorded: this.#recorded,
+      reached: new Map(this.#reached),
+      newCalls: [...this.#newCalls.values()],
+      position: this.#position,
+      end: this.#result ?? ((this.#pass?.openCalls ?? 0) > 0 ? 'waiting' : 'busy'),
+      isUndoing: this.#isUndoing,
+    };
+  }
+
+  /** Suspends the attempt. Its middleware gets up to `timeoutMs` to release what it holds. */
+  async stop(timeoutMs: number): Promise<void> {
+    this.#isStopped = true;
+    this.#pass?.stop();
+    this.#stopped.resolve();
+    this.endPauses();
+    if (this.#result === undefined && this.#pass !== undefined) await withTimeout(this.awaitProgress(), timeoutMs);
+    this.#attempt.end({ kind: 'succeeded', result: undefined });
+  }
+
+  get #position(): Position {
+    return { calls: this.#reached.size, outcome: this.#pass?.order.lastDelivered ?? 0 };
+  }
+
+  #onPass(pass: Replay): void {
+    if (this.#isStopped) return pass.stop();
+    const isFirst = this.#pass === undefined;
+    this.#pass = pass;
+    if (!isFirst) return;
+    // The code that is running has left these outcomes out as well.
+    const skipped = new Set<number | undefined>(listSkipped(pass.entries));
+    const toUndo = new Set(listStepsToUndo(this.#options.journal.entries).map(({ name }) => name));
+    this.#recorded = this.#recorded.filter(
+      ({ id, order }) => !skipped.has(order) && (!this.#isUndoing || toUndo.has(id)),
+    );
+    for (const { id, isExpected } of this.#recorded) if (isExpected) this.#unreached.add(id);
+    this.#notify();
+  }
+
+  #onCall(id: string): void {
+    if (this.#isStopped || this.#reached.has(id)) return;
+    this.#reached.set(id, this.#position);
+    if (this.#unreached.delete(id)) this.#notify();
+  }
+
+  #onNewCall({ kind, name }: Pick<NewCall, 'kind' | 'name'>): void {
+    const id = kind === 'child' ? toChildLabel(name) : kind === 'change' ? `${RESERVED_PREFIX}change ${name}` : name;
+    if (this.#isStopped || this.#recordedIds.has(id) || this.#newCalls.has(id)) return;
+    if (this.#newCalls.size >= NEW_CALLS_MAX) return;
+    this.#newCalls.set(id, { kind, name, at: this.#reached.get(id) ?? this.#position });
+    this.#notify();
+  }
+
+  #notify(): void {
+    this.#progress?.resolve();
+    this.#progress = undefined;
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    const tracked = work.finally(() => this.#pending.delete(tracked));
+    this.#pending.add(tracked);
+    return tracked;
+  }
+
+  #createPace(): Pace {
+    return {
+      afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
+      pause: (_, signal) =>
+        new Promise((resolve) => {
+          if (signal.aborted || this.#isStopped) return resolve();
+          const end = () => {
+            this.#pauses.delete(end);
+            unsubscribe();
+            resolve();
+          };
+          const unsubscribe = onAbort(signal, end);
+          this.#pauses.add(end);
+        }),
+      runStep: async ({ name }) => {
+        this.#onNewCall({ kind: 'step', name });
+        await this.#stopped.promise;
+        // No `catch` block of the handler receives this kind of error.
+        throw misuse('step_invalid', STOPPED.message);
+      },
+    };
+  }
+
+  #openJournal(): Journal {
+    const { journal, retry } = this.#options;
+    const { entries, firstRun: run, hasSchema, isCancelled } = journal;
+    const now = this.#now;
+    const onEntry = ({ kind, name }: JournalEntry) => {
+      if (!name.startsWith(RESERVED_PREFIX)) this.#onNewCall({ kind, name });
+    };
+    return {
+      cancellation: isCancelled ? AbortSignal.abort() : new AbortController().signal,
+      now: () => now,
+      load: async () => ({ entries, run, retry, hasSchema }),
+      record: async (entry) => onEntry(entry),
+      receive: async (entry, { otherwise } = {}) => {
+        onEntry(entry);
+        return decideWait(entry, { answer: undefined, signals: [], now, otherwise })?.decided;
+      },
+      findSignalTime: async () => undefined,
+      wait: ({ until = Number.POSITIVE_INFINITY }, signal) => {
+        if (until <= now || signal?.aborted === true) return this.#track(nextTurn());
+        return new Promise((resolve) => signal && onAbort(signal, resolve));
+      },
+      suspend: () => this.#attempt.end({ kind: 'succeeded', result: undefined }),
+    };
+  }
+
+  async #serve(message: HandlerMessage): Promise<void> {
+    const { n } = message;
+    // The sender registers for the reply after it has sent the message.
+    await RESOLVED;
+    if (message.kind === 'flush') this.#attempt.receive({ kind: 'flushed', n, failure: undefined });
+    if (message.kind === 'save') this.#attempt.receive({ kind: 'saved', n, answer: 'saved' });
+    if (message.kind !== 'ask') return;
+    const { call, request } = message;
+    const known = await this.children.answer(request);
+    // A suspension waits for the other requests, so those get an answer when the run stops.
+    if (known === undefined && request.do === 'finished') return;
+    if (known === undefined) await this.#stopped.promise;
+    this.#attempt.receive({ kind: 'answer', n, call, answer: known ?? STOPPED });
+  }
+}

@@ -43,8 +43,12 @@ export function addCheckRelease(program: Command, act: Act): void {
     .addOption(
       nameOption('task_queue', '--queues <names...>', 'Check only the tasks of these queues').argParser(addQueues),
     )
-    .addOption(nameOption('handler', '--only <handlers...>', 'Check only the tasks of these handlers').argParser(addNames))
-    .addOption(nameOption('handler', '--ignore <handlers...>', 'Leave out the tasks of these handlers').argParser(addNames))
+    .addOption(
+      nameOption('handler', '--only <handlers...>', 'Check only the tasks of these handlers').argParser(addNames),
+    )
+    .addOption(
+      nameOption('handler', '--ignore <handlers...>', 'Leave out the tasks of these handlers').argParser(addNames),
+    )
     .option(
       '--replay-timeout <duration>',
       'Time that a handler may take from one recorded call to the next (default: 10s)',

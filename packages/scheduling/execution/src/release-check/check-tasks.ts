@@ -164,7 +164,11 @@ class Scan {
       const work = blob === undefined ? spec.work : withInput(spec.work, await blobs.load(blob, { signal }));
       const hasBlobs = journal?.entries.some(findEntryBlob) === true;
       const entries = hasBlobs ? await new JournalValues(blobs, taskId).load(journal.entries, signal) : undefined;
-      return runner.check({ ...task, spec: { ...spec, work }, journal: journal && entries ? { ...journal, entries } : journal });
+      return runner.check({
+        ...task,
+        spec: { ...spec, work },
+        journal: journal && entries ? { ...journal, entries } : journal,
+      });
     } catch (error) {
       if (!(error instanceof BlobError)) throw error;
       return toUnchecked(messageOf(error));

@@ -11,7 +11,8 @@ export interface CheckedTask {
   readonly journal?: CheckedJournal | undefined;
 }
 
-export interface CheckedJournal extends Pick<JournalRecord, 'firstRun' | 'hasSchema'> {
+export interface CheckedJournal extends Pick<JournalRecord, 'firstRun'> {
+  readonly hasSchema: JournalRecord['hasSchema'];
   readonly entries: readonly JournalEntry[];
   readonly calls: readonly RecordedCall[];
   readonly links: readonly Pick<ChildLink, 'key' | 'taskId' | 'joined'>[];

@@ -52,7 +52,9 @@ export class ReportBuilder {
 }
 
 function toHandlerReport(handler: string, unsorted: readonly Group[]): HandlerReport {
-  const groups = unsorted.map(toGroup).sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || b.count - a.count);
+  const groups = unsorted
+    .map(toGroup)
+    .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || b.count - a.count);
   return { handler, tasks: sumCounts(groups), groups };
 }
 

@@ -147,7 +147,9 @@ export class TaskReader {
       run: runNumber(task.stat.version, spec),
       retry: unwrapRecord(toRecordResult('retry', retry, decodeRetry)),
       journal: isOwn ? { ...record, czxid: owner.stat.czxid, mzxid: owner.stat.mzxid } : undefined,
-      paths: isOwn ? [...toChildPaths(layout.stepsOf(taskId), steps), ...toChildPaths(layout.linksOf(taskId), links)] : [],
+      paths: isOwn
+        ? [...toChildPaths(layout.stepsOf(taskId), steps), ...toChildPaths(layout.linksOf(taskId), links)]
+        : [],
       bytes: task.stat.dataLength + (findPayloadBlob(spec.work)?.bytes ?? 0),
     };
   }
@@ -159,11 +161,17 @@ export class TaskReader {
       const result = results[at];
       unwrapRecord(toRecordResult('step', result, () => null));
       const isEntry = path.startsWith(this.#layout.steps);
-      return result !== undefined && 'data' in result ? [{ isEntry, data: result.data, czxid: result.stat.czxid, mzxid: result.stat.mzxid }] : [];
+      return result !== undefined && 'data' in result
+        ? [{ isEntry, data: result.data, czxid: result.stat.czxid, mzxid: result.stat.mzxid }]
+        : [];
     });
     const awaited = isMissing(results[paths.length]) ? findAwaited(head) : undefined;
     const journal = toJournal(head, { znodes: znodes.sort((a, b) => a.czxid - b.czxid), awaited });
-    const attempts = { attempts: retry?.attempts ?? 0, workersLost: retry?.workersLost ?? 0, deferrals: retry?.deferrals ?? 0 };
+    const attempts = {
+      attempts: retry?.attempts ?? 0,
+      workersLost: retry?.workersLost ?? 0,
+      deferrals: retry?.deferrals ?? 0,
+    };
     const blobBytes = journal?.entries.reduce((sum, entry) => sum + (findEntryBlob(entry)?.bytes ?? 0), 0) ?? 0;
     const lastZxid = znodes.reduce((last, { mzxid }) => Math.max(last, mzxid), head.journal?.mzxid ?? 0);
     return {
@@ -209,7 +217,8 @@ function toJournal(
       stored.push({ childKey: link.key, isInherited: isInherited || link.run !== firstRun });
     }
   }
-  if (!isOpened) return { firstRun, hasSchema, links, entries: toResumedJournal(entries), calls: [], isCancelled: false };
+  if (!isOpened)
+    return { firstRun, hasSchema, links, entries: toResumedJournal(entries), calls: [], isCancelled: false };
   const key = links.find(({ taskId }) => taskId === awaited)?.key;
   const calls = [...toRecordedCalls(stored), ...(awaited === undefined ? [] : [toResultCall(awaited, key)])];
   const isCancelled = stored.some((call) => 'entry' in call && !call.isInherited && isInterrupted(call.entry));
@@ -231,7 +240,10 @@ function toChildPaths(folder: string, listing: ReadResult | undefined): readonly
   return [];
 }
 
-function catchUnreadable<T>(task: { readonly taskId: TaskId; readonly handler?: string }, read: () => T): T | UnreadTask {
+function catchUnreadable<T>(
+  task: { readonly taskId: TaskId; readonly handler?: string },
+  read: () => T,
+): T | UnreadTask {
   try {
     return read();
   } catch (error) {

@@ -1,0 +1,145 @@
+import { describe, expect, test } from '@jest/globals';
+import { SPEC_DEFAULTS, type TaskSpec } from '@reeve/tasks';
+import { failed } from '../src/attempt/attempt-result.ts';
+import { judgeReplay, type ObservedReplay } from '../src/release-check/judge-replay.ts';
+import { type RecordedCall, toRecordedCalls } from '../src/release-check/recorded-calls.ts';
+import { ReleaseScope, type ReleaseScopeOptions } from '../src/release-check/release-scope.ts';
+import { ReportBuilder } from '../src/release-check/report-builder.ts';
+import { toUnchecked, toVerdict } from '../src/release-check/verdict.ts';
+
+const call = (name: string, order?: number): RecordedCall => ({
+  kind: order === undefined ? 'sleep' : 'step',
+  id: name,
+  name,
+  order,
+  isExpected: true,
+});
+
+/** A replay that has made these recorded calls one after the other, and then `next`, a new step. */
+function judge(
+  recorded: readonly RecordedCall[],
+  names: string,
+  more: Partial<ObservedReplay> & { next?: string } = {},
+) {
+  const made = names.split(' ');
+  const outcome = Math.max(0, ...recorded.filter(({ id }) => made.includes(id)).map(({ order = 0 }) => order));
+  const position = { calls: made.length, outcome };
+  const reached = new Map(made.map((name, calls) => [name, { calls, outcome: 0 }]));
+  const newCalls = more.next === undefined ? [] : [{ kind: 'step', name: more.next, at: position } as const];
+  return judgeReplay({ recorded, reached, position, newCalls, end: 'waiting', isUndoing: false, ...more }).kind;
+}
+
+describe('judgeReplay()', () => {
+  const [a, b, c, nap] = [call('a', 1), call('b', 2), call('c', 3), call('nap')];
+  const thrown = failed('handler_failed', 'no', 'policy');
+
+  test('reports a new step only at a place that the task has passed', () => {
+    expect(judge([a, b], 'a b', { next: 'new' })).toBe('unchanged');
+    expect(judge([a, b], 'a', { next: 'new' })).toBe('new_call');
+    expect(judge([a, b, c], 'a c', { next: 'new' })).toBe('call_skipped');
+  });
+
+  test('places a wait without an outcome by the order of the records', () => {
+    expect(judge([a, nap], 'a', { next: 'new' })).toBe('new_call');
+    expect(judge([a, nap, b], 'a b', { next: 'new' })).toBe('call_skipped');
+  });
+
+  test('blames an error or a hang on the new code only if the task had got further', () => {
+    expect(judge([a, b], 'a', { end: thrown })).toBe('would_fail');
+    expect(judge([a, b], 'a b', { end: thrown })).toBe('throws_later');
+    expect(judge([a, b], 'a', { end: 'busy' })).toBe('hangs');
+    expect(judge([a, b], 'a b', { end: 'busy' })).toBe('unchanged');
+    expect(judge([a, b], 'a', { end: failed('deferred', 'later', 'later') })).toBe('unchecked');
+  });
+
+  test('asks of a task that is undoing only that it reaches the steps to undo', () => {
+    const recorded = [{ ...a, isUndoable: true }];
+    expect(judge(recorded, 'a', { isUndoing: true, end: thrown })).toBe('unchanged');
+    expect(judge(recorded, 'other', { isUndoing: true })).toBe('undo_unreached');
+  });
+
+  test('expects neither closed waits, nor the calls of an earlier run, nor the entries of the engine', () => {
+    const entry = { kind: 'signal', state: 'pending', startedAt: 0 } as const;
+    const recorded = toRecordedCalls([
+      { entry: { ...entry, name: 'closed', closed: true }, isInherited: false },
+      { entry: { ...entry, name: 'reeve:order 0' }, isInherited: false },
+      { entry: { ...entry, name: 'old' }, isInherited: true },
+      { childKey: 'refund', isInherited: true },
+    ]);
+    expect(judge(recorded, 'other', { next: 'new' })).toBe('unchanged');
+  });
+});
+
+describe('ReleaseScope', () => {
+  const release = {
+    handlers: ['checkout', 'mail'],
+    runOptions: { checkout: { durable: true, queue: 'shop' } },
+  } as const;
+  const classify = (task: string, options: Partial<ReleaseScopeOptions> & Pick<TaskSpec, 'on'> = {}) => {
+    const [handler = '', queue = 'default', begun] = task.split(' ');
+    const work = { kind: 'handler', handler, payload: null } as const;
+    const spec = { ...SPEC_DEFAULTS, queue, work, submittedAt: 0, ...(options.on && { on: options.on }) };
+    const decision = new ReleaseScope({ release, workers: [], ...options }).classify(spec, { hasJournal: !!begun });
+    return typeof decision === 'string' ? decision : decision.kind;
+  };
+
+  test.each([
+    ['checkout elsewhere', 'replay'],
+    ['mail default', 'ignore'],
+    ['mail default begun', 'handler_not_durable'],
+    ['gone default', 'handler_missing'],
+    ['gone shop begun', 'handler_missing'],
+    ['gone elsewhere begun', 'ignore'],
+  ])('classifies "%s" as %s', (task, expected) => expect(classify(task)).toBe(expected));
+
+  test('tells the workers that the release replaces from those of other applications', () => {
+    const replaced = { handlers: ['mail', 'gone'], queues: ['default', 'extra'] };
+    expect(classify('gone extra', { workers: [replaced] })).toBe('handler_missing');
+    const foreign = { handlers: ['resize'], queues: ['default'] };
+    expect(classify('resize default', { workers: [replaced, foreign] })).toBe('served_elsewhere');
+  });
+
+  test('gives a task without a handler to the fallback, unless that is plain and the task has begun', () => {
+    const plain = { release: { handlers: ['*'], runOptions: {} } };
+    expect([classify('gone default', plain), classify('gone default begun', plain)]).toEqual([
+      'ignore',
+      'handler_missing',
+    ]);
+    expect(classify('gone', { release: { handlers: ['*'], runOptions: { '*': { durable: true } } } })).toBe('replay');
+  });
+
+  test('applies the selection, and refuses a misspelled handler', () => {
+    expect(classify('checkout shop', { queues: ['default'] })).toBe('ignore');
+    expect(classify('gone', { ignore: ['gone'] })).toBe('ignore');
+    expect(classify('gone', { only: ['checkout'] })).toBe('ignore');
+    expect(() => classify('checkout', { only: ['chekout'] })).toThrow('no handler "chekout"');
+  });
+
+  test('counts a task that stays on its release', () => {
+    expect(classify('gone default begun', { on: { release: 'v1' } })).toBe('pinned');
+  });
+});
+
+describe('ReportBuilder', () => {
+  const task = (n: number) => ({ handler: 'checkout', taskId: `task-${n}` });
+
+  test('groups the steps of a loop, keeps three examples, and lists good results first', () => {
+    const builder = new ReportBuilder();
+    for (let n = 0; n < 5; n += 1) builder.add(task(n), toVerdict('new_call', `would run "item-${n}"`));
+    builder.add(task(5), toVerdict('unchanged', 'replay unchanged'));
+    const { handlers, ...totals } = builder.build();
+    expect(totals).toEqual({ outcome: 'findings', tasks: 6, findings: 5, unchecked: 0, ignored: 0 });
+    expect(handlers[0]?.groups).toMatchObject([
+      { severity: 'ok', count: 1, message: 'replays unchanged' },
+      { count: 5, message: 'would run "item-0" (or similar)', examples: ['task-0', 'task-1', 'task-2'] },
+    ]);
+  });
+
+  test('bounds the groups of a handler, and loses no task', () => {
+    const builder = new ReportBuilder();
+    for (let n = 1; n <= 100; n += 1) builder.add(task(n), toUnchecked('x'.repeat(n)));
+    const report = builder.build();
+    expect(report).toMatchObject({ outcome: 'incomplete', unchecked: 100 });
+    expect(report.handlers[0]?.groups).toHaveLength(21);
+  });
+});

@@ -26,8 +26,11 @@ test('check-release passes unchanged code, groups the findings on changed code, 
   await Promise.all(tasks.map(untilSuspended));
   const readSteps = () => Promise.all(tasks.map((task) => task.steps()));
   const before = await readSteps();
-  const check = (env: Record<string, string>, ...words: string[]) =>
-    new TestProcess(reeve('check-release', HANDLERS, '--connect', cluster.connect, ...words), { env }).finished();
+  const check = async (env: Record<string, string>, ...words: string[]) => {
+    const process = new TestProcess(reeve('check-release', HANDLERS, '--connect', cluster.connect, ...words), { env });
+    const { code } = await process.exited;
+    return { code, stdout: process.stdout, stderr: process.stderr };
+  };
 
   const same = await check({}, '--json');
   const report = JSON.parse(same.stdout) as ReleaseReport;

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { createRequire } from 'node:module';
 import { CodedError, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { signalGroup } from '@reeve/base/platform';
@@ -50,7 +50,7 @@ export class CheckerProcess {
     const { modules, timeoutMs, env } = options;
     const heartbeatMs = Math.max(HEARTBEAT_MS_MIN, timeoutMs / HEARTBEATS_PER_TIMEOUT);
     const settings: CheckSettings = { modules, timeoutMs, heartbeatMs };
-    const entry = fileURLToPath(new URL('./check-main.js', import.meta.resolve('#runner/watchdog')));
+    const entry = createRequire(import.meta.url).resolve('#runner/check-main');
     this.#options = options;
     const child = spawn(process.execPath, [entry, JSON.stringify(settings)], {
       env,

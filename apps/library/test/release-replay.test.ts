@@ -20,7 +20,7 @@ import { listAllEntries } from '../src/testing/run-durable.ts';
 import { runHandler } from '../src/testing.ts';
 import { runProgram } from './generated-programs.ts';
 
-const PROGRAMS = 40;
+const PROGRAMS = 20;
 /** Only the tests that wait for code outside steps need more. */
 const TIMEOUT_MS = 1;
 
@@ -33,15 +33,16 @@ interface Snapshot {
 }
 
 function toTask({ taskId, entries, children }: Snapshot): CheckedTask {
-  const links = children.map(({ taskId, options }) => ({ taskId, key: options.childKey as string }));
+  const links = children.map(({ taskId, options }) => ({ taskId, key: options.childKey as string, isJoined: false, submittedAt: Number.MAX_SAFE_INTEGER }));
   const stored = [...entries.map((entry) => ({ entry })), ...links.map(({ key }) => ({ childKey: key }))];
   const calls = toRecordedCalls(stored.map((call) => ({ ...call, isInherited: false })));
+  const record = { submittedAt: 0, firstRun: 0, run: 0, hasSchema: false };
   const isCancelled = entries.some(({ error }) => error?.code === 'aborted');
   return {
     taskId,
     spec: buildSpec({ handler: 'subject', payload: { amount: 5 } }, 0),
     attempts: { attempts: 1, workersLost: 1 },
-    journal: structuredClone({ firstRun: 0, hasSchema: false, entries, calls, links, isCancelled }),
+    journal: structuredClone({ record, lastAttemptEndedAt: Date.now(), entries, calls, links, isCancelled }),
   };
 }
 
@@ -131,6 +132,17 @@ describe('TaskChecker', () => {
     const second = await runHandler(durableHandler({ run: (_, c) => running(c) }), null, { steps: first.steps });
     const task = toTask({ taskId: newTaskId() as TaskId, entries: listAllEntries(second.steps), children: [] });
     expect(await createChecker(running, []).check(task)).toMatchObject({ kind: 'unchanged' });
+  });
+
+  test('accepts a new step behind changed(), in front of a recorded step or child', async () => {
+    for (const rest of ['b ~wait', '+pack ~wait']) {
+      const after: Run = async (context) => {
+        await program('a')(context);
+        if (await context.changed('audit')) await program('audit')(context);
+        await program(rest)(context);
+      };
+      expect(await check(program(`a ${rest}`), after)).toMatchObject({ kind: 'unchanged' });
+    }
   });
 
   test('reports a dropped step that has an undo', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { SPEC_DEFAULTS, type TaskSpec } from '@reeve/tasks';
+import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskSpec } from '@reeve/tasks';
 import { failed } from '../src/attempt/attempt-result.ts';
+import { toCheckedJournal } from '../src/release-check/checked-journal.ts';
 import { judgeReplay, type ObservedReplay } from '../src/release-check/judge-replay.ts';
 import { type RecordedCall, toRecordedCalls } from '../src/release-check/recorded-calls.ts';
 import { ReleaseScope, type ReleaseScopeOptions } from '../src/release-check/release-scope.ts';
@@ -67,6 +68,30 @@ describe('judgeReplay()', () => {
       { childKey: 'refund', isInherited: true },
     ]);
     expect(judge(recorded, 'other', { next: 'new' })).toBe('unchanged');
+  });
+});
+
+describe('toCheckedJournal()', () => {
+  /** The spec was last written between the second entry and the third. */
+  const listExpected = ({ run, loadedRun }: { run: number; loadedRun: number }, states: JournalEntry['state'][]) => {
+    const znodes = states.map((state, at) => ({
+      isEntry: true,
+      data: Buffer.from(encodeStep({ name: `s${at + 1}`, kind: 'step', state, order: at + 1, startedAt: 0 })),
+      stat: { czxid: 10 * (at + 1), mzxid: 10 * (at + 1), ctime: 0 },
+    }));
+    const journal = { record: { submittedAt: 0, firstRun: 0, run: loadedRun }, czxid: 1 };
+    const head = { journal, run, specZxid: 25, isRewound: false, lastAttemptEndedAt: 0 };
+    const { calls = [] } = toCheckedJournal(head, { znodes, awaited: undefined }) ?? {};
+    return calls.filter(({ isExpected }) => isExpected).map(({ name }) => name);
+  };
+
+  test('expects every call of a first run, and after a manual retry those of the new run', () => {
+    expect(listExpected({ run: 0, loadedRun: 0 }, ['succeeded', 'succeeded', 'succeeded'])).toEqual(['s1', 's2', 's3']);
+    expect(listExpected({ run: 1, loadedRun: 1 }, ['succeeded', 'succeeded', 'succeeded'])).toEqual(['s3']);
+  });
+
+  test('expects of a retry that has not begun the calls before the failure', () => {
+    expect(listExpected({ run: 1, loadedRun: 0 }, ['succeeded', 'failed', 'succeeded'])).toEqual(['s1']);
   });
 });
 

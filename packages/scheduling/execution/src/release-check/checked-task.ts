@@ -1,5 +1,5 @@
 /* What the process with the new code gets to know about tasks. Plain data, because it crosses a process boundary. */
-import type { ChildLink, JournalEntry, JournalRecord, RetryRecord, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
+import type { JournalEntry, JournalRecord, RetryRecord, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
 import type { RecordedCall } from './recorded-calls.ts';
 
 /** An unfinished task. */
@@ -11,13 +11,23 @@ export interface CheckedTask {
   readonly journal?: CheckedJournal | undefined;
 }
 
-export interface CheckedJournal extends Pick<JournalRecord, 'firstRun'> {
-  readonly hasSchema: JournalRecord['hasSchema'];
+export interface CheckedJournal {
+  readonly record: JournalRecord;
   readonly entries: readonly JournalEntry[];
   readonly calls: readonly RecordedCall[];
-  readonly links: readonly Pick<ChildLink, 'key' | 'taskId' | 'joined'>[];
+  /** Oldest first. */
+  readonly links: readonly CheckedLink[];
   /** Whether the handler has been interrupted in this run. */
   readonly isCancelled: boolean;
+  readonly lastAttemptEndedAt: number;
+}
+
+/** A child, or a task that a submit has joined. */
+export interface CheckedLink {
+  readonly key: string;
+  readonly taskId: TaskId;
+  readonly isJoined: boolean;
+  readonly submittedAt: number;
 }
 
 /** A task that a replay asks about. Its status has the result, also a large one. */

@@ -1,9 +1,9 @@
 import { childId } from '@reeve/sdk/child-id';
-import type { ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk/in-handler';
+import type { ChildActivity, ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk/in-handler';
 import { isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { toHash } from '../durable/order-log.ts';
 import { hasPayload } from '../durable/redone-steps.ts';
-import type { CheckedJournal, ChildState, ReadChild } from './checked-task.ts';
+import type { CheckedJournal, CheckedLink, ChildState, ReadChild } from './checked-task.ts';
 import type { ChangedChild, NewCall } from './judge-replay.ts';
 
 const POLLS_MAX = 100;
@@ -26,7 +26,7 @@ export class DryChildren {
   /** Why a child could not be read. */
   problem: string | undefined;
   readonly #options: DryChildrenOptions;
-  readonly #links: ReadonlyMap<string, CheckedJournal['links'][number]>;
+  readonly #links: ReadonlyMap<string, CheckedLink>;
   readonly #keys = new Map<TaskId, string>();
   readonly #polls = new Map<TaskId, number>();
   readonly #states = new Map<TaskId, Promise<ChildState>>();
@@ -40,6 +40,7 @@ export class DryChildren {
   async answer(request: ChildRequest): Promise<ChildAnswer | undefined> {
     if (request.do === 'submit') return this.#submit(request);
     if (request.do === 'is_blocking') return { kind: 'done', value: false };
+    if (request.do === 'read_activity') return { kind: 'done', value: this.#toActivity(request.knownKeys) };
     if (!('taskId' in request)) return undefined;
     const { taskId } = request;
     if (request.do !== 'finished' && request.do !== 'describe')
@@ -60,12 +61,19 @@ export class DryChildren {
     return { kind: 'done', value: report };
   }
 
+  #toActivity(knownKeys: readonly string[]): ChildActivity {
+    const { links, lastAttemptEndedAt } = this.#options.journal;
+    const known = new Set(knownKeys);
+    const last = links.findLast(({ key }) => !known.has(key));
+    return { lastAttemptEndedAt, ...(last && { lastSubmitAt: last.submittedAt }) };
+  }
+
   async #submit({ task, mark, childKey = '' }: Submit): Promise<ChildAnswer | undefined> {
     const { taskId: parent, journal, onNewCall } = this.#options;
     const key = mark !== undefined && 'key' in mark ? mark.key : childKey;
     const link = this.#links.get(key);
-    if (link?.joined === true) return { kind: 'done', value: { taskId: link.taskId, how: 'joined' } };
-    const given = mark ? childId({ taskId: parent, redriven: journal.firstRun }, mark) : String(task.id).toLowerCase();
+    if (link?.isJoined === true) return { kind: 'done', value: { taskId: link.taskId, how: 'joined' } };
+    const given = mark ? childId({ taskId: parent, redriven: journal.record.firstRun }, mark) : String(task.id).toLowerCase();
     // A worker of version 1.2 has linked no children.
     const taskId = link?.taskId ?? (given as TaskId);
     const child = await this.#read(taskId);

@@ -210,7 +210,7 @@ export class DryRun {
 
   #openJournal(): Journal {
     const { journal, retry } = this.#options;
-    const { entries, firstRun: run, hasSchema, isCancelled } = journal;
+    const { entries, record, isCancelled } = journal;
     const now = this.#now;
     const onEntry = ({ kind, name }: JournalEntry) => {
       if (!name.startsWith(RESERVED_PREFIX)) this.#onNewCall({ kind, name });
@@ -218,7 +218,7 @@ export class DryRun {
     return {
       cancellation: isCancelled ? AbortSignal.abort() : new AbortController().signal,
       now: () => now,
-      load: async () => ({ entries, run, retry, hasSchema }),
+      load: async () => ({ entries, retry, run: record.firstRun, hasSchema: record.hasSchema, author: record }),
       record: async (entry) => onEntry(entry),
       receive: async (entry, { otherwise } = {}) => {
         onEntry(entry);

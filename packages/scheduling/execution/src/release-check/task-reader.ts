@@ -3,38 +3,30 @@ import { BYTES_PER_READ, listFolders, readPages, runNumber, toRecordResult, unwr
 import {
   buckets,
   decodeJournal,
-  decodePage,
+  decodeRetried,
   decodeRetry,
   decodeSpec,
-  decodeStep,
   findEntryBlob,
   findPayloadBlob,
   isTaskId,
-  type JournalEntry,
-  type JournalRecord,
   type Layout,
   RecordError,
   type RetryRecord,
-  readSubmitRun,
   type TaskId,
   type TaskSpec,
-  toResumedJournal,
 } from '@reeve/tasks';
-import { isInterrupted } from '../durable/durable-waits.ts';
-import type { CheckedJournal, CheckedTask } from './checked-task.ts';
-import { type StoredCall, toRecordedCalls, toResultCall } from './recorded-calls.ts';
+import { type JournalHead, type JournalZnode, toCheckedJournal } from './checked-journal.ts';
+import type { CheckedTask } from './checked-task.ts';
 
 const HEAD_PARTS = 6;
 const BUCKETS_PER_READ = 4;
 
 /** What one atomic read shows of an unfinished task. */
-export interface TaskHead {
+export interface TaskHead extends JournalHead {
   readonly kind: 'found';
   readonly taskId: TaskId;
   readonly spec: TaskSpec;
-  readonly run: number;
   readonly retry: RetryRecord | undefined;
-  readonly journal: (JournalRecord & { readonly czxid: number; readonly mzxid: number }) | undefined;
   /** The znodes of its entries and of the pages that link its children. */
   readonly paths: readonly string[];
   readonly bytes: number;
@@ -146,7 +138,10 @@ export class TaskReader {
       spec,
       run: runNumber(task.stat.version, spec),
       retry: unwrapRecord(toRecordResult('retry', retry, decodeRetry)),
-      journal: isOwn ? { ...record, czxid: owner.stat.czxid, mzxid: owner.stat.mzxid } : undefined,
+      journal: isOwn ? { record, czxid: owner.stat.czxid } : undefined,
+      specZxid: task.stat.mzxid,
+      isRewound: task.stat.version > 0 && 'from' in (decodeRetried(task.data) ?? {}),
+      lastAttemptEndedAt: (retry !== undefined && 'data' in retry ? retry : task).stat.mtime,
       paths: isOwn
         ? [...toChildPaths(layout.stepsOf(taskId), steps), ...toChildPaths(layout.linksOf(taskId), links)]
         : [],
@@ -156,73 +151,31 @@ export class TaskReader {
 
   /** @throws RecordError */
   #toStoredTask(head: TaskHead, results: readonly ReadResult[]): StoredTask {
-    const { taskId, spec, retry, run, paths } = head;
-    const znodes = paths.flatMap((path, at): Znode[] => {
+    const { taskId, spec, retry, paths } = head;
+    const znodes = paths.flatMap((path, at): JournalZnode[] => {
       const result = results[at];
       unwrapRecord(toRecordResult('step', result, () => null));
       const isEntry = path.startsWith(this.#layout.steps);
       return result !== undefined && 'data' in result
-        ? [{ isEntry, data: result.data, czxid: result.stat.czxid, mzxid: result.stat.mzxid }]
+        ? [{ isEntry, data: result.data, stat: result.stat }]
         : [];
     });
     const awaited = isMissing(results[paths.length]) ? findAwaited(head) : undefined;
-    const journal = toJournal(head, { znodes: znodes.sort((a, b) => a.czxid - b.czxid), awaited });
+    const journal = toCheckedJournal(head, { znodes, awaited });
     const attempts = {
       attempts: retry?.attempts ?? 0,
       workersLost: retry?.workersLost ?? 0,
       deferrals: retry?.deferrals ?? 0,
     };
     const blobBytes = journal?.entries.reduce((sum, entry) => sum + (findEntryBlob(entry)?.bytes ?? 0), 0) ?? 0;
-    const lastZxid = znodes.reduce((last, { mzxid }) => Math.max(last, mzxid), head.journal?.mzxid ?? 0);
+    const lastZxid = znodes.reduce((last, { stat }) => Math.max(last, stat.mzxid), head.specZxid);
     return {
       kind: 'stored',
       task: { taskId, spec, attempts, journal },
-      version: `${run} ${znodes.length} ${lastZxid} ${awaited}`,
+      version: `${head.journal?.record.run} ${znodes.length} ${lastZxid} ${awaited}`,
       bytes: znodes.reduce((sum, { data }) => sum + (data?.length ?? 0), head.bytes + blobBytes),
     };
   }
-}
-
-interface Znode {
-  readonly isEntry: boolean;
-  readonly data: Buffer | null;
-  readonly czxid: number;
-  readonly mzxid: number;
-}
-
-/** @param znodes oldest first */
-function toJournal(
-  { journal, run }: TaskHead,
-  { znodes, awaited }: { readonly znodes: readonly Znode[]; readonly awaited: TaskId | undefined },
-): CheckedJournal | undefined {
-  if (journal === undefined) return undefined;
-  const { firstRun, hasSchema } = journal;
-  // The first worker after a manual retry rewrites the journal's own znode, together with the entries that it reopens.
-  const isOpened = journal.run === run;
-  const stored: StoredCall[] = [];
-  const entries: JournalEntry[] = [];
-  const links: CheckedJournal['links'][number][] = [];
-  for (const { isEntry, data, czxid, mzxid } of znodes) {
-    const isInherited = !isOpened || mzxid <= journal.mzxid;
-    if (isEntry) {
-      const entry = decodeStep(data);
-      entries.push(entry);
-      stored.push({ entry, isInherited });
-      continue;
-    }
-    // A fresh retry keeps the links of the journal that it has discarded.
-    for (const link of czxid > journal.czxid ? decodePage(data) : []) {
-      if (link.kind !== 'child' || readSubmitRun(link) !== firstRun) continue;
-      links.push(link);
-      stored.push({ childKey: link.key, isInherited: isInherited || link.run !== firstRun });
-    }
-  }
-  if (!isOpened)
-    return { firstRun, hasSchema, links, entries: toResumedJournal(entries), calls: [], isCancelled: false };
-  const key = links.find(({ taskId }) => taskId === awaited)?.key;
-  const calls = [...toRecordedCalls(stored), ...(awaited === undefined ? [] : [toResultCall(awaited, key)])];
-  const isCancelled = stored.some((call) => 'entry' in call && !call.isInherited && isInterrupted(call.entry));
-  return { firstRun, hasSchema, links, entries, calls, isCancelled };
 }
 
 function findAwaited({ retry, journal }: TaskHead): TaskId | undefined {

@@ -83,7 +83,7 @@ console measures the web console's memory use, response times, and recovery afte
 
 streams has 200 tasks write 50 chunks a second each, and prints the readers' delay and the memory after each round of 10 s.
 
-durable compares steps with save(), and measures the memory of sleeping tasks, signal latency and the replays of a fan-out.
+durable compares steps with save(), and measures the memory of sleeping tasks, signal latency, the replays of a fan-out and check-release.
 
 history fills a database with --rows runs, then measures archiving, lookups, memory, and scheduling during an outage.
 With --database, the rows are kept, and the next run continues with them. The default is SQLite in a temporary directory.

@@ -18,6 +18,8 @@ const LOAD_MS_MAX = 120_000;
 const STOP_MS_MAX = 5_000;
 const HEARTBEATS_PER_TIMEOUT = 10;
 const HEARTBEAT_MS_MIN = 50;
+/** Lets the replays in flight end before a garbage collection has to copy them. */
+const YOUNG_HEAP_FLAGS = ['--min-semi-space-size=32', '--max-semi-space-size=32'];
 
 /** The files of the release cannot be loaded. */
 class ReleaseLoadError extends CodedError<{ readonly code: 'handlers_unusable' }> {}
@@ -52,7 +54,7 @@ export class CheckerProcess {
     const settings: CheckSettings = { modules, timeoutMs, heartbeatMs };
     const entry = createRequire(import.meta.url).resolve('#runner/check-main');
     this.#options = options;
-    const child = spawn(process.execPath, [entry, JSON.stringify(settings)], {
+    const child = spawn(process.execPath, [...YOUNG_HEAP_FLAGS, entry, JSON.stringify(settings)], {
       env,
       detached: true,
       stdio: ['ignore', 'ignore', 'ignore', 'ipc', 'pipe'],

@@ -58,6 +58,8 @@ async function start(): Promise<void> {
   const handlers = await loadHandlers(modules, hooks);
   const release = { handlers: [...handlers.keys()], runOptions: collectRunOptions(handlers) };
   checker = new TaskChecker({ handlers, readChild, timeoutMs });
+  // The report shows no stack traces, and each replay would capture some.
+  Error.stackTraceLimit = 0;
   process.on('uncaughtException', (thrown) => findCurrentAttempt()?.endWithThrown(thrown));
   setInterval(() => send({ kind: 'heartbeat' }), heartbeatMs);
   send({ kind: 'loaded', release });

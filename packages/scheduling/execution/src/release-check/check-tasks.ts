@@ -12,7 +12,7 @@ import { type StoredTask, type TaskHead, TaskReader, type UnreadTask } from './t
 import { SEVERITIES, toUnchecked, toVerdict, type Verdict } from './verdict.ts';
 
 const TASKS_PER_READ = 200;
-const REPLAYS_MAX = 400;
+const REPLAYS_MAX = 200;
 /** The size of the tasks that are being replayed. A larger task is replayed alone. */
 const REPLAY_BYTES_MAX = 32 * 1024 * 1024;
 /** How often a task is replayed whose journal keeps changing. */

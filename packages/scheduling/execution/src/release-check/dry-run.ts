@@ -22,6 +22,8 @@ import { type RecordedCall, toResultId } from './recorded-calls.ts';
 
 const NEW_CALLS_MAX = 100;
 const RESOLVED = Promise.resolve();
+const CANCELLED = AbortSignal.abort();
+const NOT_CANCELLED = new AbortController().signal;
 const STOPPED = { kind: 'failed', facts: { code: 'aborted' }, message: 'The release check has ended' } as const;
 
 export interface DryRunOptions {
@@ -147,6 +149,8 @@ export class DryRun {
 
   #onPass(pass: Replay): void {
     if (this.#isStopped) return pass.stop();
+    // The clock stands still, so the timer of a suspension would only cost time.
+    pass.suspender.stay();
     const isFirst = this.#pass === undefined;
     this.#pass = pass;
     if (!isFirst) return;
@@ -216,7 +220,7 @@ export class DryRun {
       if (!name.startsWith(RESERVED_PREFIX)) this.#onNewCall({ kind, name });
     };
     return {
-      cancellation: isCancelled ? AbortSignal.abort() : new AbortController().signal,
+      cancellation: isCancelled ? CANCELLED : NOT_CANCELLED,
       now: () => now,
       load: async () => ({ entries, retry, run: record.firstRun, hasSchema: record.hasSchema, author: record }),
       record: async (entry) => onEntry(entry),

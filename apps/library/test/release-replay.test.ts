@@ -33,7 +33,12 @@ interface Snapshot {
 }
 
 function toTask({ taskId, entries, children }: Snapshot): CheckedTask {
-  const links = children.map(({ taskId, options }) => ({ taskId, key: options.childKey as string, isJoined: false, submittedAt: Number.MAX_SAFE_INTEGER }));
+  const links = children.map(({ taskId, options }) => ({
+    taskId,
+    key: options.childKey as string,
+    isJoined: false,
+    submittedAt: Number.MAX_SAFE_INTEGER,
+  }));
   const stored = [...entries.map((entry) => ({ entry })), ...links.map(({ key }) => ({ childKey: key }))];
   const calls = toRecordedCalls(stored.map((call) => ({ ...call, isInherited: false })));
   const record = { submittedAt: 0, firstRun: 0, run: 0, hasSchema: false };

@@ -1,8 +1,7 @@
 import { deferred, messageOf } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
+import type { Coordination, ReadResult } from '@reeve/client';
 import { type BlobClient, readPages, toRecordResult, unwrapRecord } from '@reeve/task-store';
 import { decodeSpec, decodeStatus, type Layout, type TaskId } from '@reeve/tasks';
-import type { ReadResult } from '@reeve/client';
 import type { ChildState } from './checked-task.ts';
 
 interface Request {

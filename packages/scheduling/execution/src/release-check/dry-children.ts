@@ -73,7 +73,9 @@ export class DryChildren {
     const key = mark !== undefined && 'key' in mark ? mark.key : childKey;
     const link = this.#links.get(key);
     if (link?.isJoined === true) return { kind: 'done', value: { taskId: link.taskId, how: 'joined' } };
-    const given = mark ? childId({ taskId: parent, redriven: journal.record.firstRun }, mark) : String(task.id).toLowerCase();
+    const given = mark
+      ? childId({ taskId: parent, redriven: journal.record.firstRun }, mark)
+      : String(task.id).toLowerCase();
     // A worker of version 1.2 has linked no children.
     const taskId = link?.taskId ?? (given as TaskId);
     const child = await this.#read(taskId);

@@ -41,7 +41,8 @@ export class TaskChecker {
     if (handler === undefined) return toUnchecked('the files have changed during the check');
     if (journal === undefined) return this.#checkPayload(handler, spec);
     // The handler may change its payload and the results of its steps in place.
-    const stored = journal.links.length > 0 || journal.record.hasSchema === undefined ? JSON.stringify(task) : undefined;
+    const stored =
+      journal.links.length > 0 || journal.record.hasSchema === undefined ? JSON.stringify(task) : undefined;
     const first = await this.#replay(handler, { ...task, journal });
     if (first.problem !== undefined) return toUnchecked(first.problem);
     if (first.changed.size === 0 || stored === undefined) return judgeReplay(first.observed);

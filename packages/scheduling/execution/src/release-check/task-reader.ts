@@ -156,9 +156,7 @@ export class TaskReader {
       const result = results[at];
       unwrapRecord(toRecordResult('step', result, () => null));
       const isEntry = path.startsWith(this.#layout.steps);
-      return result !== undefined && 'data' in result
-        ? [{ isEntry, data: result.data, stat: result.stat }]
-        : [];
+      return result !== undefined && 'data' in result ? [{ isEntry, data: result.data, stat: result.stat }] : [];
     });
     const awaited = isMissing(results[paths.length]) ? findAwaited(head) : undefined;
     const journal = toCheckedJournal(head, { znodes, awaited });

@@ -36,7 +36,7 @@ function toTask({ taskId, entries, children }: Snapshot): CheckedTask {
   const links = children.map(({ taskId, options }) => ({
     taskId,
     key: options.childKey as string,
-    isJoined: false,
+    run: 0, isJoined: false,
     submittedAt: Number.MAX_SAFE_INTEGER,
   }));
   const stored = [...entries.map((entry) => ({ entry })), ...links.map(({ key }) => ({ childKey: key }))];
@@ -47,7 +47,7 @@ function toTask({ taskId, entries, children }: Snapshot): CheckedTask {
     taskId,
     spec: buildSpec({ handler: 'subject', payload: { amount: 5 } }, 0),
     attempts: { attempts: 1, workersLost: 1 },
-    journal: structuredClone({ record, lastAttemptEndedAt: Date.now(), entries, calls, links, isCancelled }),
+    journal: structuredClone({ record, childRun: 0, lastAttemptEndedAt: Date.now(), entries, calls, links, isCancelled }),
   };
 }
 
@@ -143,7 +143,7 @@ describe('TaskChecker', () => {
     for (const rest of ['b ~wait', '+pack ~wait']) {
       const after: Run = async (context) => {
         await program('a')(context);
-        if (await context.changed('audit')) await program('audit')(context);
+        if (await context.changed?.('audit')) await program('audit')(context);
         await program(rest)(context);
       };
       expect(await check(program(`a ${rest}`), after)).toMatchObject({ kind: 'unchanged' });

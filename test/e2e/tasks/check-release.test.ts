@@ -15,14 +15,15 @@ test('check-release passes unchanged code, groups the findings on changed code, 
   atTestEnd(cluster.stop);
   const ledger = join(temporaryDirectory(), 'ledger');
   const retried = await cluster.reeve.submit('retried', { ledger });
-  await retried.finished();
+  const rewound = await cluster.reeve.submit('rewound', { ledger });
+  await Promise.all([retried.finished(), rewound.finished()]);
   const checkout = await cluster.reeve.submit('checkout', { ledger, padding: 'x'.repeat(300_000) });
   const others = await Promise.all(['parent', 'spinner'].map((handler) => cluster.reeve.submit(handler)));
   const untilSuspended = (task: typeof checkout) =>
     eventually(async () => (await task.describe()).retry?.suspended, { what: 'suspension', deadlineMs: 60_000 });
   await untilSuspended(checkout);
-  await retried.retry();
-  const tasks = [checkout, retried, ...others];
+  await Promise.all([retried.retry(), rewound.retry({ from: 'look' })]);
+  const tasks = [checkout, retried, rewound, ...others];
   await Promise.all(tasks.map(untilSuspended));
   const readSteps = () => Promise.all(tasks.map((task) => task.steps()));
   const before = await readSteps();
@@ -34,7 +35,7 @@ test('check-release passes unchanged code, groups the findings on changed code, 
 
   const same = await check({}, '--json');
   const report = JSON.parse(same.stdout) as ReleaseReport;
-  expect(report.handlers.flatMap(({ groups }) => groups.map(({ kind }) => kind))).toEqual(Array(4).fill('unchanged'));
+  expect(report.handlers.flatMap(({ groups }) => groups.map(({ kind }) => kind))).toEqual(Array(5).fill('unchanged'));
   expect([same.code, report.outcome, report.ignored]).toEqual([0, 'passed', 1]);
 
   await cluster.reeve.submit('removed');
@@ -46,7 +47,7 @@ test('check-release passes unchanged code, groups the findings on changed code, 
   expect(next.stdout).toContain('parent: 1 task would throw before the recorded wait for the child "second"');
   expect(next.stdout).toContain('removed: 1 task would find no worker');
   expect(next.stdout).toContain('spinner: 1 task would hang');
-  expect(next.stdout).toContain('Findings in 4 of 5 tasks');
+  expect(next.stdout).toContain('Findings in 4 of 6 tasks');
   expect(next.stdout + next.stderr).not.toContain('replaying');
   expect(next.code).toBe(1);
   expect(await readSteps()).toEqual(before);

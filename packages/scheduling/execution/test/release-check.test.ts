@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskSpec } from '@reeve/tasks';
 import { failed } from '../src/attempt/attempt-result.ts';
-import { toCheckedJournal } from '../src/release-check/checked-journal.ts';
+import { type JournalHead, toCheckedJournal } from '../src/release-check/checked-journal.ts';
 import { judgeReplay, type ObservedReplay } from '../src/release-check/judge-replay.ts';
 import { type RecordedCall, toRecordedCalls } from '../src/release-check/recorded-calls.ts';
 import { ReleaseScope, type ReleaseScopeOptions } from '../src/release-check/release-scope.ts';
@@ -73,14 +73,14 @@ describe('judgeReplay()', () => {
 
 describe('toCheckedJournal()', () => {
   /** The spec was last written between the second entry and the third. */
-  const listExpected = ({ run, loadedRun }: { run: number; loadedRun: number }, states: JournalEntry['state'][]) => {
+  const listExpected = ({ run, loadedRun, retriedFrom }: Pick<JournalHead, 'run'> & { loadedRun: number; retriedFrom?: JournalHead['retriedFrom'] }, states: JournalEntry['state'][]) => {
     const znodes = states.map((state, at) => ({
       isEntry: true,
       data: Buffer.from(encodeStep({ name: `s${at + 1}`, kind: 'step', state, order: at + 1, startedAt: 0 })),
       stat: { czxid: 10 * (at + 1), mzxid: 10 * (at + 1), ctime: 0 },
     }));
     const journal = { record: { submittedAt: 0, firstRun: 0, run: loadedRun }, czxid: 1 };
-    const head = { journal, run, specZxid: 25, isRewound: false, lastAttemptEndedAt: 0 };
+    const head = { journal, run, specZxid: 25, retriedFrom, lastAttemptEndedAt: 0 };
     const { calls = [] } = toCheckedJournal(head, { znodes, awaited: undefined }) ?? {};
     return calls.filter(({ isExpected }) => isExpected).map(({ name }) => name);
   };
@@ -92,6 +92,8 @@ describe('toCheckedJournal()', () => {
 
   test('expects of a retry that has not begun the calls before the failure', () => {
     expect(listExpected({ run: 1, loadedRun: 0 }, ['succeeded', 'failed', 'succeeded'])).toEqual(['s1']);
+    const retriedFrom = { step: 's3', run: 1 };
+    expect(listExpected({ run: 1, loadedRun: 0, retriedFrom }, Array(3).fill('succeeded'))).toEqual(['s1', 's2']);
   });
 });
 
@@ -100,10 +102,10 @@ describe('ReleaseScope', () => {
     handlers: ['checkout', 'mail'],
     runOptions: { checkout: { durable: true, queue: 'shop' } },
   } as const;
-  const classify = (task: string, options: Partial<ReleaseScopeOptions> & Pick<TaskSpec, 'on'> = {}) => {
+  const classify = (task: string, options: Partial<ReleaseScopeOptions> & Pick<TaskSpec, 'on' | 'pinnedTo'> = {}) => {
     const [handler = '', queue = 'default', begun] = task.split(' ');
     const work = { kind: 'handler', handler, payload: null } as const;
-    const spec = { ...SPEC_DEFAULTS, queue, work, submittedAt: 0, ...(options.on && { on: options.on }) };
+    const spec = { ...SPEC_DEFAULTS, ...options, queue, work, submittedAt: 0 };
     const decision = new ReleaseScope({ release, workers: [], ...options }).classify(spec, { hasJournal: !!begun });
     return typeof decision === 'string' ? decision : decision.kind;
   };
@@ -141,6 +143,7 @@ describe('ReleaseScope', () => {
   });
 
   test('counts a task that stays on its release', () => {
+    expect(classify('checkout default begun', { pinnedTo: 'v1' })).toBe('pinned');
     expect(classify('gone default begun', { on: { release: 'v1' } })).toBe('pinned');
   });
 });

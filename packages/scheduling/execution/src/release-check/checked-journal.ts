@@ -2,14 +2,18 @@
 import {
   decodePage,
   decodeStep,
+  FamilyRecord,
   type JournalEntry,
   type JournalRecord,
+  type Retried,
   readSubmitRun,
+  rewindJournal,
   type TaskId,
   toResumedJournal,
 } from '@reeve/tasks';
 import { listCleanUp } from '@reeve/tasks/journal';
 import { isInterrupted } from '../durable/durable-waits.ts';
+import { toHash } from '../durable/order-log.ts';
 import type { CheckedJournal, CheckedLink } from './checked-task.ts';
 import { type StoredCall, toRecordedCalls, toResultCall } from './recorded-calls.ts';
 
@@ -20,8 +24,7 @@ export interface JournalHead {
   readonly run: number;
   /** The last write of its spec. A manual retry is one. */
   readonly specZxid: number;
-  /** Whether the last manual retry began from a step. */
-  readonly isRewound: boolean;
+  readonly retriedFrom: Retried['from'];
   readonly lastAttemptEndedAt: number;
 }
 
@@ -34,38 +37,41 @@ export interface JournalZnode {
 
 /** @param awaited an unfinished child for which the task is suspended @throws RecordError */
 export function toCheckedJournal(
-  { journal, run, specZxid, isRewound, lastAttemptEndedAt }: JournalHead,
+  { journal, run, specZxid, retriedFrom, lastAttemptEndedAt }: JournalHead,
   { znodes, awaited }: { readonly znodes: readonly JournalZnode[]; readonly awaited: TaskId | undefined },
 ): CheckedJournal | undefined {
   if (journal === undefined) return undefined;
   const { record } = journal;
+  // A fresh retry keeps the links of the journal that it has discarded.
+  const decoded = znodes
+    .filter(({ isEntry, stat }) => isEntry || stat.czxid > journal.czxid)
+    .sort((a, b) => a.stat.czxid - b.stat.czxid)
+    .map(({ isEntry, data, stat }) => ({ stat, entry: isEntry && decodeStep(data), page: isEntry ? [] : decodePage(data) }));
+  const family = new FamilyRecord({ run }, decoded.flatMap(({ page }) => page));
+  const standing = new Set(family.entries);
   const stored: StoredCall[] = [];
-  const entries: JournalEntry[] = [];
   const links: CheckedLink[] = [];
-  for (const { isEntry, data, stat } of znodes.toSorted((a, b) => a.stat.czxid - b.stat.czxid)) {
+  for (const { stat, entry, page } of decoded) {
     const isInherited = run > 0 && stat.czxid < specZxid;
-    if (isEntry) {
-      const entry = decodeStep(data);
-      entries.push(entry);
-      stored.push({ entry, isInherited });
-      continue;
-    }
-    // A fresh retry keeps the links of the journal that it has discarded.
-    for (const link of stat.czxid > journal.czxid ? decodePage(data) : []) {
-      if (link.kind !== 'child' || readSubmitRun(link) !== record.firstRun) continue;
-      links.push({ key: link.key, taskId: link.taskId, isJoined: link.joined === true, submittedAt: stat.ctime });
-      stored.push({ childKey: link.key, isInherited: isInherited || link.run !== record.firstRun });
+    if (entry) stored.push({ entry, isInherited });
+    for (const link of page) {
+      if (link.kind !== 'child' || !standing.has(link) || readSubmitRun(link) < record.firstRun) continue;
+      links.push({ key: link.key, taskId: link.taskId, run: readSubmitRun(link), isJoined: link.joined === true, submittedAt: stat.ctime });
+      // A manual retry links the children that it retries once more.
+      stored.push({ childKey: link.key, isInherited: isInherited || link.submittedIn !== undefined });
     }
   }
+  const entries = decoded.flatMap(({ entry }) => entry || []);
+  const common = { record, links, childRun: family.findRewoundRun('') ?? record.firstRun, lastAttemptEndedAt };
   if (record.run !== run) {
-    const resumed = toResumedJournal(entries);
-    const calls = toRecordedCalls(isRewound ? [] : listKeptPrefix(entries, resumed));
-    return { record, links, entries: resumed, calls, isCancelled: false, lastAttemptEndedAt };
+    const isRewound = retriedFrom !== undefined && retriedFrom.run > record.run;
+    const resumed = toResumedJournal(isRewound ? rewindJournal(entries, { ...retriedFrom, toHash }) : entries);
+    return { ...common, entries: resumed, calls: toRecordedCalls(listKeptPrefix(entries, resumed)), isCancelled: false };
   }
   const key = links.find(({ taskId }) => taskId === awaited)?.key;
   const calls = [...toRecordedCalls(stored), ...(awaited === undefined ? [] : [toResultCall(awaited, key)])];
   const isCancelled = stored.some((call) => 'entry' in call && !call.isInherited && isInterrupted(call.entry));
-  return { record, links, entries, calls, isCancelled, lastAttemptEndedAt };
+  return { ...common, entries, calls, isCancelled };
 }
 
 /** A manual retry that has not begun follows the last run up to the first outcome that it discards, or to a clean-up. */

@@ -17,6 +17,8 @@ export interface CheckedJournal {
   readonly calls: readonly RecordedCall[];
   /** Oldest first. */
   readonly links: readonly CheckedLink[];
+  /** The run from which the id of a child without a link derives. */
+  readonly childRun: number;
   /** Whether the handler has been interrupted in this run. */
   readonly isCancelled: boolean;
   readonly lastAttemptEndedAt: number;
@@ -26,6 +28,8 @@ export interface CheckedJournal {
 export interface CheckedLink {
   readonly key: string;
   readonly taskId: TaskId;
+  /** The run from which its id derives. */
+  readonly run: number;
   readonly isJoined: boolean;
   readonly submittedAt: number;
 }

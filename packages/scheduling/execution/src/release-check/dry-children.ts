@@ -41,6 +41,7 @@ export class DryChildren {
     if (request.do === 'submit') return this.#submit(request);
     if (request.do === 'is_blocking') return { kind: 'done', value: false };
     if (request.do === 'read_activity') return { kind: 'done', value: this.#toActivity(request.knownKeys) };
+    if (request.do === 'find_rewound_run') return { kind: 'done', value: this.#findRun(request.key) };
     if (!('taskId' in request)) return undefined;
     const { taskId } = request;
     if (request.do !== 'finished' && request.do !== 'describe')
@@ -61,6 +62,10 @@ export class DryChildren {
     return { kind: 'done', value: report };
   }
 
+  #findRun(key: string): number {
+    return this.#links.get(key)?.run ?? this.#options.journal.childRun;
+  }
+
   #toActivity(knownKeys: readonly string[]): ChildActivity {
     const { links, lastAttemptEndedAt } = this.#options.journal;
     const known = new Set(knownKeys);
@@ -73,10 +78,8 @@ export class DryChildren {
     const key = mark !== undefined && 'key' in mark ? mark.key : childKey;
     const link = this.#links.get(key);
     if (link?.isJoined === true) return { kind: 'done', value: { taskId: link.taskId, how: 'joined' } };
-    const given = mark
-      ? childId({ taskId: parent, redriven: journal.record.firstRun }, mark)
-      : String(task.id).toLowerCase();
     // A worker of version 1.2 has linked no children.
+    const given = mark ? (link?.taskId ?? childId({ taskId: parent, redriven: journal.childRun }, mark)) : task.id;
     const taskId = link?.taskId ?? (given as TaskId);
     const child = await this.#read(taskId);
     if (child.kind === 'missing' && link === undefined) onNewCall({ kind: 'child', name: key });

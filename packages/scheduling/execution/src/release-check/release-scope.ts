@@ -55,7 +55,7 @@ export class ReleaseScope {
       return 'ignore';
     const isExported = this.#handlers.has(handler);
     if (!isExported && !this.#queues.has(queue)) return 'ignore';
-    const pin = spec.on?.[RELEASE_LABEL];
+    const pin = spec.pinnedTo ?? spec.on?.[RELEASE_LABEL];
     if (pin !== undefined) return toVerdict('pinned', `are pinned to the release ${quoteValue(pin)}`);
     if (!isExported && this.#isServedElsewhere(handler, queue))
       return toVerdict('served_elsewhere', 'have a handler that only the workers of another application offer');

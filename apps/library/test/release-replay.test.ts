@@ -36,7 +36,8 @@ function toTask({ taskId, entries, children }: Snapshot): CheckedTask {
   const links = children.map(({ taskId, options }) => ({
     taskId,
     key: options.childKey as string,
-    run: 0, isJoined: false,
+    run: 0,
+    isJoined: false,
     submittedAt: Number.MAX_SAFE_INTEGER,
   }));
   const stored = [...entries.map((entry) => ({ entry })), ...links.map(({ key }) => ({ childKey: key }))];
@@ -47,7 +48,15 @@ function toTask({ taskId, entries, children }: Snapshot): CheckedTask {
     taskId,
     spec: buildSpec({ handler: 'subject', payload: { amount: 5 } }, 0),
     attempts: { attempts: 1, workersLost: 1 },
-    journal: structuredClone({ record, childRun: 0, lastAttemptEndedAt: Date.now(), entries, calls, links, isCancelled }),
+    journal: structuredClone({
+      record,
+      childRun: 0,
+      lastAttemptEndedAt: Date.now(),
+      entries,
+      calls,
+      links,
+      isCancelled,
+    }),
   };
 }
 

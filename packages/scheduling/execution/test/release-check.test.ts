@@ -73,7 +73,14 @@ describe('judgeReplay()', () => {
 
 describe('toCheckedJournal()', () => {
   /** The spec was last written between the second entry and the third. */
-  const listExpected = ({ run, loadedRun, retriedFrom }: Pick<JournalHead, 'run'> & { loadedRun: number; retriedFrom?: JournalHead['retriedFrom'] }, states: JournalEntry['state'][]) => {
+  const listExpected = (
+    {
+      run,
+      loadedRun,
+      retriedFrom,
+    }: Pick<JournalHead, 'run'> & { loadedRun: number; retriedFrom?: JournalHead['retriedFrom'] },
+    states: JournalEntry['state'][],
+  ) => {
     const znodes = states.map((state, at) => ({
       isEntry: true,
       data: Buffer.from(encodeStep({ name: `s${at + 1}`, kind: 'step', state, order: at + 1, startedAt: 0 })),

@@ -46,8 +46,15 @@ export function toCheckedJournal(
   const decoded = znodes
     .filter(({ isEntry, stat }) => isEntry || stat.czxid > journal.czxid)
     .sort((a, b) => a.stat.czxid - b.stat.czxid)
-    .map(({ isEntry, data, stat }) => ({ stat, entry: isEntry && decodeStep(data), page: isEntry ? [] : decodePage(data) }));
-  const family = new FamilyRecord({ run }, decoded.flatMap(({ page }) => page));
+    .map(({ isEntry, data, stat }) => ({
+      stat,
+      entry: isEntry && decodeStep(data),
+      page: isEntry ? [] : decodePage(data),
+    }));
+  const family = new FamilyRecord(
+    { run },
+    decoded.flatMap(({ page }) => page),
+  );
   const standing = new Set(family.entries);
   const stored: StoredCall[] = [];
   const links: CheckedLink[] = [];
@@ -56,7 +63,13 @@ export function toCheckedJournal(
     if (entry) stored.push({ entry, isInherited });
     for (const link of page) {
       if (link.kind !== 'child' || !standing.has(link) || readSubmitRun(link) < record.firstRun) continue;
-      links.push({ key: link.key, taskId: link.taskId, run: readSubmitRun(link), isJoined: link.joined === true, submittedAt: stat.ctime });
+      links.push({
+        key: link.key,
+        taskId: link.taskId,
+        run: readSubmitRun(link),
+        isJoined: link.joined === true,
+        submittedAt: stat.ctime,
+      });
       // A manual retry links the children that it retries once more.
       stored.push({ childKey: link.key, isInherited: isInherited || link.submittedIn !== undefined });
     }
@@ -66,7 +79,12 @@ export function toCheckedJournal(
   if (record.run !== run) {
     const isRewound = retriedFrom !== undefined && retriedFrom.run > record.run;
     const resumed = toResumedJournal(isRewound ? rewindJournal(entries, { ...retriedFrom, toHash }) : entries);
-    return { ...common, entries: resumed, calls: toRecordedCalls(listKeptPrefix(entries, resumed)), isCancelled: false };
+    return {
+      ...common,
+      entries: resumed,
+      calls: toRecordedCalls(listKeptPrefix(entries, resumed)),
+      isCancelled: false,
+    };
   }
   const key = links.find(({ taskId }) => taskId === awaited)?.key;
   const calls = [...toRecordedCalls(stored), ...(awaited === undefined ? [] : [toResultCall(awaited, key)])];

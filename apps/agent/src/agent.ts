@@ -5,7 +5,15 @@ import { retry, withTimeout } from '@reeve/base/async';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Client, type Coordination, connect, isFinal, type SessionKey } from '@reeve/client';
 import { type SessionSubscriber, Sessions } from '@reeve/discovery';
-import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec } from '@reeve/fleets';
+import {
+  AGENT_FEATURES,
+  type AgentRecord,
+  decodeRecord,
+  encodeRecord,
+  FleetPaths,
+  type FleetSpec,
+  type HostPlan,
+} from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
 import { readAll, recordWorkerStop } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
@@ -15,6 +23,7 @@ import { AgentServer } from './agent-server.ts';
 import { claimDirectory, recordSession } from './agent-state-file.ts';
 import { expireSession } from './expire-session.ts';
 import { localAddress } from './local-address.ts';
+import { ReleaseChecks } from './release-checks.ts';
 import { ReleaseStore } from './release-store.ts';
 import { Supervisor } from './supervisor.ts';
 import { newToken } from './token-server.ts';
@@ -57,6 +66,7 @@ class Agent implements RunningAgent, SessionSubscriber {
   readonly #paths: FleetPaths;
   readonly #releases: ReleaseStore;
   readonly #supervisor: Supervisor;
+  readonly #checks: ReleaseChecks;
   readonly #startedAt = Date.now();
   /** The session of a previous agent. */
   readonly #staleSession: SessionKey | undefined;
@@ -80,15 +90,19 @@ class Agent implements RunningAgent, SessionSubscriber {
     this.path = this.#paths.path('agents', host);
     this.#staleSession = claimDirectory(directory);
     this.#releases = new ReleaseStore(join(directory, 'releases'));
-    this.#supervisor = new Supervisor({
-      directory: join(directory, 'workers'),
+    const launch = {
       command,
       // `root` already includes the namespace.
       env: { ...env, REEVE_CONNECT: settings.connect, REEVE_ROOT: root, REEVE_NAMESPACE: undefined },
+      releaseDirectory: (spec: FleetSpec) => this.#releaseDirectory(spec),
+    };
+    this.#checks = new ReleaseChecks(launch);
+    this.#supervisor = new Supervisor({
+      ...launch,
+      directory: join(directory, 'workers'),
       host,
       labels: settings.labels,
       devices: settings.devices,
-      releaseDirectory: (spec) => this.#releaseDirectory(spec),
       onDead: (status, cause) => this.#cleanUpAfter(status, cause),
       logger,
     });
@@ -155,6 +169,7 @@ class Agent implements RunningAgent, SessionSubscriber {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.#checks.stop();
     const { stopWorkersMs } = this.#settings;
     if (stopWorkersMs !== undefined) await this.#stopWorkers(stopWorkersMs);
     clearInterval(this.#pollTimer);
@@ -237,9 +252,12 @@ class Agent implements RunningAgent, SessionSubscriber {
   #applyPlan(data: Buffer | null | undefined): void {
     if (this.#stopping.signal.aborted) return;
     try {
-      const plan = data === undefined ? { workers: [], specs: {} } : decodeRecord('host plan', data);
+      const plan: HostPlan = data === undefined ? { workers: [], specs: {} } : decodeRecord('host plan', data);
       this.#supervisor.follow(plan);
-      this.#releases.prune(new Set(Object.values(plan.specs).flatMap(({ release }) => release ?? [])));
+      this.#checks.follow(plan);
+      const inUse = Object.values(plan.specs).flatMap(({ release }) => release ?? []);
+      // A host that returns from a reboot has no plan yet, and may have the last copy of a release that is needed.
+      if (data !== undefined) this.#releases.prune(new Set([...inUse, ...(plan.releases ?? [])]));
     } catch (error) {
       this.#logger.error(
         { event: 'host_plan_unusable', reason: messageOf(error) },
@@ -263,6 +281,7 @@ class Agent implements RunningAgent, SessionSubscriber {
 
   #record(): Buffer {
     const { host, labels, memoryMb, resources, devices } = this.#settings;
+    const checks = this.#checks.report();
     const own: Omit<AgentRecord, 'workers'> = {
       host,
       pid: process.pid,
@@ -274,6 +293,8 @@ class Agent implements RunningAgent, SessionSubscriber {
       ...(devices && { devices }),
       platform: `${process.platform}-${process.arch}`,
       node: process.versions.node,
+      features: AGENT_FEATURES,
+      ...(checks.length > 0 && { checks }),
     };
     return encodeRecord('agent', { ...own, workers: this.#supervisor.report() });
   }

@@ -3,9 +3,11 @@ import { closeSync, fstatSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Backoff, backoffMs, type Logger, messageOf } from '@reeve/base';
 import {
-  FIRST_ATTEMPTS,
+  type AttemptSummary,
   type FleetSpec,
   type PlannedWorker,
+  sumAttempts,
+  toPublishedAttempts,
   type WorkerPhase,
   type WorkerProcess,
 } from '@reeve/fleets';
@@ -81,7 +83,9 @@ export class SupervisedWorker {
   #killAt = Number.POSITIVE_INFINITY;
   /** When to kill the worker unless it is running an at-most-once task. */
   #drainDeadline = Number.POSITIVE_INFINITY;
-  #attempts: WorkerProcess['attempts'];
+  #attempts: AttemptSummary | undefined;
+  /** The attempts of the worker's earlier processes. */
+  #earlierAttempts: AttemptSummary = { succeeded: 0, failed: 0 };
   #reason: string | undefined;
   /** The log offset at which the current process started. */
   #logStart = 0;
@@ -225,11 +229,9 @@ export class SupervisedWorker {
     }
   }
 
-  /** Only the first attempts judge a release, so later ones are not published. */
   #countAttempts(): void {
-    const { succeeded = 0, failed = 0 } = this.#attempts ?? {};
-    const isOpen = this.#options.spec.roll.failuresMax !== undefined && succeeded + failed < FIRST_ATTEMPTS;
-    if (isOpen) this.#attempts = this.#status?.attempts;
+    if (this.#options.spec.roll.failuresMax === undefined || this.#status === undefined) return;
+    this.#attempts = toPublishedAttempts(sumAttempts([this.#earlierAttempts, this.#status.attempts]), this.#attempts);
   }
 
   #onExit(): void {
@@ -255,6 +257,7 @@ export class SupervisedWorker {
     if (this.#state === 'stopped') return;
     this.#reason = reason;
     this.#readyAt = undefined;
+    if (this.#status !== undefined) this.#earlierAttempts = sumAttempts([this.#earlierAttempts, this.#status.attempts]);
     this.#status = undefined;
     this.#exits += 1;
     this.#exitsInRow += 1;

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Logger } from '@reeve/base';
@@ -11,7 +11,7 @@ import {
   workerLabels,
 } from '@reeve/fleets';
 import { type Devices, HOST_LABEL, toGivenResources } from '@reeve/tasks';
-import { AgentError } from './agent-error.ts';
+import { buildEnvironment } from './fleet-environment.ts';
 import { isAlive } from './process-identity.ts';
 import { type Launch, STATUS_FILE, type StopLimits, SupervisedWorker } from './supervised-worker.ts';
 import { WorkerDevices } from './worker-devices.ts';
@@ -137,8 +137,7 @@ export class Supervisor {
     // Before any wait, during which the worker may be removed and its devices released.
     const devices = spec.resources === undefined ? {} : this.#devices.acquire(worker.name, spec.resources);
     const cwd = await this.#options.releaseDirectory(spec);
-    const secrets = Object.entries(spec.secrets).map(([variable, file]) => [variable, readSecret(variable, file)]);
-    const env = { ...process.env, ...spec.env, ...Object.fromEntries(secrets), ...this.#options.env };
+    const env = buildEnvironment(spec, this.#options.env);
     const { host } = this.#options;
     const labels = { ...(host !== hostname() && { [HOST_LABEL]: host }), ...workerLabels(spec, this.#options) };
     return {
@@ -175,6 +174,7 @@ function workerArgs({
     ...(spec.check === undefined ? [] : ['--check', spec.check]),
     ...(spec.commands === 'allowed' ? ['--commands'] : []),
     ...(spec.memoryMb > 0 ? ['--memory', String(spec.memoryMb)] : []),
+    ...(worker.pinnedOnly ? ['--pinned-only'] : []),
     ...labelled,
   ];
 }
@@ -185,13 +185,4 @@ function resourceArgs({ resources = {} }: FleetSpec, devices: Devices): readonly
       ? ['--devices', `${name}=${devices[name]?.join(',')}`]
       : ['--resource', `${name}=${amount}`],
   );
-}
-
-function readSecret(variable: string, file: string): string {
-  try {
-    return readFileSync(file, 'utf8').replace(/\r?\n$/, '');
-  } catch (cause) {
-    const message = `Cannot read secret file ${file} for ${variable} on this host`;
-    throw new AgentError({ code: 'secret_missing', variable, file }, message, { cause });
-  }
 }

@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import type { SessionKey } from '@reeve/client';
+import type { AttemptSummary } from '@reeve/fleets';
 
 /** The status file that a worker writes for its agent. */
 export interface WorkerStatus {
@@ -7,7 +8,7 @@ export interface WorkerStatus {
   readonly session: SessionKey;
   readonly handlers: readonly string[];
   /** Finished attempts since the worker started. */
-  readonly attempts: { readonly succeeded: number; readonly failed: number };
+  readonly attempts: AttemptSummary;
   /** The pids of its task runners. */
   readonly runners?: readonly number[];
   /** Set when an at-most-once task has been running for a while. */

@@ -30,6 +30,11 @@ test.each<[string, string, object]>([
     'commands: true\nroll: {failuresMax: 50 %}',
     { roll: expect.objectContaining({ failuresMax: 0.5 }) },
   ],
+  [
+    'the settings for durable tasks',
+    'handlers: a.js\npinned: {workers: 2}\nroll: {checkRelease: true, failuresMax: 50%, watchMs: 1d}',
+    { pinned: { workers: 2, releasesMax: 5 }, roll: { checkRelease: true, watchMs: 86_400_000 } },
+  ],
   ['an upper-case release digest', `handlers: a.js\nrelease: sha256:${digest.toUpperCase()}`, { release: digest }],
   [
     'a scale',
@@ -51,6 +56,8 @@ test.each([
   ['commands: true\ncount: 1\nperHost: 1', /both "count" and "perHost"/],
   ['commands: true\nscale: {min: 3, max: 2}', /"scale.min" higher than "scale.max"/],
   ['commands: true\nroll: {failuresMax: 150%}', /such as 50%/],
+  ['commands: true\nroll: {watchMs: 1h}', /without "roll.failuresMax"/],
+  ['commands: true\nroll: {checkRelease: true}', /without "handlers"/],
   ['commands: true\nroll: {healthyMs: 10m}', /"roll.healthyMs" lower than/],
   ['commands: true\nsecrets: {KEY: {file: key}}', /expected an absolute path/],
   ['commands: true\n---\nfleet: f\ncommands: true', /defines fleet f twice/],

@@ -1,5 +1,5 @@
 import { dirname, isAbsolute, posix, resolve } from 'node:path';
-import type { FleetSpec } from '@reeve/fleets';
+import { type FleetSpec, PINNED_DEFAULT } from '@reeve/fleets';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import { omitZeros, parseGivenResources, RESOURCES_MAX } from '@reeve/tasks/resources';
 import * as z from 'zod';
@@ -74,7 +74,12 @@ const fleet = z.strictObject({
       deadlineMs: durationField.optional(),
       onFailure: z.enum(['back', 'stop']).optional(),
       failuresMax: share.optional(),
+      watchMs: durationField.optional(),
+      checkRelease: z.boolean().optional(),
     })
+    .optional(),
+  pinned: z
+    .strictObject({ workers: z.int().min(0).max(100).optional(), releasesMax: z.int().min(1).max(50).optional() })
     .optional(),
   stop: z.strictObject({ drainMs: durationField.optional() }).optional(),
   scale: z.strictObject({ min: count, max: count, clearWithinMs: durationField.optional() }).optional(),
@@ -112,7 +117,15 @@ function parseFleets(documents: readonly unknown[], file: string): Parsed<readon
 }
 
 function findConflict(raw: Raw): string | undefined {
-  return findSizeConflict(raw) ?? findReleaseConflict(raw);
+  return findSizeConflict(raw) ?? findReleaseConflict(raw) ?? findRollConflict(raw);
+}
+
+function findRollConflict({ roll = {}, handlers = [] }: Raw): string | undefined {
+  if (roll.watchMs !== undefined && roll.failuresMax === undefined)
+    return 'sets "roll.watchMs" without "roll.failuresMax", which it extends';
+  return roll.checkRelease === true && handlers.length === 0
+    ? 'sets "roll.checkRelease" without "handlers" to check'
+    : undefined;
 }
 
 function findReleaseConflict({ handlers = [], check, commands, release, sha256 }: Raw): string | undefined {
@@ -171,19 +184,33 @@ function toFleetFile(raw: Raw, directory: string): FleetFile {
     memoryMb: raw.memoryMb ?? 0,
     ...(raw.resources && Object.keys(raw.resources).length > 0 && { resources: raw.resources }),
     drainMs: Math.max(1, raw.stop?.drainMs ?? 600_000),
-    roll: {
-      parallel: raw.roll?.parallel ?? 1,
-      surge: raw.roll?.surge ?? 1,
-      healthyMs: raw.roll?.healthyMs ?? HEALTHY_MS,
-      deadlineMs: raw.roll?.deadlineMs ?? DEADLINE_MS,
-      onFailure: raw.roll?.onFailure ?? 'back',
-      ...(raw.roll?.failuresMax !== undefined && { failuresMax: raw.roll.failuresMax }),
-    },
+    roll: toRollRule(raw),
+    ...(raw.pinned && {
+      pinned: {
+        workers: raw.pinned.workers ?? PINNED_DEFAULT.workers,
+        releasesMax: raw.pinned.releasesMax ?? PINNED_DEFAULT.releasesMax,
+      },
+    }),
     ...(scale && {
       scale: { min: scale.min, max: scale.max, clearWithinMs: Math.max(1, scale.clearWithinMs ?? 60_000) },
     }),
   };
   return { name: raw.fleet, spec, ...(ships !== undefined && { ships }) };
+}
+
+function toRollRule({ roll = {} }: Raw): FleetSpec['roll'] {
+  const { parallel = 1, surge = 1, healthyMs = HEALTHY_MS, deadlineMs = DEADLINE_MS, onFailure = 'back' } = roll;
+  const { failuresMax, watchMs, checkRelease } = roll;
+  return {
+    parallel,
+    surge,
+    healthyMs,
+    deadlineMs,
+    onFailure,
+    ...(failuresMax !== undefined && { failuresMax }),
+    ...(watchMs !== undefined && { watchMs }),
+    ...(checkRelease && { checkRelease }),
+  };
 }
 
 function isUrl(release: string | undefined): release is string {

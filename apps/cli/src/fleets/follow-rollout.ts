@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { type FleetProgress, latestRevision, rolloutProgress } from '@reeve/fleets';
+import { awaitsCheck, type FleetProgress, latestRevision, rolloutProgress } from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { interrupted } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -36,6 +36,8 @@ export async function followRollout(
 }
 
 function progressText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
+  const { check } = fleet.state;
+  if (check?.outcome === 'running') return `checking the release on ${check.host}`;
   const { healthy, wanted, old } = rolloutProgress(fleet, hosts, Date.now());
   const rest = old === 0 ? '' : `, ${old} old`;
   const { problem } = fleet.state;
@@ -64,8 +66,10 @@ function rolloutOutcome(
   revisions.set(name, applied);
   if (latest.revision !== applied)
     return { text: latest.comment ?? `superseded by revision ${latest.revision}`, succeeded: false };
-  if (state.good === applied) return { text: `revision ${applied} is healthy`, succeeded: true };
-  if (latest.spec.per === 'fleet' && isEmpty(rolloutProgress(fleet, hosts, Date.now())))
+  const watched = state.watch && latest.spec.roll.watchMs !== 0 ? '; failuresMax still applies' : '';
+  if (state.good === applied) return { text: `revision ${applied} is healthy${watched}`, succeeded: true };
+  // A fleet without workers still has to pass its check.
+  if (!awaitsCheck(record, state) && latest.spec.per === 'fleet' && isEmpty(rolloutProgress(fleet, hosts, Date.now())))
     return { text: `revision ${applied} is scaled to zero`, succeeded: true };
   const staysFailed = latest.spec.roll.onFailure === 'stop' || state.good === undefined;
   if (state.failed?.revision === applied && staysFailed)

@@ -3,6 +3,7 @@ import type { Logger } from '@reeve/base';
 import { messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import type { AttemptReport, Registration, RunningWorker } from '@reeve/worker';
+import { AttemptTally } from './attempt-tally.ts';
 
 /** Minimum interval between writes of the attempt counts. */
 const WRITE_INTERVAL_MS = 500;
@@ -13,7 +14,7 @@ const POLL_MS = 1_000;
 export class WorkerStatusFile {
   readonly #file: string;
   readonly #logger: Logger;
-  readonly #attempts = { succeeded: 0, failed: 0 };
+  readonly #attempts = new AttemptTally(Date.now());
   #registration: Registration | undefined;
   #writing: NodeJS.Timeout | undefined;
   #once: 'running' | undefined;
@@ -35,11 +36,8 @@ export class WorkerStatusFile {
     this.#write();
   }
 
-  count({ result, error }: AttemptReport): void {
-    if (result === 'succeeded') this.#attempts.succeeded += 1;
-    // A deferral, suspension or shutdown says nothing about the health of a release.
-    else if (result === 'failed' && error !== 'deferred' && error !== 'suspended' && error !== 'worker_stopped')
-      this.#attempts.failed += 1;
+  count(attempt: AttemptReport): void {
+    this.#attempts.count(attempt);
     this.#writing ??= setTimeout(() => this.#write(), WRITE_INTERVAL_MS).unref();
   }
 
@@ -61,7 +59,12 @@ export class WorkerStatusFile {
     this.#writing = undefined;
     if (this.#registration === undefined) return;
     const temporary = `${this.#file}.new`;
-    const status = { ...this.#registration, attempts: this.#attempts, once: this.#once, runners: this.#runners };
+    const status = {
+      ...this.#registration,
+      attempts: this.#attempts.summary,
+      once: this.#once,
+      runners: this.#runners,
+    };
     try {
       // The file contains the session password, so only the owner may read it.
       writeFileSync(temporary, JSON.stringify(status), { mode: 0o600 });

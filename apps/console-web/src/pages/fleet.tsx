@@ -24,6 +24,22 @@ type Worker = FleetReport['workers'][number];
 const PARENTS = [['/fleets', 'Fleets']] as const;
 const PHASE_STATUSES = { starting: 'ready', healthy: 'succeeded', failing: 'failed', stopping: 'paused' } as const;
 
+const KEPT_COLUMNS: readonly Column<NonNullable<FleetReport['kept']>[number]>[] = [
+  {
+    head: 'Release',
+    is: 'name',
+    cell: ({ release, problem }) => (
+      <>
+        {release}
+        {problem && <span class="subtext wrapped">{problem}</span>}
+      </>
+    ),
+  },
+  { head: 'Revision', is: 'number', cell: ({ revision }) => revision },
+  { head: 'Pinned tasks', is: 'number', cell: ({ tasks }) => numberText(tasks) },
+  { head: 'Workers', is: 'number', cell: ({ workers }) => workers },
+];
+
 /** One fleet: its rollout, workers, revisions and logs. */
 export function FleetPage({ name }: { readonly name: string }) {
   const { data: fleet, loadError, reload } = useQuery<FleetReport>(`/fleets/${encodeURIComponent(name)}`);
@@ -67,6 +83,11 @@ export function FleetPage({ name }: { readonly name: string }) {
         />
       </div>
       <Workers fleet={fleet} />
+      {fleet.kept && (
+        <Section title="Releases kept for pinned tasks">
+          <Rows columns={KEPT_COLUMNS} rows={fleet.kept} keyOf={(one) => String(one.revision)} />
+        </Section>
+      )}
       <Section title="Revisions">
         <Rows
           columns={buildRevisionColumns(fleet, setDialog)}

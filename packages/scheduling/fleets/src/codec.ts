@@ -30,6 +30,7 @@ export interface Records {
 const count = z.int().min(0);
 const texts = z.record(z.string(), z.string());
 const list = z.array(z.string());
+const flag = z.literal(true).exactOptional();
 
 const resources = z.record(z.string(), z.number().min(0));
 
@@ -59,18 +60,34 @@ const spec = z.object({
     deadlineMs: count,
     onFailure: z.enum(['back', 'stop']),
     failuresMax: z.number().exactOptional(),
+    watchMs: count.exactOptional(),
+    checkRelease: flag,
   }),
   scale: z.object({ min: count, max: count, clearWithinMs: count }).exactOptional(),
+  pinned: z.object({ workers: count, releasesMax: count }).exactOptional(),
 });
 
-const worker = z.object({ name: z.string(), fleet: z.string(), revision: count });
-const attempts = z.object({ succeeded: count, failed: count });
+const worker = z.object({ name: z.string(), fleet: z.string(), revision: count, pinnedOnly: flag });
+const counts = z.object({ succeeded: count, failed: count });
+const attempts = counts.extend({
+  durable: z.array(counts.extend({ handler: z.string(), isInherited: flag })).exactOptional(),
+});
+const check = z.object({ fleet: z.string(), revision: count });
+const CHECK_OUTCOMES = ['passed', 'findings', 'incomplete', 'error'] as const;
 
 const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
   fleet: z.object({
     revisions: z
       .array(
-        z.object({ revision: count, at: z.number(), author: z.string(), comment: z.string().exactOptional(), spec }),
+        z.object({
+          revision: count,
+          at: z.number(),
+          author: z.string(),
+          comment: z.string().exactOptional(),
+          isRollback: flag,
+          skipsCheck: flag,
+          spec,
+        }),
       )
       .min(1),
   }),
@@ -80,6 +97,33 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
     count: count.exactOptional(),
     lowSince: z.number().exactOptional(),
     problem: z.string().exactOptional(),
+    watch: z
+      .object({
+        revision: count,
+        from: count.exactOptional(),
+        dropped: list.exactOptional(),
+        until: z.number().exactOptional(),
+      })
+      .exactOptional(),
+    check: z
+      .object({
+        revision: count,
+        host: z.string(),
+        outcome: z.enum(['running', ...CHECK_OUTCOMES]),
+        lines: list.exactOptional(),
+      })
+      .exactOptional(),
+    kept: z
+      .array(
+        z.object({
+          release: z.string(),
+          revision: count,
+          tasks: count,
+          workers: count,
+          problem: z.string().exactOptional(),
+        }),
+      )
+      .exactOptional(),
   }),
   host: z.object({
     drain: z
@@ -91,7 +135,12 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
       })
       .exactOptional(),
   }),
-  'host plan': z.object({ workers: z.array(worker), specs: z.record(z.string(), spec) }),
+  'host plan': z.object({
+    workers: z.array(worker),
+    checks: z.array(check).exactOptional(),
+    specs: z.record(z.string(), spec),
+    releases: list.exactOptional(),
+  }),
   agent: z.object({
     host: z.string(),
     pid: count,
@@ -103,6 +152,8 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
     devices: z.record(z.string(), list).exactOptional(),
     platform: z.string(),
     node: z.string(),
+    features: list.exactOptional(),
+    checks: z.array(check.extend({ outcome: z.enum(CHECK_OUTCOMES), lines: list })).exactOptional(),
     workers: z.array(
       worker.extend({
         phase: z.enum(['starting', 'healthy', 'failing', 'stopping']),
@@ -118,6 +169,16 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
 
 export function encodeRecord<Name extends keyof Records>(_name: Name, record: Records[Name]): Buffer {
   return Buffer.from(JSON.stringify({ v: VERSION, ...record }));
+}
+
+/** Ignores the order of keys, which decoding changes. */
+export function isSameState(a: FleetState, b: FleetState): boolean {
+  return JSON.stringify(a, sortKeys) === JSON.stringify(b, sortKeys);
+}
+
+function sortKeys(_key: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** @throws FleetRecordError */

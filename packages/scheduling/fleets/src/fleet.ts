@@ -12,9 +12,23 @@ export interface RollRule {
   readonly deadlineMs: number;
   /** Whether a failed revision rolls back to the last good one, or the rollout stops. */
   readonly onFailure: 'back' | 'stop';
-  /** The revision fails if the failure ratio of its first attempts exceeds this value, between 0 and 1. */
+  /** The revision fails if the failure ratio of its attempts exceeds this value, between 0 and 1. */
   readonly failuresMax?: number;
+  /** How long `failuresMax` still applies after the rollout. */
+  readonly watchMs?: number;
+  /** Whether `reeve check-release` must pass before the rollout begins. */
+  readonly checkRelease?: true;
 }
+
+/** The limits on the workers that a fleet keeps for tasks that are pinned to earlier releases. */
+export interface PinnedRule {
+  /** Workers per release. */
+  readonly workers: number;
+  /** The number of releases that have workers at once. */
+  readonly releasesMax: number;
+}
+
+export const PINNED_DEFAULT: PinnedRule = { workers: 1, releasesMax: 5 };
 
 /** The autoscaling policy of a fleet. */
 export interface ScaleRule {
@@ -58,6 +72,7 @@ export interface FleetSpec {
   readonly drainMs: number;
   readonly roll: RollRule;
   readonly scale?: ScaleRule;
+  readonly pinned?: PinnedRule;
 }
 
 /** One version of a fleet's spec. */
@@ -66,6 +81,10 @@ export interface FleetRevision {
   readonly at: number;
   readonly author: string;
   readonly comment?: string;
+  /** A rollback is neither checked nor judged by `failuresMax`. */
+  readonly isRollback?: true;
+  /** The operator has overridden `checkRelease`. */
+  readonly skipsCheck?: true;
   readonly spec: FleetSpec;
 }
 
@@ -86,6 +105,76 @@ export interface FleetState {
   readonly lowSince?: number;
   /** Why the fleet has not reached its desired state. */
   readonly problem?: string;
+  readonly watch?: RolloutWatch;
+  /** The check of the last rollout. */
+  readonly check?: ReleaseCheck;
+  /** The releases that pinned tasks need besides the current one, newest first. */
+  readonly kept?: readonly KeptRelease[];
+}
+
+/** A revision that `failuresMax` can still fail. */
+export interface RolloutWatch {
+  readonly revision: number;
+  /** The good revision before it. */
+  readonly from?: number;
+  /** Handlers that only its predecessors had. */
+  readonly dropped?: readonly string[];
+  /** Absent until its rollout is complete. */
+  readonly until?: number;
+}
+
+/** `incomplete`: some tasks could not be checked. `error`: none could. */
+export type CheckOutcome = 'passed' | 'findings' | 'incomplete' | 'error';
+
+export interface ReleaseCheck {
+  readonly revision: number;
+  readonly host: string;
+  readonly outcome: CheckOutcome | 'running';
+  /** The findings, or the error. */
+  readonly lines?: readonly string[];
+}
+
+/** A revision whose release has unfinished pinned tasks. */
+export interface PinnedRevision {
+  /** The name of the release. */
+  readonly release: string;
+  readonly revision: number;
+  readonly tasks: number;
+}
+
+export interface KeptRelease extends PinnedRevision {
+  /** The number of its planned workers. */
+  readonly workers: number;
+  /** Why its tasks cannot run. */
+  readonly problem?: string;
+}
+
+/** A revision that a host runs `reeve check-release` for. */
+export interface PlannedCheck {
+  readonly fleet: string;
+  readonly revision: number;
+}
+
+export interface CheckResult extends PlannedCheck {
+  readonly outcome: CheckOutcome;
+  readonly lines: readonly string[];
+}
+
+export interface AttemptCounts {
+  readonly succeeded: number;
+  readonly failed: number;
+}
+
+/** Attempts of one durable handler. */
+export interface AttemptGroup extends AttemptCounts {
+  readonly handler: string;
+  /** The attempts resumed tasks that are older than the worker. */
+  readonly isInherited?: true;
+}
+
+/** All attempts of a worker. `durable` breaks down those of durable handlers. */
+export interface AttemptSummary extends AttemptCounts {
+  readonly durable?: readonly AttemptGroup[];
 }
 
 /** A worker assigned to a host. */
@@ -94,13 +183,18 @@ export interface PlannedWorker {
   readonly name: string;
   readonly fleet: string;
   readonly revision: number;
+  /** It takes only the tasks that are pinned to its release. */
+  readonly pinnedOnly?: true;
 }
 
 /** The workers that one host should run. The agent stops all others. */
 export interface HostPlan {
   readonly workers: readonly PlannedWorker[];
-  /** Worker specs by `fleet@revision`. */
+  readonly checks?: readonly PlannedCheck[];
+  /** The specs of workers and checks by `fleet@revision`. */
   readonly specs: Readonly<Record<string, FleetSpec>>;
+  /** The digests of further releases that the host must not delete, because another host may have to fetch them. */
+  readonly releases?: readonly string[];
 }
 
 /**
@@ -116,8 +210,8 @@ export interface WorkerProcess extends PlannedWorker {
   readonly exits: number;
   /** Why the worker is not healthy, with its last log lines. */
   readonly reason?: string;
-  /** Counts of its first attempts. */
-  readonly attempts?: { readonly succeeded: number; readonly failed: number };
+  /** Present if its revision has `failuresMax`. */
+  readonly attempts?: AttemptSummary;
   /** Set when an at-most-once task has been running for a while. A rollout never interrupts it. */
   readonly once?: 'running';
 }
@@ -139,6 +233,17 @@ export interface AgentRecord {
   readonly platform: string;
   readonly node: string;
   readonly workers: readonly WorkerProcess[];
+  /** Capabilities that agents of earlier versions lack. */
+  readonly features?: readonly string[];
+  /** The planned checks that have finished. */
+  readonly checks?: readonly CheckResult[];
+}
+
+/** The features of an agent of this version. `releases`: it runs checks, and workers that take only pinned tasks. */
+export const AGENT_FEATURES: readonly string[] = ['releases'];
+
+export function supportsReleases({ features }: AgentRecord): boolean {
+  return features?.includes('releases') ?? false;
 }
 
 /** A period in which a host gets no new work. Open-ended without `until`. */
@@ -161,4 +266,9 @@ export function isDrained({ drain }: { readonly drain?: HostDrain | undefined },
 
 export function latestRevision({ revisions }: FleetRecord): FleetRevision {
   return revisions.at(-1) as FleetRevision;
+}
+
+/** Whether the operator has scaled the fleet to zero, so that no task starts a worker. */
+export function isSwitchedOff({ count, scale }: FleetSpec): boolean {
+  return (scale?.max ?? count) === 0;
 }

@@ -1,4 +1,4 @@
-import { ResourceBudget, type WorkerOffer } from '@reeve/tasks';
+import { RELEASE_LABEL, ResourceBudget, type WorkerOffer } from '@reeve/tasks';
 import type { AgentRecord, FleetSpec } from './fleet.ts';
 
 /** The remaining capacity of a host during planning. */
@@ -32,6 +32,11 @@ function ownLabels({ labels, release }: Pick<FleetSpec, 'labels' | 'release'>): 
   return { ...(release !== undefined && { release: release.slice(0, RELEASE_DIGITS) }), ...labels };
 }
 
+/** The name by which tasks are pinned to the fleet's release. */
+export function findReleaseName(spec: FleetSpec): string | undefined {
+  return ownLabels(spec)[RELEASE_LABEL] || spec.env.REEVE_RELEASE || undefined;
+}
+
 /** The combinations of labels, memory and resources that the fleet's workers can offer on the matching hosts. */
 export function workerOffers(spec: FleetSpec, agents: readonly AgentRecord[]): readonly WorkerOffer[] {
   const labels = agents.filter((agent) => fits(spec, agent)).map((agent) => workerLabels(spec, agent));
@@ -43,13 +48,47 @@ export function workerOffers(spec: FleetSpec, agents: readonly AgentRecord[]): r
   }));
 }
 
+/** Whether a worker would fit on the host once the workers with the specs `freed` have stopped. */
+export function fitsWithout(
+  spec: FleetSpec,
+  { freeMb, resources }: HostCapacity,
+  freed: readonly FleetSpec[],
+): boolean {
+  const budget = resources.without(freed.map((one) => one.resources ?? {}));
+  return (
+    freed.reduce((sum, { memoryMb }) => sum + memoryMb, freeMb) >= spec.memoryMb && budget.fits(spec.resources ?? {})
+  );
+}
+
+/** Takes the capacity for up to `count` workers, spread away from their siblings. Returns the host of each. */
+export function placeWorkers(
+  spec: FleetSpec,
+  capacities: readonly HostCapacity[],
+  { count, siblings }: { readonly count: number; readonly siblings: readonly { readonly host: string }[] },
+): readonly string[] {
+  const onHost = new Map<string, number>();
+  const add = (host: string) => onHost.set(host, (onHost.get(host) ?? 0) + 1);
+  for (const { host } of siblings) add(host);
+  const hosts: string[] = [];
+  while (hosts.length < count) {
+    const place = pickHost(spec, capacities, onHost);
+    if (place === undefined) break;
+    place.freeMb -= spec.memoryMb;
+    place.resources.take(spec.resources ?? {});
+    place.workers += 1;
+    add(place.agent.host);
+    hosts.push(place.agent.host);
+  }
+  return hosts;
+}
+
 /**
  * Picks the host for a new worker: among those with enough memory and resources, the one with the fewest workers of this fleet, then
  * the fewest workers overall.
  *
  * @param siblings the fleet's planned workers per host
  */
-export function pickHost(
+function pickHost(
   { memoryMb, resources = {} }: FleetSpec,
   capacities: readonly HostCapacity[],
   siblings: ReadonlyMap<string, number>,

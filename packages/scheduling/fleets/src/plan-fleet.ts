@@ -1,35 +1,12 @@
 import { formatResources } from '@reeve/tasks';
-import {
-  type AgentRecord,
-  type FleetRecord,
-  type FleetRevision,
-  type FleetState,
-  latestRevision,
-  type PlannedWorker,
-  type WorkerProcess,
-} from './fleet.ts';
+import { type FleetRevision, type FleetState, latestRevision } from './fleet.ts';
+import type { FleetView, Hosts, PlannedMember } from './fleet-view.ts';
 import { groupBy } from './group-by.ts';
 import { isFailing, isHealthy, type Member, sortByKeepPriority } from './member.ts';
-import { fits, type HostCapacity, pickHost } from './placement.ts';
+import { fits, fitsWithout, type HostCapacity, placeWorkers } from './placement.ts';
+import { planReleaseCheck } from './release-check.ts';
+import { judgeRollout } from './rollout-watch.ts';
 import { findRevision, workerKind } from './worker-kind.ts';
-
-/** The inputs for planning one fleet. */
-export interface FleetView {
-  readonly name: string;
-  readonly record: FleetRecord;
-  readonly state: FleetState;
-  readonly members: readonly Member[];
-  /** Workers that are shutting down. */
-  readonly stopping: readonly WorkerProcess[];
-}
-
-/** The available hosts. */
-export interface Hosts {
-  /** The connected agents by host. */
-  readonly agents: ReadonlyMap<string, AgentRecord>;
-  /** Hosts that accept new workers. */
-  readonly capacities: readonly HostCapacity[];
-}
 
 /** The result of planning one fleet. */
 export interface FleetPlan {
@@ -39,18 +16,21 @@ export interface FleetPlan {
   readonly missing: number;
   /** The good revision to roll back to. */
   readonly back?: FleetRevision;
+  /** `placed`: every desired worker of the latest revision has a host. `placing`: more will follow. */
+  readonly progress: 'placed' | 'placing' | 'halted';
+  /** The hosts on which a halted rollout would continue if they had room. */
+  readonly fullHosts: readonly HostCapacity[];
 }
-
-export type PlannedMember = PlannedWorker & Pick<Member, 'host'>;
-
-/** The number of attempts on new workers that `failuresMax` is checked against. */
-export const FIRST_ATTEMPTS = 20;
 
 /**
  * Computes a fleet's next step towards its latest revision: starts new workers first, and drains old ones as the new
  * ones become healthy. It depends only on stored state, so any primary takes the same step.
  */
-export function planFleet(view: FleetView, { agents, capacities }: Hosts): FleetPlan {
+export function planFleet(given: FleetView, { agents, capacities }: Hosts): FleetPlan {
+  const gate = planReleaseCheck(given, { agents, capacities });
+  if (!gate.isOpen) return hold({ ...given, state: gate.state });
+  const { state, excess } = judgeRollout({ ...given, state: gate.state });
+  const view = { ...given, state };
   const { spec } = latestRevision(view.record);
   const open = capacities.filter(({ agent }) => fits(spec, agent));
   const step = new PlanStep(view, { agents, capacities: open });
@@ -61,7 +41,20 @@ export function planFleet(view: FleetView, { agents, capacities }: Hosts): Fleet
     // Workers keep running while their agent is offline. Workers on hosts that no longer match are not replaced.
     step.keep(view.members.filter(({ host }) => !agents.has(host)));
   }
-  return step.end();
+  return step.end(excess);
+}
+
+/** Leaves the workers as they are. */
+function hold(view: FleetView): FleetPlan {
+  const { members, state } = view;
+  const back = state.failed === undefined ? undefined : findRestorable(view);
+  return { members, state, missing: 0, progress: 'halted', fullHosts: [], ...(back && { back }) };
+}
+
+/** Returns the revision to restore now that the latest one has failed. */
+function findRestorable({ record, state: { good } }: FleetView): FleetRevision | undefined {
+  if (latestRevision(record).spec.roll.onFailure === 'stop' || good === undefined) return undefined;
+  return findRevision(record, good);
 }
 
 /** The members of a placement group, classified. */
@@ -92,6 +85,9 @@ class PlanStep {
   #wanted = 0;
   #healthy = 0;
   #leaving = 0;
+  #isPlacing = false;
+  #isShort = false;
+  readonly #fullHosts: HostCapacity[] = [];
 
   constructor(view: FleetView, hosts: Hosts) {
     this.#view = view;
@@ -122,16 +118,21 @@ class PlanStep {
     this.#wanted += wanted;
     this.#healthy += healthy;
     this.#leaving += old.length;
+    if (kept.length + started.length >= wanted) return;
+    this.#isShort = true;
+    if (this.#hasFailed) return;
+    if (old.length < leaving.length || this.#isMoving(kept, started)) this.#isPlacing = true;
+    else if (leaving.length > 0 || this.#isUnproven) this.#fullHosts.push(...without(failing, capacities));
   }
 
   keep(members: readonly Member[]): void {
     this.#planned.push(...members);
   }
 
-  end(): FleetPlan {
+  /** @param reason why the attempts of the latest revision fail it, if they do */
+  end(reason: string | undefined): FleetPlan {
     const { good: before, failed: known, problem: _, ...rest } = this.#view.state;
     const isComplete = this.#healthy > 0 && this.#healthy === this.#wanted && this.#leaving === 0;
-    const reason = this.#isUnproven ? this.#checkFailureRatio() : undefined;
     const isGood = isComplete && reason === undefined;
     const hadFailed = known?.revision === this.#latest.revision;
     const failed = isGood ? undefined : hadFailed ? known : this.#failure(reason);
@@ -143,10 +144,11 @@ class PlanStep {
       ...(failed === undefined ? {} : { failed }),
       ...(problem === undefined ? {} : { problem }),
     };
-    const members = this.#planned.map(({ name, fleet, revision, host }) => ({ name, fleet, revision, host }));
-    const back = failed === undefined ? undefined : this.#rollbackTarget();
+    const back = failed === undefined ? undefined : findRestorable(this.#view);
     const missing = Math.max(0, this.#wanted - this.#planned.length);
-    return { members, state, missing, ...(back === undefined ? {} : { back }) };
+    const progress = this.#isPlacing ? 'placing' : this.#isShort ? 'halted' : 'placed';
+    const fullHosts = this.#isPlacing ? [] : this.#fullHosts;
+    return { members: this.#planned, state, missing, progress, fullHosts, ...(back && { back }) };
   }
 
   get #count(): number {
@@ -183,21 +185,15 @@ class PlanStep {
     const starting = kept.filter((member) => !isHealthy(member)).length;
     const rolling = Math.min(wanted + surge - kept.length - leaving.length, parallel - starting);
     const most = Math.min(wanted - kept.length, isRolling ? rolling : wanted);
-    const open = without(failing, capacities);
-    const started: PlannedMember[] = [];
-    const siblings = new Map<string, number>();
-    const count = (host: string) => siblings.set(host, (siblings.get(host) ?? 0) + 1);
-    for (const { host } of kept) count(host);
-    while (started.length < most) {
-      const place = pickHost(spec, open, siblings);
-      if (place === undefined) break;
-      place.freeMb -= spec.memoryMb;
-      place.resources.take(spec.resources ?? {});
-      place.workers += 1;
-      count(place.agent.host);
-      started.push({ name: this.#newName(), fleet: this.#view.name, revision, host: place.agent.host });
-    }
-    return started;
+    const hosts = placeWorkers(spec, without(failing, capacities), { count: most, siblings: kept });
+    return hosts.map((host) => ({ name: this.#newName(), fleet: this.#view.name, revision, host }));
+  }
+
+  /** Whether a worker is starting or stopping, so that a later step may get further. */
+  #isMoving(kept: readonly Member[], started: readonly PlannedMember[]): boolean {
+    // Do not wait for a worker with an at-most-once task, which can take indefinitely.
+    const isDraining = this.#view.stopping.some(({ once }) => once === undefined);
+    return started.length > 0 || isDraining || kept.some((member) => !isHealthy(member));
   }
 
   /** Returns the old workers that are still needed. If new ones cannot start alongside them, stops some first. */
@@ -207,9 +203,7 @@ class PlanStep {
     started: readonly PlannedMember[],
   ): readonly Member[] {
     const needed = leaving.slice(0, Math.max(0, wanted - kept.filter(isHealthy).length));
-    // Do not wait for a worker with an at-most-once task, which can take indefinitely.
-    const isDraining = this.#view.stopping.some(({ once }) => once === undefined);
-    const isMoving = started.length > 0 || isDraining || kept.some((member) => !isHealthy(member));
+    const isMoving = this.#isMoving(kept, started);
     if (isMoving || this.#hasFailed || kept.length >= wanted || needed.length < leaving.length) return needed;
     const { spec } = this.#latest;
     if (spec.roll.surge === 0) return needed.slice(0, -spec.roll.parallel);
@@ -222,13 +216,9 @@ class PlanStep {
   }
 
   /** Whether a new worker would fit on the host once these members have stopped. */
-  #fitsWithout({ freeMb, resources }: HostCapacity, own: readonly Member[]): boolean {
-    const { spec } = this.#latest;
+  #fitsWithout(capacity: HostCapacity, own: readonly Member[]): boolean {
     const freed = own.flatMap(({ revision }) => findRevision(this.#view.record, revision)?.spec ?? []);
-    const budget = resources.without(freed.map((one) => one.resources ?? {}));
-    return (
-      freed.reduce((sum, { memoryMb }) => sum + memoryMb, freeMb) >= spec.memoryMb && budget.fits(spec.resources ?? {})
-    );
+    return fitsWithout(this.#latest.spec, capacity, freed);
   }
 
   /** A revision with the same workers as the last good one cannot be the cause of a failure. */
@@ -249,22 +239,6 @@ class PlanStep {
       return { revision, reason: first.running?.reason ?? 'no worker became healthy' };
     }
     return undefined;
-  }
-
-  #checkFailureRatio(): string | undefined {
-    const { failuresMax } = this.#latest.spec.roll;
-    if (failuresMax === undefined) return undefined;
-    const attempts = this.#view.members.filter((member) => this.#isLatestKind(member.revision)).map(attemptCounts);
-    const failures = attempts.reduce((sum, { failed }) => sum + failed, 0);
-    const all = attempts.reduce((sum, { succeeded }) => sum + succeeded, failures);
-    if (all < FIRST_ATTEMPTS || failures / all <= failuresMax) return undefined;
-    return `${failures} of the first ${all} attempts on new workers failed`;
-  }
-
-  #rollbackTarget(): FleetRevision | undefined {
-    const { good } = this.#view.state;
-    if (this.#latest.spec.roll.onFailure === 'stop' || good === undefined) return undefined;
-    return findRevision(this.#view.record, good);
   }
 
   #problem(reason: string | undefined): string | undefined {
@@ -293,8 +267,4 @@ class PlanStep {
 function without(members: readonly Member[], capacities: readonly HostCapacity[]): readonly HostCapacity[] {
   const hosts = new Set(members.map(({ host }) => host));
   return capacities.filter(({ agent }) => !hosts.has(agent.host));
-}
-
-function attemptCounts({ running }: Member): NonNullable<WorkerProcess['attempts']> {
-  return running?.attempts ?? { succeeded: 0, failed: 0 };
 }

@@ -1,4 +1,5 @@
 import { ResourceBudget } from '@reeve/tasks';
+import { isSameState } from './codec.ts';
 import {
   type AgentRecord,
   type FleetRecord,
@@ -7,13 +8,19 @@ import {
   type FleetState,
   type HostPlan,
   latestRevision,
+  type PinnedRevision,
+  type PlannedCheck,
   type PlannedWorker,
   type WorkerProcess,
 } from './fleet.ts';
+import type { FleetView, Hosts, PlannedMember, Workload } from './fleet-view.ts';
 import { groupBy } from './group-by.ts';
 import type { Member } from './member.ts';
+import { findPinnedRevisions } from './pinned-revisions.ts';
 import type { HostCapacity } from './placement.ts';
-import { type FleetView, type PlannedMember, planFleet } from './plan-fleet.ts';
+import { type FleetPlan, planFleet } from './plan-fleet.ts';
+import { planKeptWorkers } from './plan-kept-workers.ts';
+import { listNeededRevisions } from './revisions.ts';
 import { findRevision, specText } from './worker-kind.ts';
 
 /** The primary's view of all fleets and hosts. */
@@ -28,6 +35,8 @@ export interface FleetWorld {
   readonly drained: ReadonlySet<string>;
   /** Returns the number of tasks assigned to a worker, or undefined if it is not registered. */
   readonly tasksOf: (name: string) => number | undefined;
+  readonly workload: Workload;
+  readonly now: number;
 }
 
 /** The changes for the primary to write. */
@@ -54,19 +63,52 @@ export function planHosts(world: FleetWorld): FleetSteps {
   const states = new Map<string, FleetState>();
   const back = new Map<string, FleetRevision>();
   const missing = new Map<string, number>();
-  for (const [name, { record, state }] of [...world.fleets].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
-    const own = { members: byFleet.get(name) ?? [], stopping: stopping.get(name) ?? [] };
-    const view: FleetView = { name, record, state, ...own };
-    const plan = planFleet(view, { agents: world.agents, capacities });
+  const checks: HostedCheck[] = [];
+  const releases = new Set<string>();
+  const { agents, workload, now } = world;
+  const fleets = [...world.fleets].map(([name, fleet]) => ({ name, ...fleet }));
+  const pinned = workload.pins && findPinnedRevisions(fleets, workload.pins);
+  for (const { name, record, state } of fleets.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const all = byFleet.get(name) ?? [];
+    const own = {
+      members: all.filter(({ pinnedOnly }) => !pinnedOnly),
+      keptMembers: all.filter(({ pinnedOnly }) => pinnedOnly),
+      stopping: stopping.get(name) ?? [],
+    };
+    const view: FleetView = { name, record, state, workload, now, ...own };
+    const plan = planWorkers(view, { agents, capacities }, pinned && (pinned.get(name) ?? []));
+    const { check } = plan.state;
+    if (check?.outcome === 'running') checks.push({ fleet: name, revision: check.revision, host: check.host });
+    for (const revision of listNeededRevisions(plan.state)) {
+      const release = findRevision(record, revision)?.spec.release;
+      if (release !== undefined) releases.add(release);
+    }
     planned.push(...plan.members);
     missing.set(name, plan.missing);
-    if (JSON.stringify(plan.state) !== JSON.stringify(state)) states.set(name, plan.state);
+    if (!isSameState(plan.state, state)) states.set(name, plan.state);
     if (plan.back !== undefined) back.set(name, plan.back);
   }
   planned.push(...members.filter(({ fleet }) => world.unreadable?.has(fleet)));
   const hosts = new Set([...world.agents.keys(), ...planned.map(({ host }) => host)]);
   const lost = [...world.plans.keys()].filter((host) => !hosts.has(host));
-  return { plans: changedPlans(world, { planned, hosts }), lost, states, missing, back };
+  const plans = changedPlans(world, { planned, checks, releases: [...releases].toSorted(), hosts });
+  return { plans, lost, states, missing, back };
+}
+
+type HostedCheck = PlannedCheck & { readonly host: string };
+
+/** Plans the workers of the latest revision, and then those that pinned tasks need. */
+function planWorkers(view: FleetView, hosts: Hosts, pinned: readonly PinnedRevision[] | undefined): FleetPlan {
+  const rollout = planFleet(view, hosts);
+  const { members, kept } = planKeptWorkers(view, { hosts, rollout, pinned });
+  const { kept: _, ...state } = rollout.state;
+  const stranded = kept.find(({ problem }) => problem !== undefined);
+  const problem = stranded && `tasks pinned to release ${stranded.release} cannot run: ${stranded.problem}`;
+  return {
+    ...rollout,
+    members: [...rollout.members, ...members],
+    state: { ...(problem !== undefined && { problem }), ...state, ...(kept.length > 0 && { kept }) },
+  };
 }
 
 /** Lists the planned workers that may still be running. */
@@ -78,8 +120,7 @@ function listMembers({ plans, agents, tasksOf }: FleetWorld): readonly Member[] 
       const tasks = tasksOf(worker.name);
       // A worker counts as lost once both its agent and its own session are gone.
       if (agent === undefined && tasks === undefined) return [];
-      const { name, fleet, revision } = worker;
-      return [{ name, fleet, revision, host, running: processes.get(name), tasks }];
+      return [{ ...worker, host, running: processes.get(worker.name), tasks }];
     });
   });
 }
@@ -115,18 +156,27 @@ function computeCapacities(world: FleetWorld, members: readonly Member[]): reado
     });
 }
 
+interface Wanted {
+  readonly planned: readonly PlannedMember[];
+  readonly checks: readonly HostedCheck[];
+  readonly releases: readonly string[];
+  readonly hosts: Iterable<string>;
+}
+
 function changedPlans(
   world: FleetWorld,
-  { planned, hosts }: { readonly planned: readonly PlannedMember[]; readonly hosts: Iterable<string> },
+  { planned, checks: allChecks, releases, hosts }: Wanted,
 ): ReadonlyMap<string, HostPlan> {
   const changed = new Map<string, HostPlan>();
   const onHost = groupBy(planned, ({ host }) => host);
   for (const host of hosts) {
     const workers = (onHost.get(host) ?? [])
-      .map(({ name, fleet, revision }) => ({ name, fleet, revision }))
+      .map(({ name, fleet, revision, pinnedOnly }) => ({ name, fleet, revision, ...(pinnedOnly && { pinnedOnly }) }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
     const before = world.plans.get(host) ?? { workers: [], specs: {} };
-    const plan = { workers, specs: collectSpecs(world, { workers, before }) };
+    const checks = allChecks.filter((check) => check.host === host).map(({ fleet, revision }) => ({ fleet, revision }));
+    const specs = collectSpecs(world, { workers: [...workers, ...checks], before });
+    const plan = { workers, specs, ...(checks.length > 0 && { checks }), ...(releases.length > 0 && { releases }) };
     if (!isSame(plan, before)) changed.set(host, plan);
   }
   return changed;
@@ -135,7 +185,7 @@ function changedPlans(
 /** Collects the workers' specs. A revision that the fleet has pruned is taken from the previous plan. */
 function collectSpecs(
   { fleets }: FleetWorld,
-  { workers, before }: { readonly workers: readonly PlannedWorker[]; readonly before: HostPlan },
+  { workers, before }: { readonly workers: readonly (PlannedWorker | PlannedCheck)[]; readonly before: HostPlan },
 ): HostPlan['specs'] {
   const specs = new Map<string, FleetSpec | undefined>();
   for (const worker of workers) {
@@ -154,6 +204,8 @@ function isSame(a: HostPlan, b: HostPlan): boolean {
     return other?.name === name && other.fleet === fleet && other.revision === revision;
   };
   if (a.workers.length !== b.workers.length || !a.workers.every(isSameWorker)) return false;
+  if (String(a.releases) !== String(b.releases) || String(a.checks?.map(specKey)) !== String(b.checks?.map(specKey)))
+    return false;
   const serialize = (specs: HostPlan['specs']) => Object.entries(specs).map(([key, spec]) => `${key}${specText(spec)}`);
   return serialize(a.specs).join() === serialize(b.specs).join();
 }

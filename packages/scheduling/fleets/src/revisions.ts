@@ -7,16 +7,24 @@ const REVISIONS_MAX = 10;
 const AUTOMATIC = { author: 'reeve', commentStart: 'back to revision ' };
 const CLEAR_WITHIN_MS_DEFAULT = 60_000;
 
-/** Appends a revision and prunes old ones. The last `good` revision is always kept. */
+/** Appends a revision and prunes old ones, except those that a rollback or pinned tasks may need according to `state`. */
 export function withRevision(
   before: FleetRecord | undefined,
-  next: { readonly spec: FleetSpec; readonly at: number; readonly author: string; readonly comment?: string },
-  good?: number,
+  next: Omit<FleetRevision, 'revision'>,
+  state: FleetState = {},
 ): FleetRecord {
   const revisions = before?.revisions ?? [];
   const revision: FleetRevision = { revision: before === undefined ? 1 : latestRevision(before).revision + 1, ...next };
-  const kept = revisions.filter((old, at) => at >= revisions.length - REVISIONS_MAX || old.revision === good);
+  const needed = listNeededRevisions(state);
+  const kept = revisions.filter(
+    (old, at) => at >= revisions.length - REVISIONS_MAX || old.revision === state.good || needed.includes(old.revision),
+  );
   return { revisions: [...kept, revision] };
+}
+
+/** Lists the earlier revisions whose workers may have to start again. */
+export function listNeededRevisions({ watch, kept = [] }: FleetState): readonly number[] {
+  return [...(watch?.from === undefined ? [] : [watch.from]), ...kept.map(({ revision }) => revision)];
 }
 
 /** Returns the spec with a fixed number of workers, or with autoscaling within a range. */
@@ -32,11 +40,16 @@ export function withScale(
 export function withAutomaticRollback(
   record: FleetRecord,
   good: Pick<FleetRevision, 'revision' | 'spec'>,
-  { reason, at }: { readonly reason: string; readonly at: number },
+  { state, at }: { readonly state: FleetState; readonly at: number },
 ): FleetRecord {
   const { author, commentStart } = AUTOMATIC;
+  const reason = state.failed?.reason ?? 'not healthy';
   const comment = `${commentStart}${good.revision}, as revision ${latestRevision(record).revision} failed: ${reason}`;
-  return withRevision(record, { spec: good.spec, at, author, comment }, good.revision);
+  return withRevision(
+    record,
+    { spec: good.spec, at, author, comment, isRollback: true },
+    { ...state, good: good.revision },
+  );
 }
 
 /**

@@ -14,7 +14,7 @@ export interface FleetProgress {
   /** Healthy workers of the latest revision. */
   readonly healthy: number;
   readonly wanted: number;
-  /** Workers of earlier revisions that still take tasks. */
+  /** Workers of earlier revisions that still take any task. */
   readonly old: number;
 }
 
@@ -31,7 +31,7 @@ export function rolloutProgress(
   const agents = hosts.flatMap(({ agent }) => agent ?? []);
   const workers = agents
     .flatMap(({ workers }) => workers)
-    .filter(({ fleet, phase }) => fleet === name && phase !== 'stopping');
+    .filter(({ fleet, phase, pinnedOnly }) => fleet === name && phase !== 'stopping' && !pinnedOnly);
   const open = hosts.filter((host) => host.agent !== undefined && !isDrained(host, now) && fits(spec, host.agent));
   const wanted = spec.scale === undefined ? spec.count : (state.count ?? spec.count);
   return {

@@ -1,6 +1,12 @@
 import {
+  AGENT_FEATURES,
   type AgentRecord,
+  type AttemptSummary,
+  type CheckOutcome,
+  decodeRecord,
+  encodeRecord,
   type FleetRecord,
+  type FleetRevision,
   type FleetSpec,
   type FleetState,
   type FleetWorld,
@@ -8,7 +14,11 @@ import {
   latestRevision,
   planHosts,
   type WorkerProcess,
+  type Workload,
+  withAutomaticRollback,
+  withRevision,
 } from '@reeve/fleets';
+import type { PinCount } from '@reeve/tasks';
 
 /** How the workers of a release behave. */
 export type Release = 'good' | 'never healthy' | 'bad on h1';
@@ -57,6 +67,18 @@ export class FakeCluster {
   readonly drained = new Set<string>();
   /** Workers with an at-most-once task. They do not exit while they are in this set. */
   readonly once = new Set<string>();
+  /** Hosts with an agent of version 1.2. */
+  readonly oldAgents = new Set<string>();
+  /** By release: the attempts of each of its workers, their handlers, and the result of its check. */
+  readonly attempts = new Map<string, AttemptSummary>();
+  readonly handlers = new Map<string, readonly string[]>();
+  readonly checkOutcomes = new Map<string, CheckOutcome>();
+  /** The releases that have a ready pinned task. */
+  readonly ready = new Set<string>();
+  /** By handler, the ready tasks that no worker runs. */
+  readonly unserved = new Map<string, number>();
+  pins: readonly PinCount[] | undefined = [];
+  now = 0;
   writes = 0;
 
   constructor(hosts: readonly string[], memoryMb = 0) {
@@ -66,13 +88,13 @@ export class FakeCluster {
     }
   }
 
-  apply(name: string, spec: FleetSpec): void {
-    const { record, state } = this.#fleets.get(name) ?? { record: { revisions: [] }, state: {} };
-    const revision = (record.revisions.at(-1)?.revision ?? 0) + 1;
-    this.#fleets.set(name, {
-      record: { revisions: [...record.revisions, { revision, at: 0, author: 'test', spec }] },
-      state,
-    });
+  apply(name: string, spec: FleetSpec, flags: Pick<FleetRevision, 'isRollback' | 'skipsCheck'> = {}): void {
+    const { record, state = {} } = this.#fleets.get(name) ?? {};
+    this.#fleets.set(name, { record: withRevision(record, { at: 0, author: 'test', spec, ...flags }, state), state });
+  }
+
+  planOf(host: string): HostPlan | undefined {
+    return this.#plans.get(host);
   }
 
   delete(name: string): void {
@@ -110,9 +132,12 @@ export class FakeCluster {
     for (const [host, plan] of plans) this.#plans.set(host, plan);
     for (const [name, state] of states) {
       const fleet = this.#fleets.get(name);
-      if (fleet !== undefined) fleet.state = state;
+      if (fleet !== undefined) fleet.state = decodeRecord('fleet state', encodeRecord('fleet state', state));
     }
-    for (const [name, { spec }] of back) this.apply(name, spec);
+    for (const [name, good] of back) {
+      const fleet = this.#fleets.get(name);
+      if (fleet !== undefined) fleet.record = withAutomaticRollback(fleet.record, good, { state: fleet.state, at: 0 });
+    }
     for (const [host, processes] of this.#processes) this.#processes.set(host, this.#next(host, processes));
   }
 
@@ -151,11 +176,38 @@ export class FakeCluster {
       if (this.away.has(host)) continue;
       const memoryMb = this.#memory.get(host) ?? 0;
       const own = { host, pid: 1, startedAt: 0, address: '', labels: { host }, platform: '', node: '' };
-      agents.set(host, { ...own, memoryMb, resources: this.resources.get(host) ?? {}, workers });
+      const reported = workers.map((worker) => {
+        const attempts = this.attempts.get(worker.release);
+        return { ...worker, ...(attempts && { attempts }) };
+      });
+      const current = !this.oldAgents.has(host) && { features: AGENT_FEATURES, checks: this.#checks(host) };
+      agents.set(host, { ...own, ...current, memoryMb, resources: this.resources.get(host) ?? {}, workers: reported });
     }
-    const alive = new Set(this.workers().map(({ name }) => name));
+    const alive = new Map(this.workers().map(({ name, release }) => [name, release]));
+    const workload: Workload = {
+      pins: this.pins,
+      hasReadyTask: (release) => this.ready.has(release),
+      countUnserved: (handler) => this.unserved.get(handler) ?? 0,
+      handlersOf: (name) => this.handlers.get(alive.get(name) ?? ''),
+    };
     const tasksOf = (name: string) => (alive.has(name) ? 0 : undefined);
-    return { fleets: this.#fleets, plans: this.#plans, agents, drained: this.drained, tasksOf };
+    return {
+      fleets: this.#fleets,
+      plans: this.#plans,
+      agents,
+      drained: this.drained,
+      tasksOf,
+      workload,
+      now: this.now,
+    };
+  }
+
+  #checks(host: string): NonNullable<AgentRecord['checks']> {
+    const { checks = [], specs = {} } = this.#plans.get(host) ?? {};
+    return checks.flatMap((check) => {
+      const outcome = this.checkOutcomes.get(specs[`${check.fleet}@${check.revision}`]?.release ?? '');
+      return outcome === undefined ? [] : [{ ...check, outcome, lines: ['order: 4 would fail'] }];
+    });
   }
 }
 

@@ -18,7 +18,7 @@ function recordOf(history: string): FleetRecord {
     const spec = { release: word, labels: {}, env: {}, secrets: {} } as unknown as FleetSpec;
     record =
       record && good
-        ? withAutomaticRollback(record, good, { reason: 'crashed', at: 0 })
+        ? withAutomaticRollback(record, good, { state: {}, at: 0 })
         : withRevision(record, { spec, at: 0, author: 'ada' });
   }
   return record as FleetRecord;

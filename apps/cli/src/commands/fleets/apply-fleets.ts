@@ -1,4 +1,13 @@
-import { type FleetSpec, fits, latestRevision, withRevision, workerKind } from '@reeve/fleets';
+import {
+  awaitsCheck,
+  type FleetSpec,
+  fits,
+  isSwitchedOff,
+  latestRevision,
+  supportsReleases,
+  withRevision,
+  workerKind,
+} from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { CliError, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
@@ -9,6 +18,7 @@ import { followRollout } from '../../fleets/follow-rollout.ts';
 import { type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
 import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
 import { IGNORE_FILE } from '../../fleets/release-files.ts';
+import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
 import { inputName } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
@@ -18,6 +28,7 @@ import { count, formatBytes } from '../../output/format.ts';
 /** Parsed options of `reeve fleet apply`. */
 export interface RawApply {
   readonly dryRun?: true;
+  readonly skipCheck?: true;
   readonly wait: boolean;
   readonly comment?: string;
   readonly author?: string;
@@ -72,8 +83,9 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
   let isUploaded = false;
   await retryOnConflict(async () => {
     const before = await store.fleet(name);
-    change = describeChange(before, spec);
+    change = describeChange(before, spec) ?? describeRepeat(before, raw);
     if (change === undefined) return 'written';
+    await requireSupport(store, { name, spec }, raw);
     if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, await store.hosts());
     if (release !== undefined && !isUploaded) output.note(describeRelease(name, release));
     if (raw.dryRun === true) return 'written';
@@ -81,13 +93,21 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
       await uploadRelease(store, release);
       isUploaded = true;
     }
-    const { comment } = raw;
+    const { comment, skipCheck: skipsCheck } = raw;
     const next = { spec, at: Date.now(), author: resolveAuthor(raw), ...(comment !== undefined && { comment }) };
-    return store.write(name, withRevision(before?.record, next, before?.state.good), before);
+    return store.write(
+      name,
+      withRevision(before?.record, { ...next, ...(skipsCheck && { skipsCheck }) }, before?.state),
+      before,
+    );
   });
   const { revision, text } = change ?? { revision: undefined, text: 'unchanged' };
   const result = change === undefined ? 'unchanged' : raw.dryRun === true ? 'planned' : 'applied';
-  await output.show({ name, result, revision, release: release && toSummary(release) }, () => `${name}  ${text}`);
+  const stranded = change !== undefined && isSwitchedOff(spec) ? await findStranded(store, name) : [];
+  await output.show(
+    { name, result, revision, release: release && toSummary(release), ...(stranded.length > 0 && { stranded }) },
+    () => `${name}  ${text}${describeStranded(name, stranded)}`,
+  );
   return change !== undefined;
 }
 
@@ -133,6 +153,31 @@ function requireCompatibleHosts(
   throw new CliError(facts, `Some hosts cannot run the release of fleet ${name}:\n${unfit.join('\n')}`);
 }
 
+/** Refuses the settings that the masters or agents would ignore. @throws CliError `refused` */
+async function requireSupport(
+  store: FleetStore,
+  { name, spec }: Pick<PackedFleet, 'name' | 'spec'>,
+  { skipCheck }: RawApply,
+): Promise<void> {
+  const checks = spec.roll.checkRelease && !skipCheck;
+  const [setting] = [
+    checks && 'roll.checkRelease',
+    spec.pinned && 'pinned',
+    spec.roll.watchMs !== undefined && 'roll.watchMs',
+  ].filter(Boolean);
+  if (setting === undefined) return;
+  const refuse = (processes: string) =>
+    new CliError(
+      { code: 'refused', exitCode: EXIT_CODES.refused, advice: `Upgrade the ${processes}, or remove the setting.` },
+      `Fleet ${name} sets "${setting}", which requires ${processes} of version 1.3 or later`,
+    );
+  if (await store.hasOldMaster()) throw refuse('masters');
+  const agents = (await store.hosts()).flatMap(({ agent }) =>
+    agent !== undefined && fits(spec, agent) ? [agent] : [],
+  );
+  if (agents.length > 0 && !agents.some(supportsReleases)) throw refuse('agents');
+}
+
 interface Change {
   readonly revision: number;
   readonly text: string;
@@ -151,6 +196,15 @@ function describeChange(before: StoredFleet | undefined, spec: FleetSpec): Chang
   const { parallel, drainMs } = { parallel: spec.roll.parallel, drainMs: spec.drainMs };
   const pace = `${parallel} at a time, drain timeout ${formatDuration(drainMs)}`;
   return { revision: next, text: `revision ${next}: replaces ${many}${release}; ${pace}` };
+}
+
+/** An unchanged file is applied again to repeat a check that has stopped its rollout, or to override a check. */
+function describeRepeat(before: StoredFleet | undefined, { skipCheck }: RawApply): Change | undefined {
+  if (before === undefined || !awaitsCheck(before.record, before.state)) return undefined;
+  const latest = latestRevision(before.record).revision;
+  if (!skipCheck && before.state.failed?.revision !== latest) return undefined;
+  const revision = latest + 1;
+  return { revision, text: `revision ${revision}: ${skipCheck ? 'skips' : 'repeats'} the check of the release` };
 }
 
 /** Normalizes key order for comparison. */

@@ -2,6 +2,7 @@ import {
   type FleetSpec,
   findRevision,
   findRollbackTarget,
+  isSwitchedOff,
   latestRevision,
   withRevision,
   withScale,
@@ -12,6 +13,7 @@ import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { requireFleet, resolveAuthor, retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
 import { followRollout } from '../../fleets/follow-rollout.ts';
+import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { changeEach } from '../change-each.ts';
 
 /** Parsed options of commands that create a revision. */
@@ -51,7 +53,8 @@ export function rollbackFleet(context: Context, given: RevisionRequest): Promise
   return revise(context, given, ({ record, state }) => {
     const { to } = given.raw;
     const found = to === undefined ? findRollbackTarget(record, state) : findRevision(record, to);
-    if (found !== undefined) return { spec: found.spec, text: `rolling back to revision ${found.revision}` };
+    if (found !== undefined)
+      return { spec: found.spec, isRollback: true, text: `rolling back to revision ${found.revision}` };
     const kept = record.revisions.map(({ revision }) => revision).join(', ');
     const facts = {
       code: 'not_found',
@@ -73,10 +76,11 @@ export function deleteFleets(context: Context, names: readonly string[]): Promis
     changeEach(context, names, {
       about: (name) => ({ name }),
       change: async (name) => {
+        const stranded = await findStranded(store, name);
         await retryOnConflict(async () => store.remove(await requireFleet(store, name)));
         return {
-          value: { name, result: 'deleted' },
-          text: `${name}  deleted; its workers exit after finishing their tasks`,
+          value: { name, result: 'deleted', ...(stranded.length > 0 && { stranded }) },
+          text: `${name}  deleted; its workers exit after finishing their tasks${describeStranded(name, stranded)}`,
         };
       },
     }),
@@ -86,20 +90,24 @@ export function deleteFleets(context: Context, names: readonly string[]): Promis
 async function revise(
   context: Context,
   { name, raw }: RevisionRequest,
-  change: (fleet: StoredFleet) => { readonly spec: FleetSpec; readonly text: string },
+  change: (fleet: StoredFleet) => { readonly spec: FleetSpec; readonly text: string; readonly isRollback?: true },
 ): Promise<ExitCode> {
   const { comment } = raw;
   return withFleets(context, async (store) => {
-    let result = { revision: 0, text: '' };
+    let result = { revision: 0, text: '', isOff: false };
     await retryOnConflict(async () => {
       const fleet = await requireFleet(store, name);
-      const { spec, text } = change(fleet);
+      const { spec, text, isRollback } = change(fleet);
       const next = { spec, at: Date.now(), author: resolveAuthor(raw), ...(comment !== undefined && { comment }) };
-      const record = withRevision(fleet.record, next, fleet.state.good);
-      result = { revision: latestRevision(record).revision, text };
+      const record = withRevision(fleet.record, { ...next, ...(isRollback && { isRollback }) }, fleet.state);
+      result = { revision: latestRevision(record).revision, text, isOff: isSwitchedOff(spec) };
       return store.write(name, record, fleet);
     });
-    await context.output.show({ name, revision: result.revision }, () => `${name}  ${result.text}`);
+    const stranded = result.isOff ? await findStranded(store, name) : [];
+    await context.output.show(
+      { name, revision: result.revision, ...(stranded.length > 0 && { stranded }) },
+      () => `${name}  ${result.text}${describeStranded(name, stranded)}`,
+    );
     return raw.wait === true ? followRollout(context, store, [name]) : EXIT_CODES.ok;
   });
 }

@@ -34,6 +34,7 @@ function addApply(fleet: Command, act: Act): void {
     )
     .argument('<files...>', 'YAML or JSON files, or - for standard input')
     .option('--dry-run', 'Show the changes without applying them')
+    .option('--skip-check', 'Deploy without the check that roll.checkRelease asks for')
     .option('--no-wait', 'Do not wait for the new workers');
   withSettings(withAuthorOptions(apply))
     .addHelpText('after', examples('reeve fleet apply images.fleet.yaml', 'reeve fleet apply *.fleet.yaml --dry-run'))
@@ -52,7 +53,7 @@ function addReadCommands(fleet: Command, act: Act): void {
     fleet
       .command('get')
       .summary('Show a fleet')
-      .description('Show the workers and recent revisions of a fleet.')
+      .description('Show the workers, kept releases and recent revisions of a fleet.')
       .addArgument(nameArgument('fleet', '<name>', 'Fleet name')),
   )
     .addHelpText('after', examples('reeve fleet get images'))

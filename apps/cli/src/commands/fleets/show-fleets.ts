@@ -1,10 +1,10 @@
-import { latestRevision, rolloutProgress, type WorkerProcess } from '@reeve/fleets';
+import { describeRefusal, type KeptRelease, latestRevision, rolloutProgress, type WorkerProcess } from '@reeve/fleets';
 import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';
 import { isEmpty } from '../../fleets/follow-rollout.ts';
-import { formatTime } from '../../output/format.ts';
+import { count, formatTime } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
 /** `reeve fleet list`. */
@@ -45,12 +45,21 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
         };
       });
       const history = renderTable(REVISION_COLUMNS, revisions, output);
-      return [output.colors.bold(name), state.problem, workers, '', history]
+      const kept = state.kept && `\n${renderTable(KEPT_COLUMNS, state.kept, output)}`;
+      return [output.colors.bold(name), state.problem, describeRollout(fleet), workers, kept, '', history]
         .filter((part) => part !== undefined)
         .join('\n');
     },
   );
   return EXIT_CODES.ok;
+}
+
+/** Describes the check or the watch of the last rollout, unless the problem already does. */
+function describeRollout({ state: { check, failed, watch } }: StoredFleet): string | undefined {
+  if (check?.outcome === 'running') return `Checking revision ${check.revision} on ${check.host}.`;
+  const refusal = check && check.revision !== failed?.revision ? describeRefusal(check) : undefined;
+  if (refusal !== undefined) return `Revision ${check?.revision} was not deployed: ${refusal}`;
+  return watch?.until === undefined ? undefined : `failuresMax applies until ${formatTime(watch.until, Date.now())}.`;
 }
 
 function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
@@ -97,7 +106,9 @@ function stateText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
   const { record, state } = fleet;
   if (state.problem !== undefined) return state.problem.split('\n')[0] ?? '';
   if (isEmpty(rolloutProgress(fleet, hosts, Date.now()))) return 'scaled to zero';
-  return state.good === latestRevision(record).revision ? 'healthy' : 'rolling';
+  if (state.check?.outcome === 'running') return 'checking';
+  const kept = state.kept === undefined ? '' : `, keeps ${count(state.kept.length, 'release')} for pinned tasks`;
+  return `${state.good === latestRevision(record).revision ? 'healthy' : 'rolling'}${kept}`;
 }
 
 const WORKER_COLUMNS = [
@@ -106,6 +117,14 @@ const WORKER_COLUMNS = [
   { head: 'PHASE', text: ({ phase }: HostedWorker) => phase },
   { head: 'EXITS', text: ({ exits }: HostedWorker) => String(exits), align: 'right' as const },
   { head: 'REASON', text: ({ reason = '' }: HostedWorker) => reason.split('\n')[0] ?? '' },
+];
+
+const KEPT_COLUMNS = [
+  { head: 'KEPT RELEASE', text: ({ release }: KeptRelease) => release },
+  { head: 'REVISION', text: ({ revision }: KeptRelease) => String(revision), align: 'right' as const },
+  { head: 'PINNED TASKS', text: ({ tasks }: KeptRelease) => String(tasks), align: 'right' as const },
+  { head: 'WORKERS', text: ({ workers }: KeptRelease) => String(workers), align: 'right' as const },
+  { head: 'NOTE', text: ({ problem, workers }: KeptRelease) => problem ?? (workers === 0 ? 'waits for its turn' : '') },
 ];
 
 type Row = Readonly<Record<'revision' | 'mark' | 'at' | 'author' | 'comment', string>>;

@@ -3,7 +3,7 @@ import { messageOf } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import {
   type FleetRecord,
-  type FleetSpec,
+  type FleetRevision,
   findRevision,
   latestRevision,
   rolloutProgress,
@@ -110,7 +110,8 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
     body: scaleRequest,
     response: responses.revisedFleet,
     about: ({ params: { name }, body }) => ({ fleet: name, ...body }),
-    run: (context) => revise(context, (record) => withScale(latestRevision(record).spec, context.body.workers)),
+    run: (context) =>
+      revise(context, (record) => ({ spec: withScale(latestRevision(record).spec, context.body.workers) })),
   }),
   route({
     method: 'POST',
@@ -131,7 +132,7 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
     run: (context) =>
       revise(context, (record) => {
         const found = findRevision(record, context.body.to);
-        if (found !== undefined) return found.spec;
+        if (found !== undefined) return { spec: found.spec, isRollback: true };
         const advice = `Available revisions: ${record.revisions.map(({ revision }) => revision).join(', ')}.`;
         throw new ApiError({ code: 'not_found', advice }, `Revision ${context.body.to} not found.`);
       }),
@@ -183,7 +184,7 @@ function fleetNotFound(name: string): ApiError {
 /** Appends a revision with the changed spec. An unchanged spec is not written, which makes a repeat harmless. */
 async function revise(
   { state, caller, params: { name = '' }, body, signal }: RequestContext<unknown, { comment?: string | undefined }>,
-  change: (record: FleetRecord) => FleetSpec,
+  change: (record: FleetRecord) => Pick<FleetRevision, 'spec' | 'isRollback'>,
 ): Promise<z.infer<typeof responses.revisedFleet>> {
   const { connection, layout } = getSession(state.reeve);
   const withStore = <T>(work: (store: FleetStore) => Promise<T>) =>
@@ -191,10 +192,15 @@ async function revise(
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
     const fleet = (await withStore((store) => store.fleets())).find((one) => one.name === name);
     if (fleet === undefined) throw fleetNotFound(name);
-    const [latest, spec] = [latestRevision(fleet.record), change(fleet.record)];
-    if (isDeepStrictEqual(spec, latest.spec)) return { name, revision: latest.revision };
-    const next = { spec, at: Date.now(), author: formatAuthor(caller), ...(body.comment && { comment: body.comment }) };
-    const record = withRevision(fleet.record, next, fleet.state.good);
+    const [latest, changed] = [latestRevision(fleet.record), change(fleet.record)];
+    if (isDeepStrictEqual(changed.spec, latest.spec)) return { name, revision: latest.revision };
+    const next = {
+      ...changed,
+      at: Date.now(),
+      author: formatAuthor(caller),
+      ...(body.comment && { comment: body.comment }),
+    };
+    const record = withRevision(fleet.record, next, fleet.state);
     if ((await withStore((store) => store.write(name, record, fleet))) !== 'written') continue;
     state.caches.fleets.expire();
     return { name, revision: latestRevision(record).revision };

@@ -52,6 +52,18 @@ export const fleet = z
     good: count.optional().describe('The last revision whose workers were all healthy.'),
     failed: z.object({ revision: count, reason: z.string() }).optional().describe('The last failed revision.'),
     problem: z.string().optional().describe('Why the fleet has not reached its desired state.'),
+    kept: z
+      .array(
+        z.object({
+          release: z.string(),
+          revision: count,
+          tasks: count,
+          workers: count,
+          problem: z.string().optional(),
+        }),
+      )
+      .optional()
+      .describe('The earlier releases that unfinished pinned tasks need.'),
     revisions: z.array(revision).describe('Oldest first.'),
     workers: z.array(worker),
   })

@@ -45,7 +45,7 @@ export class DemandMeter {
 
   of({ name, spec, agents }: ScaledFleet, now: number): Demand {
     const loads = [...this.#state.workerLoads].filter(
-      ({ record }) => record.fleet === name && !isNotificationWorker(record),
+      ({ record }) => record.fleet === name && !record.pinnedOnly && !isNotificationWorker(record),
     );
     const busy = loads.reduce((sum, { record, tasks }) => sum + Math.min(record.slots, tasks), 0);
     const filled = loads.reduce((sum, load) => {

@@ -9,8 +9,11 @@ import {
   FleetPaths,
   type FleetRevision,
   type FleetSteps,
+  findReleaseName,
   isDrained,
+  isSameState,
   isScaledToZero,
+  isSwitchedOff,
   latestRevision,
   planHosts,
   type Records,
@@ -23,9 +26,12 @@ import { type PrimaryStore, readAll } from '@reeve/task-store';
 import type { Layout } from '@reeve/tasks';
 import type { Controller } from '../controller.ts';
 import { DemandMeter } from './demand-meter.ts';
+import { toWorkload } from './workload.ts';
 
 /** The autoscaling interval. */
 const SCALE_MS = 15_000;
+/** The minimum interval between the plans that changes of tasks cause. */
+const RECOUNT_MS = 1_000;
 
 const RECORDS = {
   fleets: 'fleet',
@@ -62,6 +68,9 @@ export class FleetController implements Controller {
   #phase: 'to load' | 'idle' | 'busy' = 'to load';
   #isStale = true;
   #scaleAt = 0;
+  /** When to plan for the tasks that have changed. */
+  #recountAt: number | undefined;
+  #plannedAt = 0;
   #missing: ReadonlyMap<string, number> = new Map();
 
   constructor(options: FleetControllerOptions) {
@@ -81,12 +90,19 @@ export class FleetController implements Controller {
     if (this.#phase !== 'idle') return undefined;
     const dues = [...this.#known.hosts.values()].flatMap(({ record }) => record.drain?.until ?? []);
     if (this.#isScaled) dues.push(this.#scaleAt);
+    if (this.#recountAt !== undefined) dues.push(this.#recountAt);
+    for (const name of this.#known.fleets.keys()) {
+      const until = this.#getState(name).watch?.until;
+      if (until !== undefined && until > this.#plannedAt) dues.push(until);
+    }
     return dues.length === 0 ? undefined : Math.min(...dues);
   }
 
   changed(path: string): void {
     if (this.#paths.locate(path) !== undefined) this.#changed.add(path);
     else if (path.startsWith(this.#options.layout.workers)) this.#isStale = true;
+    else if (path === this.#options.layout.counts && this.#dependsOnTasks)
+      this.#recountAt ??= this.#options.clock.now() + RECOUNT_MS;
   }
 
   work(): (() => Promise<void>) | undefined {
@@ -100,6 +116,7 @@ export class FleetController implements Controller {
       if (isNew) await this.#load();
       await this.#readChanged();
       this.#isStale = false;
+      this.#recountAt = undefined;
       if (this.#hasWork) await this.#write(this.#plan());
       this.#phase = 'idle';
     };
@@ -108,6 +125,21 @@ export class FleetController implements Controller {
   get #hasWork(): boolean {
     const { fleets, hosts } = this.#known;
     return fleets.size + hosts.size + this.#known['host-plans'].size + this.#known['fleet-states'].size > 0;
+  }
+
+  /** Whether a change of tasks can change a plan. */
+  get #dependsOnTasks(): boolean {
+    if (this.#known.fleets.size === 0) return false;
+    const { state, clock } = this.#options;
+    const states = [...this.#known['fleet-states'].values()];
+    if (states.some(({ record }) => (record.kept ?? record.watch?.dropped) !== undefined)) return true;
+    const current = new Set(
+      [...this.#known.fleets.values()]
+        .map(({ record }) => latestRevision(record).spec)
+        .filter((spec) => !isSwitchedOff(spec))
+        .map(findReleaseName),
+    );
+    return state.census.findPins(clock.now())?.pins.some(({ release }) => !current.has(release)) ?? false;
   }
 
   get #isScaled(): boolean {
@@ -179,10 +211,13 @@ export class FleetController implements Controller {
       agents: toRecords(agents),
       drained: new Set([...hosts].flatMap(([host, { record }]) => (isDrained(record, now) ? [host] : []))),
       tasksOf: (name) => tasks.get(name),
+      workload: toWorkload(this.#options.state, now),
+      now,
     });
+    this.#plannedAt = now;
     this.#missing = steps.missing;
     // Autoscaling changes must be written too.
-    const changed = [...scaled].filter(([name, state]) => !isSame(state, states.get(name)?.record));
+    const changed = [...scaled].filter(([name, state]) => !isSameState(state, states.get(name)?.record ?? {}));
     return { ...steps, states: new Map([...changed, ...steps.states]) };
   }
 
@@ -216,7 +251,7 @@ export class FleetController implements Controller {
       ...[...plans].map(([host, plan]) => this.#item('host-plans', host, plan)),
       ...[...states].map(([name, state]) => this.#item('fleet-states', name, state)),
       ...[...back].flatMap(([name, { revision, spec }]) =>
-        this.#rollbackItem(name, { revision, spec }, (states.get(name) ?? this.#getState(name)).failed?.reason),
+        this.#rollbackItem(name, { revision, spec }, states.get(name) ?? this.#getState(name)),
       ),
       ...[...this.#known['fleet-states'].keys()]
         .filter((name) => !this.#known.fleets.has(name) && !this.#unreadable.has(name))
@@ -231,14 +266,18 @@ export class FleetController implements Controller {
     for (const { folder, name } of items) this.#changed.add(this.#paths.path(folder, name));
   }
 
-  #rollbackItem(name: string, good: Pick<FleetRevision, 'revision' | 'spec'>, reason = 'not healthy'): readonly Item[] {
+  #rollbackItem(
+    name: string,
+    good: Pick<FleetRevision, 'revision' | 'spec'>,
+    state: RecordIn<'fleet-states'>,
+  ): readonly Item[] {
     const known = this.#known.fleets.get(name);
     if (known === undefined) return [];
     const { revision } = latestRevision(known.record);
-    const facts = { fleet: name, revision, back: good.revision, reason };
+    const facts = { fleet: name, revision, back: good.revision, reason: state.failed?.reason };
     this.#options.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'fleet revision failed; rolling back');
     const at = this.#options.clock.now();
-    return [this.#item('fleets', name, withAutomaticRollback(known.record, good, { reason, at }))];
+    return [this.#item('fleets', name, withAutomaticRollback(known.record, good, { state, at }))];
   }
 
   #getState(name: string): RecordIn<'fleet-states'> {
@@ -269,8 +308,4 @@ interface Item {
 
 function toRecords<T>(known: ReadonlyMap<string, { readonly record: T }>): ReadonlyMap<string, T> {
   return new Map([...known].map(([name, { record }]) => [name, record]));
-}
-
-function isSame(a: object, b: object | undefined): boolean {
-  return JSON.stringify(a) === JSON.stringify(b ?? {});
 }

@@ -201,7 +201,7 @@ export function toAttempt(
 }
 
 export function toAttemptReport(
-  { attemptSpec, assignment, dueAt }: ActiveAssignment,
+  { attemptSpec, assignment, dueAt, submittedAt }: ActiveAssignment,
   ended: EndedAttempt,
   now: number,
 ): AttemptReport {
@@ -211,6 +211,7 @@ export function toAttemptReport(
     completion.kind === 'final' && completion.status.outcome === 'failed' ? completion.status : undefined;
   const error = result.kind === 'succeeded' ? undefined : (recorded?.error ?? result.error).code;
   const isFirst = isFirstAttempt(assignment) && dueAt > 0;
+  const isResumed = attemptSpec?.hasJournal === true;
   return {
     queue: attemptSpec?.queue ?? '',
     handler: attemptSpec?.work.kind === 'handler' ? attemptSpec.work.handler : undefined,
@@ -219,6 +220,7 @@ export function toAttemptReport(
     outcome: completion.kind === 'final' ? completion.status.outcome : undefined,
     ranMs: startedAt === undefined ? undefined : Math.max(0, now - startedAt),
     waitedMs: startedAt === undefined || !isFirst ? undefined : Math.max(0, startedAt - dueAt),
+    durable: isResumed || attempt.durable !== undefined ? { isResumed, submittedAt } : undefined,
   };
 }
 

@@ -34,6 +34,8 @@ export interface AttemptReport {
   readonly ranMs?: number | undefined;
   /** Queue latency: the time from when the task was due until it started. Only for first attempts. */
   readonly waitedMs?: number | undefined;
+  /** Present for a task with a journal. `isResumed`: an earlier attempt began the journal. */
+  readonly durable?: { readonly isResumed: boolean; readonly submittedAt: number } | undefined;
 }
 
 export interface Registration {

@@ -11,6 +11,7 @@ import {
   type HostRecord,
   type Records,
 } from '@reeve/fleets';
+import { decodeCounts, decodePrimary, hasFeature, Layout, type PinCount } from '@reeve/tasks';
 import { readAll } from '../read-records.ts';
 
 export interface StoredFleet {
@@ -38,10 +39,12 @@ export type FleetWriteResult = 'written' | 'changed_meanwhile' | 'not_initialise
 export class FleetStore {
   readonly #client: Coordination;
   readonly #paths: FleetPaths;
+  readonly #layout: Layout;
 
   constructor(client: Coordination, root: string) {
     this.#client = client;
     this.#paths = new FleetPaths(root);
+    this.#layout = new Layout(root);
   }
 
   /** Lists all fleets, sorted by name. */
@@ -97,6 +100,24 @@ export class FleetStore {
     return parts.length === 0 ? 'written' : this.#commit(...parts);
   }
 
+  /** Returns the unfinished pinned tasks, as the primary last counted them. */
+  async pins(): Promise<readonly PinCount[]> {
+    const [found] = await readAll(this.#client, [this.#layout.counts]);
+    return (found !== undefined && 'data' in found ? decodeCounts(found.data)?.pins : undefined) ?? [];
+  }
+
+  /** Whether a running master would ignore the settings for pinned tasks and for checks. */
+  async hasOldMaster(): Promise<boolean> {
+    const { masters } = this.#layout;
+    const [listed] = await this.#client.multiRead([{ op: 'getChildren', path: masters }]);
+    const names = listed !== undefined && 'children' in listed ? listed.children : [];
+    const found = await readAll(
+      this.#client,
+      names.map((name) => `${masters}/${name}`),
+    );
+    return found.some((result) => 'data' in result && !hasFeature(decodePrimary(result.data), 'pinning'));
+  }
+
   /** Returns the fleet token, storing `fresh` if there is none yet. */
   async ensureToken(fresh: string): Promise<string> {
     const known = await this.token();
@@ -135,7 +156,10 @@ export class FleetStore {
       this.#client,
       hosts.map((host) => this.#paths.path('host-plans', host)),
     );
-    return plans.some((plan) => decodeResult('host plan', plan)?.workers.some((worker) => worker.fleet === fleet));
+    return plans.some((result) => {
+      const { workers = [], checks = [] } = decodeResult('host plan', result) ?? {};
+      return [...workers, ...checks].some((planned) => planned.fleet === fleet);
+    });
   }
 
   async #names(folder: FleetFolder): Promise<readonly string[]> {

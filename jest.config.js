@@ -31,9 +31,7 @@ const SMOKE = ['test/e2e/tasks/crash.test.ts'];
 /** Most tests of these apps and packages start a coordinator or child processes. */
 const SERVICES = [
   ...['history', 'library', 'master', 'worker'].map((app) => `apps/${app}`),
-  ...['coordination/server', 'scheduling/access', 'scheduling/sdk'].map(
-    (name) => `packages/${name}`,
-  ),
+  ...['coordination/server', 'scheduling/access', 'scheduling/sdk'].map((name) => `packages/${name}`),
 ].map((directory) => `${directory}/test/`);
 
 const COORDINATOR_SIMULATOR = 'packages/testing/simulator/test/';
@@ -63,7 +61,7 @@ const DETAILS = Object.entries({
   ],
   'e2e/coordinator': ['membership', 'memory-full', 'restore-ensemble'],
   'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'process-metrics', 'three-machines'],
-  'e2e/fleets': ['fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
+  'e2e/fleets': ['fleet-durable-releases', 'fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
   'e2e/history': ['archived-tasks', 'history-process'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
   'e2e/roles': ['namespaces'],

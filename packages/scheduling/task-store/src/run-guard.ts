@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import type { Coordination, ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import { decodeRetried, findValue, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { WriteItems } from './multi-write.ts';
@@ -49,6 +50,13 @@ export class RunGuard {
   /** Writes whose outcome is unknown. */
   readonly inDoubt = new Map<TaskId, TaskRun>();
   readonly applied = new Set<TaskId>();
+  #callId: string | undefined;
+
+  /** Tells the writes of this call from the same change by another caller. */
+  get callId(): string {
+    this.#callId ??= randomBytes(9).toString('base64url');
+    return this.#callId;
+  }
 }
 
 export interface GuardedOptions extends RequestOptions {

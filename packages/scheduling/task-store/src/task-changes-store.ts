@@ -6,6 +6,7 @@ import {
   changedSpec,
   decodeRetried,
   decodeRetry,
+  decodeRetryCall,
   decodeStatus,
   dueRetry,
   encodeFamilyRequest,
@@ -175,7 +176,7 @@ export class TaskChangesStore {
     const isDone: RunChange['isDone'] = (before, now) => {
       // Retention deletes a task whether or not it was retried first.
       if (now === undefined) throw new TaskStoreError({ code: 'retry_in_doubt', taskId });
-      return !isSameRun(before, now);
+      return !isSameRun(before, now) && !isRetriedByRival(before, now, options.guard);
     };
     const changed = await this.#change([taskId], { plan, isDone }, options);
     if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });
@@ -274,8 +275,9 @@ export class TaskChangesStore {
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
+    const data = withRetried(znode.data, retried, options.guard?.callId);
     const parts: TransactionPart[] = [
-      { op: 'setData', path: layout.task(taskId), data: withRetried(znode.data, retried), version: znode.stat.version },
+      { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,
       ...(notices.get(taskId) ?? []),
       ...marks.map((mark) => (existing.has(mark.path) ? { op: 'check' as const, path: mark.path } : mark)),
@@ -470,4 +472,11 @@ type RecordKind = (typeof LEFTOVERS)[number] | 'task' | 'status' | 'notice';
 
 function isRunOver(before: TaskRun, now: TaskRun | undefined): boolean {
   return now === undefined || !isSameRun(before, now);
+}
+
+/** Whether another call has begun the run after `before`. Only the latest retry is recorded, so a later run does not tell. */
+function isRetriedByRival(before: TaskRun, now: TaskRun, guard: GuardedOptions['guard']): boolean {
+  const toRun = ({ znode, spec }: TaskRun) => runNumber(znode.stat.version, spec);
+  const callId = decodeRetryCall(now.znode.data);
+  return toRun(now) === toRun(before) + 1 && callId !== undefined && callId !== guard?.callId;
 }

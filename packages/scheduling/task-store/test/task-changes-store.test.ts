@@ -14,6 +14,7 @@ function setUp() {
   let isReplyLost = true;
   const client = {
     sync: async () => {},
+    exists: async () => undefined,
     multiRead: async (parts: readonly ReadPart[]) => tree.read(parts, tree.now),
     multi: async (parts: readonly TransactionPart[]) => {
       const results = tree.multi(parts);
@@ -38,6 +39,20 @@ describe('a change that is repeated after a lost reply', () => {
     create(layout.status(taskId));
     await store.redrive(taskId, options);
     expect(exists(layout.status(taskId))).toBe(true);
+  });
+
+  test('redrive() tells its own retry from that of another caller', async () => {
+    const { tree, create, store, options } = setUp();
+    const retry = { run: 0, retried: { at: 1 } };
+    create(layout.status(taskId));
+    await expect(store.redrive(taskId, { ...retry, ...options })).rejects.toMatchObject(LOST);
+    // The rival has read the same run, and has lost its connection before its write was refused.
+    const guard = new RunGuard();
+    for (const [id, run] of options.guard.inDoubt) guard.inDoubt.set(id, run);
+    const moment = tree.now;
+    await expect(store.redrive(taskId, { ...retry, guard })).rejects.toMatchObject({ code: 'task_not_finished' });
+    await store.redrive(taskId, { ...retry, ...options });
+    expect(tree.now).toBe(moment);
   });
 
   test('cancel() does not cancel the next run', async () => {

@@ -30,17 +30,24 @@ const record = z.object({
   }),
 });
 
+const call = z.object({ retried: z.object({ callId: z.string() }) });
+
 /** Returns a task's last manual retry, if any. */
 export function decodeRetried(data: Uint8Array | null): Retried | undefined {
   return record.safeParse(tryParseObject(data)).data?.retried;
 }
 
+/** The id of the call that wrote the manual retry. Version 1.2 and the primary write none. */
+export function decodeRetryCall(data: Uint8Array | null): string | undefined {
+  return call.safeParse(tryParseObject(data)).data?.retried.callId;
+}
+
 /** Replaces the manual retry in an encoded task record. An unreadable record is returned unchanged. */
-export function withRetried(data: Buffer | null, retried: Retried | undefined): Buffer | null {
+export function withRetried(data: Buffer | null, retried: Retried | undefined, callId?: string): Buffer | null {
   const raw = tryParseObject(data);
   if (raw === undefined) return data;
   const { retried: _, ...rest } = raw;
-  return Buffer.from(JSON.stringify({ ...rest, ...(retried && { retried }) }));
+  return Buffer.from(JSON.stringify({ ...rest, ...(retried && { retried: { ...retried, callId } }) }));
 }
 
 /** Removes the pin from an encoded task record, for a run that keeps nothing of the earlier ones. */

@@ -18,7 +18,15 @@ import {
 } from '@reeve/task-store';
 import { toComparable, toCopy } from '@reeve/task-store/copied-records';
 import { DeletionStore, reopenRecords } from '@reeve/task-store/families';
-import { bucketOf, encodeJournal, encodePrimary, type TaskId, type TaskStatus, toCascadeReason } from '@reeve/tasks';
+import {
+  bucketOf,
+  encodeFamilyRequest,
+  encodeJournal,
+  encodePrimary,
+  type TaskId,
+  type TaskStatus,
+  toCascadeReason,
+} from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
 import { getSession, TaskDeleter } from '../src/changing.ts';
 import { ChildTasks, childId, type StepPlacement } from '../src/children/child-tasks.ts';
@@ -694,6 +702,25 @@ describe('the retry of a workflow', () => {
     expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done', value: true }, 'waiting']);
     await stage.finish([step], FAILED);
     expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done', value: true }, 'failed']);
+  });
+
+  test.each([
+    [true, 'waiting'],
+    [false, 'failed'],
+  ])('has the primary resume a step only while the workflow is assigned: %s', async (isAssigned, state) => {
+    const [workflow, workerId, { client, layout }] = [await addWorkflow(), newKey(), stage];
+    const step = await addJournal(await submitStep(workflow, 'a'));
+    await stage.finish([step], FAILED);
+    const assignment = isAssigned ? [layout.assignmentsOf(workerId), layout.assignment(workerId, workflow)] : [];
+    await addPlainFolders(client, [layout.requests, `${layout.requests}/${bucketOf(step)}`, ...assignment]);
+    const [resumedBy, holder] = [
+      { taskId: workflow, redriven: 0 },
+      { workerId, batch: 'split' },
+    ];
+    await client.create(layout.request(step), encodeFamilyRequest({ do: 'resume', run: 0, resumedBy, holder }));
+    await primary.examine(step);
+    for (const path of assignment.toReversed()) await client.delete(path);
+    expect(await stateOf(step)).toBe(state);
   });
 
   test('gives a nested workflow its new input, and no durable step a new payload', async () => {

@@ -3,6 +3,7 @@ import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
 import { FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
 import {
+  type AttemptHolder,
   type ChildLink,
   type FamilyEntry,
   isWorkflow,
@@ -45,7 +46,7 @@ import { readActivity } from './read-activity.ts';
 import { readWaits } from './read-waits.ts';
 import { resumeStep } from './resume-step.ts';
 import { SharedLimits } from './shared-limits.ts';
-import { type AttemptHolder, SubmitFence } from './submit-fence.ts';
+import { SubmitFence } from './submit-fence.ts';
 import { SubmitWindow } from './submit-window.ts';
 
 export { childId } from './child-id.ts';
@@ -70,7 +71,7 @@ export interface RequestingParent extends Parent, InheritedOptions {
   readonly attempt?: number;
   /** Whether its task has a parent. */
   readonly isChild?: boolean | undefined;
-  /** With it, a child that is recorded is created only while the attempt has its assignment. */
+  /** With it, a child that is recorded is created or resumed only while the attempt has its assignment. */
   readonly holder?: AttemptHolder;
 }
 

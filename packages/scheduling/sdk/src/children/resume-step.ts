@@ -36,7 +36,7 @@ const REQUESTS_MAX = 3;
 const PAYLOAD_BYTES_MAX = RECORD_BYTES_MAX - 16 * 1024;
 
 interface StepResumption extends Extract<ChildRequest, { do: 'resume_step' }> {
-  readonly workflow: Parent;
+  readonly workflow: Parent & Pick<ResumeRequest, 'holder'>;
   readonly record: AttemptRecord;
   /** Aborted when the workflow's attempt ends. */
   readonly signal: AbortSignal;
@@ -74,7 +74,7 @@ export async function resumeStep(session: FamilySession, resumption: StepResumpt
           await send(
             session,
             { taskId, pages, signal },
-            { do: 'resume', run: task.run, resumedBy, ...change, ...checked },
+            { do: 'resume', run: task.run, resumedBy, holder: workflow.holder, ...change, ...checked },
           );
         }
         await call.pause(backoffMs(POLLING, round, Math.random));

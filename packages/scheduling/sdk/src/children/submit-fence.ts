@@ -1,28 +1,20 @@
 import { onAbort } from '@reeve/base/signals';
 import { ClientError } from '@reeve/client';
-import type { Layout, TaskId } from '@reeve/tasks';
+import { type AttemptHolder, type Layout, listAssignmentPaths, type TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
-
-/** The worker that runs an attempt. */
-export interface AttemptHolder {
-  readonly workerId: string;
-  /** The batch that delivered the task. */
-  readonly batch?: string | undefined;
-}
 
 /**
  * Makes the submits of one attempt conditional on its assignment. A submit that was under way during a forced cancellation
  * would otherwise create its task after the parent has finished.
  */
 export class SubmitFence {
-  /** The znodes that may hold the assignment. The primary may replace a batch with single assignments. */
+  /** The znodes that may hold the assignment. */
   #paths: readonly string[];
   readonly #signal: AbortSignal;
 
   /** @param signal is aborted when the attempt ends */
-  constructor(layout: Layout, { taskId, workerId, batch }: AttemptHolder & { taskId: TaskId }, signal: AbortSignal) {
-    const assignment = layout.assignment(workerId, taskId);
-    this.#paths = batch === undefined ? [assignment] : [layout.batch(workerId, batch), assignment];
+  constructor(layout: Layout, { taskId, ...holder }: AttemptHolder & { taskId: TaskId }, signal: AbortSignal) {
+    this.#paths = listAssignmentPaths(layout, taskId, holder);
     this.#signal = signal;
   }
 

@@ -4,6 +4,7 @@ import {
   decideStop,
   decodeFamilyRequest,
   hasSerialKey,
+  listAssignmentPaths,
   type PrepareRequest,
   type ResumeRequest,
   type Retried,
@@ -41,6 +42,8 @@ interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'found'> {
   readonly retried: Retried;
   /** The retry is meant for the run in which this task was read. */
   readonly parent: FamilyTask;
+  /** If set, one of these znodes must exist. A parent's version does not show that it has finished, but its assignment does. */
+  readonly fences?: readonly string[] | undefined;
 }
 
 const AGAIN: RequestProgress = { kind: 'waiting', taskIds: [] };
@@ -119,7 +122,10 @@ export class RetryStore {
   }
 
   /** A worker may ask only for a task of a workflow that is running. It learns of a refusal from the deletion of its request. */
-  async #resumeStep(task: FamilyTask, { run, resumedBy, payload, found }: ResumeRequest): Promise<RequestProgress> {
+  async #resumeStep(
+    task: FamilyTask,
+    { run, resumedBy, holder, payload, found }: ResumeRequest,
+  ): Promise<RequestProgress> {
     const workflow = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
     const isRunning = workflow?.kind === 'workflow' && workflow.run === resumedBy.redriven && !workflow.finishedZxid;
     const isOwn =
@@ -130,15 +136,18 @@ export class RetryStore {
       run,
       retried,
       parent: workflow,
+      fences: holder && listAssignmentPaths(this.#options.layout, workflow.taskId, holder),
       found,
       ...(task.kind === 'workflow' && { payload }),
     });
-    if (refusal !== undefined) this.#options.onSkipped(task.taskId, refusal.code);
+    const isOutdated = refusal?.facts.code === 'task_contended' && refusal.facts.taskId === workflow.taskId;
+    if (refusal !== undefined && !isOutdated) this.#options.onSkipped(task.taskId, refusal.code);
     return refusal === undefined ? AGAIN : this.#drop(task.taskId, task);
   }
 
   /** Retries one run of a task. Does nothing if that run is over, or the task is deleted. Returns why it was refused. */
-  async #resume(taskId: TaskId, { run, retried, payload, parent, found }: Resumption): Promise<Refusal | undefined> {
+  async #resume(taskId: TaskId, resumption: Resumption): Promise<Refusal | undefined> {
+    const { run, retried, payload, parent, found, fences = [] } = resumption;
     const { client, layout, store } = this.#options;
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
       const task = await readFamilyTask(this.#options, taskId);
@@ -147,8 +156,12 @@ export class RetryStore {
         const request = toPrepareRequest(task, { found });
         const parts = await new TaskChangesStore(client, layout).planResume(task, { retried, request, payload });
         const check = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
-        const [refusal] = await store.write({ items: [[check, ...parts]], toParts: (own) => own });
-        if (refusal?.part === 0) return new TaskStoreError({ code: 'task_contended', taskId: parent.taskId });
+        const checks = [check, ...fences.slice(0, 1).map((path) => ({ op: 'check', path }) as const)];
+        const [refusal] = await store.write({ items: [[...checks, ...parts]], toParts: (own) => own });
+        if (refusal?.part === 1 && fences.length > 1)
+          return this.#resume(taskId, { ...resumption, fences: fences.slice(1) });
+        if (refusal !== undefined && refusal.part < checks.length)
+          return new TaskStoreError({ code: 'task_contended', taskId: parent.taskId });
         if (refusal === undefined) return undefined;
       } catch (error) {
         if (error instanceof TaskStoreError && error.code !== 'deposed') return error;

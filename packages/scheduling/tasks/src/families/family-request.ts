@@ -1,5 +1,6 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
+import type { Layout } from '../records/layout.ts';
 import type { Cancellation, TaskStatus } from '../records/task.ts';
 import { isTaskId, type TaskId } from '../records/task-id.ts';
 
@@ -29,12 +30,31 @@ export interface PrepareRequest {
   readonly found?: readonly FoundChild[] | undefined;
 }
 
+/** The worker that runs an attempt. */
+export interface AttemptHolder {
+  readonly workerId: string;
+  /** The batch that delivered the task. */
+  readonly batch?: string | undefined;
+}
+
+/** The znodes that may hold the attempt's assignment, in the order in which to try them. The primary may split a batch. */
+export function listAssignmentPaths(
+  layout: Layout,
+  taskId: TaskId,
+  { workerId, batch }: AttemptHolder,
+): readonly string[] {
+  const assignment = layout.assignment(workerId, taskId);
+  return batch === undefined ? [assignment] : [layout.batch(workerId, batch), assignment];
+}
+
 /** A workflow asks for the retry of one of its tasks under the same id. */
 export interface ResumeRequest {
   readonly do: 'resume';
   /** The run to retry. */
   readonly run: number;
   readonly resumedBy: { readonly taskId: string; readonly redriven: number };
+  /** The request lapses with the workflow's assignment to this worker. A later attempt repeats it. */
+  readonly holder?: AttemptHolder | undefined;
   /** Replaces the payload of a nested workflow whose input has changed. */
   readonly payload?: unknown;
   readonly found?: readonly FoundChild[] | undefined;
@@ -47,12 +67,15 @@ const found: z.ZodType = z
   .array(z.object({ taskId: z.string().refine(isTaskId), found: z.lazy(() => found) }))
   .optional();
 
+const znodeName = z.string().regex(/^(?!\.\.?$)[^/\p{C}]+$/u);
+
 const request = z.discriminatedUnion('do', [
   z.object({ do: z.literal('prepare'), run: z.int(), stop: z.object({ finishedZxid: z.number() }).optional(), found }),
   z.object({
     do: z.literal('resume'),
     run: z.int(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }),
+    holder: z.object({ workerId: znodeName, batch: znodeName.optional() }).optional(),
     found,
   }),
 ]);

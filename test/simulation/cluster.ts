@@ -20,6 +20,7 @@ import { GeneratedHandlers } from './swarm/handlers.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
 import { KEEPER_PREFIX, toReleaseOptions } from './workloads/releases.ts';
+import { createLoopHandlers } from './workloads/loops.ts';
 
 const SESSION_TIMEOUT_MS = 2_000;
 const CLIENT_TIMEOUT_MS = 120_000;
@@ -234,7 +235,11 @@ export class Cluster {
       node.shutdown = { drain: () => master.stop(), stop: () => master.stop() };
     } else if (name.startsWith('w')) {
       const queues = ['default', 'other', SHARED.queue, LIMITS.queue, RATES.queue.name, TUNED, NOTICE_QUEUE];
-      const handlers = { ...this.handlers.bind(process), ...this.#generated.bind(process, this.#setup) };
+      const handlers = {
+        ...createLoopHandlers(this.#recorder),
+        ...this.handlers.bind(process),
+        ...this.#generated.bind(process, this.#setup),
+      };
       node.shutdown = await runWorker({
         ...member,
         ...OFFER,

@@ -41,6 +41,8 @@ const ALL_STORIES = {
   deploy: 0,
   repair: 0,
   release: 0,
+  loop: 0,
+  conversation: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -231,6 +233,16 @@ const STORY_PROFILES = {
       { everyMs: 900, weights: { upgrade: 1 } },
       { everyMs: 500, weights: LINKS },
       { everyMs: 1_200, weights: EXITS, on: /^(w|primary)/ },
+    ],
+  },
+  /** Durable tasks restart, and submits signal holders that are about to finish. */
+  loops: {
+    durationMs: 1_200,
+    streams: [
+      { everyMs: 200, untilMs: 500, isPrompt: true, weights: { loop: 1 } },
+      { everyMs: 200, untilMs: 500, isPrompt: true, weights: { conversation: 1 } },
+      { everyMs: 80, weights: LINKS },
+      { everyMs: 500, weights: EXITS, on: /^(w|primary)/ },
     ],
   },
 } as const satisfies Record<string, Profile>;

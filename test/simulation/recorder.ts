@@ -6,6 +6,7 @@ import { BlobLedger } from './blobs/blob-ledger.ts';
 import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
 import type { PinRecords } from './checkers/pins.ts';
+import type { Conversation, Loop } from './checkers/loops.ts';
 import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
@@ -36,6 +37,8 @@ export class Recorder {
   readonly deployments: Deployments = { isDeployed: false, passes: [] };
   readonly repairEffects: RepairEffect[] = [];
   readonly pins: PinRecords = { passes: [], moves: [], newest: 1 };
+  readonly loops = new Map<string, Loop>();
+  readonly conversations: Conversation[] = [];
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

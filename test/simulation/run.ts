@@ -7,6 +7,7 @@ import { checkHistory } from './checkers/check-history.ts';
 import { checkCodeChanges } from './checkers/code-changes.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
+import { checkConversations, checkLoops } from './checkers/loops.ts';
 import { checkNotices } from './checkers/notices.ts';
 import { checkPins } from './checkers/pins.ts';
 import { checkHandlerStarts, checkRates } from './checkers/rates.ts';
@@ -79,6 +80,9 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
     for (const violation of checkHandlerStarts(ledger.tasks, recorder.observations.passes)) recorder.report(violation);
   }
   for (const violation of ledger.journals.findLeftovers(ledger.tasks)) recorder.report(violation);
+  for (const violation of checkLoops(recorder.loops, ledger, history.commits)) recorder.report(violation);
+  for (const violation of checkConversations(recorder.conversations, ledger, history.commits))
+    recorder.report(violation);
   for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
   for (const violation of checkPins(recorder.pins, ledger.tasks, history)) recorder.report(violation);
   for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);

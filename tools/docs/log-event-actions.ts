@@ -142,6 +142,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   setting_ignored: 'See `advice`. If an application uses `key` itself, no action is needed.',
   settings_outdated:
     'Change settings less often, or several in one call. Otherwise check the load of the coordinators.',
+  signals_not_forwarded: 'If `reason` is `no_auth`, run `reeve access apply`. If the coordinator is full, make room.',
   signal_audit_stalled: 'Run `reeve access apply` with the CLI of this release.',
   snapshot_damaged: 'Check the disk. The previous snapshot and its logs are used.',
   snapshot_failed: CHECK_DISK,

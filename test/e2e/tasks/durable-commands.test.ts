@@ -181,6 +181,16 @@ describe('the CLI', () => {
 });
 
 describe('the HTTP API', () => {
+  test('signals the holder of a key that "reeve submit --signal" has started', async () => {
+    const taskId = (await cli('submit', 'refund', '--payload', '"s"', '--unique', 's', '--signal', 'other')).trim();
+    const body = { handler: 'refund', payload: 's', unique: 's', signal: { name: 'approve', payload: 7 } };
+    expect(await api.ask('/tasks', body)).toEqual({ taskId, joined: true });
+    const task = cluster.reeve.task(taskId);
+    expect(await task.result()).toBe(7);
+    expect((await task.steps()).signals).toMatchObject([{ name: 'other' }]);
+    expect(await api.ask('/tasks', { ...body, signal: { nmae: 'approve' } })).toMatchObject({ status: 400 });
+  });
+
   test('requires the right to submit for a signal, audits it, and hides values from a reader', async () => {
     const task = await submitRefund('b');
     const path = `/tasks/${task.taskId}`;

@@ -12,7 +12,9 @@ export function* checkSignalAudit(commits: readonly Commit[]): Generator<Violati
   const changes = commits.flatMap((commit) => commit.changes);
   const listCreated = ({ changes: own }: Commit, pattern: RegExp) =>
     own.flatMap(({ op, path }) => (op === 'create' && pattern.exec(path)?.[1]) || []);
+  // The primary only passes on signals that were sent before.
   const sent = commits
+    .filter(({ changes: [first] }) => first?.path !== '/reeve/primary')
     .flatMap((commit) => listCreated(commit, SIGNAL).map(() => listCreated(commit, RECEIPT)[0]))
     .slice(-KEPT);
   const log = changes.findLast(({ op, path }) => op === 'set_data' && path === LOG)?.data;

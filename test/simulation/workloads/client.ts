@@ -46,10 +46,12 @@ export interface ClientOptions {
 /** The SDK as stories use it: each call is recorded, and an expected error is a result. */
 export class Client {
   readonly reeve: Reeve;
+  readonly recorder: Recorder;
   readonly #options: ClientOptions;
 
   constructor(options: ClientOptions) {
     this.reeve = options.reeve;
+    this.recorder = options.recorder;
     this.#options = options;
   }
 

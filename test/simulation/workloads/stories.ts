@@ -9,6 +9,7 @@ import { checkoutStory, deployStory } from './deployments.ts';
 import { graphStory } from './graph-story.ts';
 import { releaseStory } from './releases.ts';
 import { repairStory } from './repairs.ts';
+import { conversationStory, loopStory } from './loops.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
 import { uniqueBurstStory } from './unique-burst.ts';
@@ -210,6 +211,8 @@ export const STORIES = {
   checkout: checkoutStory,
   deploy: deployStory,
   repair: repairStory,
+  loop: loopStory,
+  conversation: conversationStory,
   'workflow-waits': workflowWaitsStory,
 
   /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */

@@ -11,7 +11,7 @@ import { decodeUtf8, parseJson } from '../api/request-text.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, TextResponse } from '../api/route.ts';
 import { ROUTES } from '../api/routes/index.ts';
 import { withTags } from '../api/schemas/task-filter.ts';
-import { pickTaskSchema, taskRequest } from '../api/schemas/task-request.ts';
+import { pickSubmitSchema, submitRequest } from '../api/schemas/task-request.ts';
 import { validate } from '../api/schemas/validate.ts';
 import { type Caller, requireAllQueues } from '../auth/caller.ts';
 import { withAllowedMethods } from './allowed-methods.ts';
@@ -206,7 +206,7 @@ function buildContext({ request, reply }: { readonly request: FastifyRequest; re
 function parseBody({ body }: ApiRoute, given: unknown = {}): unknown {
   if (body === undefined) return undefined;
   // Validate against one alternative of the union, so that the error names a field.
-  const schema = body === taskRequest ? pickTaskSchema(given) : body;
+  const schema = body === submitRequest ? pickSubmitSchema(given) : body;
   const names = 'shape' in schema ? Object.keys(schema.shape as object) : [];
   return validate<unknown>(schema, given, names);
 }

@@ -45,10 +45,17 @@ export class ChildAnswers {
   readonly changed = new Set<string>();
   /** Called when the last running mock has finished. */
   onIdle: (() => void) | undefined;
+  #firstRun = 0;
 
   constructor(handlers: ChildHandlers, parent: TaskId) {
     this.#handlers = handlers;
     this.#parent = parent;
+  }
+
+  /** Begins a run whose children are new, even if their keys were used before. */
+  beginRun(firstRun: number): void {
+    this.#firstRun = firstRun;
+    for (const name of this.#marked.keys()) if (!name.startsWith('id ')) this.#marked.delete(name);
   }
 
   get hasRunning(): boolean {
@@ -133,7 +140,8 @@ export class ChildAnswers {
     }
     checkTask(task);
     const childKey = mark !== undefined && 'key' in mark ? mark.key : undefined;
-    const taskId = mark === undefined ? (task.id as TaskId) : childId({ taskId: this.#parent, redriven: 0 }, mark);
+    const taskId =
+      mark === undefined ? (task.id as TaskId) : childId({ taskId: this.#parent, redriven: this.#firstRun }, mark);
     const child = { taskId, task, childKey, status: this.#run(task) };
     this.#children.set(child.taskId, child);
     this.#marked.set(name, child);

@@ -12,6 +12,8 @@ export interface Trial {
   readonly writes: readonly JournalWrite[];
   /** For each attempt, the steps, waits and children that the handler reached. */
   readonly calls: readonly (readonly string[])[];
+  /** The `calls` of each run that has ended with a restart. */
+  readonly earlierCalls: readonly (readonly (readonly string[])[])[];
   /** The keys of the children whose payload differed between attempts. */
   readonly changedChildren: readonly string[];
   /** Runs the handler again on the journal as this trial left it. */
@@ -98,7 +100,10 @@ async function checkReplays(trial: Trial, { count, crash }: { count: number; cra
   const unstable = (problem: string) =>
     failure('steps_unstable', crash, { message: `the steps are not stable: ${problem}. ${OUTSIDE_STEP_ADVICE}` });
   const last = new Set(trial.calls.at(-1));
-  const dropped = trial.calls.flat().find((name) => !last.has(name));
+  const [dropped] = [...trial.earlierCalls, trial.calls].flatMap((attempts) => {
+    const reached = new Set(attempts.at(-1));
+    return attempts.flat().filter((name) => !reached.has(name));
+  });
   if (dropped !== undefined) throw unstable(`one attempt reached ${quote(dropped)}, and a later one did not`);
   let order: readonly string[] | undefined;
   for (let index = 0; index < count; index += 1) {

@@ -48,6 +48,8 @@ export interface DurableRun<Result = unknown> extends Omit<HandlerRun<Result>, '
   readonly outcome: HandlerRun['outcome'] | 'suspended';
   /** The recorded steps, sleeps and signal waits, in order. */
   readonly steps: readonly JournalEntry[];
+  /** The payload of each `context.restart()`. `steps` are those after the last. Absent if there is none. */
+  readonly restarts?: readonly unknown[];
   /** The virtual time that the run took. */
   readonly elapsedMs: number;
   /** The conditions that a suspended task waits for. */

@@ -51,7 +51,7 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
   const task = new VirtualTask(options);
   const { taskId, childAnswers } = options;
   const { saved: _, ...ended } = await new TestRun(definition, options, { taskId, childAnswers, task }).run(payload);
-  const { steps, now, waitingFor, isCancelled, rejectedSignals } = task;
+  const { steps, now, waitingFor, isCancelled, rejectedSignals, restarts } = task;
   const suspension = waitingFor && ({ outcome: 'suspended', waitingFor } as const);
   const replayOptions = { steps, startedAt: now, stopAfter: 0, signals: [], cancelAfter: undefined, crash: undefined };
   return {
@@ -60,15 +60,18 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
       steps: toVisibleSteps(steps),
       elapsedMs: now - options.startedAt,
       ...suspension,
+      ...(restarts.length > 0 && { restarts }),
       ...(rejectedSignals.length > 0 && { rejectedSignals }),
     },
     writes: task.writes,
     calls: task.calls,
+    earlierCalls: task.earlierCalls,
     changedChildren: [...childAnswers.changed],
     replay: () =>
       runTrial(definition, payload, {
         ...options,
         ...replayOptions,
+        restarts,
         signal: isCancelled ? AbortSignal.abort() : undefined,
       }),
   };

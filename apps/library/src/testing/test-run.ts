@@ -89,10 +89,15 @@ export class TestRun {
 
   async run(payload: unknown): Promise<HandlerRun> {
     for (let attempts = 1; ; attempts += 1) {
-      const spec = this.#buildSpec(payload, attempts - 1);
+      const restarts = this.#task?.restarts ?? [];
+      const spec = this.#buildSpec(restarts.length === 0 ? payload : restarts.at(-1), attempts - 1);
       const ended = await this.#attempt(spec);
       await this.#hooks.settled();
-      if (this.#task !== undefined && (await this.#task.resume())) continue;
+      const before = restarts.length;
+      if (this.#task !== undefined && (await this.#task.resume())) {
+        if (restarts.length > before) this.#failures = 0;
+        continue;
+      }
       const end = this.#task === undefined ? ended : this.#task.undoFirst(ended, { isFinal: isFinal(ended, spec) });
       if (end === undefined) continue;
       if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#summary(attempts) };

@@ -1,12 +1,15 @@
 import { type AttemptResult, UndoTracker } from '@reeve/execution/pool';
 import type { Journal, LoadedJournal, Pace, ReplayHooks, RunningAttempt } from '@reeve/execution/runtime';
-import type { JournalEntry, OpenWait, TaskId, WakeConditions } from '@reeve/sdk';
+import { type JournalEntry, type OpenWait, ReeveError, type TaskId, type WakeConditions } from '@reeve/sdk';
 import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
 import type { RejectedSignal, RunDurableOptions } from './durable-run-types.ts';
 import { OutsideWork, runUntracked } from './outside-work.ts';
 import type { StepProbe } from './step-probe.ts';
 import { awaitClockChange, VirtualTime } from './virtual-time.ts';
+
+/** A handler that loops for ever would hang its test. */
+const RESTARTS_MAX = 10_000;
 
 /** One write to the journal: the `nth` for the entry `name`. */
 export interface JournalWrite {
@@ -26,6 +29,8 @@ export interface VirtualTaskOptions extends Omit<RunDurableOptions, 'crashTest'>
   readonly codeId: string;
   readonly retry: LoadedJournal['retry'];
   readonly childAnswers: ChildAnswers;
+  /** The payloads of the restarts that precede `steps`. */
+  readonly restarts?: readonly unknown[] | undefined;
   readonly crash?: Crash | undefined;
   /** Watches the step of `crash`. */
   readonly probe?: StepProbe | undefined;
@@ -34,8 +39,12 @@ export interface VirtualTaskOptions extends Omit<RunDurableOptions, 'crashTest'>
 /** The journal of a durable handler under test, in memory and in virtual time. */
 export class VirtualTask implements ReplayHooks {
   readonly writes: JournalWrite[] = [];
-  /** For each attempt, the steps, waits and children that the handler reached. */
-  readonly calls: string[][] = [];
+  /** For each attempt since the last restart, the steps, waits and children that the handler reached. */
+  calls: string[][] = [];
+  /** The `calls` of each run that has ended with a restart. */
+  readonly earlierCalls: string[][][] = [];
+  /** The payload of each restart. */
+  readonly restarts: unknown[];
   /** Set when the task is suspended and nothing will resume it. */
   waitingFor: WakeConditions | undefined;
   readonly #options: VirtualTaskOptions;
@@ -50,10 +59,12 @@ export class VirtualTask implements ReplayHooks {
   /** The number of running steps. */
   #running = 0;
   #interruption: WakeConditions | 'crash' | undefined;
+  #next: { readonly payload: unknown } | undefined;
 
   constructor(options: VirtualTaskOptions) {
     const { steps = [], childAnswers } = options;
     this.#options = options;
+    this.restarts = [...(options.restarts ?? [])];
     this.#entries = new Map(steps.map((entry) => [entry.name, copy(entry)]));
     const isRunning = () => this.#outside !== undefined;
     const isBusy = () => this.#running > 0 || childAnswers.isBusy || this.#outside?.isBusy === true;
@@ -115,7 +126,7 @@ export class VirtualTask implements ReplayHooks {
 
   openJournal(attempt: RunningAttempt): Journal {
     this.calls.push([]);
-    const isOwn = this.#options.steps === undefined;
+    const isOwn = this.#options.steps === undefined || this.earlierCalls.length > 0;
     const origin = isOwn ? { author: { sourceHash: this.codeId }, isNew: this.calls.length === 1 } : {};
     const whileOwned = async <T>(call: () => T): Promise<T> => {
       const value = attempt.ended ? undefined : call();
@@ -124,7 +135,13 @@ export class VirtualTask implements ReplayHooks {
     return {
       cancellation: this.#cancellation.signal,
       now: () => this.now,
-      load: async () => ({ ...origin, entries: this.steps, run: 0, retry: this.#options.retry }),
+      load: async () => ({
+        ...origin,
+        entries: this.steps,
+        run: this.restarts.length,
+        restarts: this.restarts.length,
+        retry: this.#options.retry,
+      }),
       record: (entry) => whileOwned(() => this.#write(attempt, entry)),
       receive: (entry, terms = {}) => whileOwned(() => this.#receive(attempt, entry, terms)),
       findSignalTime: async ({ name, signals = [] }) => {
@@ -132,6 +149,9 @@ export class VirtualTask implements ReplayHooks {
         return (answer ?? pending[0])?.sentAt;
       },
       wait: (conditions, signal) => whileOwned(() => this.#time.wait(conditions, signal)).then(() => {}),
+      prepareRestart: async (payload) => {
+        this.#next = { payload };
+      },
       suspend: (conditions) => this.#interrupt(attempt, conditions),
     };
   }
@@ -161,7 +181,8 @@ export class VirtualTask implements ReplayHooks {
 
   /** Call it after each attempt. If it crashed or was suspended, advances to the next attempt and returns true. */
   async resume(): Promise<boolean> {
-    const interruption = this.#interruption;
+    const [interruption, next] = [this.#interruption, this.#next];
+    this.#next = undefined;
     this.#interruption = undefined;
     this.#time.clearWaits();
     this.#outside?.close();
@@ -172,6 +193,10 @@ export class VirtualTask implements ReplayHooks {
       await awaitClockChange();
       return true;
     }
+    if (next !== undefined) {
+      this.#restart(next.payload);
+      return true;
+    }
     const { childAnswers } = this.#options;
     const awaitsChild = interruption.anyOf !== undefined || interruption.allOf !== undefined;
     if (awaitsChild && !(childAnswers.hasRunning && this.#time.isScheduled(interruption))) await childAnswers.idle();
@@ -180,6 +205,18 @@ export class VirtualTask implements ReplayHooks {
       if (!this.#time.skipTo(interruption)) this.waitingFor = interruption;
     }
     return this.waitingFor === undefined;
+  }
+
+  #restart(payload: unknown): void {
+    if (this.restarts.push(payload) > RESTARTS_MAX) {
+      const advice = 'To test a loop that never ends, set "stopAfter" or "cancelAfter".';
+      throw new ReeveError({ code: 'invalid_argument', advice }, `The handler has restarted ${RESTARTS_MAX} times.`);
+    }
+    this.earlierCalls.push(this.calls);
+    this.calls = [];
+    this.#entries.clear();
+    this.#openedAt.clear();
+    this.#options.childAnswers.beginRun(this.restarts.length);
   }
 
   #receive(attempt: RunningAttempt, entry: JournalEntry, { accepts, otherwise }: WaitTerms): JournalEntry | undefined {

@@ -91,11 +91,12 @@ export class Janitor {
     // Without the lock, a task could be retried, finish again, and be deleted for the age of its earlier status.
     const taskIds = tasks.map(({ view }) => view.taskId);
     state.lock(taskIds);
-    const [statuses, archivedZxid, joiners] = await Promise.all([
+    const [stored, archivedZxid, allJoiners] = await Promise.all([
       store.readStatuses(taskIds),
       store.readArchivedZxid(),
       store.readJoiners(tasks.map(({ view }) => view)),
     ]);
+    const { statuses, joiners } = await this.#dropFormerReaders(taskIds, stored, allJoiners);
     const ancestors = statuses.flatMap((status, i) =>
       state.finishedTasks.listFinishedAncestors(status, joiners.get(taskIds[i] as TaskId)),
     );
@@ -121,9 +122,32 @@ export class Janitor {
     }
     await this.#recordGap(lost);
     if (undone.length > 0) await this.#options.keys.markUndone(undone);
-    await this.#delete(overdue);
+    const refused = await this.#delete(overdue);
+    for (const task of tasks) if (refused.has(task.view)) state.finishedTasks.putBack(task);
     state.unlock(taskIds);
-    return tasks.length - held;
+    return tasks.length - held - refused.size;
+  }
+
+  /** Leaves out the parents and joiners that do not need a candidate, because they have restarted since it finished. */
+  async #dropFormerReaders(
+    taskIds: readonly TaskId[],
+    stored: readonly RecordResult<TaskStatus>[],
+    allJoiners: ReadonlyMap<TaskId, readonly TaskId[]>,
+  ) {
+    const read = taskIds.flatMap((taskId, at) => {
+      const status = stored[at];
+      if (status?.kind !== 'found' || (status.value.parent === undefined && !allJoiners.has(taskId))) return [];
+      const readers = [status.value.parent ?? [], allJoiners.get(taskId) ?? []].flat();
+      return [{ taskId, finishedAt: status.ctime, readers, status, at }];
+    });
+    const [statuses, joiners] = [[...stored], new Map(allJoiners)];
+    for (const [i, former] of (await this.#options.store.readFormerReaders(read)).entries()) {
+      const { taskId, status, at } = read[i] as (typeof read)[number];
+      const { parent, ...value } = status.value;
+      if (parent !== undefined && former.includes(parent)) statuses[at] = { ...status, value };
+      joiners.set(taskId, joiners.get(taskId)?.filter((joiner) => !former.includes(joiner)) ?? []);
+    }
+    return { statuses, joiners };
   }
 
   /** Reads the finished ancestors that may still need a candidate. */
@@ -170,12 +194,14 @@ export class Janitor {
     return ready + unread === 0 || state.finishedTasks.share(retention) > SURPLUS_FACTOR;
   }
 
-  async #delete(overdue: readonly TaskView[]): Promise<void> {
-    if (overdue.length === 0) return;
+  /** Returns the tasks that stay for now, because they have a signal to pass on or have just got one. */
+  async #delete(overdue: readonly TaskView[]): Promise<ReadonlySet<TaskView>> {
+    if (overdue.length === 0) return new Set();
     const { store, beforeDelete, logger } = this.#options;
     await beforeDelete(overdue.map(({ taskId }) => taskId));
-    await store.sweep(overdue);
+    const refusals = await store.sweep(overdue);
     logger.debug({ count: overdue.length, epoch: store.epoch }, 'finished tasks deleted');
+    return new Set(overdue.filter((_, at) => refusals[at]?.code === 'not_empty'));
   }
 }
 

@@ -38,6 +38,7 @@ import { DeletionController } from '../controllers/deletion-controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
 import { ExpiryController } from '../controllers/expiry-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
+import { ForwardController } from '../controllers/forward-controller.ts';
 import { HoldController } from '../controllers/hold-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
 import { NoticeController } from '../controllers/notice-controller.ts';
@@ -504,5 +505,6 @@ function createFamilyControllers(options: RetryControllerOptions): readonly Cont
     new CancellationController({ ...options, store: new CascadeStore(options) }),
     new RetryController(options),
     new DeletionController(options),
+    new ForwardController(options),
   ];
 }

@@ -520,8 +520,9 @@ export class SchedulerState implements ClusterStateListener {
     }
   }
 
-  /** Handles a task that was moved to another queue or promoted. If it is being assigned, the assignment stands. */
+  /** Handles a task that was moved to another queue, promoted or restarted. If it is being assigned, the assignment stands. */
   specWritten(view: TaskView): void {
+    this.finishedTasks.release(view);
     if (this.#preloaded.has(view)) this.taskChanged(view, view.phase);
     this.census.specWritten(view);
     const task = view.pending;

@@ -99,6 +99,7 @@ export type {
   WaitsEvent,
 } from './streams/stream-types.ts';
 export type { SubmitContext, SubmitMiddleware } from './submit/middleware.ts';
+export type { SubmitSignal } from './submit/signal-submitter.ts';
 export { checkTask, type SubmitManyOptions } from './submit/submitter.ts';
 export * from './submit/task-id.ts';
 export {

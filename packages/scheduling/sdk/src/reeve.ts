@@ -12,6 +12,7 @@ import { resolveNamespace, resolveTarget } from './connection/connection-target.
 import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession, type ReeveSession } from './connection/session-access.ts';
 import { currentTask } from './handlers/current-task.ts';
+import { isDurable } from './handlers/durable-mark.ts';
 import type { NamedHandler, OmittedPayload } from './handlers/handler.ts';
 import { HistoryClient } from './history/history-client.ts';
 import { listLive, listWithArchived } from './history/list-archived.ts';
@@ -33,7 +34,9 @@ import type { RetryOptions, RetryPromise, StreamingTaskHandle, TaskHandle } from
 import { Schedules } from './schedules/schedules.ts';
 import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
 import { checkedName } from './submit/handler-name.ts';
+import { invalid } from './submit/invalid-task.ts';
 import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
+import { isSubmitSignal, type SubmitSignal } from './submit/signal-submitter.ts';
 import { checkTasks, resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
 import {
   type SubmitCommandOptions,
@@ -83,7 +86,12 @@ const CONNECT_OPTIONS = Object.keys({
   middleware: true,
 } satisfies Record<keyof ConnectOptions, true>);
 
-interface SubmitArgument extends Omit<SubmitHandlerOptions, 'fairnessKey'> {
+interface SubmitArgument extends Omit<SubmitHandlerOptions, 'fairnessKey' | 'signal'> {
+  /**
+   * With `unique`, `{ name, payload }` sends that signal to the durable task that holds the key, or else to the new task. An
+   * `AbortSignal` aborts the submit; the task may or may not have been stored.
+   */
+  readonly signal?: AbortSignal | SubmitSignal | undefined;
   /** A tenant, such as `'acme'` or `42`. Tenants share the slots by weight. Child tasks inherit it. */
   readonly fairnessKey?: string | number;
 }
@@ -185,6 +193,8 @@ export class Reeve {
     const options = given as SubmitHandlerOptions;
     if (typeof handler === 'string') return this.#submitOne({ ...options, handler, payload }, signal);
     const name = await checkedName(handler, payload);
+    if (isSubmitSignal(signal) && !isDurable(handler))
+      throw invalid(`The handler "${name}" cannot receive a signal.`, 'Declare it with durableHandler().');
     return this.#submitOne({ ...mergeDefaults(handler.defaults, options), handler: name, payload }, signal);
   }
 
@@ -288,8 +298,12 @@ export class Reeve {
     return this.#connection.close();
   }
 
-  async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<StreamingTaskHandle> {
-    const send = async (task: TaskRequest) => this.#toHandle(await this.#submitter.submit(task, { signal }));
+  async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<StreamingTaskHandle> {
+    const submitter = this.#submitter;
+    const send = async (task: TaskRequest) =>
+      this.#toHandle(
+        await (isSubmitSignal(signal) ? submitter.submitWithSignal(task, signal) : submitter.submit(task, { signal })),
+      );
     if (this.#middleware.length === 0) return send(request);
     const handle = await submitThrough(this.#middleware, request, send);
     if (handle instanceof SubmittedTask) return handle;

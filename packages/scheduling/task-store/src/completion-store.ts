@@ -4,6 +4,7 @@ import {
   BLOB_STORE_ADVICE,
   bucketOf,
   type Completion,
+  encodeFamilyRequest,
   encodeRetry,
   encodeStatus,
   type Layout,
@@ -136,7 +137,7 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
   const [first] = items;
   if (first?.completion.batch !== undefined && first.form === 'create') {
     const check = { op: 'check', path: layout.batch(first.workerId, first.completion.batch) } as const;
-    const toParts = (item: Item) => [outcomePart(layout, item)];
+    const toParts = (item: Item) => addRestart(layout, item, [outcomePart(layout, item)]);
     try {
       return await writeMulti(client, { items, toParts, prefix: [...prefix, check] }, options);
     } catch (error) {
@@ -145,11 +146,20 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
     }
   }
   // Write the outcome before deleting the assignment, so that watchers never see a finished task as waiting.
-  const toParts = (item: Item): TransactionPart[] => [
-    outcomePart(layout, item),
-    { op: 'delete', path: layout.assignment(item.workerId, item.completion.taskId) },
-  ];
+  const toParts = (item: Item) =>
+    addRestart(layout, item, [
+      outcomePart(layout, item),
+      { op: 'delete', path: layout.assignment(item.workerId, item.completion.taskId) },
+    ]);
   return writeMulti(client, { items, toParts, prefix }, options);
+}
+
+/** The request may come last: the primary reads the retry record before it assigns the task, and has seen the request by then. */
+function addRestart(layout: Layout, { completion }: Item, parts: TransactionPart[]): readonly TransactionPart[] {
+  const { taskId, restart } = completion;
+  if (restart !== undefined)
+    parts.push({ op: 'create', path: layout.request(taskId), data: encodeFamilyRequest(restart) });
+  return parts;
 }
 
 function buildPrefix({ prefix = [], successMark }: Target, items: readonly Item[]): readonly TransactionPart[] {

@@ -30,6 +30,8 @@ import { TaskStoreError } from './task-store-error.ts';
 export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'> {
   readonly taskId: TaskId;
   readonly workerId: string;
+  /** The number of the task's restarts. Default: 0. */
+  readonly restarts?: number | undefined;
   /** The batch that delivered the task, until the task gets an assignment of its own. */
   batch(): string | undefined;
   /** Must be false once the worker has begun to complete the attempt: its path may then name a later assignment. */
@@ -110,7 +112,7 @@ export class JournalStore {
     handler: Author,
     inherited: readonly JournalEntry[],
   ): { journal: StoredJournal; parts: readonly TransactionPart[] } {
-    const { taskId, submittedAt, run } = this.#owner;
+    const { taskId, submittedAt, run, restarts = 0 } = this.#owner;
     const isOwn = stored?.record.submittedAt === submittedAt;
     const own = isOwn ? withoutOtherStamp(stored.record, handler) : undefined;
     if (stored !== undefined && own?.run === run) {
@@ -118,7 +120,7 @@ export class JournalStore {
       const write = { op: 'setData', path: this.#layout.stepsOf(taskId), data: encodeJournal(own) } as const;
       return { journal: { ...stored, record: own }, parts: [write] };
     }
-    const record = own ? { ...own, run } : { submittedAt, firstRun: run, run, ...handler };
+    const record = own ? { ...own, run } : { submittedAt, firstRun: run + restarts, run, ...handler };
     this.isCreator ||= !isOwn;
     const before = new Map(stored?.entries.map((entry) => [entry.name, entry]));
     // The new run may never reach a wait of the last one, so each is closed until it does.

@@ -21,6 +21,7 @@ import {
   type HistoryGap,
   HistoryLayout,
   hasFeature,
+  isStartSignal,
   type Layout,
   type PrimaryRecord,
   type RecordResult,
@@ -33,6 +34,7 @@ import {
   type WorkerRecord,
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
+import { findFormerReaders, type ReadTask } from './families/former-readers.ts';
 import { listRecordZnodes, toFamiliesSince } from './families/record-pages.ts';
 import { appendGap, toArchivedZxid } from './history-store.ts';
 import { JoinStore } from './join-store.ts';
@@ -272,11 +274,16 @@ export class PrimaryStore {
     await this.write({ items, toParts: (path) => [{ op: 'delete', path }], ordered: true, skipsDenied: true }, options);
   }
 
-  #planJournalDeletes(views: readonly TaskView[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {
+  /** Leaves out the signals that have to be passed on first, so the deletion of their folder is refused with `not_empty`. */
+  async #planJournalDeletes(
+    views: readonly TaskView[],
+    options?: RequestOptions,
+  ): ReturnType<typeof planJournalDeletes> {
     const taskIds = views
       .filter(({ hasJournal, hasSignals, hasStreams }) => hasJournal || hasSignals || hasStreams)
       .map(({ taskId }) => taskId);
-    return planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
+    const deletes = await planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
+    return new Map([...deletes].map(([taskId, parts]) => [taskId, parts.filter(({ path }) => !isStartSignal(path))]));
   }
 
   /** Requests the cancellation of tasks. An existing request is kept. */
@@ -305,6 +312,11 @@ export class PrimaryStore {
   readJoiners(views: readonly TaskView[]): Promise<ReadonlyMap<TaskId, readonly TaskId[]>> {
     const taskIds = views.filter(({ hasSignals }) => hasSignals).map(({ taskId }) => taskId);
     return new JoinStore(this.#client, this.#layout).listJoiners(taskIds);
+  }
+
+  /** See `findFormerReaders`. */
+  readFormerReaders(tasks: readonly ReadTask[]): Promise<readonly (readonly TaskId[])[]> {
+    return findFormerReaders({ client: this.#client, layout: this.#layout }, tasks);
   }
 
   /** Deletes finished tasks with all their records. A task that is no longer finished is kept. */

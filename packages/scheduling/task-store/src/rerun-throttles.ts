@@ -33,6 +33,7 @@ export async function isRerunOf(
 }
 
 function isFreshRun({ znode, spec }: TaskRun): boolean {
+  if (spec?.restarted?.version === znode.stat.version) return false;
   return decodeRetried(znode.data)?.freshRun === runNumber(znode.stat.version, spec);
 }
 

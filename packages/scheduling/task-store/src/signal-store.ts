@@ -15,6 +15,7 @@ import {
   parseAnswerName,
   parseSignalName,
   type ReceivedSignal,
+  readSignalPosition,
   SIGNAL_AUDIT_BACKLOG_MAX,
   SIGNALS_PENDING_MAX,
   type SignalAuditInbox,
@@ -421,7 +422,9 @@ export class SignalStore {
     const results = await readAll(this.#client, paths, options);
     return results
       .flatMap((result, at) => ('data' in result ? [{ result, path: paths[at] as string }] : []))
-      .sort((a, b) => a.result.stat.czxid - b.result.stat.czxid)
+      .sort(
+        (a, b) => a.result.stat.czxid - b.result.stat.czxid || readSignalPosition(a.path) - readSignalPosition(b.path),
+      )
       .map(({ result, path }) => {
         const found = toRecordResult('signal', result, decodeSignal);
         return { path, record: findValue(found), sentAt: result.stat.ctime, czxid: result.stat.czxid };
@@ -442,6 +445,6 @@ function isPlainSignal(child: string): boolean {
   return parseSignalName(child) !== undefined && parseAnswerName(child) === undefined;
 }
 
-function toReceiptName(identity: readonly unknown[]): string {
+export function toReceiptName(identity: readonly unknown[]): string {
   return `~${createHash('sha256').update(JSON.stringify(identity)).digest('base64url').slice(0, 22)}`;
 }

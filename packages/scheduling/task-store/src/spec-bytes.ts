@@ -31,8 +31,11 @@ function tooDeep(taskId: TaskId, cause?: unknown): TaskStoreError {
 
 /** Replaces the payload in an encoded spec, and keeps its other fields as they are stored. @throws TaskStoreError */
 export function withPayload(taskId: TaskId, data: Buffer | null, payload: unknown): Buffer {
-  const spec = decodeSpec(data);
-  const changed = specBytes(taskId, { ...spec, work: { ...spec.work, payload } as Work });
-  const { v, work } = JSON.parse(String(changed));
+  return withWork(taskId, data, { ...decodeSpec(data).work, payload } as Work);
+}
+
+/** Like `withPayload`, for the whole work. */
+export function withWork(taskId: TaskId, data: Buffer | null, changed: Work): Buffer {
+  const { v, work } = JSON.parse(String(specBytes(taskId, { ...decodeSpec(data), work: changed })));
   return Buffer.from(JSON.stringify({ ...JSON.parse(String(data)), v, work }));
 }

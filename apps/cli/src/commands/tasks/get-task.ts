@@ -55,6 +55,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
     ['unread signals', formatPendingSignals(task.signals ?? [], now)],
     [spec.work.kind, describeWork(spec)],
     ['queue', spec.priority === 0 ? spec.queue : `${spec.queue}, priority ${spec.priority}`],
+    ['restarts', spec.restarted && `${spec.restarted.count}`],
     ['keys', spec.keys?.join(', ')],
     [
       'cost',

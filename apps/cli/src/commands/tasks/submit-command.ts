@@ -11,11 +11,12 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { awaitTask } from './await-task.ts';
 import { waitForElection } from './election-wait.ts';
+import { type RawSubmitSignal, readSubmitSignal, signalFlags } from './submit-signal.ts';
 import { toSubmittedId } from './submitted-id.ts';
 import { type RawTaskOptions, submitFlags, toSubmitOptions } from './task-options.ts';
 import { type RawWork, withWork, workFlags } from './work-options.ts';
 
-interface RawSubmit extends RawTaskOptions, RawWork {
+interface RawSubmit extends RawTaskOptions, RawWork, RawSubmitSignal {
   readonly from?: string;
   readonly wait?: true;
   readonly waitTimeout?: number;
@@ -35,6 +36,7 @@ const help = examples(
   'reeve submit train --on gpu=yes --memory 8G',
   `reeve submit --shell 'ls "$0" | wc -l' --wait -- /tmp`,
   `reeve submit bill --payload '{"invoice": 42}' --unique invoice-42`,
+  `reeve submit chat --unique chat-42 --signal message --signal-payload '"Hello"'`,
   'reeve submit train --needs cpu=4 --needs gpu=1 --start-within 1h',
   'reeve submit reindex --shards 64 --parallel 8',
   'reeve submit --each-host -- ./prune.sh',
@@ -55,7 +57,7 @@ export function addSubmit(program: Command, act: Act, command: readonly string[]
     .option('--from <file>', 'Submit one task per line of an NDJSON file, or - for standard input')
     .option('-w, --wait', 'Wait for the task and print its result; exits with 1 unless it succeeds')
     .option('--wait-timeout <duration>', 'Like --wait, but exits with 124 after this time', duration);
-  for (const option of submitFlags()) submitCommand.addOption(option);
+  for (const option of [...submitFlags(), ...signalFlags()]) submitCommand.addOption(option);
   withSettings(submitCommand)
     .addHelpText('after', help)
     .action((words: readonly string[], raw: RawSubmit, self: Command) =>
@@ -70,10 +72,13 @@ async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
   if (raw.from !== undefined)
     return (await import('./submit-from.ts')).submitFrom(context, requireFileOnly(line), wait);
   const request = await buildRequest(line, process.stdin);
+  const submitSignalled = await readSubmitSignal(raw, request);
   return withReeve(
     context,
     async (reeve) => {
-      const [task] = await reeve.submitAll([request], { signal: context.signal });
+      const [task] = submitSignalled
+        ? [await submitSignalled(reeve)]
+        : await reeve.submitAll([request], { signal: context.signal });
       if (task === undefined) return EXIT_CODES.failed;
       if (task.joined) context.output.note('A task with the same deduplication key already exists; using that task.');
       if (wait !== undefined) return awaitTask(context, { task, wait });
@@ -114,7 +119,7 @@ export async function buildRequest({ raw, words, command }: SubmitLine, stdin: R
 export function requireFileOnly({ raw, words, command }: SubmitLine): string {
   if (words.length > 0 || command !== undefined)
     throw usageError('--from cannot be combined with a handler or command');
-  const perTask = [...workFlags(), ...submitFlags()].find((option) => option.attributeName() in raw);
+  const perTask = [...workFlags(), ...submitFlags(), ...signalFlags()].find((option) => option.attributeName() in raw);
   if (perTask !== undefined) {
     throw usageError(`${perTask.long} cannot be combined with --from`, 'Set it in each line of the file.');
   }

@@ -13,7 +13,7 @@ import { authorField } from '../schemas/author-field.ts';
 import { cancelFields, retryFields, retryStartFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
-import { taskRequest } from '../schemas/task-request.ts';
+import { submitRequest } from '../schemas/task-request.ts';
 import { parseTime } from '../schemas/time-input.ts';
 import { archivedField, groupFailuresWithArchived } from '../tasks/archived-counts.ts';
 import { listTasks, summarizeByIds } from '../tasks/archived-tasks.ts';
@@ -174,7 +174,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     summary: 'Submit a task or a batch',
     description:
       'To submit a batch, send one task per line as `application/x-ndjson`. The response then has status 200 and one line per task.',
-    body: taskRequest,
+    body: submitRequest,
     response: responses.submitted,
     lineResponse: responses.batchLine,
     status: 201,
@@ -202,7 +202,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Submit a task with a client-generated id',
     description: 'Idempotent: repeating the request returns status 200 and creates no second task.',
-    body: taskRequest,
+    body: submitRequest,
     response: responses.submitted,
     status: 201,
     statusIfFound: 200,

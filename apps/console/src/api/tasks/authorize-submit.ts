@@ -98,7 +98,8 @@ function requireUnrestricted(caller: Caller): void {
 
 /** Ids and deduplication keys span all queues, so a submit can affect or reveal a task that the caller cannot access. */
 async function checkReached({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
-  const spec = buildSpec(request, Date.now());
+  const { signal: sent, ...task } = request as TaskRequest & { readonly signal?: unknown };
+  const spec = buildSpec(task, Date.now());
   const { unique, retryOf } = spec;
   if (retryOf !== undefined) {
     // This also finds a task that is only in history.
@@ -113,7 +114,8 @@ async function checkReached({ state, caller, signal }: SubmitContext, request: T
     );
     if (holder === undefined) return undefined;
     const held = findValue((await new TaskStore(client, layout).readSpecs([holder.taskId], options))[0]);
-    return held && reachesHolder(spec, { holder, held }) ? held : undefined;
+    // The repetition of a signal reveals even a finished holder.
+    return held && (sent !== undefined || reachesHolder(spec, { holder, held })) ? held : undefined;
   };
   const reached = await connection.run(findReached, { signal });
   if (reached !== undefined) requireQueueOfTask(caller, reached);

@@ -1,16 +1,30 @@
-import type { TaskHandle, TaskRequest } from '@reeve/sdk';
+import type { HandlerRequest, SubmitSignal, TaskHandle, TaskRequest } from '@reeve/sdk';
+import { withSender } from '@reeve/sdk/following';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { requireSame, withKey } from '../idempotency/idempotency-key.ts';
 import type { RequestContext } from '../route.ts';
 import { authorizeSubmit, findForeignIds } from './authorize-submit.ts';
+
+type SignalledRequest = HandlerRequest & { readonly signal: SubmitSignal };
 
 /** Submits a task after checking the caller's rights. */
 export async function submit(context: RequestContext<unknown, unknown>, request: TaskRequest): Promise<TaskHandle> {
   const { state, caller, signal } = context;
   await authorizeSubmit(context, request);
   if ((await findForeignIds(context, [request])).size > 0) throw foreignTaskError(caller);
+  if ('signal' in request) return submitWithSignal(context, request as SignalledRequest);
   const [task] = await state.reeve.submitAll([request], { signal, by: formatAuthor(caller) });
   return task as TaskHandle;
+}
+
+async function submitWithSignal(
+  { state, caller }: RequestContext<unknown, unknown>,
+  { handler, payload, signal: given, ...options }: SignalledRequest,
+): Promise<TaskHandle> {
+  const signal = withSender({ ...given, by: formatAuthor(caller) }, { source: 'http', by: caller.name });
+  const task = await state.reeve.submit(handler, payload, { ...options, signal });
+  state.shared.forget('audit');
+  return task;
 }
 
 /** Submits a task, at most once per `Idempotency-Key`. */

@@ -41,6 +41,8 @@ export interface AttemptSpec {
   readonly deferrals?: number | undefined;
   /** Number of manual retries after the task had finished. */
   readonly redriven: number;
+  /** Number of restarts by its durable handler. Default: 0. */
+  readonly restarts?: number | undefined;
   /** The latest state saved by this or an earlier attempt. */
   readonly checkpoint?: {
     state: unknown;

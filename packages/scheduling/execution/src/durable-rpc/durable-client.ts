@@ -82,6 +82,10 @@ export class DurableClient implements Journal {
     unsubscribe?.();
   }
 
+  async prepareRestart(payload: unknown): Promise<void> {
+    await this.#call({ do: 'prepare_restart', payload });
+  }
+
   suspend(conditions: WakeConditions): void {
     this.#options.onSuspend(conditions);
   }

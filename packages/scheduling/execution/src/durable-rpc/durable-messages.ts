@@ -12,6 +12,7 @@ export type DurableRequest =
   | { readonly do: 'wait'; readonly id: number; readonly conditions: WaitConditions }
   | { readonly do: 'stop_wait'; readonly id: number }
   | { readonly do: 'clean_up'; readonly step?: CleanUpStep | undefined }
+  | { readonly do: 'prepare_restart'; readonly payload: unknown }
   /** Answered when the task is cancelled. */
   | { readonly do: 'await_cancel' };
 
@@ -28,5 +29,9 @@ export type DurableAnswer =
   | { readonly kind: 'taken' }
   /** The blob store is unavailable, so the journal cannot be loaded now, or the payload recorded. */
   | { readonly kind: 'suspend'; readonly until: number }
-  | { readonly kind: 'refused'; readonly code: 'step_limit' | 'blob_missing'; readonly message: string }
+  | {
+      readonly kind: 'refused';
+      readonly code: 'step_limit' | 'blob_missing' | 'payload_invalid' | 'restart_refused';
+      readonly message: string;
+    }
   | { readonly kind: 'unreadable'; readonly message: string };

@@ -6,6 +6,7 @@ import {
   type JournalEntry,
   type ReceivedSignal,
   RecordError,
+  type RestartRequest,
   type RetryPolicy,
   type TaskId,
   type WaitTerms,
@@ -31,6 +32,11 @@ export interface DurableServerOptions {
   readonly values: JournalValues;
   /** Such an attempt does not wait for the blob store before it has begun. */
   readonly holdsSlot: boolean;
+  readonly restarts?: number | undefined;
+  readonly prepareRestart: (next: {
+    readonly payload: unknown;
+    readonly signal: AbortSignal;
+  }) => Promise<RestartRequest | DurableAnswer>;
   readonly waiter: WakeWaiter;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -44,6 +50,8 @@ export class DurableServer {
   firstRun: number | undefined;
   /** Whether the handler has received its cancellation, or has been replayed with it. */
   isCleaningUp = false;
+  /** Present once the handler has returned a restart. */
+  restart: RestartRequest | undefined;
   readonly undo = new UndoTracker();
   readonly #options: DurableServerOptions;
   readonly #closed = new LazyAbort();
@@ -83,6 +91,8 @@ export class DurableServer {
       case 'clean_up':
         this.#onCleanUp(request.step);
         return Promise.resolve(DONE);
+      case 'prepare_restart':
+        return this.#withRetries(() => this.#prepareRestart(request.payload));
       case 'await_cancel':
         return this.#cancelled.promise;
       default:
@@ -137,6 +147,16 @@ export class DurableServer {
     return this.#write(write, { mayUpload: false });
   }
 
+  async #prepareRestart(payload: unknown): Promise<DurableAnswer> {
+    const { prepareRestart, clock } = this.#options;
+    const signal = this.#closed.signal;
+    const prepared = await prepareRestart({ payload, signal }).catch(ignoreCodes('blob_store_unavailable'));
+    if (prepared === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };
+    if ('kind' in prepared) return prepared;
+    this.restart = prepared;
+    return DONE;
+  }
+
   #onCleanUp(step: CleanUpStep | undefined): void {
     this.isCleaningUp = true;
     if (step?.state === 'succeeded') this.#incompleteSteps.delete(step.name);
@@ -174,11 +194,13 @@ export class DurableServer {
     const origin = { author: journal.record, isNew: store.isCreator && this.firstRun === undefined };
     const isCancelled = cancellation !== undefined;
     this.firstRun = run;
+    this.restart = undefined;
+    const { restarts } = this.#options;
     this.isCleaningUp = isCancelled;
     this.#incompleteSteps.clear();
     return {
       kind: 'done',
-      value: { ...origin, entries, run, hasSchema, retry: policy, now: clock.now(), isCancelled },
+      value: { ...origin, entries, run, restarts, hasSchema, retry: policy, now: clock.now(), isCancelled },
     };
   }
 

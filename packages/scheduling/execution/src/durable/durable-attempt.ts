@@ -30,6 +30,7 @@ import { MisuseError } from './misuse-error.ts';
 import { type RaceListener, watchRaces } from './races.ts';
 import { resolvePayload } from './recorded-payload.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
+import { Restart } from './restart.ts';
 import { RetryGuard } from './retry-guard.ts';
 import { describeReplacedFailures, findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.ts';
 import { StepExecution } from './step-execution.ts';
@@ -75,6 +76,7 @@ interface OpenedJournal {
 
 /** One attempt of a durable handler. */
 export class DurableAttempt {
+  readonly restart = new Restart();
   readonly #attempt: RunningAttempt;
   readonly #journal: Journal;
   readonly #loaded: LoadedJournal;
@@ -122,6 +124,7 @@ export class DurableAttempt {
     this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs : undefined;
     attempt.durableScope = {
       run: loaded.run,
+      restarts: loaded.restarts,
       findStep: () => this.#replay && StepExecution.findCaller(this.#replay),
       findOutcome: () => (this.#replay?.over.aborted === false ? this.#replay.order.lastDelivered : undefined),
       isBehind: () => this.#replay?.order.isRecordedAfter(this.#replay.order.lastDelivered) === true,
@@ -138,10 +141,11 @@ export class DurableAttempt {
     return this.#suspension !== undefined;
   }
 
-  /** Ends the attempt if the handler was suspended. Call it after the middleware, which may have to release resources. */
-  endIfSuspended(): void {
+  /** Ends the attempt if the handler was suspended or has restarted. Call it after the middleware, which may have to release resources. */
+  async endIfSuspended(): Promise<void> {
     if (this.#suspension !== undefined) this.#journal.suspend(this.#suspension);
     else if (this.#verdict !== undefined) throw this.#verdict;
+    else await this.restart.commit(this.#attempt, this.#journal);
   }
 
   /**
@@ -262,12 +266,17 @@ export class DurableAttempt {
       this.#children ??= new DurableChildren({ replay, submitter: attempt.children, taskId, run: firstRun });
       return this.#children;
     };
+    const restart = (payload: unknown) => {
+      replay.refuseInsideStep('context.restart()');
+      return this.restart.createToken(payload);
+    };
     const run = async (handler: () => unknown) => {
       // The replayed handler may still be awaiting something outside steps, and must not make its next call among the undos.
       if (options.undoesFor === undefined)
         Object.assign(
           attempt.context,
           createMembers(replay, { steps, openChildren, changes: this.#openChanges(replay) }),
+          { restart },
         );
       this.#replay = replay;
       passes.set(attempt, replay);

@@ -64,7 +64,7 @@ export class JournalEntries {
     if (this.#steps >= ENTRIES_MAX[purpose]) {
       throw misuse(
         'step_limit',
-        `Step ${quoteValue(name)} exceeds the limit of ${JOURNAL_ENTRIES_MAX} steps and waits per task. Move work into child tasks, or continue in a detached child.`,
+        `Step ${quoteValue(name)} exceeds the limit of ${JOURNAL_ENTRIES_MAX} steps and waits per run. To continue a loop, return context.restart(payload). Otherwise move work into child tasks.`,
       );
     }
     this.#sizes.set(name, 0);

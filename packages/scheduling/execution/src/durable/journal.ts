@@ -6,8 +6,10 @@ import type { CodeStamp } from '@reeve/tasks/journal';
 export interface LoadedJournal {
   /** In the order in which they were first recorded. */
   readonly entries: readonly JournalEntry[];
-  /** The run that began this journal. A manual retry keeps it, and a fresh one changes it. */
+  /** The run that began this journal. A manual retry keeps it, and a fresh one or a restart changes it. */
   readonly run: number;
+  /** The number of the task's restarts. Default: 0. */
+  readonly restarts?: number | undefined;
   readonly retry: RetryPolicy;
   /** Whether the handler that began the journal had a payload schema, if that is known. */
   readonly hasSchema?: boolean | undefined;
@@ -64,6 +66,8 @@ export interface Journal {
   findSignalTime(entry: JournalEntry): Promise<number | undefined>;
   /** Resolves when one of the conditions may hold, or when `signal` is aborted. Writes nothing. */
   wait(conditions: WaitConditions, signal?: AbortSignal): Promise<void>;
+  /** Makes the next `suspend` end the run, and begin another with this payload. @throws MisuseError */
+  prepareRestart?(payload: unknown): Promise<void>;
   /**
    * Ends the attempt without settling the handler's promise. The handler runs again from the top when one of the
    * conditions holds. No step, `record` or `receive` may be in flight.

@@ -3,6 +3,8 @@ import { CodedError } from '@reeve/base';
 export type MisuseCode =
   | 'blob_missing'
   | 'clean_up_skipped'
+  | 'payload_invalid'
+  | 'restart_refused'
   | 'step_invalid'
   | 'step_duplicate'
   | 'step_nested'

@@ -103,13 +103,15 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
     const payload = await durable.resolvePayload(handler.payload, () => parsePayload(handler, attempt.payload));
     if (durable.isSuspended) return undefined;
     const value = await durable.replay(() => handler.run(payload, attempt.context));
-    return durable.isSuspended ? undefined : parseResult(handler, value);
+    if (durable.isSuspended || (await durable.restart.accept(value, (next) => parsePayload(handler, next))))
+      return undefined;
+    return parseResult(handler, value);
   });
   const failure = attempt.streams && (await attempt.streams.flush());
   // A task that has reached the limit of its streams may be suspended during its clean-up.
   if (failure !== undefined && !(durable.isSuspended && failure.error.code === 'stream_limit'))
     throw new AttemptError(failure);
-  durable.endIfSuspended();
+  await durable.endIfSuspended();
   return result;
 }
 

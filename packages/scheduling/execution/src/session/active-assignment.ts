@@ -148,6 +148,7 @@ function toAttemptSpec(
     retriesLeft: retriesLeft(assignment, retry),
     deferrals: progress?.deferrals || undefined,
     redriven: runNumber(spec.version, spec.value),
+    restarts: spec.value.restarted?.count,
     checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob, payload: checkpoint?.payload },
     hasStreams,
     hasJournal,
@@ -205,7 +206,9 @@ export function toAttemptReport(
   ended: EndedAttempt,
   now: number,
 ): AttemptReport {
-  const { attempt, result, completion } = ended;
+  const { attempt, completion } = ended;
+  // A restart is stored as a suspension, but its run has succeeded.
+  const result: AttemptResult = completion.restart ? { kind: 'succeeded', result: undefined } : ended.result;
   const { startedAt } = attempt;
   const recorded =
     completion.kind === 'final' && completion.status.outcome === 'failed' ? completion.status : undefined;

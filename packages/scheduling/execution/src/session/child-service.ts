@@ -23,7 +23,17 @@ export class ChildService {
     const wait = this.#waits.get(spec) ?? this.#track(spec);
     const { taskId, tags, fairnessKey, pinnedTo, attempt, isChild, workerId, batch } = spec;
     const holder = { workerId, batch };
-    const parent = { taskId, redriven: run, tags, fairnessKey, pinnedTo, attempt, isChild, holder };
+    const parent = {
+      taskId,
+      redriven: run,
+      restarts: spec.restarts,
+      tags,
+      fairnessKey,
+      pinnedTo,
+      attempt,
+      isChild,
+      holder,
+    };
     if (this.#loaded !== undefined) return this.#loaded.answer(parent, request, wait.signal);
     this.#loading += 1;
     return this.#open().then((tasks) => {

@@ -20,6 +20,7 @@ import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.t
 import type { WorkerPool } from '../pool/worker-pool.ts';
 import { JournalValues } from '../values/journal-values.ts';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
+import { prepareRestart } from './prepare-restart.ts';
 import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
 
 const RECHECK_MS_MIN = 2_000;
@@ -176,7 +177,7 @@ export class DurableAssignments {
   describe(
     active: ActiveAssignment,
     result: AttemptResult,
-  ): Pick<Attempt, 'durable' | 'isCleaningUp' | 'cleanUp'> | undefined {
+  ): Pick<Attempt, 'durable' | 'isCleaningUp' | 'cleanUp' | 'restart'> | undefined {
     const task = this.#tasks.get(active);
     if (task === undefined) return undefined;
     const { cancellation, server } = task;
@@ -191,6 +192,7 @@ export class DurableAssignments {
       durable: keepsKeys ? toKind(active) : undefined,
       isCleaningUp: isCleaningUp(task),
       cleanUp: mustCleanUp ? { step } : undefined,
+      restart: server?.restart,
     };
   }
 
@@ -257,6 +259,7 @@ export class DurableAssignments {
       workerId,
       submittedAt,
       run: attemptSpec?.redriven ?? 0,
+      restarts: attemptSpec?.restarts,
       batch: () => active.batch,
       isActive: () => task.server === server && !task.isReleased,
     });
@@ -266,6 +269,8 @@ export class DurableAssignments {
       store,
       values: new JournalValues(this.#options.blobs, taskId),
       holdsSlot: !isWorkflow(active),
+      restarts: attemptSpec?.restarts,
+      prepareRestart: (next) => prepareRestart({ ...this.#options, masters: this.#gate.masters }, active, next),
       waiter: this.#waiter,
       clock,
       logger,

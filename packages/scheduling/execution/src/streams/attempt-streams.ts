@@ -38,6 +38,7 @@ interface WritingStep {
 export interface DurableScope {
   /** The run that began the journal. */
   readonly run: number;
+  readonly restarts?: number | undefined;
   /** Returns the step whose function is calling. */
   findStep(): WritingStep | undefined;
   /** Returns the number of the last outcome that the handler got, or undefined outside a pass. */
@@ -86,7 +87,11 @@ export class AttemptStreams {
 
   /** Voids the chunks of earlier attempts, except for those of a durable handler's steps. */
   begin(): void {
-    this.#post({ kind: 'begin', owner: this.#durable && `run ${this.#durable.run}` });
+    this.#post({
+      kind: 'begin',
+      owner: this.#durable && `run ${this.#durable.run}`,
+      restarts: this.#durable?.restarts,
+    });
   }
 
   /** Voids the chunks of the step's earlier executions. */

@@ -96,7 +96,7 @@ export class FinishedTasks {
     this.release(view);
   }
 
-  /** Has the descendants that are retained for a task examined again, because its phase has changed. */
+  /** Has the descendants that are retained for a task examined again, because its phase has changed or it has restarted. */
   release({ taskId }: TaskView): void {
     for (const task of this.#children.take(taskId)) {
       this.#uncount(task, taskId);

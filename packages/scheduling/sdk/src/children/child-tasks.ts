@@ -73,6 +73,8 @@ export interface RequestingParent extends Parent, InheritedOptions {
   readonly isChild?: boolean | undefined;
   /** With it, a child that is recorded is created or resumed only while the attempt has its assignment. */
   readonly holder?: AttemptHolder;
+  /** The children of a restarted parent do not repeat those of its earlier runs. */
+  readonly restarts?: number | undefined;
 }
 
 type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;
@@ -335,7 +337,7 @@ export class ChildTasks {
       isUnwanted,
       child,
       childKey: verb === 'submit' && mark && 'key' in mark ? mark.key : undefined,
-      replaces: mark && parent.redriven > 0 ? listEarlierChildIds(parent, mark) : undefined,
+      replaces: mark && parent.redriven > 0 && !parent.restarts ? listEarlierChildIds(parent, mark) : undefined,
       trace,
       schedule,
       attached,

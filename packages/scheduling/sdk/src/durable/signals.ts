@@ -24,10 +24,10 @@ import { warnIfEmptied } from '../values/emptied-values.ts';
 const ID_LENGTH_MAX = 256;
 const WAITS_QUOTED_MAX = 5;
 
-const senders = new WeakMap<SignalOptions, SignalSender>();
+const senders = new WeakMap<object, SignalSender>();
 
-/** Marks the options of a `sendSignal()` call that the CLI or the console makes, for the audit log. */
-export function withSender(options: SignalOptions, sender: SignalSender): SignalOptions {
+/** Marks the options of a `sendSignal()` call, or the signal of a submit, that the CLI or the console makes, for the audit log. */
+export function withSender<Options extends SignalOptions>(options: Options, sender: SignalSender): Options {
   senders.set(options, sender);
   return options;
 }

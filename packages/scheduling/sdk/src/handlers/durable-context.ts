@@ -107,7 +107,9 @@ type ItemResult<Item> = Item extends TaskHandle<infer Result> ? Result : Item;
  * The second argument of a durable handler. The handler runs from the top whenever its task resumes, so all I/O, clock
  * reads and randomness belong inside steps. Each step, sleep and signal wait needs a name that is unique in the task.
  */
-export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | 'save' | 'saved'>, StreamContext {
+export interface DurableHandlerContext<Input = unknown>
+  extends Omit<HandlerContext, 'submit' | 'save' | 'saved'>,
+    StreamContext {
   /**
    * Runs a function and records its result as JSON. A replay returns the recorded result without running the function.
    * Rejects with a `StepFailedError` after the last retry.
@@ -159,9 +161,17 @@ export interface DurableHandlerContext extends Omit<HandlerContext, 'submit' | '
   readonly all: <const Items extends readonly (TaskHandle | PromiseLike<unknown>)[]>(
     items: Items,
   ) => Promise<AllResults<Items>>;
+  /**
+   * Ends this run when the handler returns its value, and runs the handler again with a new payload and no recorded steps. The
+   * task keeps its id, keys, pending signals and published state, so it can loop for ever.
+   *
+   * @example
+   * if (page.next !== null) return context.restart({ cursor: page.next });
+   */
+  restart(this: void, payload: Input): never;
 }
 
-/** A durable context in which `changed`, `sleepUntil`, `stream` and `publish` are optional, so that a mock may omit them. */
+/** A durable context in which `changed`, `restart`, `sleepUntil`, `stream` and `publish` are optional, so that a mock may omit them. */
 export interface DurableContext
-  extends Omit<DurableHandlerContext, 'changed' | 'sleepUntil' | keyof StreamContext>,
-    Partial<Pick<DurableHandlerContext, 'changed' | 'sleepUntil' | keyof StreamContext>> {}
+  extends Omit<DurableHandlerContext, 'changed' | 'restart' | 'sleepUntil' | keyof StreamContext>,
+    Partial<Pick<DurableHandlerContext, 'changed' | 'restart' | 'sleepUntil' | keyof StreamContext>> {}

@@ -13,7 +13,7 @@ export interface DurableHandlerParts<Input, Payload, Result> extends Omit<Handle
    */
   readonly pinned?: boolean;
   /** Runs from the top when the task starts, and again whenever it resumes. The return value is stored as JSON. */
-  run(payload: Payload, context: DurableHandlerContext): Result | Promise<Result>;
+  run(payload: Payload, context: DurableHandlerContext<NoInfer<Input>>): Result | Promise<Result>;
 }
 
 /** A handler created by `durableHandler()`. It is accepted wherever a `Handler` is. */

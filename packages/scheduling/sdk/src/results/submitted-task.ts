@@ -9,7 +9,6 @@ import {
   TaskStore,
 } from '@reeve/task-store';
 import {
-  CANCEL_REASON_MAX,
   type Canceller,
   hasNestedReceivers,
   type Layout,
@@ -43,7 +42,7 @@ import type {
   WaitEventOptions,
   WaitsEvent,
 } from '../streams/stream-types.ts';
-import { requireBoolean, requireText } from '../submit/argument-checks.ts';
+import { requireBoolean, shortText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
 import { LargeValues } from '../values/large-values.ts';
 import type { FinalStatuses } from './final-statuses.ts';
@@ -336,15 +335,6 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
 }
 
 /** Trims and validates a short text option. Omits it if it is empty. */
-function shortText<Name extends 'by' | 'reason'>(text: unknown, name: Name): { readonly [N in Name]?: string } {
-  requireText(text, name);
-  const trimmed = typeof text === 'string' ? text.trim() : '';
-  if (trimmed === '') return {};
-  if (trimmed.length <= CANCEL_REASON_MAX) return { [name]: trimmed } as { [N in Name]: string };
-  const message = `\`${name}\` has ${trimmed.length} characters; the maximum is ${CANCEL_REASON_MAX}.`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
-}
-
 /** @param status undefined when the task was retried since it was seen finished */
 function finished(taskId: TaskId, status: TaskStatus | undefined, advice: string): ReeveError {
   const outcome = status === undefined ? '' : ` (${status.outcome})`;

@@ -1,5 +1,5 @@
 /** Runtime checks for JavaScript callers. They reject values that would otherwise be misread or ignored. */
-import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
+import { CANCEL_REASON_MAX, isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
 /** @throws ReeveError `invalid_argument` unless it is a number of milliseconds */
@@ -11,6 +11,10 @@ export function requireMilliseconds(value: unknown, name: string): void {
 /** @throws ReeveError `invalid_argument` unless the value is an `AbortSignal` or undefined */
 export function requireSignal(value: unknown): void {
   if (value === undefined || isObject(value, 'addEventListener')) return;
+  if (typeof (value as { name?: unknown } | null)?.name === 'string')
+    throw invalidArgument('`signal` must be an AbortSignal here.', {
+      advice: 'Only reeve.submit() sends a signal with a task. In a durable handler, call it inside a step.',
+    });
   const advice = isObject(value, 'signal') ? { advice: 'Pass controller.signal, not the controller.' } : {};
   throw invalidArgument('`signal` must be an AbortSignal.', advice);
 }
@@ -60,4 +64,14 @@ export function quoteValue(value: unknown): string {
   const text = String(value);
   const excerpt = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
   return typeof value === 'string' ? JSON.stringify(excerpt) : excerpt;
+}
+
+/** Returns the trimmed author or reason as a field, or no field if it is empty. */
+export function shortText<Name extends 'by' | 'reason'>(text: unknown, name: Name): { readonly [N in Name]?: string } {
+  requireText(text, name);
+  const trimmed = typeof text === 'string' ? text.trim() : '';
+  if (trimmed === '') return {};
+  if (trimmed.length <= CANCEL_REASON_MAX) return { [name]: trimmed } as { [N in Name]: string };
+  const message = `\`${name}\` has ${trimmed.length} characters; the maximum is ${CANCEL_REASON_MAX}.`;
+  throw new ReeveError({ code: 'invalid_argument' }, message);
 }

@@ -27,6 +27,7 @@ import { quoteValue } from './argument-checks.ts';
 import { DebounceOrder } from './debounce-order.ts';
 import { withRequestIndex } from './invalid-task.ts';
 import { isOnceChild, isRerun, type MarkedTask, RetryMarkers } from './retry-markers.ts';
+import { type ParsedSignal, parseSubmitSignal, type SubmitSignal, submitSignalled } from './signal-submitter.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { type Duplicates, encodeTask, NO_DUPLICATES, TaskWriter } from './task-writer.ts';
@@ -112,6 +113,15 @@ export class Submitter {
 
   async submit(request: TaskRequest, options: CallOptions): Promise<Placed> {
     const [placed] = await this.#send([newTask(request)], options);
+    return placed as Placed;
+  }
+
+  /** Signals the holder of the request's key, or submits the task with the signal pending. */
+  async submitWithSignal(request: TaskRequest, signal: SubmitSignal): Promise<Placed> {
+    const task = newTask(request);
+    const sent = parseSubmitSignal(signal, task);
+    const { by } = sent.signal;
+    const [placed] = await this.#send([{ ...task, spec: { ...(by !== undefined && { by }), ...task.spec }, sent }], {});
     return placed as Placed;
   }
 
@@ -229,6 +239,11 @@ export class Submitter {
     try {
       const admitting = this.#admission.check(tasks, options);
       if (admitting !== undefined) await admitting;
+      const [first] = tasks;
+      if (first?.sent !== undefined) {
+        const session = { connection: this.#connection, layout: this.#layout };
+        return [await submitSignalled(session, { taskId: first.taskId, spec: first.spec, ...first.sent }, options)];
+      }
       if (tasks.some(isOnceChild)) await this.#retryMarkers.markAncestors(tasks);
       const placed = await this.#uploader.run(tasks, options, (ready) =>
         ready.length > 1 ? this.#placeMany(ready, options) : this.#place(ready, options),
@@ -342,6 +357,8 @@ interface OwnTask extends MarkedTask, LinkedTask, Applicant, Pick<UniqueTask, 'n
   readonly ifTaken: UniqueThen;
   /** Once this is aborted, no write of the task begins. Unlike the signal of a call, it lets submits share a transaction. */
   readonly abandoned?: AbortSignal;
+  /** The signal that goes with it. Such a task is submitted alone. */
+  readonly sent?: ParsedSignal;
   /** How the spans of its attempts relate to the submit span. */
   readonly spans: TaskRequest['trace'];
 }
@@ -512,8 +529,10 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
       follows: undefined,
       after: undefined,
     };
-    const work = hasBlob ? toHashedWork(spec.work) : spec.work;
-    return JSON.parse(JSON.stringify({ ...spec, ...ignored, work, unique })) as unknown;
+    // A restart has replaced the submitted payload.
+    const own = (a.restarted ?? b.restarted) === undefined ? spec.work : withInput(spec.work, null);
+    const work = hasBlob ? toHashedWork(own) : own;
+    return JSON.parse(JSON.stringify({ ...spec, ...ignored, restarted: undefined, work, unique })) as unknown;
   };
   return isDeepStrictEqual(asked(a), asked(b));
 }

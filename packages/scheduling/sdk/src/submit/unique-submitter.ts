@@ -89,7 +89,7 @@ export async function submitUnique(
   return tasks.map(({ taskId }) => placed.get(taskId) as Placed);
 }
 
-function toSubscription(url: string | undefined): Subscription | undefined {
+export function toSubscription(url: string | undefined): Subscription | undefined {
   if (url === undefined) return undefined;
   return { url, hash: createHash('sha256').update(url).digest('hex').slice(0, SUBSCRIPTION_HASH_DIGITS) };
 }

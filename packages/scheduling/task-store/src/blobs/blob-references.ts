@@ -2,6 +2,7 @@ import type { Coordination } from '@reeve/client';
 import {
   type BlobReference,
   decodeCheckpoint,
+  decodeFamilyRequest,
   decodeStatus,
   findEntryBlob,
   findPayloadBlob,
@@ -25,6 +26,8 @@ export async function readBlobReferences(
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, readonly BlobReference[] | 'unreadable'>> {
   const paths = taskIds.flatMap((id) => [
+    // The payload of a restart moves from the request into the spec.
+    layout.request(id),
     layout.task(id),
     layout.status(id),
     layout.checkpoint(id),
@@ -35,13 +38,15 @@ export async function readBlobReferences(
   const results = await readOutlines(client, paths);
   const found = new Map<TaskId, readonly BlobReference[] | 'unreadable'>();
   for (const [at, taskId] of taskIds.entries()) {
-    const [task, status, checkpoint, ...folders] = results.slice(5 * at, 5 * at + 5);
+    const [stored, task, status, checkpoint, ...folders] = results.slice(6 * at, 6 * at + 6);
+    const request = stored !== undefined && 'data' in stored ? decodeFamilyRequest(stored.data) : undefined;
     try {
       const spec = unwrapRecord(toSpecResult(task));
       if (spec === undefined) continue;
       const isDurable = folders.some((folder) => folder.ok || folder.code !== 'no_node');
       const journals = isDurable ? await readJournalReferences({ client, layout }, { taskId, spec }) : [];
       const references = [
+        request?.do === 'restart' ? request.payloadBlob : undefined,
         findPayloadBlob(spec.work),
         unwrapRecord(toRecordResult('status', status, decodeStatus))?.resultBlob,
         unwrapRecord(toRecordResult('checkpoint', checkpoint, decodeCheckpoint))?.stateBlob,

@@ -197,8 +197,14 @@ export function isResumedFor({ retried }: FamilyTask, run: { taskId: string; red
 }
 
 export function toFamily(parent: FamilyTask, entries: readonly FamilyEntry[], writer: PageWriter | undefined): Family {
-  const record = new FamilyRecord({ run: parent.run, freshRun: parent.retried?.freshRun }, entries);
+  const record = new FamilyRecord({ run: parent.run, freshRun: findFreshRun(parent) }, entries);
   return { record, children: listOwnTasks(entries), writer };
+}
+
+/** The links of a durable task name the run that began its journal, which counts restarts as well as manual retries. */
+function findFreshRun({ retried, spec: { restarted } }: FamilyTask): number | undefined {
+  if (restarted === undefined) return retried?.freshRun;
+  return Math.max(restarted.firstRun, (retried?.freshRun ?? 0) + restarted.count);
 }
 
 /** Whether the child was retried after its parent's run had finished. The retry that this run had asked for may land that late. */

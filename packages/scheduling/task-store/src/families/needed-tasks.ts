@@ -9,6 +9,7 @@ import { OnceStore } from '../once-store.ts';
 import { existAll } from '../read-records.ts';
 import type { TaskRun } from '../run-guard.ts';
 import { TaskStoreError } from '../task-store-error.ts';
+import { hasOwnId } from './child-id.ts';
 import { readFamilyOutlines, type Target } from './family-task.ts';
 import { findReplayingParent, findUnfinished, isReusing, type ReaderLine, readLines } from './readers.ts';
 
@@ -105,9 +106,14 @@ export async function dropNeeded(
     if (line === undefined) return false;
     return findNeed({ isFinished: !findUnfinished(line), isResumable: line[0].kind !== 'plain' }, task) === 'replay';
   };
+  const findParent = (run: TaskRun) => {
+    const parent = findReplayingParent(run);
+    if (parent === undefined || hasOwnId(run.taskId, parent)) return parent;
+    return run.znode.stat.ctime <= (lines.get(parent)?.[0].spec.restarted?.at ?? 0) ? undefined : parent;
+  };
   return runs.filter(
     (run) =>
-      !isReplayedBy(findReplayingParent(run), { isOnce: run.spec?.repeat === 'once' }) &&
+      !isReplayedBy(findParent(run), { isOnce: run.spec?.repeat === 'once' }) &&
       !joiners.get(run.taskId)?.some((joiner) => isReplayedBy(joiner, { isJoined: true })),
   );
 }

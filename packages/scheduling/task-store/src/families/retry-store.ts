@@ -17,6 +17,7 @@ import { TaskStoreError } from '../task-store-error.ts';
 import { type AdoptionTarget, listPredecessors } from './adoption.ts';
 import { FamilyStore } from './family-store.ts';
 import { type FamilyTask, readFamilyTask } from './family-task.ts';
+import { restartTask } from './restart-store.ts';
 
 const RETRIES_IN_FLIGHT = 16;
 /** Each conflict means that the task or its deduplication key has changed since the read. */
@@ -67,6 +68,12 @@ export class RetryStore {
     if (stored === undefined) return { kind: 'done' };
     const request = decodeFamilyRequest(stored.data);
     if (task === undefined || request?.run !== task.run) return this.#drop(taskId, task);
+    if (request.do === 'restart') {
+      const isDone = await restartTask(this.#options, { task, request, at: stored.stat.ctime });
+      return isDone
+        ? this.#drop(taskId, await readFamilyTask(this.#options, taskId).then((now) => keepRun(task, now)))
+        : AGAIN;
+    }
     return request.do === 'prepare' ? this.#prepare(task, request) : this.#resumeStep(task, request);
   }
 
@@ -76,7 +83,9 @@ export class RetryStore {
     if (parent?.kind !== 'durable' || parent.finishedZxid !== undefined) return this.#drop(taskId, parent);
     const family = await this.#families.read(parent);
     const request = stored && decodeFamilyRequest(stored.data);
-    const found = new Map(request?.found?.map((child) => [child.taskId, child.found]));
+    const found = new Map(
+      (request?.do === 'restart' ? [] : request?.found)?.map((child) => [child.taskId, child.found]),
+    );
     const unrecorded = [...found.keys()];
     const { children } = await this.#families.listResumed({ parent, family, run: parent.run, unrecorded });
     const siblings = new Set([...family.children, ...unrecorded]);
@@ -184,6 +193,11 @@ export class RetryStore {
     const refusals = await this.#options.store.write({ items, toParts: (parts) => parts });
     return refusals.every((refusal) => refusal === undefined);
   }
+}
+
+/** A restart has raised the version of the task's znode. After a manual retry, the request is that of another run. */
+function keepRun(before: FamilyTask, now: FamilyTask | undefined): FamilyTask {
+  return now?.run === before.run ? now : before;
 }
 
 type Refusal = TaskStoreError | { readonly code: 'no_auth'; readonly facts: { readonly code: 'no_auth' } };

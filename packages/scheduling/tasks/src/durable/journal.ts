@@ -27,6 +27,12 @@ export const JOURNAL_BYTES_MAX = 4 * 1024 * 1024;
 /** Maximum number of signals that a task has been sent and has not consumed. */
 export const SIGNALS_PENDING_MAX = 100;
 
+/** A restart keeps the ids of this many consumed signals, to recognize their repetitions. */
+export const SIGNAL_RECEIPTS_KEPT = 1_000;
+
+/** Maximum size of the inline payload of a restart as JSON. It leaves room for the task's options. */
+export const RESTART_INLINE_BYTES_MAX = 192 * 1024;
+
 /** Maximum size of a signal's inline payload as JSON. */
 export const SIGNAL_BYTES_MAX = 64 * 1024;
 
@@ -61,6 +67,24 @@ export function parseSignalName(znodeName: string): string | undefined {
   if (znodeName.startsWith(ANSWER_PREFIX)) return znodeName.split('~')[3];
   const end = znodeName.indexOf('~');
   return end > 0 ? znodeName.slice(0, end) : undefined;
+}
+
+/** Ends the znode name of a start signal: one that a submit has sent to the holder of its key. */
+const START_SUFFIX = /~[\w-]{22}~start(\d+)$/;
+
+/** @param position its place among the signals of one transaction */
+export function toStartSuffix(position: number): string {
+  return `~start${position}`;
+}
+
+/** Whether this is the name or path of a start signal. */
+export function isStartSignal(znodeName: string): boolean {
+  return START_SUFFIX.test(znodeName);
+}
+
+/** Orders the signals that one transaction has created. */
+export function readSignalPosition(znodeName: string): number {
+  return Number(START_SUFFIX.exec(znodeName)?.[1] ?? 0);
 }
 
 /** Returns the position of the write that follows `last`, once the handler has received the outcome with this number. */

@@ -149,6 +149,7 @@ const FEATURE_NAMES = {
   branching: 'workflows of version 3',
   durable: 'sleep or signal steps',
   keep_order: 'steps or shards with keepOrder',
+  restarts: 'tasks that have restarted',
   shards: 'shards or broadcasts',
   undo_steps: 'undo steps',
 } as const;

@@ -1,7 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import type { Layout } from '../records/layout.ts';
-import type { Cancellation, TaskStatus } from '../records/task.ts';
+import type { BlobReference, Cancellation, TaskStatus } from '../records/task.ts';
 import { isTaskId, type TaskId } from '../records/task-id.ts';
 
 /** Which unfinished descendants of a finished run have to stop before the task runs again. */
@@ -60,8 +60,20 @@ export interface ResumeRequest {
   readonly found?: readonly FoundChild[] | undefined;
 }
 
+/** A durable handler has returned `context.restart()`. Its worker writes this with the end of the attempt. */
+export interface RestartRequest {
+  readonly do: 'restart';
+  /** The number of the task's manual retries. */
+  readonly run: number;
+  /** The number of its restarts, including this one. */
+  readonly count: number;
+  readonly payload: unknown;
+  /** Replaces a large payload, which is then null. */
+  readonly payloadBlob?: BlobReference;
+}
+
 /** A request to the primary about a task, stored in the znode `requests/<bucket>/<taskId>` until it is carried out. */
-export type FamilyRequest = PrepareRequest | ResumeRequest;
+export type FamilyRequest = PrepareRequest | ResumeRequest | RestartRequest;
 
 const found: z.ZodType = z
   .array(z.object({ taskId: z.string().refine(isTaskId), found: z.lazy(() => found) }))
@@ -70,6 +82,12 @@ const found: z.ZodType = z
 const znodeName = z.string().regex(/^(?!\.\.?$)[^/\p{C}]+$/u);
 
 const request = z.discriminatedUnion('do', [
+  z.object({
+    do: z.literal('restart'),
+    run: z.int(),
+    count: z.int().min(1),
+    payloadBlob: z.object({ id: z.string(), bytes: z.int(), sha256: z.string() }).optional(),
+  }),
   z.object({ do: z.literal('prepare'), run: z.int(), stop: z.object({ finishedZxid: z.number() }).optional(), found }),
   z.object({
     do: z.literal('resume'),

@@ -1,5 +1,6 @@
 import { type Backoff, backoffMs, type Random, unreachable } from '@reeve/base';
 import { WAIT_MS_MAX } from '../durable/journal.ts';
+import type { RestartRequest } from '../families/family-request.ts';
 import { findKeptKeys, type KeyKeeper } from '../limits/kept-keys.ts';
 import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
 import type {
@@ -52,6 +53,8 @@ export type Completion = (
   readonly batch?: string | undefined;
   /** The keys that the handler asked to pause. */
   readonly holds?: readonly KeyHold[];
+  /** Written together with the retry record. */
+  readonly restart?: RestartRequest;
 };
 
 /** The clean-up of a cancelled durable handler. */
@@ -88,6 +91,8 @@ export interface Attempt extends KeyKeeper {
   readonly progress?: RetryRecord['progress'] | undefined;
   /** Present if the task is cancelled and has to clean up first. */
   readonly cleanUp?: CleanUp | undefined;
+  /** Present if the handler has returned a restart, which the attempt's suspension then requests. */
+  readonly restart?: RestartRequest | undefined;
 }
 
 /**
@@ -144,6 +149,7 @@ export function completeAttempt(ended: Attempt, result: AttemptResult, context: 
     case 'failed':
       if (isCancellation(result.error)) return buildCancelled(attempt, result.error, { now: context.now });
       if (result.wake !== undefined && attempt.assignment.repeat === 'repeatable') {
+        if (attempt.restart !== undefined) return buildRestart(attempt, attempt.restart);
         return buildSuspension(attempt, result.wake, context.now);
       }
       if (result.retry === 'reassign' && attempt.assignment.repeat === 'repeatable') {
@@ -193,6 +199,15 @@ function buildSuspension(ended: Attempt, suspended: WakeConditions, now: number)
     ...(progress && { progress }),
     ...continueLog(ended),
   });
+}
+
+/** The next run has all its retries and deferrals, and logs its output from the start. */
+function buildRestart(ended: Attempt, restart: RestartRequest): Completion {
+  const assignment = { ...ended.assignment, workersLost: ended.assignment.attempt - 1 };
+  const output = ended.resumed?.output && { ...ended.resumed.output, logged: undefined };
+  const resumed = ended.resumed && { ...ended.resumed, output };
+  const next = { ...ended, assignment, resumed, deferrals: 0, logged: undefined };
+  return { ...buildSuspension(next, { until: 0 }, 0), restart };
 }
 
 /** Ends an attempt with a retry record. */

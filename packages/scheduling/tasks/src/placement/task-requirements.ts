@@ -33,9 +33,9 @@ export interface TaskRequirements extends WorkerDemands {
    * Set for work that workers of earlier releases cannot run. `shards`: a shard, or the workflow of shards or a broadcast.
    * `durable`: a workflow with sleep or signal steps. `blobs`: a payload in the blob store; it implies the other two.
    * `keep_order`: a workflow that submits tasks with `keepOrder`. `undo_steps`: a workflow with undo steps. `branching`: a
-   * workflow of version 3. Each of these three implies all others.
+   * workflow of version 3. Each of these three implies all others, as does `restarts`: a task that has restarted.
    */
-  readonly feature?: 'blobs' | 'branching' | 'durable' | 'keep_order' | 'shards' | 'undo_steps';
+  readonly feature?: 'blobs' | 'branching' | 'durable' | 'keep_order' | 'restarts' | 'shards' | 'undo_steps';
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
@@ -52,7 +52,7 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
   const isFanOut = spec.shard !== undefined || (isWorkflow && workClass.fanOut !== undefined);
   const ofWork = isFanOut ? 'shards' : work.kind === 'handler' && hasWaitSteps(work) ? 'durable' : undefined;
   const ofValue = blob === undefined ? ofWork : 'blobs';
-  const feature = (isWorkflow ? findStepFeature(work) : undefined) ?? ofValue;
+  const feature = (isWorkflow ? findStepFeature(work) : spec.restarted && 'restarts') ?? ofValue;
   if (on === undefined && memoryMb === undefined && needs === undefined && feature === undefined) return plain;
   const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
   return { ...plain, ...demands, ...(feature && { feature }), ...(pinnedTo !== undefined && { isPinned: true }) };

@@ -87,6 +87,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     handlerOnce: spec.handlerOnce,
     pinnedTo: spec.pinnedTo,
     pinWrite: spec.pinWrite,
+    restarted: spec.restarted,
     keys,
     keepOrder: spec.keepOrder,
     cost: spec.cost,
@@ -138,13 +139,14 @@ function withDefaults(raw: Raw): Raw {
 }
 
 /**
- * A change to a task: a new queue, the removal of its delay, its pin, or the `once` of its handler. That leaves the stored
+ * A change to a task: a new queue, the removal of its delay, its pin, a restart, or the `once` of its handler. That leaves the stored
  * `repeat` alone, because a client of an earlier release compares it when it repeats the submit.
  */
 export type SpecChange =
   | { readonly queue: string }
   | { readonly notBefore: 0 }
   | ({ readonly pinnedTo: string | undefined } & Required<Pick<TaskSpec, 'pinWrite'>>)
+  | ({ readonly pinnedTo: undefined } & Required<Pick<TaskSpec, 'restarted'>>)
   | Required<Pick<TaskSpec, 'handlerOnce'>>;
 
 /** Applies a change to an encoded spec, preserving its version and fields from later releases. */

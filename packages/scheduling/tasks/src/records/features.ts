@@ -19,7 +19,9 @@ export type Feature =
   | 'pinning'
   | 'rates'
   | 'resources'
+  | 'restarts'
   | 'shards'
+  | 'signal_starts'
   | 'streams'
   | 'undo_steps';
 
@@ -38,7 +40,9 @@ export const MASTER_FEATURES: readonly Feature[] = [
   'pinning',
   'rates',
   'resources',
+  'restarts',
   'shards',
+  'signal_starts',
   'streams',
 ];
 
@@ -50,6 +54,7 @@ export const WORKER_FEATURES: readonly Feature[] = [
   'durable',
   'families',
   'keep_order',
+  'restarts',
   'shards',
   'undo_steps',
 ];

@@ -100,7 +100,7 @@ export interface WakeConditions {
 export interface JournalRecord extends CodeStamp {
   /** The task's `submittedAt`, which tells it apart from a deleted task with the same id. */
   readonly submittedAt: number;
-  /** The run that began the journal. The ids of children derive from it. */
+  /** The run that began the journal, plus the restarts until then. The ids of children derive from it. */
   readonly firstRun: number;
   /** The run that last loaded the journal. */
   readonly run: number;

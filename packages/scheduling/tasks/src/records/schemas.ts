@@ -76,6 +76,7 @@ const spec = z.object({
   handlerOnce: quietWrite,
   pinnedTo: z.string().exactOptional(),
   pinWrite: quietWrite,
+  restarted: z.object({ count, at: z.number(), firstRun: count, version: count, dueAt: z.number() }).exactOptional(),
   cost: z.record(z.string(), count).exactOptional(),
   unique: z
     .object({

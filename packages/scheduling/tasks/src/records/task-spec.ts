@@ -90,7 +90,7 @@ export interface QuietWrite {
   readonly previousWriteAt: number;
 }
 
-/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual changes, `handlerOnce` and pins rewrite it. */
+/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual changes, `handlerOnce`, restarts and pins rewrite it. */
 export interface TaskSpec {
   readonly work: Work;
   /** The queue name: up to 128 letters, digits, `.`, `_` and `-`. Default: `default`. */
@@ -119,6 +119,19 @@ export interface TaskSpec {
   readonly pinnedTo?: string;
   /** The last write that changed `pinnedTo`. */
   readonly pinWrite?: QuietWrite;
+  /** Present once its durable handler has restarted it. `work` then has the payload of the latest restart. */
+  readonly restarted?: {
+    /** The number of restarts. */
+    readonly count: number;
+    /** The time of the latest, on the coordinators' clock. */
+    readonly at: number;
+    /** The number from which that run's idempotency keys and child ids derive. */
+    readonly firstRun: number;
+    /** The version that the restart gave the task's znode. */
+    readonly version: number;
+    /** The time from which the deadline keeps counting. */
+    readonly dueAt: number;
+  };
   /** Up to 4 concurrency keys, each `family:value`. */
   readonly keys?: readonly string[];
   /** It holds its serial keys while it waits for a retry or after a deferral, so that later tasks do not pass it. */
@@ -170,7 +183,7 @@ export interface TaskSpec {
   readonly notify?: string;
   /** The span that submitted it. */
   readonly trace?: TraceContext;
-  /** Number of changes while it waited: moves to another queue, immediate starts, `handlerOnce` and pins. */
+  /** Number of changes while it waited: moves to another queue, immediate starts, `handlerOnce`, restarts and pins. */
   readonly moved?: number;
   /** Orders tasks with a serial key that were submitted in one transaction. */
   readonly position?: number;

@@ -26,6 +26,8 @@ const OPERATION_BYTES = 128;
 const STORED_BYTES_MAX = 24 * 1024 * 1024;
 /** One transaction has to delete all pages. */
 const PAGES_MAX = 5_120;
+/** A restart keeps the newest pages within these limits, for the readers that are behind. */
+const RESTART_KEEPS = { pages: 64, bytes: 256 * 1024 };
 
 const STORAGE_LIMIT: StreamFailure = {
   code: 'stream_limit',
@@ -70,6 +72,8 @@ export class StreamLog {
   #valid = new ValidChunks();
   /** The index of each header in a packed head. */
   readonly #headers = new Map<string, number>();
+  /** The approximate size of each sealed page, oldest first. */
+  #pageBytes: number[] = [];
   #headBytes = 0;
   #headEntries = 0;
   #sealAtBytes = PAGE_BYTES;
@@ -82,9 +86,17 @@ export class StreamLog {
       this.#headBytes += this.#addHeader(segment) + measureValues(segment) + segment.values.length;
       this.#headEntries += segment.values.length;
     }
-    for (const { segment, start } of locateSegments([...(stored?.pages ?? []), this.#head]))
-      this.#valid.add(segment, start, measureValues(segment));
-    for (const page of stored?.pages ?? []) this.#valid.seal(page);
+    const isOfRun = ({ page }: StreamPage) => page >= (this.#head.runPage ?? 0);
+    for (const page of [...(stored?.pages ?? []), this.#head]) {
+      let pageBytes = 0;
+      for (const { segment, start } of locateSegments([page])) {
+        const bytes = measureValues(segment);
+        pageBytes += bytes + segment.values.length + segment.stream.length + (segment.step?.length ?? 0);
+        if (isOfRun(page)) this.#valid.add(segment, start, bytes);
+      }
+      if (page !== this.#head) this.#pageBytes.push(pageBytes);
+    }
+    for (const page of stored?.pages.filter(isOfRun) ?? []) this.#valid.seal(page);
   }
 
   apply(writes: readonly StreamWrite[]): StreamChange {
@@ -115,11 +127,12 @@ export class StreamLog {
     switch (write.kind) {
       case 'begin':
         return this.#begin(write, change);
-      case 'step':
-        for (const [stream, voids] of this.#valid.listStreams(write.step)) {
-          this.#append({ stream, step: write.step, voids }, 'null', change);
-        }
+      case 'step': {
+        const step = this.#qualify(write.step);
+        for (const [stream, voids] of this.#valid.listStreams(step))
+          this.#append({ stream, step, voids }, 'null', change);
         return;
+      }
       case 'chunk':
         return this.#appendChunk(write, change);
       case 'publish':
@@ -129,14 +142,22 @@ export class StreamLog {
     }
   }
 
-  #begin({ owner }: Write<'begin'>, change: StreamChange): void {
+  /** Every run may use the same step names, and the reset of a step must not void the chunks of an earlier run. */
+  #qualify(step: string): string {
+    const { restarts } = this.#head;
+    return restarts ? `${step} (restart ${restarts})` : step;
+  }
+
+  #begin({ owner, restarts }: Write<'begin'>, change: StreamChange): void {
     const head = this.#head;
     const { submittedAt } = this.#author;
     const isSameTask = head.submittedAt === submittedAt;
     if (isSameTask && owner !== undefined && owner === head.owner) return;
-    Object.assign(head, { submittedAt, owner, serial: undefined, replay: undefined });
+    const isRestart = isSameTask && head.owner !== undefined && (restarts ?? 0) > (head.restarts ?? 0);
+    Object.assign(head, { submittedAt, owner, restarts, serial: undefined, replay: undefined });
     if (!isSameTask) head.stateBytes = undefined;
     else if (head.bytes === 0) return;
+    if (isRestart) return this.#beginRun(change);
     for (let page = head.firstPage; page < head.page - change.sealed.length; page += 1) change.droppedPages.push(page);
     // Page numbers continue, so that no id is used twice.
     this.#turnPage();
@@ -144,10 +165,37 @@ export class StreamLog {
     head.follows = undefined;
     head.bytes = 0;
     head.isPacked = undefined;
+    this.#pageBytes = [];
     this.#valid = new ValidChunks();
     change.sealed = [];
     change.erased = [];
     change.head = head;
+  }
+
+  /** Continues the log after a restart, without its older pages. The kept chunks count towards no limit of the new run. */
+  #beginRun(change: StreamChange): void {
+    const head = this.#head;
+    if (head.segments.length > 0) this.#seal(change);
+    const sizes = this.#pageBytes;
+    head.bytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
+    while (sizes.length > 1 && (sizes.length > RESTART_KEEPS.pages || head.bytes > RESTART_KEEPS.bytes)) {
+      head.bytes -= sizes.shift() as number;
+      change.droppedPages.push(head.firstPage);
+      head.firstPage += 1;
+    }
+    head.runPage = head.page;
+    this.#valid = new ValidChunks();
+    change.erased = [];
+    change.head = head;
+  }
+
+  #seal(change: StreamChange): void {
+    const { page, segments, isPacked } = this.#head;
+    const sealed = { page, segments, isPacked };
+    change.sealed.push(sealed);
+    this.#valid.seal(sealed);
+    this.#pageBytes.push(this.#headBytes);
+    this.#turnPage();
   }
 
   #publish({ json, replay, isKept = false, isNew = false }: Write<'publish'>, change: StreamChange): void {
@@ -170,18 +218,13 @@ export class StreamLog {
     const { bytes, page, firstPage } = this.#head;
     if (this.#valid.bytes + Buffer.byteLength(json) > STREAM_BYTES_MAX) change.failure = STREAM_LIMIT;
     else if (bytes >= STORED_BYTES_MAX || page - firstPage >= PAGES_MAX) change.failure = STORAGE_LIMIT;
-    else this.#append({ stream, step }, json, change);
+    else this.#append({ stream, step: step && this.#qualify(step) }, json, change);
   }
 
   #append(source: Pick<StreamSegment, 'stream' | 'step' | 'voids'>, json: string, change: StreamChange): void {
     const head = this.#head;
     const { fence } = head;
-    if (this.#headBytes >= this.#sealAtBytes) {
-      const sealed = { page: head.page, segments: head.segments, isPacked: head.isPacked };
-      change.sealed.push(sealed);
-      this.#valid.seal(sealed);
-      this.#turnPage();
-    }
+    if (this.#headBytes >= this.#sealAtBytes) this.#seal(change);
     this.#sealAtBytes = PAGE_BYTES;
     const jsonBytes = Buffer.byteLength(json);
     let bytes = jsonBytes + 1;

@@ -40,6 +40,10 @@ export interface StreamHead extends StreamPage {
   /** The number of transactions that have erased void chunks from sealed pages. */
   readonly erasures?: number | undefined;
   readonly owner?: string | undefined;
+  /** The number of the task's restarts before the owner's run. */
+  readonly restarts?: number | undefined;
+  /** The first page of that run, if pages of earlier runs precede it. */
+  readonly runPage?: number | undefined;
   /** The last `serial` that the owner has written. */
   readonly serial?: number | undefined;
   /** The size of the published state, if there is one. */

@@ -10,8 +10,8 @@ export { isSignalName as isStreamName, SIGNAL_NAME_RULE as STREAM_NAME_RULE } fr
 
 /** A change of a task's streams. A write whose `serial` is already stored is a repetition, and is skipped. */
 export type StreamWrite =
-  /** Comes first in each attempt. Voids all chunks, unless they have the same `owner`. */
-  | { readonly kind: 'begin'; readonly owner?: string | undefined }
+  /** Comes first in each attempt. Voids all chunks, unless they have the same `owner` or the task has restarted. */
+  | { readonly kind: 'begin'; readonly owner?: string | undefined; readonly restarts?: number | undefined }
   /** Voids the chunks of a step, which is about to run. */
   | { readonly kind: 'step'; readonly step: string }
   | {
@@ -40,7 +40,7 @@ export interface StreamFailure {
 
 export const STREAM_LIMIT: StreamFailure = {
   code: 'stream_limit',
-  message: `The task's streams exceed the limit of ${STREAM_BYTES_MAX} bytes. Write less, or continue in another task.`,
+  message: `The task's streams exceed the limit of ${STREAM_BYTES_MAX} bytes. Write less, or return context.restart() from a durable handler.`,
 };
 
 export const STREAM_TAKEN: StreamFailure = {

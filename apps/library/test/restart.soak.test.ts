@@ -1,0 +1,81 @@
+import { expect, test } from '@jest/globals';
+import { silent } from '@reeve/base';
+import { runMaster } from '@reeve/master';
+import { connect as connectTo, durableHandler } from '@reeve/sdk';
+import { coordinatorConfig, createServer } from '@reeve/server';
+import { atTestEnd, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
+import { runWorker } from '../src/worker.ts';
+
+const STEPS = Number(process.env.RESTART_STEPS ?? 100_000);
+const STEPS_PER_RUN = 100;
+const SIGNALS_PER_RUN = 30;
+const RUNS = STEPS / STEPS_PER_RUN;
+/** By then, the stream pages, the signal receipts and the finished children have reached their bounds. */
+const WARM_RUNS = 50;
+
+interface Size {
+  readonly znodes: number;
+  readonly bytes: number;
+}
+
+test(
+  `one task runs ${STEPS} steps through restarts, and the coordinator's size stays level`,
+  async () => {
+    const config = coordinatorConfig({
+      dataDirectory: temporaryDirectory(),
+      host: '127.0.0.1',
+      port: 0,
+      extendedTypes: 'enabled',
+      fourLetterWords: 'all',
+    });
+    const coordinator = await createServer(config, { logger: silent });
+    const connect = `127.0.0.1:${coordinator.port}`;
+    const measure = async (): Promise<Size> => {
+      const text = await fourLetterWord(coordinator.port, 'mntr');
+      const read = (name: string) => Number(new RegExp(`^zk_${name}\\t(\\d+)$`, 'm').exec(text)?.[1]);
+      return { znodes: read('znode_count'), bytes: read('approximate_data_size') };
+    };
+    const sizes: Size[] = [];
+    const loop = durableHandler({
+      name: 'loop',
+      run: async (run: number, { taskId, step, stream, submit, waitForSignal, restart }) => {
+        if (run === RUNS) return run;
+        await step('prepare', async () => {
+          sizes[run] = await measure();
+          for (let at = 0; at < SIGNALS_PER_RUN; at += 1)
+            await reeve.task(taskId).sendSignal('next', at, { id: `${run} ${at}` });
+        });
+        for (let at = 0; at < SIGNALS_PER_RUN; at += 1) await waitForSignal(`next-${at}`, { signals: ['next'] });
+        await Promise.all(
+          Array.from({ length: STEPS_PER_RUN - 1 }, (_, at) => step(`work-${at}`, () => stream('out').write(at))),
+        );
+        for (const childKey of ['a', 'b', 'c']) await (await submit('child', run, { childKey })).result();
+        return restart(run + 1);
+      },
+    });
+    const master = await runMaster({ connect, retainFinishedMax: 10 });
+    const worker = await runWorker({ connect, handlers: { loop, child: () => 'x'.repeat(1_000) }, signals: [] });
+    const reeve = await connectTo({ connect });
+    atTestEnd(async () => {
+      await Promise.all([reeve.close(), worker.stop(), master.stop()]);
+      await coordinator.stop();
+    });
+
+    const task = await reeve.submit(loop, 0);
+    let chunks = 0;
+    for await (const event of task.stream('out')) chunks += event.type === 'chunk' ? 1 : Number.NaN;
+    expect(await task.result()).toBe(RUNS);
+    expect(chunks).toBe(RUNS * (STEPS_PER_RUN - 1));
+
+    const findPeak = (some: readonly Size[]): Size => ({
+      znodes: Math.max(...some.map(({ znodes }) => znodes)),
+      bytes: Math.max(...some.map(({ bytes }) => bytes)),
+    });
+    const [early, late] = [findPeak(sizes.slice(WARM_RUNS, WARM_RUNS + 20)), findPeak(sizes.slice(-20))];
+    process.stdout.write(`${JSON.stringify({ first: sizes[0], early, late })}\n`);
+    // Less than the children of the runs in between would add.
+    expect(late.znodes).toBeLessThan(early.znodes + 120);
+    expect(late.bytes).toBeLessThan(early.bytes + 100_000);
+  },
+  STEPS * 30,
+);

@@ -1,0 +1,67 @@
+import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
+import { encodeValue, failed } from '../attempt/attempt-result.ts';
+import { withCallLimits } from '../handler/call-limits.ts';
+import { AttemptError } from '../handler/failed-attempt.ts';
+import type { RunningAttempt } from '../handler/running-attempt.ts';
+import type { Journal } from './journal.ts';
+import { MisuseError } from './misuse-error.ts';
+
+const NOT_RETURNED =
+  'The handler called context.restart() and did not return its value. Write "return context.restart(payload)".';
+
+/** What `context.restart()` returns. */
+class RestartToken {
+  readonly payload: unknown;
+
+  constructor(payload: unknown) {
+    this.payload = payload;
+  }
+}
+
+/** Implements `context.restart()` for one attempt. A restart takes effect only if the handler returns it. */
+export class Restart {
+  #isCalled = false;
+  #json: string | undefined;
+
+  createToken(payload: unknown): unknown {
+    this.#isCalled = true;
+    return new RestartToken(payload);
+  }
+
+  /**
+   * Returns whether the handler's return value is a restart. An invalid payload fails this run, whose steps can still be undone.
+   *
+   * @throws AttemptError
+   */
+  async accept(returned: unknown, validate: (payload: unknown) => Promise<unknown>): Promise<boolean> {
+    if (!(returned instanceof RestartToken)) {
+      if (this.#isCalled) throw new AttemptError(failed('restart_refused', NOT_RETURNED, 'never'));
+      return false;
+    }
+    const encoded = encodeValue(returned.payload ?? null, { bytesMax: VALUE_BYTES_MAX, what: 'payload' });
+    if (encoded.kind === 'failed') throw toInvalidPayload(encoded.error.message);
+    const json = encoded.json ?? 'null';
+    await validate(JSON.parse(json)).catch((error: unknown) => {
+      throw error instanceof AttemptError ? toInvalidPayload(error.failure.error.message) : error;
+    });
+    this.#json = json;
+    return true;
+  }
+
+  /** Ends the attempt if a restart was accepted. Call it last, when nothing else can fail the run. @throws AttemptError */
+  async commit(attempt: RunningAttempt, journal: Journal): Promise<void> {
+    const json = this.#json;
+    if (json === undefined) return;
+    // The handler has returned, so a slow upload does not count towards its timeout.
+    attempt.stopTimeout();
+    const prepare = async () => journal.prepareRestart?.(JSON.parse(json));
+    await withCallLimits(prepare, { signal: attempt.signal }).catch((error: unknown) => {
+      throw error instanceof MisuseError ? new AttemptError(failed(error.code, error.message, 'never')) : error;
+    });
+    journal.suspend({ until: 0 });
+  }
+}
+
+function toInvalidPayload(problem: string): AttemptError {
+  return new AttemptError(failed('payload_invalid', `Cannot restart the task. ${problem}`, 'never'));
+}

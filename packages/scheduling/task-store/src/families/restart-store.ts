@@ -1,0 +1,134 @@
+/* The primary's part of `context.restart()`. */
+
+import { codeOf, messageOf } from '@reeve/base';
+import type { TransactionPart } from '@reeve/client';
+import {
+  changedSpec,
+  decodePage,
+  findValue,
+  listOwnTasks,
+  parseAnswerName,
+  type RestartRequest,
+  SIGNAL_RECEIPTS_KEPT,
+  type TaskId,
+  type TaskSpec,
+  withInput,
+} from '@reeve/tasks';
+import { listFolders } from '../journal-folders.ts';
+import type { PrimaryStore } from '../primary-store.ts';
+import { existAll, readAll, toSpecResult } from '../read-records.ts';
+import { withWork } from '../spec-bytes.ts';
+import type { FamilyTask, Target } from './family-task.ts';
+
+const RECEIPT = /^~[\w-]{22}$/;
+/** Sorting the receipts takes a read of each, so they are deleted only once there are this many too many. */
+const SURPLUS_RECEIPTS_MIN = 200;
+/** These concern one task. They would end every term if they were thrown. */
+const TASK_ERRORS: ReadonlySet<string | undefined> = new Set(['no_auth', 'spec_too_large', 'spec_invalid']);
+
+interface RestartTarget extends Target {
+  readonly store: PrimaryStore;
+  readonly now: () => number;
+}
+
+interface Restart {
+  readonly task: FamilyTask;
+  readonly request: RestartRequest;
+  /** When the last run ended, on the coordinators' clock. */
+  readonly at: number;
+}
+
+/**
+ * Replaces the payload and deletes the journal in one transaction, and then deletes what else the last run has left. The task
+ * gets no worker meanwhile. Idempotent. Returns false after a conflict.
+ */
+export async function restartTask(target: RestartTarget, restart: Restart): Promise<boolean> {
+  const { task, request } = restart;
+  if ((task.spec.restarted?.count ?? 0) < request.count) {
+    // A forced cancellation came first. The replay of a manual retry requests the restart again.
+    if (task.kind !== 'durable' || task.finishedZxid !== undefined) return true;
+    try {
+      if (!(await beginRun(target, restart))) return false;
+    } catch (error) {
+      if (!TASK_ERRORS.has(codeOf(error))) throw error;
+      await failTask(target, task.taskId, error);
+      return true;
+    }
+  }
+  const paths = await Promise.all([listSpentSignals(target, task.taskId), listSpentPages(target, task.taskId)]);
+  await target.store.write({ items: paths.flat(), toParts: (path) => [{ op: 'delete', path }], skipsDenied: true });
+  return true;
+}
+
+async function beginRun({ client, layout, store }: RestartTarget, { task, request, at }: Restart): Promise<boolean> {
+  const { taskId, znode, spec, run } = task;
+  const { count, payload, payloadBlob } = request;
+  const { version } = znode.stat;
+  const dueAt = findValue(toSpecResult({ ok: true, ...znode }))?.notBefore ?? 0;
+  const restarted: TaskSpec['restarted'] = { count, at, firstRun: run + count, version: version + 1, dueAt };
+  const changed = changedSpec(znode.data, { restarted, pinnedTo: undefined });
+  const data = withWork(taskId, changed, withInput(spec.work, payload, payloadBlob));
+  const folder = layout.stepsOf(taskId);
+  const [entries = []] = await listFolders(client, [folder]);
+  const parts: TransactionPart[] = [
+    { op: 'setData', path: layout.task(taskId), data, version },
+    ...entries.map((name) => ({ op: 'delete' as const, path: `${folder}/${name}` })),
+    { op: 'delete', path: folder },
+  ];
+  const [refusal] = await store.write({ items: [parts], toParts: (own) => own });
+  return refusal === undefined;
+}
+
+/** The journal stays, so a manual retry only repeats the restart. */
+async function failTask({ store, now }: RestartTarget, taskId: TaskId, cause: unknown): Promise<void> {
+  const [retry] = await store.readRetries([taskId]);
+  const { attempts = 1, resumptions } = retry ?? {};
+  const advice = codeOf(cause) === 'no_auth' ? ' Apply the roles again, then retry the task.' : '';
+  const error = {
+    code: 'restart_refused',
+    message: `The primary cannot restart the task: ${messageOf(cause)}.${advice}`,
+  };
+  const status = {
+    outcome: 'failed',
+    error,
+    attempts,
+    ...(resumptions && { resumptions }),
+    finishedAt: now(),
+  } as const;
+  await store.endWaiting([{ taskId, status, hasCancelRequest: false }]);
+}
+
+/** Lists the answers to the waits of the last run, the markers about its children, and the oldest receipts. */
+async function listSpentSignals({ client, layout }: Target, taskId: TaskId): Promise<readonly string[]> {
+  const folder = layout.signalsOf(taskId);
+  const [names = []] = await listFolders(client, [folder]);
+  const toPath = (name: string) => `${folder}/${name}`;
+  const isMarker = (path: string) => path === layout.incomplete(taskId) || path.startsWith(layout.blockedBy(taskId));
+  const spent = names.filter((name) => parseAnswerName(name) !== undefined || isMarker(toPath(name))).map(toPath);
+  const pending = new Set(names.flatMap((name) => (name.startsWith('~') ? [] : `~${name.split('~')[1]}`)));
+  const receipts = names.filter((name) => RECEIPT.test(name) && !pending.has(name)).map(toPath);
+  if (receipts.length < SIGNAL_RECEIPTS_KEPT + SURPLUS_RECEIPTS_MIN) return spent;
+  const oldest = (await readAll(client, receipts))
+    .flatMap((result, at) => ('stat' in result ? { path: receipts[at] as string, czxid: result.stat.czxid } : []))
+    .sort((a, b) => a.czxid - b.czxid)
+    .slice(0, -SIGNAL_RECEIPTS_KEPT);
+  return [...spent, ...oldest.map(({ path }) => path)];
+}
+
+/** Lists the pages of the family record that name no unfinished child. A retry has to find the others, to wait for them. */
+async function listSpentPages({ client, layout }: Target, taskId: TaskId): Promise<readonly string[]> {
+  const folder = layout.linksOf(taskId);
+  const [names = []] = await listFolders(client, [folder]);
+  const paths = names.map((name) => `${folder}/${name}`);
+  const pages = (await readAll(client, paths)).map((page) =>
+    'data' in page ? listOwnTasks(decodePage(page.data)) : [],
+  );
+  const children = pages.flat();
+  const statuses = children.map((child) => layout.status(child));
+  const isFinished = await existAll(client, statuses);
+  const others = children.filter((_, at) => !isFinished[at]);
+  const specs = others.map((child) => layout.task(child));
+  const exists = await existAll(client, specs);
+  const unfinished = new Set(others.filter((_, at) => exists[at]));
+  return paths.filter((_, at) => !pages[at]?.some((child) => unfinished.has(child)));
+}

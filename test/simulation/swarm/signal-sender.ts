@@ -65,8 +65,16 @@ export class SignalSender {
   async #answer(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>, count: number): Promise<void> {
     const { journals, tasks } = this.#recorder.ledger;
     const run = tasks.get(to.taskId)?.runs.at(-1);
+    // A fresh retry opens a wait again that has succeeded in an earlier run.
+    const hasSucceeded = () =>
+      journals
+        .listWrites(to.taskId)
+        .some(
+          ({ entry, commit }) =>
+            entry.name === to.wait && entry.state === 'succeeded' && commit.position > (run?.start.position ?? 0),
+        );
     for (let isOver = false; !isOver; await sleep(RESEND_MS)) {
-      isOver = run?.status !== undefined || journals.hasSucceeded(to.taskId, to.wait);
+      isOver = run?.status !== undefined || hasSucceeded();
       await Promise.all(Array.from({ length: count }, () => this.#sendAnswer(reeve, to)));
       await this.#listWaits(reeve, to);
     }

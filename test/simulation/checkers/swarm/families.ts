@@ -52,6 +52,11 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
     if (mayKeepChildFailure(child, previous, evidence)) continue;
     // The retry of an ancestor could not be refused for such a child before the undo had ended.
     if (followsUndoneStep(child, previous) && hasRetriedAncestor(subject, previous.to)) continue;
+    // A child keeps its failure if its deduplication key is taken only after the retry was accepted.
+    const hash = child.task.spec.unique?.hash;
+    const takesKey = ({ task, from }: Subject) =>
+      task !== child.task && task.spec.unique?.hash === hash && subject.from <= from && from <= assignment.from;
+    if (hash !== undefined && evidence.subjects.some(takesKey)) continue;
     if (isWithParent || (child.to <= previous.to && ['failed', 'lost', 'expired'].includes(outcome)))
       yield ['child-not-retried', `was retried without its child ${child.task.id}, which ended as ${outcome}`];
   }

@@ -47,6 +47,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   list: ['vswmo', ({ session }) => session.list()],
   watch: ['vswmo', ({ session }) => session.watch().next()],
   workers: ['vswmo', ({ session }) => session.workers()],
+  releases: ['vswmo', ({ session }) => session.releases()],
   masters: ['vswmo', ({ session }) => session.masters()],
   status: ['vswmo', ({ session }) => session.status()],
   'task.describe': ['vswmo', ({ session, waiting }) => session.task(waiting).describe()],
@@ -85,6 +86,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
       await session.tasks.readValue(reference, { timeoutMs: 100 }).catch(ignoreCodes('blob_store_unavailable'));
     },
   ],
+  'tasks.repin': ['mo', ({ session }) => session.tasks.repin(NOBODY, { to: null, limit: 1 })],
   'tasks.move': ['mo', ({ session }) => session.tasks.move(NOBODY, { to: 'elsewhere', limit: 1 })],
   'tasks.cancel': ['smo', ({ session }) => session.tasks.cancel(NOBODY, { limit: 2 })],
   'tasks.retry': ['mo', ({ session }) => session.tasks.retry(CANCELLED, { limit: 1 })],

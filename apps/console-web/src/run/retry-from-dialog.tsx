@@ -2,7 +2,7 @@ import type { JournalEntry } from '@reeve/sdk';
 import { useEffect, useState } from 'preact/hooks';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { shellWord } from '../components/dialogs/shell-word.ts';
-import { type CleanUps, readCleanUps } from '../data/clean-ups.ts';
+import { type CleanUps, needsConfirmation, readCleanUps } from '../data/clean-ups.ts';
 import { CleanUpWarning } from './clean-up-dialog.tsx';
 
 interface Props {
@@ -17,12 +17,13 @@ export function RetryFromDialog({ taskId, steps, onSubmit, onClose }: Props) {
   const [from, setFrom] = useState(steps.at(-1)?.name ?? '');
   const [cleanUps, setCleanUps] = useState<CleanUps | Error>();
   useEffect(() => void readCleanUps(taskId).then(setCleanUps, setCleanUps), [taskId]);
+  const found = cleanUps instanceof Error ? undefined : cleanUps;
   return (
     <FormDialog
       title="Retry from a step?"
       verb="Retry"
       command={`reeve tasks retry ${taskId} --from ${shellWord(from)}`}
-      isReady={Array.isArray(cleanUps)}
+      isReady={found !== undefined}
       onSubmit={() => onSubmit({ from })}
       onClose={onClose}
     >
@@ -41,7 +42,7 @@ export function RetryFromDialog({ taskId, steps, onSubmit, onClose }: Props) {
         results.
       </p>
       {cleanUps instanceof Error && <p class="error-text">{cleanUps.message}</p>}
-      {Array.isArray(cleanUps) && cleanUps.length > 0 && <CleanUpWarning taskId={taskId} cleanUps={cleanUps} />}
+      {found !== undefined && needsConfirmation(found) && <CleanUpWarning taskId={taskId} cleanUps={found} />}
     </FormDialog>
   );
 }

@@ -16,6 +16,13 @@ export interface Judgement {
   readonly excess?: string | undefined;
 }
 
+interface Criteria {
+  readonly failuresMax: number;
+  readonly dropped: readonly string[];
+  /** Whether only the attempts that resume tasks from before the deployment count. */
+  readonly onlyResumptions: boolean;
+}
+
 export function judgeRollout(view: FleetView): Judgement {
   const { record, now } = view;
   const { watch: before, ...state } = view.state;
@@ -30,7 +37,9 @@ export function judgeRollout(view: FleetView): Judgement {
   // A rollout that supersedes an unfinished one may never see the workers which that one has stopped.
   const dropped = findDropped(view, own ?? (before?.until === undefined ? before : undefined));
   const watch = { revision, ...(from !== undefined && { from }), ...(dropped.length > 0 && { dropped }) };
-  const excess = findExcess(view, { failuresMax, dropped });
+  // A fleet that has not asked for a watch must not be rolled back by an outage long after its deployment.
+  const onlyResumptions = isComplete && spec.roll.watchMs === undefined;
+  const excess = findExcess(view, { failuresMax, dropped, onlyResumptions });
   if (isComplete && excess === undefined)
     return { state: { ...state, watch: { ...watch, until: own?.until ?? now + watchMs } } };
   const { good: _, ...rest } = state;
@@ -52,10 +61,14 @@ function findDropped({ record, members, workload }: FleetView, before: RolloutWa
 
 function findExcess(
   { record, members, workload }: FleetView,
-  { failuresMax, dropped }: { readonly failuresMax: number; readonly dropped: readonly string[] },
+  { failuresMax, dropped, onlyResumptions }: Criteria,
 ): string | undefined {
   const own = members.filter(({ revision }) => hasLatestKind(record, revision));
   const attempts = sumAttempts(own.flatMap(({ running }) => running?.attempts ?? []));
+  if (onlyResumptions) {
+    const durable = (attempts.durable ?? []).filter(({ isInherited }) => isInherited);
+    return describeExcessFailures({ succeeded: 0, failed: 0, durable }, failuresMax);
+  }
   const excess = describeExcessFailures(attempts, failuresMax);
   // Until a new worker has registered, every handler looks dropped.
   if (excess !== undefined || failuresMax >= 1 || own.every(({ tasks }) => tasks === undefined)) return excess;

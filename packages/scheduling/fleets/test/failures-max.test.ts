@@ -40,6 +40,16 @@ test.each<[string, AttemptSummary, string]>([
   expect(cluster.workers().map((worker) => worker.release)).toEqual([release, release]);
 });
 
+test.each<[string, AttemptSummary, string]>([
+  ['resumptions', FAILING, 'v1'],
+  ['new tasks', { succeeded: 0, failed: 50, durable: [{ handler: 'order', succeeded: 0, failed: 20 }] }, 'v2'],
+])('without watchMs, only resumptions can fail a completed rollout: %s', (_, attempts, release) => {
+  const cluster = rolledOut({ watchMs: undefined as never });
+  cluster.attempts.set('v2', attempts);
+  expect(cluster.settle()).toBe(true);
+  expect(cluster.releaseOf('f')).toBe(release);
+});
+
 test('a late failure with onFailure: stop leaves the fleet unhealthy', () => {
   const cluster = rolledOut({ onFailure: 'stop' });
   cluster.attempts.set('v2', FAILING);

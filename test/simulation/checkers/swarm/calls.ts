@@ -138,10 +138,7 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
     evidence.calm.covers({ from: timeOf(first?.start), to: timeOf(call.end) })
   )
     yield ['wait-early', `${kind} ${name} ended ${formatMs(dueMs - timeOf(call.end))} early`];
-  // The wait may have lost its race in an earlier pass, and has then been closed since.
-  const replays = subject.passes.flatMap(({ calls }) => calls).filter((one) => one.name === name);
-  const closedMs = Math.min(...[call, ...replays].map(findClosedMs));
-  if (kind === 'signal' && findPendingSignalMs(call, caller) < Math.min(dueMs, closedMs) - SLACK_MS)
+  if (kind === 'signal' && findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call)) - SLACK_MS)
     yield ['signal', `wait ${name} timed out, although its signal had arrived`];
 }
 

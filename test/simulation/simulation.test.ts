@@ -9,7 +9,7 @@ import { REVERTS } from './reverts.ts';
 import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simulate.ts';
 
 /** One for each profile of stories. */
-const SEEDS = 17;
+const SEEDS = 21;
 /** Makes every kind of durable write: it is suspended for a signal, and its child for a timer. */
 const DURABLE_TASK = 'submit durable=1 (step) (all (child durable=1 (sleep ms=3000)) (signal sendMs=2600)) (step)';
 /** More than `DURABLE_TASK` makes. */

@@ -96,7 +96,7 @@ export interface RunHalt {
   readonly cause?: TaskError;
 }
 
-/** A durable task is retried from a step. The children that it submits anew derive their ids from `run`. */
+/** A durable task is retried from a step. The children that it submits again derive their ids from `run`. */
 export interface ChildRewind {
   readonly kind: 'rewind';
   readonly run: number;

@@ -434,13 +434,31 @@ describe('a queue in a cancelled task', () => {
       };
       try {
         await queueStep('lock', () => act('lock')());
-        await Promise[method as 'all'](['a', 'b', 'c'].map((name) => queue(() => pay(name))));
+        await Promise[method as 'all'](['a1', 'b2', 'c3'].map((name) => queue(() => pay(name))));
       } finally {
         await queueStep('unlock', () => act('unlock')());
       }
     };
-    expect(await cancel(flow)).toEqual(['cancelled', 'lock', 'pay a', 'unlock']);
+    expect(await cancel(flow)).toEqual(['cancelled', 'lock', 'pay a1', 'unlock']);
   });
+
+  test.each(['NAME', 'NAME 7', 'seat-7-NAME'])(
+    'runs a clean-up "%s" that shares a queueing helper with the work',
+    async (pattern) => {
+      const flow: Flow = async ({ step, sleep }, act) => {
+        const queue = createQueue();
+        const call = (name: string) => queue(() => step(pattern.replace('NAME', name), () => act(name)()));
+        try {
+          await call('reserve');
+          await sleep('pay', '1h');
+        } catch (error) {
+          await call('release');
+          throw error;
+        }
+      };
+      expect(await cancel(flow)).toEqual(['cancelled', 'reserve', 'release']);
+    },
+  );
 
   test('submits no further child, but runs the finally block of each job', async () => {
     const flow: Flow = async ({ step, sleep, submit }, act) => {
@@ -448,14 +466,14 @@ describe('a queue in a cancelled task', () => {
       const send = async (childKey: string) => {
         try {
           await submit('send', null, { childKey });
-          if (childKey === 'b') await sleep('settle', '1h');
+          if (childKey === '2') await sleep('settle', '1h');
         } finally {
           await step(`unlock ${childKey}`, act(`unlock ${childKey}`));
         }
       };
-      await Promise.allSettled(['a', 'b', 'c'].map((name) => queue(() => send(name))));
+      await Promise.allSettled(['1', '2', '3'].map((name) => queue(() => send(name))));
     };
-    expect(await cancel(flow)).toEqual(['cancelled', 'unlock a', 'unlock b', 'unlock c', 'send', 'send']);
+    expect(await cancel(flow)).toEqual(['cancelled', 'unlock 1', 'unlock 2', 'unlock 3', 'send', 'send']);
   });
 });
 

@@ -16,6 +16,8 @@ const TRACED_SUBMITS_MAX = 2_000;
 const CAUSES_MAX = 1_000;
 /** The first frame may be that of a helper such as `assert`. */
 const ORIGIN_FRAMES = 2;
+/** The parts of a name that vary between the jobs of a batch: a UUID, or a word with a digit. */
+const NAME_DATA = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|(?<![a-z\d])[a-z]*\d[a-z\d]*/gi;
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
 const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 'RangeError', 'SyntaxError']);
 
@@ -125,7 +127,7 @@ export class CallHistory {
 
   /**
    * Whether a call that follows the interruption is a further job of a batch that began before it. A queue such as p-limit
-   * starts its next job when one rejects. The job's function counts too, because work and clean-up may share a helper.
+   * starts its next job when one rejects. Work and clean-up may share a queueing helper, so the function and the name count too.
    */
   continuesBatch(call: PastCall): boolean {
     const site = toQueuedSite(call);
@@ -303,9 +305,13 @@ function isWork({ step, child }: PastCall): boolean {
   return step !== undefined || child !== undefined;
 }
 
-function toQueuedSite({ trace, work }: PastCall): string | undefined {
+/** Is equal for the jobs of one batch, such as the steps `send 1` and `send 2`, but not for `reserve 1` and `release 1`. */
+function toQueuedSite({ trace, work, step, child }: PastCall): string | undefined {
   const site = trace && findQueuedSite(trace);
-  return site && `${site} ${typeof work === 'function' ? Function.prototype.toString.call(work) : String(work)}`;
+  if (site === undefined) return undefined;
+  const code = typeof work === 'function' ? Function.prototype.toString.call(work) : String(work);
+  const words = String(step ?? child).replace(NAME_DATA, '#');
+  return `${site} ${words} ${code}`;
 }
 
 function toNames(calls: readonly PastCall[]): readonly string[] {

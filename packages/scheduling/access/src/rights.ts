@@ -82,8 +82,9 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'streams/*': { master: 'd', worker: 'c' },
     'streams/*/*': { master: 'd', worker: 'cdw' },
     'streams/*/*/*': { worker: 'w' },
-    // Masters mark the ancestors of a task that they delete on request.
-    signals: { master: 'c', submitter: 'c' },
+    // Masters mark the ancestors of a task that they delete on request. A retry proves that a bucket is missing by creating
+    // and deleting it.
+    signals: { master: 'cd', submitter: 'c' },
     'signals/*': { master: 'cd', submitter: 'c' },
     // Senders raise the folder's version, which makes the limit on pending signals exact.
     'signals/*/*': { master: 'cd', submitter: 'cw', worker: 'd' },

@@ -28,7 +28,15 @@ const spec = z
   .meta({ id: 'FleetSpec', description: 'Without the "payloads" right, "env" is omitted.' });
 
 const revision = z
-  .object({ revision: count, at: z.number(), author: z.string(), comment: z.string().optional(), spec })
+  .object({
+    revision: count,
+    at: z.number(),
+    author: z.string(),
+    comment: z.string().optional(),
+    isRollback: z.literal(true).optional().describe('Present if it returns to an earlier revision.'),
+    skipsCheck: z.literal(true).optional().describe('Present if it was applied with --skip-check.'),
+    spec,
+  })
   .meta({ id: 'FleetRevision' });
 
 const worker = z

@@ -149,9 +149,9 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     // Waits stay recorded, or no task with a long one would ever finish.
     patches: [
       {
-        find: 'value: { entries, run,',
+        find: 'value: { ...origin, entries, run,',
         replace:
-          "value: { entries: entries.filter(({ kind, state }) => kind !== 'step' || state !== 'succeeded'), run,",
+          "value: { ...origin, entries: entries.filter(({ kind, state }) => kind !== 'step' || state !== 'succeeded'), run,",
       },
     ],
     profile: 'durable',
@@ -385,7 +385,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'retry-overtakes-force': {
     bug: 'a retry right after a forced cancellation leaves the old steps running beside the new ones',
-    patches: [{ find: 'family?.children.length ? toPrepareRequest', replace: 'fresh ? toPrepareRequest' }],
+    patches: [{ find: '(family?.children.length || found) ? toPrepareRequest', replace: 'fresh ? toPrepareRequest' }],
     plan: 'retry-after-force.plan',
     rules: ['workflow'],
   },

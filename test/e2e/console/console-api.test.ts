@@ -113,11 +113,10 @@ describe('the HTTP API', () => {
   test('serves an OpenAPI document with parameters and schemas', async () => {
     const { openapi, paths } = await it.ask<{ openapi: string; paths: Record<string, object> }>('/openapi.json');
     expect(openapi).toBe('3.1.0');
+    const anyOf = ['TaskRequest', 'SignalledTaskRequest'].map((name) => ({ $ref: `#/components/schemas/${name}` }));
     expect(paths['/api/v1/tasks']).toMatchObject({
       get: { parameters: expect.arrayContaining([expect.objectContaining({ name: 'state', in: 'query' })]) },
-      post: {
-        requestBody: { content: { 'application/json': { schema: { $ref: '#/components/schemas/TaskRequest' } } } },
-      },
+      post: { requestBody: { content: { 'application/json': { schema: { anyOf } } } } },
     });
     expect(paths['/api/v1/tasks/{id}']).toMatchObject({
       put: { responses: { 200: { description: 'Already exists' }, 201: { description: 'Created' } } },

@@ -86,7 +86,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
       await session.tasks.readValue(reference, { timeoutMs: 100 }).catch(ignoreCodes('blob_store_unavailable'));
     },
   ],
-  'tasks.repin': ['mo', ({ session }) => session.tasks.repin(NOBODY, { to: null, limit: 1 })],
+  'tasks.repin': ['mo', ({ session, role }) => session.tasks.repin({ handler: 'pinned' }, { to: role, force: true })],
   'tasks.move': ['mo', ({ session }) => session.tasks.move(NOBODY, { to: 'elsewhere', limit: 1 })],
   'tasks.cancel': ['smo', ({ session }) => session.tasks.cancel(NOBODY, { limit: 2 })],
   'tasks.retry': ['mo', ({ session }) => session.tasks.retry(CANCELLED, { limit: 1 })],

@@ -12,6 +12,7 @@ import { authOf, EVERYBODY, type Stage } from './stage.ts';
 const FILES = {
   'flow.yaml': 'steps: { never: { when: { value: 1, equals: 2 }, task: { argv: ["true"] } } }\n',
   'schedules.yaml': 'applied:\n  every: 1h\n  task: { argv: ["true"] }\n',
+  'handlers.mjs': 'export function idle() {}\n',
   crontab: '0 3 * * * true\n',
   'fleet.yaml': 'fleet: idle\ncommands: true\ncount: 0\n',
   'other-fleet.yaml': 'fleet: other\ncommands: true\ncount: 0\n',

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { AccessStore, ROLES } from '@reeve/access';
 import { type Client, connect as openSession } from '@reeve/client';
 import { connect, type Reeve } from '@reeve/sdk';
-import { atTestEnd, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { Member, reeve } from '../fleet.ts';
 
 /** An identity without a role. */
@@ -11,7 +11,7 @@ export const STRANGER = 'stranger';
 /** Operators come last, because they may delete what the others tried to change. */
 export const EVERYBODY: readonly string[] = [STRANGER, ...ROLES.toReversed()];
 
-const handlers = ['family', 'durable'].map((name) =>
+const handlers = ['family', 'durable', 'pinned'].map((name) =>
   fileURLToPath(new URL(`../fixtures/${name}-handlers.mjs`, import.meta.url)),
 );
 
@@ -49,7 +49,7 @@ export async function startStage(address: string): Promise<Stage> {
   for (const role of ROLES) await store.grant(role, [identityOf(role)]);
   await store.apply();
   for (const role of ['master', 'worker'] as const) {
-    const runs = role === 'worker' ? ['--commands', '--handlers', ...handlers] : [];
+    const runs = role === 'worker' ? ['--commands', '--release', 'first', '--handlers', ...handlers] : [];
     const member = new Member(role, `a-${role}`, ['--connect', address, '--auth', authOf(role), ...runs]);
     member.start();
     atTestEnd(() => member.stop());
@@ -62,6 +62,10 @@ export async function startStage(address: string): Promise<Stage> {
   for (const role of ROLES) sessions.set(role, await sessionOf(address, role));
   const task = await (sessions.get('submitter') as Reeve).submitCommand(['true']);
   await task.result();
+  const pinned = await (sessions.get('submitter') as Reeve).submit('pinned');
+  await eventually(async () => (await pinned.describe()).reason?.code === 'awaiting_signal', {
+    what: 'a pinned task suspends',
+  });
   return { address, client, sessions, done: task.taskId };
 }
 

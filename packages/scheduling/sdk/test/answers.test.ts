@@ -71,8 +71,24 @@ test('readOpenWaits() leaves out a wait whose answer the worker consumes between
     }
     return multiRead(parts, options);
   });
-  expect(await readOpenWaits(client, { layout, taskId, now: 1 })).toEqual([]);
+  expect(await readOpenWaits(client, { layout, taskId })).toEqual([]);
   expect((await task.steps()).signals).toEqual([]);
+});
+
+test('describe() and events() list an open wait, although their clock is past its timeout', async () => {
+  const timeoutAt = Date.now() + 3_600_000;
+  const { task } = await beginWait({ ...WAIT, wakeAt: timeoutAt });
+  const clock = jest.spyOn(Date, 'now').mockReturnValue(timeoutAt + 1);
+  try {
+    const waits = [{ name: 'draft', timeoutAt }];
+    expect(await task.describe()).toMatchObject({ waits });
+    for await (const event of task.events({ waits: true })) {
+      expect(event).toMatchObject({ type: 'waits', waits });
+      break;
+    }
+  } finally {
+    clock.mockRestore();
+  }
 });
 
 describe('sendSignal() with wait', () => {
@@ -101,7 +117,8 @@ describe('sendSignal() with wait', () => {
   });
 
   test('rejects after a timeout that no worker has recorded, and after a cancellation', async () => {
-    expect(await (await beginWait({ ...WAIT, wakeAt: Date.now() - 1 })).answer()).toBe('wait_closed');
+    const late = await beginWait({ ...WAIT, wakeAt: Date.now() - 1 });
+    expect([await late.answer(), (await late.task.describe()).waits]).toEqual(['wait_closed', undefined]);
     const { task, answer } = await beginWait();
     await task.cancel();
     expect(await answer()).toBe('wait_closed');

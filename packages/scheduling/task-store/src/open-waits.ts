@@ -42,7 +42,8 @@ export interface WaitTarget {
 }
 
 export interface WaitQuery {
-  readonly now: number;
+  /** A time that the coordinators' clock has reached. A caller's own clock may be ahead, and would hide an open wait. */
+  readonly now?: number | undefined;
   /** Finds only the waits and steps that accept this signal. */
   readonly signal?: string | undefined;
   /** Searches only the nested workflow that has the wait with this name. */
@@ -81,7 +82,7 @@ export class WaitFinder {
     const { signal, wait, limit = WAITS_LISTED_MAX } = query;
     const own = await this.#readOwn(taskId, query);
     if (own === undefined) return undefined;
-    const { task, closed, decided } = own;
+    const { task, closed, decided, now } = own;
     const open = own.open.filter((one) => signal === undefined || one.wait.signals.includes(signal));
     const receivers = listSignalReceivers(task.spec.work).filter(
       (receiver) => !decided.has(receiver.step) && (signal === undefined || acceptsSignal(receiver, signal)),
@@ -94,7 +95,7 @@ export class WaitFinder {
     const links = [...record.keys]
       .filter((key) => ahead.get(toStep(key))?.isNested && (wait === undefined || key === wantedKey))
       .flatMap((key) => record.listTasks(key).slice(0, 1));
-    const inner = { ...query, wait: wait && path.join(WAIT_PATH_SEPARATOR) };
+    const inner = { ...query, now, wait: wait && path.join(WAIT_PATH_SEPARATOR) };
     // A joined workflow belongs to another submitter, and takes no signals from this one.
     for (const { key, joined, run } of links) if (joined && run === task.run) ahead.delete(key);
     for (const some of chunk(await this.#listUnfinished(links), WORKFLOWS_IN_FLIGHT)) {
@@ -109,7 +110,7 @@ export class WaitFinder {
     return { open, ahead: [...ahead.values()], closed };
   }
 
-  async #readOwn(taskId: TaskId, { now }: WaitQuery) {
+  async #readOwn(taskId: TaskId, query: WaitQuery) {
     const [client, layout, options] = [this.#client, this.#layout, this.#options];
     // The answers are listed on both sides of the journal: a worker may consume one, or a sender add one, between the reads.
     const [[earlier = []], journal] = await Promise.all([
@@ -132,6 +133,8 @@ export class WaitFinder {
     const znodes = journal?.record.submittedAt === spec.submittedAt && journal.record.run === run ? journal.znodes : [];
     const children = toChildren(listing as ReadResult) ?? [];
     const folder = { version: findStat(stored)?.version, children };
+    // The sender of an answer writes the folder to learn the time, so a wait that has refused one is not listed.
+    const now = Math.max(query.now ?? 0, findStat(stored)?.mtime ?? 0);
     const answered = new Set([...earlier, ...children].map(parseAnswerName));
     // The clean-up of a workflow may begin a wait after the cancellation.
     const cancelZxid = findStat(cancel)?.czxid ?? 0;
@@ -149,7 +152,7 @@ export class WaitFinder {
     const ended = znodes.filter(({ entry, czxid }) => entry.state !== 'pending' && czxid > runZxid);
     const decided = new Set(ended.map(({ entry }) => toWaitName(entry.name, spec)));
     const closed = znodes.flatMap(({ entry }) => (entry.closed ? entry.name : []));
-    return { task, open, decided, closed };
+    return { task, open, decided, closed, now };
   }
 
   /** A workflow that version 1.2 has suspended has no complete record until a worker resumes it. */
@@ -174,7 +177,6 @@ export class WaitFinder {
 interface WaitsOf {
   readonly layout: Layout;
   readonly taskId: TaskId;
-  readonly now: number;
   /** If the caller has it, a task without waits costs one read. */
   readonly spec?: TaskSpec;
 }
@@ -182,14 +184,14 @@ interface WaitsOf {
 /** Reads the open waits of a task and of its nested workflows, oldest first. @throws RecordError */
 export async function readOpenWaits(
   client: Coordination,
-  { layout, taskId, now, spec }: WaitsOf,
+  { layout, taskId, spec }: WaitsOf,
   options?: RequestOptions,
 ): Promise<readonly OpenWait[]> {
   if (spec !== undefined && !isWorkflow(spec)) {
     const journal = await readJournalZnodes(client, { layout, taskId }, options);
     if (!journal?.znodes.some(({ entry }) => isOpenWait(entry))) return [];
   }
-  const { open = [] } = (await new WaitFinder(client, layout, options).find(taskId, { now })) ?? {};
+  const { open = [] } = (await new WaitFinder(client, layout, options).find(taskId, {})) ?? {};
   return open.toSorted((a, b) => a.znode.czxid - b.znode.czxid).map(({ wait }) => wait);
 }
 

@@ -313,7 +313,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     if (status !== undefined || (assignment ?? retry) === undefined) return [];
     if (isAsleep && !hasNestedReceivers(spec.work)) return [];
     const { connection, layout } = this.#context;
-    const target = { layout, taskId: this.taskId, now: Date.now(), spec };
+    const target = { layout, taskId: this.taskId, spec };
     return connection.run((client, request) => readOpenWaits(client, target, request), options);
   }
 

@@ -22,7 +22,7 @@ export class WaitFollower {
     this.#isStale = false;
     try {
       await this.#arm(client, request);
-      return this.toChange(await readOpenWaits(client, { ...this.#target, now: Date.now() }, request));
+      return this.toChange(await readOpenWaits(client, this.#target, request));
     } catch (error) {
       this.#isStale = true;
       throw error;

@@ -209,6 +209,33 @@ describe('the retry of an undone step', () => {
     expect(result ?? outcome).toBe(expected);
   });
 
+  test.each([
+    ['has timed out during the clean-up', '2h'],
+    ['was still pending', '1m'],
+  ])('begins a wait again that lost its race to a failed step, and %s', async (_, cleanUp) => {
+    const flow =
+      (ask: () => unknown): Flow =>
+      async ({ step, sleep, waitForSignal }) => {
+        const manual = waitForSignal('manual', { timeout: '1h' }).then(() => 'manual');
+        try {
+          return await Promise.race([step('ask', ask), manual]);
+        } catch (error) {
+          await sleep('cool-down', cleanUp);
+          throw error;
+        }
+      };
+    const steps = toResumedJournal(listAllEntries((await run(flow(fail))).steps));
+    expect(steps.filter(({ kind }) => kind === 'signal')).toEqual([]);
+    expect(
+      (
+        await run(
+          flow(() => 'automatic'),
+          { steps },
+        )
+      ).result,
+    ).toBe('automatic');
+  });
+
   test('gives each reopened wait its whole timeout, from when the handler reaches it', async () => {
     const flow: Flow = async ({ step, waitForSignal }) => {
       await step('hold', () => {}, { undo() {} });

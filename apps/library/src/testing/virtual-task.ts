@@ -224,7 +224,7 @@ export class VirtualTask implements ReplayHooks {
     const decision = decideWait(entry, { ...this.#time.readInbox(name, accepts ?? signals), now: this.now, otherwise });
     if (decision === undefined) return undefined;
     const decided = copy(decision.decided);
-    if (decided.closed && this.#entries.get(name)?.closed) return decided;
+    if (decided.state === 'pending' && this.#entries.get(name)?.closed) return decided;
     // A signal is consumed in the same write that records it.
     if (decision.consumed !== undefined && !this.#crashesAt(name, 'before'))
       this.#time.consume(decision.consumed.signal);

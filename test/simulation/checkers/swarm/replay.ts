@@ -6,6 +6,8 @@ import { positionOf, timeOf } from './timing.ts';
 
 const describe = ({ value, error }: ContextCall) => JSON.stringify(error ?? value) ?? 'nothing';
 
+const hasLostRace = ({ races = [], end }: ContextCall) => races.some((race) => positionOf(race.end) < positionOf(end));
+
 export function* checkReplay(subject: Subject, evidence: Evidence): Generator<Finding> {
   const earlier = evidence.subjects.filter(
     ({ identity, from }) => identity === subject.identity && from < subject.from,
@@ -110,7 +112,7 @@ function* comparePasses(
   }
 }
 
-/** A retry keeps what has succeeded, unless it was undone or was a clean-up. After an undo, a timeout is no success. */
+/** A retry keeps what has succeeded, unless it was undone or was a clean-up. A timeout is no success after an undo or a lost race. */
 function* checkSuccessesKept(
   { calls }: Pass,
   earlier: readonly Subject[],
@@ -120,7 +122,7 @@ function* checkSuccessesKept(
   const successes = earlier
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.calls))
     .filter(({ kind, end, error }) => kind !== 'decision' && end !== undefined && error === undefined)
-    .filter((call) => !isTimeout(call) || timeOf(call.end) > undoneMs);
+    .filter((call) => !isTimeout(call) || (timeOf(call.end) > undoneMs && !hasLostRace(call)));
   for (const call of calls) {
     const first = successes.find(
       ({ name, kind, end }) => name === call.name && kind === call.kind && timeOf(end) > findRenewed(name),

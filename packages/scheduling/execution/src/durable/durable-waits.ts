@@ -236,7 +236,7 @@ export class DurableWaits {
     const now = this.#options.journal.now();
     const isDue = timesOut && now >= (entry.wakeAt ?? Number.POSITIVE_INFINITY);
     const otherwise: JournalEntry = isDue
-      ? { ...place(entry, turn), state: 'succeeded', finishedAt: now }
+      ? { ...place(entry, turn), state: 'succeeded', closed: true, finishedAt: now }
       : toClosed(entry);
     return this.#decide(entry, { accepts: [], otherwise }, turn);
   }

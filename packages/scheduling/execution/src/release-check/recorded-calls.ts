@@ -37,10 +37,11 @@ export function toRecordedCalls(stored: readonly StoredCall[]): readonly Recorde
 function toRecordedCall(call: StoredCall): RecordedCall | undefined {
   if ('childKey' in call)
     return { kind: 'child', id: toChildLabel(call.childKey), name: call.childKey, isExpected: !call.isInherited };
-  const { kind, name, order, closed, undoable } = call.entry;
+  const { kind, name, state, order, closed, undoable } = call.entry;
+  const isClosed = closed === true && state === 'pending';
   if (name.startsWith(RESERVED_PREFIX)) return undefined;
   // A worker also closes the waits that earlier code has stopped reaching.
-  return { kind, id: name, name, order, isExpected: !call.isInherited && closed !== true, isUndoable: undoable };
+  return { kind, id: name, name, order, isExpected: !call.isInherited && !isClosed, isUndoable: undoable };
 }
 
 export function toResultId(taskId: TaskId): string {

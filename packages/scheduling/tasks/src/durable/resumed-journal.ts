@@ -22,6 +22,7 @@ export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean 
  * that the handler has built on. An entry that does not change keeps its identity.
  *
  * A signal timeout counts as a failure only after an undo. Handlers of version 1.2 rely on a retry to continue past one at once.
+ * A wait that has lost a race to a failure begins again with that call.
  */
 export function toResumedJournal(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const end = findRunEnd(entries);
@@ -29,11 +30,15 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const caught = new Set<number | undefined>(end?.caught);
   const undoneSteps = entries.filter(({ name }) => undone.has(name));
   const hasUndo = findFinalFailure(entries) !== undefined;
+  const repeatedFailures = entries.filter(({ state, order }) => state === 'failed' && !caught.has(order));
+  const mayHaveLostToFailure = (wait: JournalEntry) =>
+    wait.closed === true && !caught.has(wait.order) && repeatedFailures.some((call) => hasOvertaken(call, wait));
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     if (name === EARLIER_RUNS_ENTRY || parseUndoName(name) !== undefined) return [];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
     if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
+    if (mayHaveLostToFailure(entry)) return [];
     if (entry.kind === 'sleep' && undoneSteps.some((step) => hasOvertaken(step, entry))) return [];
     const isFailure = state === 'failed' || (hasUndo && isSignalTimeout(entry));
     if (!isFailure || caught.has(order)) return [entry];

@@ -76,7 +76,7 @@ export interface JournalEntry extends CodeStamp {
   readonly generation?: number;
   /** The signal names that a wait accepts. */
   readonly signals?: readonly string[];
-  /** Marks a pending signal wait that its handler does not listen to, for example because it has lost a race. */
+  /** Marks a signal wait that its handler does not listen to, for example because it has lost a race. Its timeout keeps the mark. */
   readonly closed?: true;
   /** The signal that decided a wait. A wait that has succeeded without one has timed out. */
   readonly signal?: ReceivedSignal;

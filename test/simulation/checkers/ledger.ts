@@ -38,7 +38,7 @@ export class Ledger {
   readonly #report: (violation: Violation) => void;
   /** All batches that ever existed, by path. */
   readonly #batches = new Map<string, { readonly fence: number; readonly taskIds: readonly string[] }>();
-  /** The runs that each pending deletion names, by path. They are forgotten once a task is unfinished, as it may need them. */
+  /** The runs that each pending deletion names, by path. A run is forgotten once an unfinished task may need it. */
   readonly #deletions = new Map<string, readonly { readonly task: Task; readonly run: Run }[]>();
   /** The tasks that the current transaction has assigned, and those for which it has begun a run. */
   readonly #assigned = new Set<Task>();
@@ -55,6 +55,7 @@ export class Ledger {
       const [, , folder = '', group = '', name] = change.path.split('/');
       if (change.op !== 'check' && name !== undefined) this.#applyWrite({ ...change, commit, folder, group, name });
     }
+    this.#forgetNeeded();
     for (const task of this.#assigned) violations.push(...checkAssigned(task, this.unfinished));
     for (const task of this.#assigned) violations.push(...checkResources(task, this.unfinished));
     for (const task of this.#opened) violations.push(...checkUnique(task, this.unfinished));
@@ -117,7 +118,27 @@ export class Ledger {
       return task && run ? [{ task, run }] : [];
     });
     for (const { run } of named) run.isDeletionRequested = true;
-    if (this.unfinished.size === 0) this.#deletions.set(path, named);
+    this.#deletions.set(path, named);
+    this.#forgetNeeded();
+  }
+
+  #forgetNeeded(): void {
+    for (const [path, named] of this.#deletions)
+      this.#deletions.set(
+        path,
+        named.filter(({ task }) => !this.#mayBeNeeded(task)),
+      );
+  }
+
+  /** Whether its parent or a task that has joined it is unfinished, or an ancestor that may resume one of them. */
+  #mayBeNeeded({ id, spec }: Task): boolean {
+    const readers = new Set([spec.parent, ...this.journals.listJoiners(id)]);
+    for (const reader of readers) {
+      const task = this.tasks.get(reader ?? '');
+      if (task !== undefined && this.unfinished.has(task)) return true;
+      readers.add(task?.spec.parent);
+    }
+    return false;
   }
 
   #applyBatch({ op, path, data, commit, group: workerId }: Write): void {
@@ -185,7 +206,6 @@ export class Ledger {
     });
     this.unfinished.add(task);
     this.#opened.add(task);
-    this.#deletions.clear();
   }
 
   /** A status or retry record ends an attempt. If a worker wrote it, it must belong to that worker's claim (I4). */

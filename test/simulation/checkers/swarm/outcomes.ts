@@ -4,7 +4,7 @@ import type { Pass } from '../../swarm/observations.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import { listWaits, toPolicy } from './due.ts';
 import { type Evidence, type Finding, findCancellation, findPeriod, type Subject } from './subject.ts';
-import { CLOCK_ERROR_MS, NEVER, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, NEVER, SLACK_MS, timeOf } from './timing.ts';
 
 /** A repeatable task ends as `lost` with this many lost workers. */
 const WORKERS_LOST = 6;
@@ -150,14 +150,21 @@ function isPermanent({ error, executions }: Pick<Pass, 'error' | 'executions'>):
   );
 }
 
-function findDeviceSharer(pass: Pass, { subjects, calm }: Evidence): Subject | undefined {
+function findDeviceSharer(pass: Pass, evidence: Evidence): Subject | undefined {
+  const { subjects, calm } = evidence;
   const atMs = pass.start.atMs;
   return subjects.find((subject) =>
     subject.passes.some((other) => {
       const { from, to } = findPeriod(other, subject);
       const shares = other.process === pass.process && other.gpus.some((gpu) => pass.gpus.includes(gpu));
       const isRunning = atMs < Math.min(to, findDeferralEnd(other));
-      return other.start.position < pass.start.position && shares && isRunning && calm.covers({ from, to: atMs });
+      if (other.start.position >= pass.start.position || !shares || !isRunning) return false;
+      // A worker abandons a suspended handler before it writes the suspension.
+      const isSuspended =
+        listWaits(subject, evidence).some((wait) => wait.cause === 'suspension' && wait.from === to) &&
+        to - atMs < SLACK_MS &&
+        [...other.executions, ...other.calls.filter(({ end }) => end)].every(({ end }) => timeOf(end) <= atMs);
+      return !isSuspended && calm.covers({ from, to: atMs });
     }),
   );
 }

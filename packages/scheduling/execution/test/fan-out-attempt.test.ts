@@ -26,6 +26,8 @@ class Cluster {
   hosts: BroadcastHosts = { hosts: ['a', 'b'], skipped: [] };
   redriven = 0;
   runningMax = 0;
+  /** The descendants of a cancelled part that are still cleaning up. */
+  stopping: readonly TaskId[] = [];
   fate: (item: string) => Fate = (item) => ({ outcome: 'succeeded', result: item });
   readonly #tasks = new Map<string, { status?: TaskStatus; end: Promise<TaskStatus>; cancel: () => void }>();
   #saved: unknown;
@@ -63,7 +65,8 @@ class Cluster {
       return this.#record.link(request, { taskId: this.#submit(request), run: this.redriven });
     const answer = this.#record.serve(request, { run: this.redriven });
     if (answer !== undefined) return answer;
-    if (request.do === 'list_stopping') return { kind: 'done', value: [] };
+    if (request.do === 'list_stopping') return { kind: 'done', value: this.stopping };
+    if (request.do === 'finished' && this.stopping.includes(request.taskId)) return new Promise(() => {});
     if (request.do === 'resume_step') {
       this.resumptions = request.taskRun;
       this.#record.entries.push(...request.entries);
@@ -139,6 +142,16 @@ describe('FanOutAttempt with shards', () => {
     await expect(first.result).rejects.toMatchObject({ name: 'AbortError' });
     expect(await second.result).toMatchObject({ kind: 'failed', error: { code: 'cancelled' } });
     expect(cluster.submitted).toHaveLength(2);
+  });
+
+  test('ends after its cancellation without waiting for the children of its shards', async () => {
+    const cluster = new Cluster();
+    cluster.fate = () => 'hangs';
+    cluster.stopping = [childId({ taskId: WORKFLOW_ID, redriven: 0 }, { key: 'grandchild' })];
+    const { attempt, result } = cluster.start({ handler: 'reindex', shards: 2 });
+    await new Promise(setImmediate);
+    attempt.cancel();
+    expect(await result).toMatchObject({ kind: 'failed', error: { code: 'cancelled' } });
   });
 
   test('drops the output of commands that exceeds one result, and fails for such results of handlers', async () => {

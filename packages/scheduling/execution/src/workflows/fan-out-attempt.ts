@@ -70,7 +70,7 @@ export class FanOutAttempt {
     const onBlocked = (reason: string) => log(`waiting: ${reason}`);
     this.#requester = new RetryingRequester({ send: ask, signal, onBlocked, ...(suspender && { suspender }) });
     this.#runLog = new RunLog({ record, requester: this.#requester, suspender });
-    this.#tasks = new StepTasks({ owner, requester: this.#requester, runLog: this.#runLog, log });
+    this.#tasks = new StepTasks({ owner, requester: this.#requester, runLog: this.#runLog, log, isFanOut: true });
   }
 
   /** Resolves when all parts have finished. Rejects if the attempt is aborted. */

@@ -69,6 +69,7 @@ export interface StepTasksOptions {
   readonly requester: RetryingRequester;
   readonly runLog: RunLog;
   readonly log: (line: string) => void;
+  readonly isFanOut?: boolean;
 }
 
 /** Submits, resumes, awaits and cancels the tasks of a workflow. */
@@ -78,18 +79,20 @@ export class StepTasks {
   readonly #requester: RetryingRequester;
   readonly #runLog: RunLog;
   readonly #log: (line: string) => void;
+  readonly #isFanOut: boolean;
   readonly #pending = new Set<PendingTask>();
   /** The one task that a full namespace admits. */
   #exempt: PendingTask | undefined;
   #isHalted = false;
   #stopsNested = false;
 
-  constructor({ owner, requester, runLog, log }: StepTasksOptions) {
+  constructor({ owner, requester, runLog, log, isFanOut = false }: StepTasksOptions) {
     this.history = new StepHistory(runLog, requester);
     this.#owner = owner;
     this.#requester = requester;
     this.#runLog = runLog;
     this.#log = log;
+    this.#isFanOut = isFanOut;
   }
 
   /** Runs a task to completion. Idempotent: a later attempt of the same run finds the same task in the record. */
@@ -268,7 +271,9 @@ export class StepTasks {
         : await (isOwn
             ? this.#awaitOwn(pending, { taskId, how: known ?? 'found' })
             : this.#awaitJoined(pending, taskId));
-    if (isOwn && status.outcome === 'cancelled') await this.#awaitDescendants(taskId);
+    // Nothing follows in a cancelled fan-out. A retry, or a workflow around it, waits for the descendants itself.
+    const isLast = this.#isFanOut && pending.mode === 'cancel';
+    if (isOwn && status.outcome === 'cancelled' && !isLast) await this.#awaitDescendants(taskId);
     if (isJoined && status.outcome === 'succeeded' && !link.succeeded) this.#runLog.add({ ...link, succeeded: true });
     return { taskId, status, run, isJoined };
   }

@@ -5,28 +5,37 @@ import { startReeve } from '../src/testing.ts';
 
 jest.setTimeout(60_000);
 
-/** What the child gets, and whether it is submitted before the step. */
-type Plan = 'seat' | 'constant' | 'first';
+/** The kind of child, what it gets, and whether it is submitted before the step. */
+type Plan = 'seat' | 'constant' | 'first' | 'sharded' | 'durable' | 'durable seat';
 
 const ran: string[] = [];
-let broken: 'ticket' | 'end' | undefined;
+let broken: 'reserve' | 'ticket' | 'end' | undefined;
 let seats = 0;
 let reeve: Reeve;
 
 const book = durableHandler({
   async run(plan: Plan, { step, submit }) {
-    const print = (text: string) => submit('ticket', text, { childKey: 'ticket' });
+    const options = { childKey: 'ticket', ...(plan === 'sharded' && { shards: 1 }) };
+    const print = (text: string) => submit(plan.startsWith('durable') ? 'deliver' : 'ticket', text, options);
     const early = plan === 'first' ? await print('any') : undefined;
     const reserve = () => {
+      if (broken === 'reserve') throw new Error('Sold out');
       seats += 1;
       ran.push(`seat ${seats}`);
       return `seat ${seats}`;
     };
     const seat = await step('reserve', reserve, { undo: (old) => ran.push(`release ${old}`) });
     if (plan === 'constant') await step('label', () => seat);
-    const ticket = await (early ?? (await print(plan === 'seat' ? seat : 'any'))).result();
+    const ticket = await (early ?? (await print(plan.endsWith('seat') ? seat : 'any'))).result();
     if (broken === 'end') throw new Error('no');
     return [seat, ticket];
+  },
+});
+
+const deliver = durableHandler({
+  async run(text: string, { step }) {
+    await step('bill', () => ran.push('bill'));
+    return step('print', () => ticket(text));
   },
 });
 
@@ -45,7 +54,7 @@ function ticket(text: string): string {
 }
 
 beforeAll(async () => {
-  const cluster = await startReeve({ handlers: { book, quote, ticket } });
+  const cluster = await startReeve({ handlers: { book, deliver, quote, ticket } });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
 }, 60_000);
@@ -63,17 +72,41 @@ async function failOnce(plan: Plan, fault: typeof broken) {
   return task;
 }
 
-test('a retry is refused if a failed child would run before the undone step that it followed', async () => {
+test('a retry runs a failed child after the undone step, with its new result', async () => {
   const task = await failOnce('seat', 'ticket');
-  await expect(task.retry()).rejects.toMatchObject({
-    code: 'task_not_resumable',
-    message: expect.stringMatching(/"reserve", which was undone.*--fresh/),
-  });
-  expect(await reeve.tasks.retry({ handler: 'book' })).toMatchObject({ done: 0, failed: 1 });
-  await task.retry({ fresh: true });
+  expect((await task.retry()).kept).toBeUndefined();
   expect([await task.result(), ran.splice(0)]).toEqual([
     ['seat 2', 'seat 2'],
     ['seat 2', 'print seat 2'],
+  ]);
+});
+
+test('a failed child waits for the undone step also if a retry has not got past that step', async () => {
+  const task = await failOnce('seat', 'ticket');
+  broken = 'reserve';
+  await task.retry();
+  expect([(await task.finished()).outcome, ran]).toEqual(['failed', []]);
+  broken = undefined;
+  await task.retry();
+  await task.result();
+  expect(ran.splice(0)).toEqual(['seat 2', 'print seat 2']);
+});
+
+test('a retry resumes a failed durable child after the undone step', async () => {
+  const task = await failOnce('durable', 'ticket');
+  await task.retry();
+  expect([await task.result(), ran.splice(0)]).toEqual([
+    ['seat 2', 'any'],
+    ['seat 2', 'print any'],
+  ]);
+});
+
+test('a retry resumes a failed sharded child after the undone step', async () => {
+  const task = await failOnce('sharded', 'ticket');
+  await task.retry();
+  expect([await task.result(), ran.splice(0)]).toEqual([
+    ['seat 2', ['any']],
+    ['seat 2', 'print any'],
   ]);
 });
 
@@ -104,8 +137,11 @@ test('a bulk retry leaves out a task that would keep a signal after an undone st
   expect(await task.result()).toBe(2);
 });
 
-test('a retry fails if a succeeded child was given the undone result', async () => {
-  const task = await failOnce('seat', 'end');
+test.each<[string, Plan, typeof broken]>([
+  ['succeeded child', 'seat', 'end'],
+  ['failed child with recorded steps', 'durable seat', 'ticket'],
+])('a retry fails if a %s was given the undone result', async (_, plan, fault) => {
+  const task = await failOnce(plan, fault);
   await task.retry();
   const { error } = await task.finished();
   expect(error).toMatchObject({ code: 'step_changed', message: expect.stringMatching(/"ticket".*"reserve".*--fresh/) });

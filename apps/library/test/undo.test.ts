@@ -300,6 +300,30 @@ describe('a hand-written clean-up', () => {
     expect(await run(flow, { retries: 1 })).toMatchObject({ error: { code: 'clean_up_skipped' }, children: [] });
   });
 
+  test.each<[string, Flow]>([
+    ['step', ({ step }) => step('charge', () => 1)],
+    ['wait', ({ waitForSignal }) => waitForSignal('paid')],
+    ['submit', ({ submit }) => submit('charge', null, { childKey: 'charge' })],
+  ])('runs after a cancellation that finds the %s of such a retry held back', async (_, next) => {
+    const [check, cancellation] = [failOnce(), new AbortController()];
+    const flow: Flow = async (context) => {
+      try {
+        await context.step('reserve', () => 1);
+        check();
+        const held = next(context);
+        cancellation.abort();
+        return await held;
+      } catch (error) {
+        await context.step('release', () => 1);
+        if (context.signal.aborted) await context.step('apologize', () => 1);
+        throw error;
+      }
+    };
+    const { outcome, steps, children } = await run(flow, { retries: 1, signal: cancellation.signal });
+    const succeeded = steps.flatMap(({ name, state }) => (state === 'succeeded' ? name : []));
+    expect([outcome, succeeded, children]).toEqual(['cancelled', ['reserve', 'release', 'apologize'], []]);
+  });
+
   test('fails a replay that would go on without it, if its attempt has ended inside the block', async () => {
     const { act, take } = createService('refund');
     const check = failOnce();

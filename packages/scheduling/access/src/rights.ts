@@ -71,9 +71,10 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'steps/*/*/*': { worker: 'w' },
     links: { worker: 'c' },
     'links/*': { master: 'd', worker: 'c' },
-    // Masters mark a record as incomplete before a worker of version 1.2 gets its task.
-    'links/*/*': { master: 'dw', worker: 'cdw' },
-    // The primary accepts a worker's request only for a task of a running workflow.
+    // Masters mark a record as incomplete before a worker of version 1.2 gets its task, and add the children that a retry
+    // leaves to the worker.
+    'links/*/*': { master: 'cdw', worker: 'cdw' },
+    // The primary accepts a worker's request only for a child of a running workflow or durable task.
     requests: { master: 'c', worker: 'c' },
     'requests/*': { master: 'cd', worker: 'c' },
     // Only operators request deletions.

@@ -84,14 +84,8 @@ export function mayKeepChildFailure(child: Subject, { passes, run }: Subject, ev
   return !isInDoubt && hasContinued(pass, wait, evidence);
 }
 
-/** Whether the run has undone a step that had succeeded before the child was submitted. */
-export function followsUndoneStep({ task }: Subject, run: Subject): boolean {
-  return run.journal.some(
-    ({ entry, commit }) =>
-      entry.state === 'succeeded' &&
-      commit.position < positionOf(task.runs.findLast(({ isRetry }) => !isRetry)?.start) &&
-      isUndoneIn(run, entry.name),
-  );
+export function hasUndoneStep(run: Subject): boolean {
+  return run.journal.some(({ entry }) => entry.undoes !== undefined && isUndoneIn(run, entry.undoes));
 }
 
 /** When the last run ended after which the step may run again with a new idempotency key. */

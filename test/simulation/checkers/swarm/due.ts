@@ -78,7 +78,7 @@ export function findReplayPauseMs(
   // So does an automatic retry that leaves a clean-up behind.
   const isLeftBehind = ({ name, handles }: ContextCall, at: number) =>
     handles?.code === 'own' &&
-    own.slice(at + 1).some(({ calls }) => !calls.some((call) => call.name === name && call.handles));
+    own.slice(at + 1).some(({ calls }) => !calls.some((call) => call.name === name && call.handles?.code === 'own'));
   const leavesCleanUp = own.some(({ calls }, at) =>
     calls.some((call) => call.kind !== 'decision' && isLeftBehind(call, at)),
   );

@@ -1,6 +1,6 @@
 /* Parents and their children: shards, broadcasts, retries and retention. */
 import type { HostResults } from '@reeve/sdk';
-import { followsUndoneStep, mayKeepChildFailure } from './compensation.ts';
+import { hasUndoneStep, mayKeepChildFailure } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
@@ -36,22 +36,40 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
     yield ['child-revived', `was retried with its parent after it had ended as ${error?.code ?? outcome}`];
 }
 
-/** Before a retried task gets a worker, the children that had failed, or that its cancellation has ended, are retried too. */
+/**
+ * Before a retried task gets a worker, the children that had failed, or that its cancellation has ended, are retried too. After
+ * an undo, each is retried while the handler submits it, and no sooner.
+ */
 function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<Finding> {
   const earlier = evidence.subjects.filter(({ from }) => from < subject.from);
   const previous = earlier.findLast(({ task }) => task === subject.task);
   const [assignment] = subject.assignments;
   if (previous?.identity !== subject.identity || assignment === undefined) return;
   for (const child of previous.children.filter(({ job, from }) => job.isAttached && from <= previous.to)) {
-    const isGone = child.task.isDeleted || timeOf(child.run.removed) <= assignment.from;
-    if (isGone) continue;
+    const submits = evidence.submissions.filter(
+      ({ pass, job }) => pass !== undefined && subject.passes.includes(pass) && job.name === child.job.name,
+    );
+    const removedMs = timeOf(child.run.removed);
+    const waitsForSubmit = hasUndoneStep(previous);
+    const isByPrimary = child.run.removed !== undefined && evidence.masters.has(child.run.removed.session);
+    const isRetried = child.task.runs[child.task.runs.indexOf(child.run) + 1]?.isRetry === true;
+    if (
+      waitsForSubmit &&
+      isRetried &&
+      isByPrimary &&
+      subject.from <= removedMs &&
+      removedMs < Math.min(subject.to, timeOf(submits[0]?.start))
+    )
+      yield ['child-early', `its child ${child.task.id} was retried before the handler had submitted it again`];
+    const dueMs = waitsForSubmit
+      ? timeOf(submits.find(({ taskId }) => taskId === child.task.id)?.end)
+      : assignment.from;
+    if (child.task.isDeleted || removedMs <= dueMs) continue;
     const { outcome = '', cancellation } = child.run.status ?? {};
     const isWithParent =
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
     // `checkCompensation` requires that of a child whose failure the handler has caught and built on.
     if (mayKeepChildFailure(child, previous, evidence)) continue;
-    // The retry of an ancestor could not be refused for such a child before the undo had ended.
-    if (followsUndoneStep(child, previous) && hasRetriedAncestor(subject, previous.to)) continue;
     // A child keeps its failure if its deduplication key is taken only after the retry was accepted.
     const hash = child.task.spec.unique?.hash;
     const takesKey = ({ task, from }: Subject) =>
@@ -62,22 +80,13 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
   }
 }
 
-/** A retry is refused only if a task was deleted, or a child would build on an undone step. */
+/** A retry is refused only if a task was deleted. */
 function* checkRefusedRetries({ task }: Subject, { calls, subjects }: Evidence): Generator<Finding> {
   if (!calls.some(({ taskId, error }) => taskId === task.id && error === 'task_not_resumable')) return;
   const isDeleted = ({ task: { isDeleted, runs } }: Subject) =>
     isDeleted || runs.slice(1).some(({ isRetry }) => !isRetry);
-  const followsUndo = (child: Subject) =>
-    child.run.status?.outcome !== 'succeeded' &&
-    subjects.some((run) => run.task === child.parent?.task && followsUndoneStep(child, run));
-  if (!subjects.some((other) => isDeleted(other) || followsUndo(other)))
+  if (!subjects.some(isDeleted))
     yield ['retry', 'its retry was refused with task_not_resumable, although it could resume'];
-}
-
-function hasRetriedAncestor({ parent }: Subject, beforeMs: number): boolean {
-  return (
-    parent !== undefined && ((parent.run.isRetry && parent.from < beforeMs) || hasRetriedAncestor(parent, beforeMs))
-  );
 }
 
 /** A retry is refused while another task holds the deduplication key of a descendant that it has to rerun. */

@@ -93,6 +93,15 @@ function* comparePasses(
     );
   const doubted = before.findIndex((call) => isTimeout(call) && isInherited(call));
   if (doubted !== -1 && earlier.error?.code === 'own' && runs.some(hasBegunUndo)) before.length = doubted;
+  // An error outside steps is not recorded. A pass that gets past it may be cancelled at a call that the earlier one never made.
+  const reaction = before.findIndex(({ handles }) => handles?.code === 'own');
+  const isNewAbort = ({ name, error }: ContextCall) =>
+    error?.code === 'aborted' && !earlier.calls.some((call) => call.name === name);
+  const reactsAgain = later.calls.some(
+    ({ name, handles }) => name === before[reaction]?.name && handles?.code === 'own',
+  );
+  const hasNewAbort = after.some(isNewAbort) || later.error?.code === 'aborted';
+  if (reaction !== -1 && !reactsAgain && hasNewAbort) before.length = reaction;
   for (const kind of ['decision', 'call']) {
     const select = (calls: ContextCall[]) =>
       calls.filter((call) => (call.kind === 'decision') === (kind === 'decision'));

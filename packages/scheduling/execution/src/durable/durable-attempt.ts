@@ -7,6 +7,7 @@ import {
   findEarlierRuns,
   findFinalFailure,
   findRewoundSteps,
+  type KeptOutcome,
   OPEN_BLOCK_ENTRY,
 } from '@reeve/tasks/journal';
 import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
@@ -186,7 +187,7 @@ export class DurableAttempt {
     if (finalFailure !== undefined) return this.#undo(handler, finalFailure);
     const { attempt, retriesLeft = 0 } = this.#attempt.message;
     const kept = attempt === 1 ? findEarlierRuns(this.#loaded.entries)?.kept : undefined;
-    if (kept !== undefined) this.#attempt.logger.warn(describeKeptOutcomes(this.#attempt.taskId, kept));
+    if (kept !== undefined) await this.#warnOfKept(kept);
     const mayLackRecord = this.#isFromOldWorker && retriesLeft < this.#loaded.retry.attemptsMax - 1;
     const createGate = (pass: Replay) => RetryGuard.create(pass, { mayLackRecord });
     const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate });
@@ -203,6 +204,15 @@ export class DurableAttempt {
     if (end.kind === 'threw') throw end.error;
     const { errorCode: _, ...error } = toTaskError(end.error);
     throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
+  }
+
+  /** The journal lists the children after an undone step whatever their outcome, but those that have failed run again. */
+  async #warnOfKept(listed: readonly KeptOutcome[]): Promise<void> {
+    const { children, logger, taskId } = this.#attempt;
+    const hasChild = listed.some(({ kind }) => kind === 'child');
+    const due = hasChild ? ((await children.callUntilAborted({ do: 'list_due_children' })) as readonly string[]) : [];
+    const kept = listed.filter(({ kind, name }) => kind !== 'child' || !due.includes(name));
+    if (kept.length > 0) logger.warn(describeKeptOutcomes(taskId, kept));
   }
 
   /** Whether a worker of version 1.2 or earlier has begun the journal. */
@@ -338,7 +348,7 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
       if (isUnfinished && call.isCancellable && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall()))
         return toSkippedWait(name, recorded?.signals ?? request.signals);
       const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
-      if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter();
+      if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter(call);
       const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
       return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
     };

@@ -110,7 +110,9 @@ export class DurableChildren {
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
     const place = () => request(replay, () => this.#place(key, submission));
     const fetch = ({ isRecorded }: Pick<StatusRequest, 'isRecorded'>) =>
-      isRecorded || replay.gate?.isOpen !== false ? place() : admitSubmit(replay).then(place);
+      isRecorded || replay.gate?.isOpen !== false
+        ? place()
+        : admitSubmit(replay, call).then((isAdmitted) => (isAdmitted ? place() : undefined));
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch })
       .then((placement) => new DurableChild(this.#parent, key, placement));
@@ -127,7 +129,8 @@ export class DurableChildren {
       value = await this.#findSubmitted(key, error);
     }
     if (value.how === 'joined') await recordValue(replay, { name, state: 'succeeded', value });
-    else if (this.#redoneSteps.hasAny) await this.#redoneSteps.checkChild(value.taskId, key, submission.payload);
+    else if (this.#redoneSteps.hasAny || value.mayBeDue)
+      await this.#redoneSteps.resumeChild(value, key, submission.payload);
     return { value };
   }
 
@@ -187,7 +190,7 @@ export class DurableChildren {
     const rewoundRun = replay.entries.find(REWIND_ENTRY) && (await submitter.call({ do: 'find_rewound_run', key }));
     const taskId = childId({ taskId: parent, redriven: (rewoundRun as number | undefined) ?? run }, { key });
     await submitter.call({ do: 'describe', taskId }).catch(() => Promise.reject(error));
-    return { taskId, how: 'found' };
+    return { taskId, how: 'found', mayBeDue: this.#redoneSteps.hasAny };
   }
 
   /** @throws MisuseError */
@@ -335,11 +338,16 @@ function readStatuses(
   return mapFromBothEnds(children, AWAITED_TASKS_MAX, read);
 }
 
-/** A submit that was the only open call has left no record, except for a gap in the numbers of the outcomes. */
-async function admitSubmit(replay: Replay): Promise<void> {
+/**
+ * Resolves to false if a cancellation comes first. A submit that was the only open call has left no record, except for a gap in
+ * the numbers of the outcomes.
+ */
+async function admitSubmit(replay: Replay, call: Call): Promise<boolean> {
   const { order, gate } = replay;
   await order.until(() => order.isCaughtUp);
-  if (replay.openCalls > 1 || !order.isNextFree || gate?.hasDiverged === true) await gate?.enter();
+  if (gate === undefined || (replay.openCalls <= 1 && order.isNextFree && gate.hasDiverged !== true)) return true;
+  await gate.enter(call);
+  return gate.isOpen;
 }
 
 /** Runs a short request to the worker, during which the task is not suspended. */

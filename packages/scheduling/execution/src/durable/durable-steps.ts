@@ -102,7 +102,7 @@ export class DurableSteps {
     // The worker has to know the step before it runs, because it may crash the process.
     if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
     if (step !== undefined && !(step.isCancellable && replay.isCancelled) && replay.gate?.isOpen === false)
-      await replay.gate.enter();
+      await replay.gate.enter(step);
     const blockWrite =
       step !== undefined && !replay.overOrCancelled.aborted && replay.openBlock.onStep(name, request.past);
     if (blockWrite) await blockWrite;

@@ -8,8 +8,11 @@ export interface Gate {
   readonly isOpen: boolean;
   /** Whether a submit has taken the place of another one, which the numbers of the outcomes do not show. */
   readonly hasDiverged?: boolean;
-  /** Resolves when the call may proceed. Never settles if the pass ends instead. */
-  enter(): Promise<void>;
+  /**
+   * Resolves when the call may proceed. Never settles if the pass ends instead. For a cancellable call, it may also resolve
+   * with the gate still closed, because the call has to be interrupted.
+   */
+  enter(call?: { readonly isCancellable: boolean }): Promise<void>;
   /** Resolves to true if a step or wait without an outcome has to end at once, so that the replay gets past it. */
   skipsCall?(): Promise<boolean>;
 }

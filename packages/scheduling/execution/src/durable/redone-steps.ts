@@ -1,11 +1,14 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { ignoreCodes } from '@reeve/base';
-import { quoteValue } from '@reeve/sdk/in-handler';
-import type { TaskId, TaskSpec, Work } from '@reeve/tasks';
+import { type ChildPlacement, quoteValue } from '@reeve/sdk/in-handler';
+import type { JournalEntry, TaskId, TaskSpec, Work } from '@reeve/tasks';
+import { findFanOutKind } from '@reeve/tasks/workflow-handler';
 import type { ChildSubmitter } from '../handler/child-submitter.ts';
 import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
+
+type HandlerWork = Extract<Work, { kind: 'handler' }>;
 
 /** Keeps a manual retry from combining the new result of an undone step with a child that was given the old one. */
 export class RedoneSteps {
@@ -24,28 +27,50 @@ export class RedoneSteps {
     return this.#names.length > 0;
   }
 
-  /** Call it when a submit with `payload` has created or found the child. @throws MisuseError */
-  async checkChild(taskId: TaskId, key: string, payload: unknown): Promise<void> {
-    const replay = this.#replay;
-    const redone = this.#names
-      .flatMap((name) => (replay.hasClaimed(name) ? (replay.entries.find(name) ?? []) : []))
-      .filter(({ state, undoable }) => state === 'succeeded' && undoable === true);
-    // A task that is cancelled has to get to its clean-up.
-    if (redone.length === 0 || replay.isCancelled) return;
-    const report = await this.#submitter.call({ do: 'describe', taskId }).catch(ignoreCodes('task_unknown'));
-    const spec = (report as { readonly spec: TaskSpec } | undefined)?.spec;
-    const step = spec && redone.findLast(({ startedAt }) => startedAt > spec.submittedAt);
-    if (spec?.work.kind !== 'handler' || step === undefined) return;
-    if (hasPayload(spec.work, JSON.stringify(payload ?? null))) return;
+  /**
+   * Call it when a submit with `payload` has created or found the child. Retries a failed child that the task's retry has left
+   * until now.
+   *
+   * @throws MisuseError
+   */
+  async resumeChild({ taskId, mayBeDue }: ChildPlacement, key: string, payload: unknown): Promise<void> {
+    const json = JSON.stringify(payload ?? null);
+    const step = await this.#findChangingStep(taskId, json);
+    const change = step && { payload: JSON.parse(json) as unknown };
+    const isRetried =
+      mayBeDue && (await this.#submitter.callUntilAborted({ do: 'retry_due_child', taskId, ...change }));
+    if (step === undefined || isRetried) return;
     throw misuse(
       'step_changed',
       `The child ${quoteValue(key)} was submitted with another payload before the step ${quoteValue(step.name)} was undone and ran again. Retry the task with --fresh.`,
     );
   }
+
+  /** The step that has run again since the child was submitted, if the child has another payload than this one. */
+  async #findChangingStep(taskId: TaskId, json: string): Promise<JournalEntry | undefined> {
+    const replay = this.#replay;
+    const redone = this.#names
+      .flatMap((name) => (replay.hasClaimed(name) ? (replay.entries.find(name) ?? []) : []))
+      .filter(({ state, undoable }) => state === 'succeeded' && undoable === true);
+    // A task that is cancelled has to get to its clean-up.
+    if (redone.length === 0 || replay.isCancelled) return undefined;
+    const report = await this.#submitter.call({ do: 'describe', taskId }).catch(ignoreCodes('task_unknown'));
+    const spec = (report as { readonly spec: TaskSpec } | undefined)?.spec;
+    // A restart has replaced the payload.
+    if (spec?.work.kind !== 'handler' || spec.restarted !== undefined) return undefined;
+    if (hasPayload(toSubmittedWork(spec.work), json)) return undefined;
+    return redone.findLast(({ startedAt }) => startedAt > spec.submittedAt);
+  }
+}
+
+/** A sharded child or a broadcast is stored as a workflow, whose input is the payload. */
+function toSubmittedWork(work: HandlerWork): HandlerWork {
+  if (findFanOutKind(work) === undefined || work.payloadBlob !== undefined) return work;
+  return { ...work, payload: (work.payload as { readonly input?: unknown }).input };
 }
 
 /** The blob of a workflow holds only a part of its payload, which is not compared. */
-export function hasPayload(work: Extract<Work, { kind: 'handler' }>, json: string): boolean {
+export function hasPayload(work: HandlerWork, json: string): boolean {
   const { payload = null, payloadBlob } = work;
   if (payloadBlob !== undefined) return payload !== null || payloadBlob.sha256 === hash('sha256', json);
   return isDeepStrictEqual(JSON.parse(JSON.stringify(payload)), JSON.parse(json));

@@ -1,3 +1,4 @@
+import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { findRunEnd, isHandlerStep, type RunEnd, toChildLabel } from '@reeve/tasks/journal';
@@ -19,6 +20,8 @@ export class RetryGuard implements Gate {
   readonly #end: RunEnd;
   readonly #block: BlockRecord;
   #checked: Promise<void> | undefined;
+  /** Whether a call waits that no cancellation interrupts. */
+  #hasProtectedCall = false;
 
   /**
    * Returns undefined unless an earlier attempt threw after a clean-up, or ended during one.
@@ -51,33 +54,57 @@ export class RetryGuard implements Gate {
     return key === undefined || this.#replay.history.children.includes(key) ? [] : [key];
   }
 
-  enter(): Promise<void> {
+  /** The steps that the replay has to reach, and has not reached yet. */
+  #listMissingSteps(): readonly string[] {
+    const orders = new Set<number | undefined>(this.#end.guarded);
+    const steps = this.#replay.entries.all.filter((entry) => isHandlerStep(entry) && orders.has(entry.order));
+    const names = new Set([...steps.map(({ name }) => name), ...this.#block.steps]);
+    return [...names].filter((name) => !this.#replay.hasClaimed(name));
+  }
+
+  #listMissing(): readonly string[] {
+    return [...this.#listMissingSteps(), ...this.#listMissingChildren().map(toChildLabel)];
+  }
+
+  /** A cancellation must reach the handler during the check too, and then leads it to the clean-up that is missing. */
+  enter({ isCancellable } = { isCancellable: false }): Promise<void> {
+    this.#hasProtectedCall ||= !isCancellable;
     this.#checked ??= this.#check();
-    return this.#checked;
+    const checked = this.#checked;
+    if (!isCancellable) return checked;
+    const { overOrCancelled } = this.#replay;
+    return new Promise((resolve, reject) => {
+      const interrupt = () => void (this.#listMissing().length > 0 && resolve());
+      if (overOrCancelled.aborted) interrupt();
+      checked.then(resolve, reject).finally(onAbort(overOrCancelled.signal, interrupt));
+    });
   }
 
   async #check(): Promise<void> {
     const replay = this.#replay;
-    const orders = new Set<number | undefined>(this.#end.guarded);
-    const steps = replay.entries.all.filter((entry) => isHandlerStep(entry) && orders.has(entry.order));
-    const names = [...new Set([...steps.map(({ name }) => name), ...this.#block.steps])];
-    const listMissingSteps = () => names.filter((name) => !replay.hasClaimed(name));
-    const listMissing = () => [...listMissingSteps(), ...this.#listMissingChildren().map(toChildLabel)];
-    await awaitReplayed(replay, () => listMissing().length === 0);
-    const leftBehind = listMissing();
+    const isUnneeded = () => replay.isCancelled && !this.#hasProtectedCall;
+    await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0);
+    const leftBehind = this.#listMissing();
     if (leftBehind.length === 0) {
       // Later replays may run changed code, which is free to leave steps out.
       if (guardsCalls(this.#end)) await replay.suspender.work(() => writeRunEnd(replay, EMPTY_RUN_END));
       this.isOpen = true;
       return;
     }
+    if (!isUnneeded()) await this.#recordMissed();
+    // The first new step of the clean-up begins another check.
+    if (isUnneeded()) this.#checked = undefined;
+    else replay.fail(misuse('clean_up_skipped', describe(leftBehind)));
+    return new Promise(() => {});
+  }
+
+  #recordMissed(): Promise<void> {
+    const replay = this.#replay;
     const known = new Set(this.#end.cleanUp);
-    const missed = listMissingSteps().flatMap((name) => replay.entries.find(name)?.order ?? []);
+    const missed = this.#listMissingSteps().flatMap((name) => replay.entries.find(name)?.order ?? []);
     const suspected = missed.filter((order) => !known.has(order));
     const reached = [...new Set([...this.#end.reached, ...missed])];
-    await replay.suspender.work(() => writeRunEnd(replay, { ...this.#end, suspected, reached }));
-    replay.fail(misuse('clean_up_skipped', describe(leftBehind)));
-    return new Promise(() => {});
+    return replay.suspender.work(() => writeRunEnd(replay, { ...this.#end, suspected, reached }));
   }
 }
 

@@ -45,6 +45,10 @@ export type ChildRequest =
   | { readonly do: 'read_activity'; readonly knownKeys: readonly string[] }
   /** Answers `FamilyRecord.findRewoundRun`. */
   | { readonly do: 'find_rewound_run'; readonly key: string }
+  /** Answers the keys of the failed children that this run of the asking durable task is to retry. */
+  | { readonly do: 'list_due_children' }
+  /** Retries a child if it is due. Answers whether it did, which it does not if the child cannot get `payload`. */
+  | { readonly do: 'retry_due_child'; readonly taskId: TaskId; readonly payload?: unknown }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
   /** Answers whether the asking task holds a place under a limit that the waiting task `taskId` may need. */
@@ -98,6 +102,8 @@ export interface BroadcastHosts {
 export interface ChildPlacement extends Placed {
   /** Set if an earlier attempt of the durable parent has submitted the child. */
   readonly isReplayed?: true;
+  /** Set if a retry of the durable parent has left the child to its worker. The child may have been retried since. */
+  readonly mayBeDue?: boolean;
 }
 
 export interface StepPlacement extends ChildPlacement {

@@ -6,6 +6,7 @@ import {
   type AttemptHolder,
   type ChildLink,
   type FamilyEntry,
+  type FamilyRecord,
   isWorkflow,
   Layout,
   type RecordPage,
@@ -44,7 +45,7 @@ import { JoinRecorder } from './join-recorder.ts';
 import type { InheritedOptions } from './parent-options.ts';
 import { readActivity } from './read-activity.ts';
 import { readWaits } from './read-waits.ts';
-import { resumeStep } from './resume-step.ts';
+import { resumeStep, retryDueChild } from './resume-step.ts';
 import { SharedLimits } from './shared-limits.ts';
 import { SubmitFence } from './submit-fence.ts';
 import { SubmitWindow } from './submit-window.ts';
@@ -183,6 +184,12 @@ export class ChildTasks {
         return this.#openRecord(parent, signal).then((record) =>
           resumeStep(this.#handles, { ...request, workflow: parent, record, signal }),
         );
+      case 'list_due_children':
+        return this.#openRecord(parent, signal).then(({ record }) => listDueKeys(record, parent));
+      case 'retry_due_child':
+        return this.#openRecord(parent, signal).then((record) =>
+          retryDueChild(this.#handles, { ...request, parent, record, signal }),
+        );
       case 'cancel': {
         const { taskId, do: _, canceller = 'handler', ...options } = request;
         return this.#handle(taskId).cancelAs(canceller, options);
@@ -288,8 +295,9 @@ export class ChildTasks {
       taskId,
       run: parent.redriven,
     };
+    const due = record.record.findDue(taskId) && { mayBeDue: true };
     if (verb === 'submit' && record.record.listLinksTo(taskId).length > 0)
-      return this.#submit(parent, submission, signal).then((placed) => ({ ...placed, isReplayed: true as const }));
+      return { ...(await this.#submit(parent, submission, signal)), isReplayed: true, ...due };
     // A clean-up runs again in each run that needs it, and may create a new id.
     const [earlier] = mark === undefined && submission.attached ? record.record.listTasks(own.key) : [];
     if (earlier !== undefined) throw secondIdError(own, earlier.taskId);
@@ -304,7 +312,7 @@ export class ChildTasks {
       },
     );
     if (placed.how === 'found') await record.write(pages.slice(-1));
-    if (verb === 'submit') return placed;
+    if (verb === 'submit') return { ...placed, ...due };
     if (placed.how !== 'joined') return { ...placed, link: own } as StepPlacement;
     const { run: taskRun = 0 } = (await this.#readStep(placed.taskId, signal)) ?? {};
     const link: ChildLink = { ...own, taskId: placed.taskId, taskRun, joined: true };
@@ -389,6 +397,12 @@ function withoutPredecessors(task: TaskRequest): TaskRequest {
   return 'handler' in task && isWorkflow({ work: task })
     ? { ...task, payload: withPredecessorsOf(undefined, task.payload) }
     : task;
+}
+
+function listDueKeys(record: FamilyRecord, { restarts = 0 }: RequestingParent): readonly string[] {
+  return record.entries.flatMap((entry) =>
+    entry.kind === 'child' && record.findDue(entry.taskId)?.run === record.run + restarts ? entry.key : [],
+  );
 }
 
 function toDone(value: unknown): ChildAnswer {

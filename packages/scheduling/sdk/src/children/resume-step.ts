@@ -35,11 +35,27 @@ const REQUESTS_MAX = 3;
 /** Leaves room for the other fields of a spec. */
 const PAYLOAD_BYTES_MAX = RECORD_BYTES_MAX - 16 * 1024;
 
+type AskingParent = Parent & Pick<ResumeRequest, 'holder'>;
+
 interface StepResumption extends Extract<ChildRequest, { do: 'resume_step' }> {
-  readonly workflow: Parent & Pick<ResumeRequest, 'holder'>;
+  readonly workflow: AskingParent;
   readonly record: AttemptRecord;
   /** Aborted when the workflow's attempt ends. */
   readonly signal: AbortSignal;
+}
+
+interface DueChildRetry
+  extends Extract<ChildRequest, { do: 'retry_due_child' }>,
+    Pick<StepResumption, 'record' | 'signal'> {
+  readonly parent: AskingParent;
+}
+
+interface Resumption extends Pick<StepResumption, 'taskId' | 'taskRun' | 'signal'> {
+  readonly parent: AskingParent;
+  /** They are written with the request. */
+  readonly pages: readonly RecordPage[];
+  /** Returns undefined if the task cannot resume. */
+  readonly planChange: (task: FamilyTask) => Pick<ResumeRequest, 'payload'> | undefined;
 }
 
 /**
@@ -50,10 +66,45 @@ interface StepResumption extends Extract<ChildRequest, { do: 'resume_step' }> {
  * @throws ReeveError `key_taken` or `task_not_resumable`
  */
 export async function resumeStep(session: FamilySession, resumption: StepResumption): Promise<boolean> {
-  const { connection, layout } = session;
   const { taskId, taskRun, workflow, record, signal } = resumption;
-  const resumedBy = { taskId: workflow.taskId, redriven: workflow.redriven };
   const pages = record.toPages(resumption.entries);
+  const planChange = (task: FamilyTask) =>
+    planPayload(task, resumption.task && buildSpec(resumption.task, Date.now()).work);
+  const isResumed = await resume(session, { taskId, taskRun, parent: workflow, pages, planChange, signal });
+  if (isResumed) await record.write(pages);
+  return isResumed;
+}
+
+/**
+ * Has the primary retry a failed child that the retry of a durable task has left to its worker. Only a child without recorded
+ * work can get another payload. Returns false if the child is not due, or cannot get the payload.
+ *
+ * @throws ReeveError `key_taken` or `task_not_resumable`
+ */
+export async function retryDueChild(session: FamilySession, retry: DueChildRetry): Promise<boolean> {
+  const { connection, layout } = session;
+  const { taskId, payload, record, signal } = retry;
+  const due = record.record.findDue(taskId);
+  if (due === undefined) return false;
+  const task = await connection.run((client, request) => readFamilyTask({ client, layout }, taskId, request), {
+    signal,
+    timeoutMs: Number.POSITIVE_INFINITY,
+  });
+  if (task?.finishedZxid !== due.finishedZxid) return false;
+  const planChange = ({ kind, spec }: FamilyTask) => {
+    if (payload === undefined) return {};
+    const isInline = findPayloadBlob(spec.work) === undefined && measureJson(payload) <= PAYLOAD_BYTES_MAX;
+    return kind === 'plain' && isInline ? { payload } : undefined;
+  };
+  // The `redriven` of a durable task's attempt is the run that began its journal.
+  const parent = { ...retry.parent, redriven: record.record.run };
+  return resume(session, { taskId, taskRun: task.run + 1, parent, pages: [], planChange, signal });
+}
+
+function resume(session: FamilySession, resumption: Resumption): Promise<boolean> {
+  const { connection, layout } = session;
+  const { taskId, taskRun, parent, pages, planChange, signal } = resumption;
+  const resumedBy = { taskId: parent.taskId, redriven: parent.redriven };
   let requests = 0;
   return connection.run(
     async (client, request, call) => {
@@ -63,9 +114,9 @@ export async function resumeStep(session: FamilySession, resumption: StepResumpt
         const [isPending] = await existAll(client, [layout.request(taskId)], request);
         const task = await readFamilyTask({ client, layout }, taskId, request);
         if (task === undefined) throw unknownTaskError(taskId);
-        if (task.run >= taskRun || isResumedFor(task, resumedBy)) break;
+        if (task.run >= taskRun || isResumedFor(task, resumedBy)) return true;
         if (!isPending) {
-          const change = planPayload(task, resumption.task && buildSpec(resumption.task, Date.now()).work);
+          const change = planChange(task);
           if (change === undefined) return false;
           const checked = await new TaskRetrier(session).checkStep(task, { signal });
           if (checked === undefined) continue;
@@ -74,14 +125,12 @@ export async function resumeStep(session: FamilySession, resumption: StepResumpt
           await send(
             session,
             { taskId, pages, signal },
-            { do: 'resume', run: task.run, resumedBy, holder: workflow.holder, ...change, ...checked },
+            { do: 'resume', run: task.run, resumedBy, holder: parent.holder, ...change, ...checked },
           );
         }
         await call.pause(backoffMs(POLLING, round, Math.random));
         call.check();
       }
-      await record.write(pages);
-      return true;
     },
     { signal, timeoutMs: Number.POSITIVE_INFINITY },
   );

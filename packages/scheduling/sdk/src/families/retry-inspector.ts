@@ -216,15 +216,14 @@ export class RetryInspector {
       request,
     );
     const found = new Set(unrecorded);
-    // A workflow may start the task over with another payload. Otherwise it checks this when it reaches the step.
-    const early = by === 'primary' ? children.find(({ undoneStep }) => undoneStep !== undefined) : undefined;
+    const retried = new Set(children.flatMap(({ taskId }) => family.record.listLinksTo(taskId).map(({ key }) => key)));
+    const kept = rewind
+      ? listKeptBefore(rewind, { entries, family })
+      : [...listKeptOutcomes(entries), ...(await this.#findKeptSignals(client, { parent, entries }, request))];
     return {
       children: children.map((task) => ({ task, by: 'primary', isUnrecorded: found.has(task.taskId) })),
       cleanUps: findCleanUpSteps(entries),
-      kept: rewind
-        ? listKeptBefore(rewind, { entries, family })
-        : [...listKeptOutcomes(entries), ...(await this.#findKeptSignals(client, { parent, entries }, request))],
-      refusal: early && undoneWorkError(parent.taskId, early),
+      kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
     };
   }
 
@@ -345,14 +344,6 @@ function repeatedOnceError(taskId: TaskId, step: string | undefined): ReeveError
 function toRefusal(error: unknown): Error {
   if (!(error instanceof TaskStoreError) || error.facts.code !== 'task_not_resumable') throw error;
   return new ReeveError({ code: error.facts.code, taskId: error.facts.taskId }, error.message, { cause: error });
-}
-
-/** Children are retried before their parent runs, and keep their payload. This one could print a ticket for a released seat. */
-function undoneWorkError(taskId: TaskId, child: { readonly taskId: TaskId; readonly undoneStep?: string }): ReeveError {
-  return new ReeveError(
-    { code: 'task_not_resumable', taskId },
-    `Task ${taskId} cannot resume, because its child ${child.taskId} would build on the step ${JSON.stringify(child.undoneStep)}, which was undone. To start over, retry the task with \`fresh\` (--fresh). If the child does not need that step, retry the child first.`,
-  );
 }
 
 /** @param nested the workflow that has the steps, unless it is the retried task */

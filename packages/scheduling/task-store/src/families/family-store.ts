@@ -9,7 +9,6 @@ import {
   isSettledChild,
   type JournalEntry,
   listOwnTasks,
-  listUndoneSteps,
   RecordError,
   type Stop,
   type TaskId,
@@ -35,7 +34,7 @@ export interface Family {
 /** What the retry of a durable task does with its children. */
 export interface ResumedChildren {
   /** The children to retry, in the order of their submits. */
-  readonly children: readonly FailedChild[];
+  readonly children: readonly FamilyTask[];
   /** The task's journal. */
   readonly entries: readonly JournalEntry[];
 }
@@ -46,11 +45,6 @@ interface ResumedRun {
   readonly run: number;
   /** From `findUnrecorded`. */
   readonly unrecorded: readonly TaskId[];
-}
-
-interface FailedChild extends FamilyTask {
-  /** Set if it was submitted after a step that is undone. It would run before that step is repeated. */
-  readonly undoneStep?: string;
 }
 
 export interface StopPlan {
@@ -119,23 +113,16 @@ export class FamilyStore {
     options?: RequestOptions,
   ): Promise<ResumedChildren> {
     const { taskId } = parent;
-    const znodes = await this.#readJournal(taskId, options);
-    const entries = znodes.map(({ entry }) => entry);
+    const entries = (await this.#readJournal(taskId, options)).map(({ entry }) => entry);
     const settled = new Set(findRunEnd(entries)?.settledChildren);
     const linked = [
       ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),
     ];
-    const undone = listUndoneSteps(entries);
-    const undoneSteps = znodes.filter(({ entry }) => entry.state === 'succeeded' && undone.has(entry.name));
     const children = (await readFamilyOutlines(this.#target, linked, options))
       .filter(({ spec }) => spec.parent === taskId && spec.attached === true)
       .filter(({ status }) => (status ? !isSettledChild(status) : parent.status?.outcome === 'cancelled'))
       .filter((child) => !settled.has(child.taskId) && !isResumedFor(child, { taskId, redriven: run }))
-      .sort((a, b) => a.znode.stat.czxid - b.znode.stat.czxid || (a.spec.position ?? 0) - (b.spec.position ?? 0))
-      .map((child) => {
-        const step = undoneSteps.find(({ mzxid }) => child.znode.stat.czxid > mzxid);
-        return step === undefined ? child : { ...child, undoneStep: step.entry.name };
-      });
+      .sort((a, b) => a.znode.stat.czxid - b.znode.stat.czxid || (a.spec.position ?? 0) - (b.spec.position ?? 0));
     return { children, entries };
   }
 

@@ -5,17 +5,19 @@ import {
   decodeFamilyRequest,
   hasSerialKey,
   listAssignmentPaths,
+  listUndoneSteps,
   type PrepareRequest,
   type ResumeRequest,
   type Retried,
   type TaskId,
+  toPagePart,
 } from '@reeve/tasks';
 import type { PrimaryStore } from '../primary-store.ts';
 import { readAll } from '../read-records.ts';
 import { TaskChangesStore } from '../task-changes-store.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { type AdoptionTarget, listPredecessors } from './adoption.ts';
-import { FamilyStore } from './family-store.ts';
+import { type Family, FamilyStore, type ResumedChildren } from './family-store.ts';
 import { type FamilyTask, readFamilyTask } from './family-task.ts';
 import { restartTask } from './restart-store.ts';
 
@@ -87,27 +89,48 @@ export class RetryStore {
       (request?.do === 'restart' ? [] : request?.found)?.map((child) => [child.taskId, child.found]),
     );
     const unrecorded = [...found.keys()];
-    const { children } = await this.#families.listResumed({ parent, family, run: parent.run, unrecorded });
+    const failed = await this.#families.listResumed({ parent, family, run: parent.run, unrecorded });
+    const children = await this.#leaveToWorker({ parent, family }, failed);
+    if (children === undefined) return AGAIN;
     const siblings = new Set([...family.children, ...unrecorded]);
     const { at = this.#options.now(), by } = parent.retried ?? {};
     const retried = { at, ...(by !== undefined && { by }), resumedBy: { taskId, redriven: parent.run } };
     const holders: TaskId[] = [];
     await eachLimited(toSequences(children), RETRIES_IN_FLIGHT, async (sequence) => {
-      for (const { taskId: child, run, undoneStep } of sequence) {
-        const refusal =
-          undoneStep === undefined
-            ? await this.#resume(child, { run, retried, parent, found: found.get(child) })
-            : undefined;
+      for (const { taskId: child, run } of sequence) {
+        const refusal = await this.#resume(child, { run, retried, parent, found: found.get(child) });
         // Siblings that share a deduplication key run one after the other.
         if (refusal?.facts.code === 'key_taken' && siblings.has(refusal.facts.taskId))
           return void holders.push(refusal.facts.taskId);
         // The parent was moved or retried meanwhile, so its request is examined again.
         if (refusal?.facts.code === 'task_contended' && refusal.facts.taskId === taskId) return;
-        const reason = refusal?.code ?? (undoneStep && 'task_not_resumable');
-        if (reason) this.#options.onSkipped(child, reason);
+        if (refusal !== undefined) this.#options.onSkipped(child, refusal.code);
       }
     });
     return holders.length > 0 ? { kind: 'waiting', taskIds: holders } : this.#drop(taskId, parent);
+  }
+
+  /**
+   * After an undo, a child could print a ticket for a seat that was released. So it is recorded as due, and the worker asks
+   * for its retry when the handler submits it again. Returns the other children, or undefined after a conflict.
+   */
+  async #leaveToWorker(
+    { parent, family: { record, writer } }: { readonly parent: FamilyTask; readonly family: Family },
+    { children, entries }: ResumedChildren,
+  ): Promise<readonly FamilyTask[] | undefined> {
+    if (writer === undefined) return children;
+    const hasUndone = listUndoneSteps(entries).size > 0;
+    // The last run may have ended before it had repeated the undone step.
+    const isDue = ({ taskId, finishedZxid = 0 }: FamilyTask) =>
+      hasUndone || record.findDue(taskId)?.finishedZxid === finishedZxid;
+    const run = parent.run + (parent.spec.restarted?.count ?? 0);
+    const due = children
+      .filter(isDue)
+      .map(({ taskId, finishedZxid = 0 }) => ({ kind: 'due', run, taskId, finishedZxid }) as const);
+    const path = this.#options.layout.task(parent.taskId);
+    const check = { op: 'check', path, version: parent.znode.stat.version } as const;
+    const isWritten = await this.#write(writer.toPages(due).map((page) => [check, toPagePart(page)]));
+    return isWritten ? children.filter((child) => !isDue(child)) : undefined;
   }
 
   /** The task comes first: a later retry replaces the request, and then fails the check of the task's version. */
@@ -130,26 +153,25 @@ export class RetryStore {
     return task.spec.keys === undefined ? this.resumeChildren(task.taskId) : { kind: 'ready' };
   }
 
-  /** A worker may ask only for a task of a workflow that is running. It learns of a refusal from the deletion of its request. */
+  /** A worker may ask only for a child of a workflow or durable task that is running. It learns of a refusal from the deletion of its request. */
   async #resumeStep(
     task: FamilyTask,
     { run, resumedBy, holder, payload, found }: ResumeRequest,
   ): Promise<RequestProgress> {
-    const workflow = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
-    const isRunning = workflow?.kind === 'workflow' && workflow.run === resumedBy.redriven && !workflow.finishedZxid;
-    const isOwn =
-      isRunning && [workflow.taskId, ...listPredecessors(workflow.spec)].some((id) => id === task.spec.parent);
+    const parent = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
+    const isRunning = parent?.run === resumedBy.redriven && parent.kind !== 'plain' && !parent.finishedZxid;
+    const isOwn = isRunning && [parent.taskId, ...listPredecessors(parent.spec)].some((id) => id === task.spec.parent);
     if (!isOwn) return this.#drop(task.taskId, task);
     const retried = { at: this.#options.now(), resumedBy };
     const refusal = await this.#resume(task.taskId, {
       run,
       retried,
-      parent: workflow,
-      fences: holder && listAssignmentPaths(this.#options.layout, workflow.taskId, holder),
+      parent,
+      fences: holder && listAssignmentPaths(this.#options.layout, parent.taskId, holder),
       found,
-      ...(task.kind === 'workflow' && { payload }),
+      ...(task.kind !== 'durable' && { payload }),
     });
-    const isOutdated = refusal?.facts.code === 'task_contended' && refusal.facts.taskId === workflow.taskId;
+    const isOutdated = refusal?.facts.code === 'task_contended' && refusal.facts.taskId === parent.taskId;
     if (refusal !== undefined && !isOutdated) this.#options.onSkipped(task.taskId, refusal.code);
     return refusal === undefined ? AGAIN : this.#drop(task.taskId, task);
   }

@@ -104,8 +104,18 @@ export interface ChildRewind {
   readonly taskId: TaskId;
 }
 
+/** The retry of a durable task has left a failed child to its worker, because an undone step has to run again first. */
+export interface DueChild {
+  readonly kind: 'due';
+  /** The run of the parent that is to retry it, plus the parent's restarts. */
+  readonly run: number;
+  readonly taskId: TaskId;
+  /** The czxid of its status, which identifies the run that has failed. */
+  readonly finishedZxid: number;
+}
+
 export type StepEntry = StepEnd | StepList | StepFailure | StepTolerance | StepReset | ForeignWait;
-export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind;
+export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | DueChild;
 
 const run = z.int();
 const step = z.string();
@@ -123,6 +133,7 @@ const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
   z.object({ kind: z.literal('halt'), run }),
   z.object({ kind: z.literal('rewind'), run, taskId }),
+  z.object({ kind: z.literal('due'), run, taskId, finishedZxid: z.number() }),
 ]);
 
 /** Skips the kinds of entries that a later release has added. */

@@ -1,5 +1,5 @@
 import type { TaskId } from '../records/task-id.ts';
-import type { ChildLink, FamilyEntry, RunHalt, StepEntry } from './family-entry.ts';
+import type { ChildLink, DueChild, FamilyEntry, RunHalt, StepEntry } from './family-entry.ts';
 
 /** The current run of a parent. */
 export interface RecordedRun {
@@ -19,6 +19,7 @@ export class FamilyRecord {
   readonly #byTask = new Map<TaskId, ChildLink[]>();
   /** By kind and step. */
   readonly #byStep = new Map<string, StepEntry[]>();
+  readonly #due = new Map<TaskId, DueChild>();
   #halt: RunHalt | undefined;
   #hasEarlierRuns = false;
   #rewoundIn: number | undefined;
@@ -55,6 +56,7 @@ export class FamilyRecord {
       append(this.#byKey, entry.key, entry);
       append(this.#byTask, entry.taskId, entry);
     } else if (entry.kind === 'rewind') this.#rewoundIn = entry.run;
+    else if (entry.kind === 'due') this.#due.set(entry.taskId, entry);
     else if (entry.kind !== 'halt') append(this.#byStep, `${entry.kind} ${entry.step}`, entry);
     else if (entry.run === this.run) this.#halt = entry;
   }
@@ -62,6 +64,11 @@ export class FamilyRecord {
   /** The run from which the id of a durable task's child derives, if a retry from a step has discarded any children. */
   findRewoundRun(key: string): number | undefined {
     return this.#rewoundIn && (this.#byKey.get(key)?.at(-1)?.run ?? this.#rewoundIn);
+  }
+
+  /** The entry stays after the child's retry. It applies only while the child has the status that it names. */
+  findDue(taskId: TaskId): DueChild | undefined {
+    return this.#due.get(taskId);
   }
 
   /** Returns the record as a retry that starts these steps over would find it. */

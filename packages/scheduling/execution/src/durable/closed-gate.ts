@@ -1,3 +1,4 @@
+import { INTERRUPTION_ENTRY } from '@reeve/tasks/journal';
 import { awaitReplayed, type Gate } from './gate.ts';
 import type { Replay } from './replay.ts';
 
@@ -45,8 +46,16 @@ export class ClosedGate implements Gate {
     this.#undecided -= 1;
     this.#replay.order.notify();
     if (isPastWork() || this.#skipped >= SKIPPED_STEPS_MAX) return false;
+    if (this.#skipped === 0) this.#releaseInterruption();
     this.#skipped += 1;
     return true;
+  }
+
+  /** Past a call that the cancellation has interrupted, the outcomes of an earlier run would wait for that cancellation in vain. */
+  #releaseInterruption(): void {
+    const { entries, order } = this.#replay;
+    const interruptedAt = entries.find(INTERRUPTION_ENTRY)?.order;
+    if (interruptedAt !== undefined) order.claim(interruptedAt).drop();
   }
 
   async #stopWhenStuck(): Promise<void> {

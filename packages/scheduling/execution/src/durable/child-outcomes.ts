@@ -1,11 +1,19 @@
 import { measureJson } from '@reeve/base';
 import { type ChildPlacement, ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
-import type { JournalEntry, TaskId } from '@reeve/tasks';
+import type { TaskId } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
+import {
+  type ChildSummary,
+  type FailureSummary,
+  isChildSummary,
+  restoreRefusal,
+  SUMMARY_LOG,
+  summarizeRefusal,
+} from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
-import { toHash } from './order-log.ts';
-import type { Turn } from './outcome-order.ts';
+import { OutcomeLog, toHash } from './order-log.ts';
+import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
 
 /** The outcome of a call about a child. */
@@ -13,8 +21,16 @@ export interface Fetched<T> {
   readonly value: T;
   /** When it occurred. Default: now. */
   readonly at?: number;
-  /** Whether the next pass might fetch another value, such as that of a failed child that an operator has retried. */
-  readonly mayChange?: boolean;
+  /** Present if a child has not succeeded. It may be retried, and the next pass would then fetch another value. */
+  readonly failure?: ChildSummary | undefined;
+}
+
+/** What earlier passes have recorded about a call. */
+export interface KnownOutcome {
+  /** Whether one of them has delivered the outcome. */
+  readonly isRecorded: boolean;
+  /** The failure that the call has to return again. */
+  readonly failure?: ChildSummary | undefined;
 }
 
 /** A call about a child. */
@@ -25,8 +41,8 @@ export interface ChildCall<T> {
   readonly kind: 'submit' | 'wait' | 'change';
   /** The children that a wait is for. */
   readonly taskIds?: readonly TaskId[];
-  /** Resolves to undefined if the call is interrupted. @param isRecorded whether an earlier pass has delivered the outcome */
-  readonly fetch: (known: { readonly isRecorded: boolean }) => Promise<Fetched<T> | undefined>;
+  /** Resolves to undefined if the call is interrupted. */
+  readonly fetch: (known: KnownOutcome) => Promise<Fetched<T> | undefined>;
 }
 
 /** How far the handler has got with its children in this pass. */
@@ -42,11 +58,14 @@ type Stored = { readonly value: unknown } | { readonly facts: ReeveFacts; readon
 /** From `at`, each replay of a manual retry draws the same conclusion about whether the failure is new. */
 type StoredFailure = Stored & Pick<Fetched<unknown>, 'at'>;
 
-interface Outcome extends Omit<Fetched<unknown>, 'value'> {
+interface Outcome extends Pick<Fetched<unknown>, 'at'> {
   readonly stored: Stored;
+  readonly failure?: FailureSummary | undefined;
+  /** Whether it comes from a recorded summary. */
+  readonly isRestored?: true;
 }
 
-/** Failures are stored up to this size in all, so that thousands of failed children do not fill the journal. */
+/** Whole failures are stored up to this size in all, so that thousands of failed children do not fill the journal. */
 const STORED_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES_MAX = 128 * 1024;
 
@@ -58,18 +77,21 @@ const FAILURE_PREFIX = `${ORDER_PREFIX}of failure `;
 /**
  * Gives the calls about children their place in the order of outcomes. A success can be fetched again, so only its number
  * is recorded, and not even that if no other call was open. A failure is stored until a manual retry deletes it,
- * which it does unless the handler has built on that failure.
+ * which it does unless the handler has built on that failure. If there is no room for it, its summary is stored.
  */
 export class ChildOutcomes {
   readonly progress: ChildProgress = {};
   readonly #replay: Replay;
   readonly #counts = new Map<string, number>();
+  /** A summary is null once it is forgotten. */
+  readonly #summaries: OutcomeLog<FailureSummary | null>;
   #storedBytes = 0;
-  /** The stored failure that the handler has received last. */
-  #lastFailure: JournalEntry | undefined;
+  /** The failure that the handler has received last. */
+  #lastFailure: { readonly key: string; readonly order: number } | undefined;
 
   constructor(replay: Replay) {
     this.#replay = replay;
+    this.#summaries = new OutcomeLog(replay.entries, replay.journal, SUMMARY_LOG);
     for (const { name, value } of replay.entries.all) {
       if (name.startsWith(FAILURE_PREFIX)) this.#storedBytes += measureJson(value);
     }
@@ -87,25 +109,43 @@ export class ChildOutcomes {
       const recorded = failure.value as StoredFailure;
       if (recorded.at !== undefined)
         this.#replay.repeatedCleanUps?.onChildResult(recorded.at, { taskIds, hasFailed: true });
-      this.#onFailure(failure, child);
+      this.#onFailure({ key, order: failure.order ?? UNNUMBERED }, child);
       return unwrap(recorded);
     }
     const logged = orderLog.find(key);
     const recordedTurn = logged === undefined ? undefined : order.claim(logged);
-    const isDone = child.kind === 'change' && recordedTurn !== undefined;
-    const outcome = isDone
-      ? { stored: { value: undefined } }
-      : await child.fetch({ isRecorded: recordedTurn !== undefined }).then(toOutcome, toFailedOutcome);
+    const fetching = this.#fetch(child, { key, isRecorded: recordedTurn !== undefined });
+    const outcome = fetching instanceof Promise ? await fetching : fetching;
     if (outcome === undefined) recordedTurn?.drop();
-    else if (recordedTurn !== undefined) this.#refuseNewError(outcome.stored);
+    else if (recordedTurn !== undefined) this.#refuseNewError(outcome);
     const turn = outcome && (recordedTurn ?? (await this.#place(outcome, { call, key, kind: child.kind })));
     if (outcome === undefined || turn === undefined) return interruption.hold(call);
+    const { failure: summary, isRestored } = outcome;
+    if (summary && !isRestored && !this.#replay.over.aborted && entries.find(toFailureName(key))?.state !== 'failed')
+      await this.#replay.suspender.work(() => this.#summaries.add(key, summary));
     await turn.wait();
     this.#noteProgress(outcome, child);
     if (outcome.at !== undefined)
-      this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: outcome.mayChange === true });
-    if (outcome.mayChange === true) this.#onFailure(entries.find(toFailureName(key)), child);
+      this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: summary !== undefined });
+    if (summary !== undefined) this.#onFailure({ key, order: turn.order }, child);
     return unwrap(outcome.stored);
+  }
+
+  #fetch(
+    { kind, fetch }: ChildCall<unknown>,
+    { key, isRecorded }: Pick<KnownOutcome, 'isRecorded'> & { readonly key: string },
+  ): Outcome | Promise<Outcome | undefined> {
+    const failure = this.#summaries.find(key) ?? undefined;
+    if (failure === undefined)
+      return kind === 'change' && isRecorded
+        ? { stored: { value: undefined } }
+        : fetch({ isRecorded }).then(toOutcome, toFailedOutcome);
+    if (!isChildSummary(failure)) return { stored: restoreRefusal(failure), failure, isRestored: true };
+    return fetch({ isRecorded, failure }).then(
+      (fetched) => fetched && { stored: { value: fetched.value }, at: failure[1], failure, isRestored: true },
+      // The summary stands, so the error of a read must not take its place.
+      (error: unknown) => void this.#replay.fail(error),
+    );
   }
 
   #noteProgress({ stored, at }: Outcome, { kind }: ChildCall<unknown>): void {
@@ -115,10 +155,9 @@ export class ChildOutcomes {
     progress.hasSubmitted ||= placed?.how === 'submitted' && placed.isReplayed !== true;
   }
 
-  /** @param entry is absent if the failure was too large to store */
-  #onFailure(entry: JournalEntry | undefined, { taskIds = [] }: ChildCall<unknown>): void {
-    this.#lastFailure = entry;
-    if (entry?.order !== undefined) this.#replay.history.addChildFailure({ order: entry.order, taskIds });
+  #onFailure(failure: { readonly key: string; readonly order: number }, { taskIds = [] }: ChildCall<unknown>): void {
+    this.#lastFailure = failure;
+    this.#replay.history.addChildFailure({ order: failure.order, taskIds });
   }
 
   /**
@@ -129,24 +168,28 @@ export class ChildOutcomes {
     const { entries, order, openCalls } = this.#replay;
     if (this.#lastFailure?.order !== order.lastDelivered || order.isRecordedAfter(order.lastDelivered) || openCalls > 0)
       return;
-    const { name, kind, startedAt } = this.#lastFailure;
+    const { key } = this.#lastFailure;
+    const entry = entries.find(toFailureName(key));
+    if (entry?.state !== 'failed') return this.#summaries.add(key, null);
+    const { name, kind, startedAt } = entry;
     await entries.record({ name, kind, state: 'succeeded', startedAt });
   }
 
   /** A call that an earlier pass has got past must not send a replay into a `catch` block. It fails the attempt instead. */
-  #refuseNewError(stored: Stored): void {
-    if (!('facts' in stored) || FIRST_CALL_ERRORS.has(stored.facts.code)) return;
+  #refuseNewError({ stored, isRestored }: Outcome): void {
+    if (isRestored || !('facts' in stored) || FIRST_CALL_ERRORS.has(stored.facts.code)) return;
     const { facts, message } = stored;
     this.#replay.fail(facts.code === 'blob_missing' ? misuse(facts.code, message) : new ReeveError(facts, message));
   }
 
   /** Returns undefined if the cancellation comes first. */
   async #place(
-    { stored, mayChange = false, at }: Outcome,
+    outcome: Outcome,
     { call, key, kind }: { call: Call; key: string; kind: ChildCall<unknown>['kind'] },
   ): Promise<Turn | undefined> {
     const replay = this.#replay;
     const { order, interruption, journal, suspender } = replay;
+    const { stored, at } = outcome;
     const isInterruptible = kind === 'wait' && call.isCancellable;
     const admission = await order.arrive({
       at: at ?? journal.now(),
@@ -156,11 +199,12 @@ export class ChildOutcomes {
     });
     if (admission === undefined) return undefined;
     const { turn, isInferred } = admission;
-    if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(stored);
+    if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(outcome);
     if (replay.over.aborted) return undefined;
     const value: StoredFailure = at === undefined ? stored : { ...stored, at };
-    const bytes = mayChange ? measureJson(value) : 0;
-    if (mayChange && bytes <= ENTRY_BYTES_MAX && this.#storedBytes + bytes <= STORED_BYTES_MAX) {
+    const isNewFailure = outcome.failure !== undefined && !outcome.isRestored;
+    const bytes = isNewFailure ? measureJson(value) : 0;
+    if (isNewFailure && bytes <= ENTRY_BYTES_MAX && this.#storedBytes + bytes <= STORED_BYTES_MAX) {
       this.#storedBytes += bytes;
       const entry = { name: toFailureName(key), kind: 'step', state: 'failed', value } as const;
       await suspender.work(() => replay.entries.record({ ...entry, order: turn.order, startedAt: journal.now() }));
@@ -175,7 +219,7 @@ function toOutcome(fetched: Fetched<unknown> | undefined): Outcome | undefined {
 
 function toFailedOutcome(error: unknown): Outcome {
   if (!(error instanceof ReeveError)) throw error;
-  return { stored: { facts: error.facts, message: error.message }, mayChange: true };
+  return { stored: { facts: error.facts, message: error.message }, failure: summarizeRefusal(error.facts) };
 }
 
 function unwrap<T>(stored: Stored): T {

@@ -20,9 +20,10 @@ import { RESERVED_PREFIX } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
 import type { PastCall } from './call-history.ts';
-import { ChildOutcomes, type Fetched } from './child-outcomes.ts';
+import { ChildOutcomes, type Fetched, type KnownOutcome } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
 import { CANCELLATION_NOTICE_MS } from './durable-waits.ts';
+import { restoreStatus, summarizeChild } from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
 import { RedoneSteps } from './redone-steps.ts';
 import type { Replay } from './replay.ts';
@@ -53,10 +54,8 @@ interface SubmitRequest {
 
 type Statuses = Readonly<Partial<Record<TaskId, TaskStatus>>>;
 
-interface StatusRequest {
+interface StatusRequest extends KnownOutcome {
   readonly call: Call;
-  /** Whether an earlier pass has delivered the status. */
-  readonly isRecorded: boolean;
   readonly group?: object;
 }
 
@@ -109,7 +108,7 @@ export class DurableChildren {
     if (replay.over.aborted) return replay.interruption.hold(call);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
     const place = () => request(replay, () => this.#place(key, submission));
-    const fetch = ({ isRecorded }: Pick<StatusRequest, 'isRecorded'>) =>
+    const fetch = ({ isRecorded }: KnownOutcome) =>
       isRecorded || replay.gate?.isOpen !== false
         ? place()
         : admitSubmit(replay, call).then((isAdmitted) => (isAdmitted ? place() : undefined));
@@ -162,16 +161,19 @@ export class DurableChildren {
   /** If children have failed, returns only the first of them, because the handler sees no other. */
   #awaitAll(call: Call, children: readonly DurableChild[]): Promise<Statuses> {
     const group = {};
-    const fetch = async (known: Pick<StatusRequest, 'isRecorded'>): Promise<Fetched<Statuses> | undefined> => {
-      const statuses = await readStatuses(children, { call, group, ...known });
+    const fetch = async (known: KnownOutcome): Promise<Fetched<Statuses> | undefined> => {
+      const [failedBefore] = known.failure ?? [];
+      const awaited = failedBefore === undefined ? children : children.slice(failedBefore, failedBefore + 1);
+      const statuses = await readStatuses(awaited, { call, group, ...known });
       if (statuses.includes(undefined)) return undefined;
-      const pairs = children.map(({ taskId }, index) => [taskId, statuses[index] as TaskStatus] as const);
+      const pairs = awaited.map(({ taskId }, index) => [taskId, statuses[index] as TaskStatus] as const);
       const at = pairs.reduce((latest, [, { finishedAt }]) => Math.max(latest, finishedAt), 0);
-      const failed = pairs.find(([, { outcome }]) => outcome !== 'succeeded');
+      const index = pairs.findIndex(([, { outcome }]) => outcome !== 'succeeded');
+      const failed = pairs[index];
       return {
         value: Object.fromEntries(failed === undefined ? pairs : [failed]),
         at,
-        mayChange: failed !== undefined,
+        failure: failed && summarizeChild(failed[1], { index, at }),
       };
     };
     const subject = `all ${children.map(({ key }) => JSON.stringify(key)).join()}`;
@@ -256,6 +258,8 @@ class DurableChild extends ChildTask<unknown> {
     const recorded = replay.entries.find(name)?.value as TaskStatus | undefined;
     if (recorded !== undefined) return recorded;
     if (replay.over.aborted) return undefined;
+    const { failure } = wanted;
+    if (failure !== undefined) return restoreStatus(failure, (await request(replay, () => this.describe())).status);
     const status = await this.#fetchStatus(wanted);
     if (status === undefined || replay.over.aborted) return undefined;
     // A manual retry deletes a `failed` entry, and so sees the joined task's outcome after that task's own retry.
@@ -274,9 +278,9 @@ class DurableChild extends ChildTask<unknown> {
           `The wait for child ${quoteValue(this.key)} has a timeoutMs or signal, which a replay cannot reproduce. Remove it, and race the wait with a sleep or submit the child with a timeout.`,
         );
       }
-      const fetch = async (known: Pick<StatusRequest, 'isRecorded'>): Promise<Fetched<TaskStatus> | undefined> => {
+      const fetch = async (known: KnownOutcome): Promise<Fetched<TaskStatus> | undefined> => {
         const value = await this.readStatus({ call, ...known });
-        return value && { value, at: value.finishedAt, mayChange: value.outcome !== 'succeeded' };
+        return value && { value, at: value.finishedAt, failure: summarizeChild(value) };
       };
       return outcomes.settle(call, { subject: `result ${this.key}`, kind: 'wait', fetch, taskIds: [this.taskId] });
     });

@@ -22,12 +22,20 @@ let address: string;
 let directory: string;
 let history: RunningHistory;
 let produced = 0;
+let booked = 0;
 
 const handlers = {
   echo: (payload: unknown) => payload,
   produce: () => `${++produced}${LARGE}`,
   resume: async (_: unknown, { saved, save }: AttemptContext) =>
     saved ?? save(LARGE).then(() => Promise.reject(new RangeError('again'))),
+  book: durableHandler({
+    async run(_: unknown, { step }) {
+      await step('reserve', () => 'seat', { undo: () => {} });
+      booked += 1;
+      return LARGE;
+    },
+  }),
   talk: durableHandler({
     async run(payload: string, { step, waitForSignal, submit }) {
       const parts: unknown[] = [
@@ -202,6 +210,11 @@ test('an outage of the store delays only large values, and repeats no at-most-on
   await eventually(() => produced === 2, { what: 'the second result is ready' });
   await discarded.cancel();
   expect((await discarded.finished()).error?.message).toMatch(/^The handler had returned/);
+  const [completed, forced] = [await reeve.submit('book'), await reeve.submit('book')];
+  await eventually(() => booked === 2, { what: 'both durable handlers have returned' });
+  await Promise.all([completed.cancel(), forced.cancel()]);
+  await forced.cancel({ force: true });
+  expect(await forced.finished()).toMatchObject({ outcome: 'cancelled' });
   expect(await (await thrifty.submit('echo', medium, { repeat: 'once' })).result()).toBe(medium);
   await expect(reeve.submitAll([{ handler: 'echo', payload: LARGE }], { timeoutMs: 500 })).rejects.toMatchObject({
     code: 'blob_store_unavailable',
@@ -209,5 +222,6 @@ test('an outage of the store delays only large values, and repeats no at-most-on
   await startHistory();
   expect(await reader.finished()).toMatchObject({ attempts: 1, result: medium });
   expect((await writer.result()) === `1${LARGE}`).toBe(true);
+  expect((await completed.result()) === LARGE).toBe(true);
   await reeve.queues.set('default', { limit: null });
 });

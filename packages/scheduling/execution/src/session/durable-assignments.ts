@@ -90,11 +90,22 @@ export class DurableAssignments {
     return isWorkflow(active) || this.#options.pool.handlers?.isDurable(attemptSpec) === true;
   }
 
+  /** Whether the task is a workflow, or has begun with a durable handler. */
+  isDurable(active: ActiveAssignment): boolean {
+    return isWorkflow(active) || this.needsCleanUp(active);
+  }
+
+  /** A durable task that has returned would otherwise end as `cancelled`, with all its work done and none undone. */
+  discardsResult(active: ActiveAssignment): boolean {
+    if (active.assignment.cancel !== 'requested') return false;
+    return !this.isDurable(active) || this.#tasks.get(active)?.cancellation?.force === true;
+  }
+
   /** Cancels an attempt. One that has to clean up is only notified, unless the cancellation is forced. */
   cancel(active: ActiveAssignment, cancellation: Cancellation): void {
     const { pool } = this.#options;
     const spec = active.attemptSpec as AttemptSpec;
-    if (!isWorkflow(active) && !this.needsCleanUp(active)) return pool.abort(spec, 'cancelled');
+    if (!this.isDurable(active)) return pool.abort(spec, 'cancelled');
     const task = this.#ensureTask(active);
     if (task.cancellation !== undefined) return;
     task.cancellation = cancellation;

@@ -43,6 +43,8 @@ interface Transfer {
 export interface ValueTransfersOptions {
   readonly values: AttemptValues;
   readonly logger: Logger;
+  /** Whether a cancellation ends the wait of the assignment's result for the store. */
+  readonly discardsResult: (active: ActiveAssignment) => boolean;
   /** Called when `extraSlots` changes. */
   readonly onSlots: () => void;
 }
@@ -100,7 +102,7 @@ export class ValueTransfers {
     });
   }
 
-  /** Retries until the result is stored, the task is cancelled, or the assignment is released. */
+  /** Retries until the result is stored, a cancellation discards it, or the assignment is released. */
   upload(active: ActiveAssignment, result: AttemptResult, onEnd: (stored: AttemptResult) => void): void {
     const spec = active.attemptSpec as AttemptSpec;
     const tryOnce = async (signal: AbortSignal): Promise<AttemptResult> => {
@@ -110,7 +112,7 @@ export class ValueTransfers {
         return stored;
       } catch (error) {
         signal.throwIfAborted();
-        if (active.assignment.cancel === 'requested') return { ...result, ...toFailure(RESULT_DISCARDED) };
+        if (this.#options.discardsResult(active)) return { ...result, ...toFailure(RESULT_DISCARDED) };
         this.#noteFailure('upload', error);
         this.#lendSlot(active, estimateJsonSize(result) + estimateJsonSize(spec.work));
         throw error;

@@ -158,7 +158,12 @@ export class WorkerSession {
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
     const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls });
     this.values = new AttemptValues(blobs);
-    this.#transfers = new ValueTransfers({ values: this.values, logger, onSlots: () => this.slotsChanged() });
+    this.#transfers = new ValueTransfers({
+      values: this.values,
+      logger,
+      discardsResult: (active) => this.#durable.discardsResult(active),
+      onSlots: () => this.slotsChanged(),
+    });
     this.#durable = new DurableAssignments({
       client,
       layout,
@@ -490,7 +495,8 @@ export class WorkerSession {
     if (assignment.value.cancel !== 'requested' || active.attemptSpec === undefined) return;
     active.assignment = assignment.value;
     const transfer = this.#transfers.find(active);
-    if (transfer === undefined) this.#cancel(active);
+    // A durable task whose result is being uploaded has to watch for a forced cancellation.
+    if (transfer === undefined || (transfer === 'upload' && this.#durable.isDurable(active))) this.#cancel(active);
     else if (transfer === 'download' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
   }
 

@@ -7,7 +7,7 @@ import { startReeve } from '../src/testing.ts';
 const awaitOne = (reeve: Reeve, filter: Parameters<Reeve['tasks']['count']>[0]) =>
   eventually(async () => (await reeve.tasks.count(filter)) === 1, { what: JSON.stringify(filter) });
 
-test('the primary cancels the steps of a workflow that cannot resume, and its clean-up only with force', async () => {
+test('the primary cancels the steps of a workflow that cannot resume, its clean-up only with force, and ends one without any', async () => {
   const { reeve, stop } = await startReeve({ handlers: { unused: () => {} } });
   atTestEnd(stop);
   const run = await reeve.workflows.submit('order', {
@@ -26,6 +26,12 @@ test('the primary cancels the steps of a workflow that cannot resume, and its cl
   await run.cancel({ force: true });
   await awaitOne(reeve, { handler: 'release', state: 'cancelled' });
   expect(await run.finished()).toMatchObject({ outcome: 'cancelled' });
+
+  const plain = await reeve.workflows.submit('order', { steps: { ship: { task: { handler: 'ship' } } } });
+  await awaitOne(reeve, { phase: 'sleeping' });
+  await reeve.queues.pause('default');
+  await plain.cancel();
+  expect(await plain.finished()).toMatchObject({ outcome: 'cancelled' });
 });
 
 test.each([

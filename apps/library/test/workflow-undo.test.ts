@@ -181,6 +181,18 @@ test('each item that began is undone with its own result, and the retry may have
   expect(await retry()).toEqual(['succeeded', 'list', 'list', 'book(a3)', 'book(b4)', 'pay']);
 });
 
+test('items that were not undone are neither repeated nor taken for those of another list, unless `from` names them', async () => {
+  const steps = {
+    list: { task: { handler: 'list' } },
+    book: { each: { $from: 'list' }, parallel: 1, task: act('book', { $from: 'item' }) },
+    unlist: { undoes: 'list', task: act('unlist') },
+  };
+  const { finish, retry } = await start({ steps }, 'book(b2)');
+  await finish();
+  expect(await retry()).toEqual(['failed', 'list', 'list', 'unlist']);
+  expect(await retry({ from: 'book' })).toEqual(['succeeded', 'list', 'list', 'book(a5)', 'book(b6)']);
+});
+
 test.each([
   ['it was undone', { second: { undoes: 'stages', task: act('undo') } }, 'x', ['first(x)', 'second(x)']],
   [

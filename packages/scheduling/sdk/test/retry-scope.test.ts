@@ -133,6 +133,18 @@ describe('RetryScope', () => {
     expect(await leftOut({ includeOnce: true })).toEqual({});
   });
 
+  test('finds the marks of an at-most-once task that retention has deleted, because they precede it', async () => {
+    const root = await finished('root');
+    const parent = await finished('parent', { parent: root, outcome: 'succeeded' });
+    const charge = await finished('charge', { parent, once: true, outcome: 'succeeded' });
+    const { client, layout } = stage;
+    const paths = [`${layout.signalsOf(root)}/~once`, `${layout.signalsOf(parent)}/~once`, layout.task(charge)];
+    const zxids = await Promise.all(paths.map(async (path) => (await client.exists(path))?.czxid ?? Infinity));
+    expect(zxids).toEqual(zxids.toSorted((a, b) => a - b));
+    await client.multi([layout.task(charge), layout.status(charge)].map((path) => ({ op: 'delete', path })));
+    expect(await leftOut()).toEqual({ [root]: 'once' });
+  });
+
   test('leaves out a workflow only if its at-most-once step has not succeeded', async () => {
     const workflow = () => finished(workflowHandler('order'), ORDER);
     const [paid, unpaid] = [await workflow(), await workflow()];

@@ -67,7 +67,10 @@ export class RepeatedCleanUps {
     return this.#hasEffectSince(order, call) ? generation + 1 : generation;
   }
 
-  /** Whether work other than a clean-up has had, or may have had, an effect after the outcome with this number. */
+  /**
+   * Whether work other than a clean-up has had, or may have had, an effect after the outcome with this number. A step with an
+   * `undo` does not count: a retry that only reserves a seat again must not refund the kept charge a second time.
+   */
   #hasEffectSince(since: number, call: PastCall): boolean {
     const { history, entries, isCleaningUp } = this.#pass;
     const { children, submits = 0 } = this.#earlier;
@@ -75,14 +78,15 @@ export class RepeatedCleanUps {
     // A cancellation may have interrupted a child that this run has retried.
     if (this.#hasChildSucceeded || submitted > (isCleaningUp ? 0 : submits)) return true;
     const hasEffect = (entry: JournalEntry) => {
-      const { order = 0, state, failedTries = [] } = entry;
-      if (order <= since || !isHandlerStep(entry) || this.#named.has(order) || isRepeated(entry)) return false;
+      const { order = 0, state, undoable, failedTries = [] } = entry;
+      if (order <= since || undoable || !isHandlerStep(entry) || this.#named.has(order) || isRepeated(entry))
+        return false;
       return state === 'succeeded' || failedTries.some(({ error }) => error.code === 'timed_out');
     };
     const isCutOff = (other: PastCall) => {
       const entry = entries.find(other.step ?? '');
       const isUnfinished = entry === undefined || entry.state === 'pending' || isInterrupted(entry);
-      return isUnfinished && (other.endedAt !== undefined || !history.isBeside(other, call));
+      return isUnfinished && !entry?.undoable && (other.endedAt !== undefined || !history.isBeside(other, call));
     };
     return entries.all.some(hasEffect) || history.listStepsBefore(call).some(isCutOff);
   }

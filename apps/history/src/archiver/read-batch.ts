@@ -149,6 +149,8 @@ function toStep({
   failures,
   failedTries,
   release,
+  signals,
+  signal,
   error,
 }: JournalEntry): ArchivedStep {
   return {
@@ -160,6 +162,8 @@ function toStep({
     ...(failures !== undefined && { failures }),
     ...(failedTries && { failedTries }),
     ...(release !== undefined && { release }),
+    ...(signals && { signals }),
+    ...(signal && { signal: { name: signal.name } }),
     ...(error && { message: error.message.slice(0, STEP_MESSAGE_MAX) }),
   };
 }

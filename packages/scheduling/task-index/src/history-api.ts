@@ -5,8 +5,10 @@ import type { Aggregate } from './statistics/aggregate.ts';
 /** A step of an archived run, without its value. */
 export type ArchivedStep = Pick<
   JournalEntry,
-  'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures' | 'failedTries' | 'release'
+  'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures' | 'failedTries' | 'release' | 'signals'
 > & {
+  /** The signal that has ended a wait. */
+  readonly signal?: { readonly name: string };
   /** The start of its error message. */
   readonly message?: string;
 };

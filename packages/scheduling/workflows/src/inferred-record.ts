@@ -30,6 +30,8 @@ interface Evidence extends Pick<Traces, 'status'> {
   readonly mayFail: boolean;
   /** Whether a step that depends on this one has a task. */
   readonly hasMovedOn: boolean;
+  /** Whether each of its tasks has been undone. */
+  readonly isUndone: boolean;
 }
 
 type End = { readonly state: string; readonly message?: string };
@@ -43,6 +45,7 @@ export function inferRecord({ workflow, status, children, entries }: Traces): Fa
   const movedOn = new Set(
     [...tasksByStep.keys(), ...waits.keys()].flatMap((name) => rules.dependencies.get(name) ?? []),
   );
+  const undoCounts = new Map([...tasksByStep].map(([name, items]) => [workflow.steps[name]?.undoes, items.size]));
   const outcomes = new Map<StepName, StepOutcome>();
   for (const name of sortTopologically(rules.dependencies)) {
     const items = tasksByStep.get(name) ?? new Map<string, ChildTask>();
@@ -60,6 +63,7 @@ export function inferRecord({ workflow, status, children, entries }: Traces): Fa
       mayFail,
       status,
       hasMovedOn: movedOn.has(name),
+      isUndone: undoCounts.get(name) === tasks.length,
     });
     const isAllowed = mayFail && !seemsStopped(tasks, status);
     if (end !== undefined) record.add({ kind: 'end', step: name, run: 0, ...end, ...(isAllowed && { isAllowed }) });
@@ -84,18 +88,20 @@ export function toOutcome(
 }
 
 function inferEnd(evidence: Evidence): End | undefined {
-  const { name, step, tasks, wait, skip, status } = evidence;
+  const { name, step, tasks, wait, skip, status, isUndone } = evidence;
   const { code, message = '', steps = {} } = status?.error ?? {};
   if (Object.hasOwn(steps, name)) return steps[name];
   if (step.undoes !== undefined) return undefined;
   const hasSucceeded = status?.outcome === 'succeeded';
   // An earlier run may have left tasks of the steps that the last one has skipped.
   if (hasSucceeded && (skip === 'not_needed' || skip === 'upstream_skipped')) return { state: skip };
-  if (wait?.state === 'succeeded') return { state: hasPassed(wait) ? 'succeeded' : 'failed' };
+  // A run that had reached the step would have submitted a new task.
+  if (hasSucceeded && isUndone && tasks.every(({ state }) => state === 'succeeded')) return { state: 'condition' };
   if (tasks.length > 0) return inferFromTasks(evidence);
-  if (status === undefined) return undefined;
   const [prefix = '', failed] = /^step ([\w-]+)(?:\[\d+\])?: /.exec(message) ?? [];
   if (code === 'step_failed' && failed === name) return { state: 'failed', message: message.slice(prefix.length) };
+  if (wait?.state === 'succeeded') return { state: hasPassed(wait) ? 'succeeded' : 'failed' };
+  if (status === undefined) return undefined;
   if (skip !== undefined) return { state: skip };
   if (hasCondition(step)) return { state: 'condition' };
   // In a succeeded run nothing was stopped: the step had no items, or it joined a unique task.

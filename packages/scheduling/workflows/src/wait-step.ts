@@ -28,9 +28,12 @@ export function toWaitRun({ name }: JournalEntry): number {
   return Number(/ \(retry (\d+)\)$/.exec(name)?.[1] ?? 0);
 }
 
-/** Whether a wait is over, and did not time out. */
-export function hasPassed({ kind, state, signal }: JournalEntry): boolean {
-  return state === 'succeeded' && (kind === 'sleep' || signal !== undefined);
+/**
+ * Whether a wait is over, and did not time out. The history of version 1.2 has kept neither `signals` nor `signal`. A timeout
+ * failed its workflow in that version, so the workflow's error shows it.
+ */
+export function hasPassed({ kind, state, signals, signal }: JournalEntry): boolean {
+  return state === 'succeeded' && (kind === 'sleep' || signal !== undefined || signals === undefined);
 }
 
 /** Describes a signal step that has timed out. */

@@ -131,3 +131,25 @@ describe('summarizeSteps() of a failed run with an undo step', () => {
     ['needs no undo for a task that never started', [child('charge', 'cancelled')], 'failed not_needed'],
   ])('%s', (_, children, expected) => expect(states({ status: failed, children }, own)).toBe(expected));
 });
+
+describe('summarizeSteps() of an archived run', () => {
+  const succeeded = { outcome: 'succeeded' } as const;
+  const timedOut = { outcome: 'failed', error: { code: 'step_failed', message: 'step approve: Timed out' } } as const;
+
+  test.each([
+    ['received a signal', succeeded, { signals: ['ok'], signal: { name: 'ok' } }, 'succeeded'],
+    ['timed out', succeeded, { signals: ['ok'] }, 'failed'],
+    ['received a signal, in the history of version 1.2', succeeded, {}, 'succeeded'],
+    ['timed out, in the history of version 1.2', timedOut, {}, 'failed'],
+  ])('shows a signal step that %s', (_, status, fields, state) => {
+    const entries = [{ name: 'approve', kind: 'signal', state: 'succeeded', startedAt: 1, ...fields } as const];
+    const workflow = { steps: { approve: { signal: 'ok' } } };
+    expect(summarizeSteps({ workflow, status, children: [], entries })[0]?.state).toBe(state);
+  });
+
+  test('shows a step as skipped that an earlier run has undone, and the last one has not repeated', () => {
+    const own = { charge: { task, when: { value: 1, equals: 2 } }, refund: { task, undoes: 'charge' } };
+    const children = [child('charge', 'succeeded', undefined, 1), child('refund', 'succeeded', undefined, 2)];
+    expect(states({ status: succeeded, children }, own)).toBe('condition succeeded');
+  });
+});

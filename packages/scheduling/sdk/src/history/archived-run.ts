@@ -7,7 +7,7 @@ export function toArchivedReport({ taskId, spec, status }: ArchivedRun): TaskRep
   return { taskId, state: status.outcome, spec, status, attempts: pastAttempts({ status }), archived: true };
 }
 
-/** History keeps no step values and no signals. */
+/** History keeps no step values, and of a received signal only its name. */
 export function toArchivedSteps({ steps = [] }: ArchivedRun): TaskSteps {
   const entries = steps.map(({ message, ...step }) => ({
     ...step,

@@ -43,7 +43,7 @@ export interface Attempt {
 
 /** One SDK call about one task. */
 export interface Call {
-  readonly method: 'submit' | 'finished' | 'cancel' | 'retry' | 'start' | 'move' | 'delete' | 'get';
+  readonly method: 'submit' | 'finished' | 'cancel' | 'retry' | 'start' | 'move' | 'delete' | 'get' | 'answer';
   readonly taskId: string;
   readonly start: Moment;
   end?: Moment;
@@ -62,6 +62,10 @@ export interface Call {
   readonly cleanUps?: readonly string[];
   /** The waits whose signals its retry has reported as kept. */
   readonly keptSignals?: readonly string[];
+  /** The signal steps of a workflow that its retry has reported as waiting again. */
+  readonly awaitedAgain?: readonly string[];
+  /** The signal step that the call has answered. */
+  readonly wait?: string;
   /** Whether the handler of the task's parent made the call. */
   readonly isByParent?: boolean;
   /** Whether an earlier pass of that durable handler has completed the call. A replay does not send it again. */

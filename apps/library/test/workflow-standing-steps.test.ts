@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { handler, type Reeve, type WorkflowV3 } from '@reeve/sdk';
+import { type DurableTaskHandle, durableHandler, handler, type Reeve, type WorkflowV3 } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -28,6 +28,13 @@ beforeAll(async () => {
       ran.push(name);
       if (broken.includes(name)) throw new TypeError('broken');
     },
+    review: durableHandler({
+      run: async (wait: string, context) => {
+        if (wait === 'child') await (await context.submit('review', 'sleep', { childKey: 'inner' })).result();
+        else if (wait === 'sleep') await context.sleep('pause', '1d');
+        else await context.waitForSignal('approve');
+      },
+    }),
     pack: handler({
       run: async (_: unknown, { signal }) => {
         signal.addEventListener('abort', () => packed.reject(signal.reason));
@@ -80,7 +87,7 @@ test('a fallback stands after the retry of its task by id', async () => {
 test('a join stands when a retry takes the other branch, and the retry warns of it', async () => {
   const { finish, retry } = await start(payment, 'mail');
   await finish();
-  expect(await retry('card')).toMatch(/runs "card" again.*later steps: "ship"\..*--from card/);
+  expect(await retry('card')).toMatch(/step "card" runs again.*later results: step "ship"\./);
   expect(await finish()).toBe('succeeded: card invoice mail');
 });
 
@@ -91,6 +98,78 @@ test('a step that stands is not reported as skipped by a run that ends before it
   expect(await finish()).toBe('failed: card invoice refund');
   expect(await read('ship')).toMatchObject({ state: 'succeeded', kept: true, tasks: { succeeded: 1 } });
   expect((await run.finished()).error?.steps).toMatchObject({ ship: { state: 'succeeded' } });
+});
+
+const offer = { offer: { task: act('offer') }, withdraw: { undoes: 'offer', task: act('withdraw') } };
+const awaitWait = (run: Pick<DurableTaskHandle, 'describe'>, name: string) =>
+  eventually(async () => (await run.describe()).waits?.some((wait) => wait.name === name), {
+    what: `the wait ${name}`,
+  });
+
+test.each(['id', 'filter'])('a retry by %s waits again for the signal behind an undone step', async (by) => {
+  const { run, finish } = await start(
+    {
+      terms: { signal: 'terms' },
+      ...offer,
+      offer: { ...offer.offer, after: 'terms' },
+      approve: { after: 'offer', signal: 'approve' },
+      notify: { after: 'approve', task: act('notify') },
+      book: { after: 'notify', task: act('book') },
+    },
+    'book',
+  );
+  // The second approval stays pending.
+  for (const id of ['click', 'spare']) await run.sendSignal('approve', null, { id });
+  await run.sendSignal('terms', null, { id: 'click' });
+  expect(await finish()).toBe('failed: offer notify book withdraw');
+  broken = [];
+  const { taskId, spec } = await run.describe();
+  if (by === 'filter')
+    expect(await reeve.tasks.retry({ handler: 'workflow:order', since: spec.submittedAt })).toMatchObject({ done: 1 });
+  else
+    expect(await run.retry()).toMatchObject({
+      awaitedAgain: [{ taskId, step: 'approve', signals: ['approve'] }],
+      kept: [{ taskId, kind: 'step', name: 'notify', after: 'offer' }],
+      warning: expect.stringContaining('waits again for "approve"'),
+    });
+  await awaitWait(run, 'approve');
+  expect(ran).toEqual(['offer']);
+  expect(await run.sendSignal('terms', null, { id: 'click' })).toEqual({ duplicate: true });
+  expect(await run.sendSignal('approve', null, { id: 'click' })).toEqual({ duplicate: false });
+  expect(await finish()).toBe('succeeded: offer book');
+});
+
+test.each([
+  ['nested workflow', nest({ approve: { signal: 'approve' } })],
+  ['durable step', { handler: 'review', payload: 'signal' }],
+])('a bulk retry leaves out a workflow that would keep the signal of a %s', async (_, task) => {
+  const book = { after: 'review', task: act('book') };
+  const { run, finish, read } = await start({ ...offer, review: { after: 'offer', task }, book }, 'book');
+  await eventually(async () => (await read('review'))?.taskId !== undefined, { what: 'the review begins' });
+  const taskId = (await read('review'))?.taskId as string;
+  await reeve.task(taskId).sendSignal('approve');
+  await finish();
+  const filter = { handler: 'workflow:order', since: (await run.describe()).spec.submittedAt };
+  expect(await reeve.tasks.retry(filter)).toMatchObject({ done: 0, leftOut: { cleanedUp: 1 } });
+  expect((await run.retry()).kept).toEqual([
+    { taskId, kind: 'signal', name: 'approve', after: 'offer' },
+    { taskId: run.taskId, kind: 'step', name: 'review', after: 'offer' },
+  ]);
+  await finish();
+});
+
+test('a failure cancels the durable steps that only wait, and lets a running task finish', async () => {
+  const toReview = (payload: string) => ({ task: { handler: 'review', payload } });
+  const reviews = { signal: toReview('signal'), sleep: toReview('sleep'), child: toReview('child') };
+  const stock = { after: ['offer', 'go'], task: act('stock') };
+  const steps = { ...offer, ...reviews, pack: { task: { handler: 'pack' } }, go: { signal: 'go' }, stock };
+  const { run, finish, read } = await start(steps, 'stock');
+  await packing.promise;
+  await run.sendSignal('go');
+  for (const name of Object.keys(reviews))
+    await eventually(async () => (await read(name))?.cancelled, { what: `the step ${name} is cancelled` });
+  packed.resolve(undefined);
+  expect(await finish()).toBe('failed: offer stock pack withdraw');
 });
 
 const review = {

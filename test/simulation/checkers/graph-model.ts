@@ -12,7 +12,7 @@ import {
   type Test,
   toUndoName,
 } from '../workloads/graph-shape.ts';
-import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf } from './graph-runs.ts';
+import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 export interface StepState {
@@ -125,6 +125,28 @@ export class GraphModel {
     return run.status?.outcome === 'succeeded' || this.#isSettled(frame, node);
   }
 
+  /** Whether a signal step has been answered since a position, and since the undo of each step before it that runs again. */
+  #isApproved(frame: Frame, node: GraphNode, since: number): boolean {
+    const from = Math.max(since, this.#findUndoBefore(frame, node));
+    return this.#subject.calls.some(
+      (call) =>
+        call.wait === node.name &&
+        call.error === undefined &&
+        startOf(call) < frame.position &&
+        (call.end?.position ?? frame.position) > from,
+    );
+  }
+
+  /** The position of the latest undo of a step before this one that has run again since, or has to. */
+  #findUndoBefore(frame: Frame, node: GraphNode): number {
+    const starts = listUpstream(frame.graph, node).flatMap((other) => {
+      const lastRun = Math.max(0, ...this.#listStepRuns(frame, other).map(startOf));
+      const position = this.#isReplaced(frame, other) === 'no' ? frame.position : lastRun;
+      return listItems(other).map((item) => this.#findUndo({ ...frame, position }, other, item));
+    });
+    return Math.max(0, ...starts);
+  }
+
   /** Whether a fallback had done the work of the failed step when this run began, and was not undone. */
   #isReplaced(frame: Frame, node: GraphNode): Answer {
     const before = { ...frame, position: this.#findOwnerStart(frame) };
@@ -138,7 +160,7 @@ export class GraphModel {
 
   /** Whether a step has succeeded between a position and the start of this run, and was not undone. */
   #stands(frame: Frame, node: GraphNode, since: number): Answer {
-    if (isWait(node)) return 'maybe';
+    if (isWait(node)) return node.kind === 'approval' && !this.#isApproved(frame, node, since) ? 'no' : 'maybe';
     const before = { ...frame, position: this.#findOwnerStart(frame) };
     const runs = listItems(node).map((item) =>
       this.listRuns(before, node.name, item).findLast(
@@ -198,8 +220,9 @@ export class GraphModel {
       const stands = answers[0] === answers[1] && !isByHand ? (answers[0] as Answer) : 'maybe';
       return [{ is: skip, ...times, stands: node.run === 'succeeded' ? stands : 'no' }];
     }
+    if (node.kind === 'approval' && !this.#isApproved(frame, node, since)) return [{ is: 'stopped', ...times }];
     if (isWait(node)) {
-      const ended = { is: node.kind === 'sleep' ? 'succeeded' : 'allowed', hasBegun: true, ...times } as const;
+      const ended = { is: node.kind === 'timeout' ? 'allowed' : 'succeeded', hasBegun: true, ...times } as const;
       return [ended, { is: 'stopped', ...times, stands: 'maybe' }];
     }
     let choices: readonly (readonly (Run | undefined)[])[] = [[]];
@@ -232,14 +255,20 @@ export class GraphModel {
     const outcomes = runs.map((run) => run?.status?.outcome);
     const failure = { is: 'failed', hasBegun: present.some(hasBegun) } as const;
     if (outcomes.includes(undefined) || outcomes.includes('cancelled')) return [failure];
-    // The message names only the undos of the first failure, so the flag adds those of others.
-    const hasFailedUndo = ({ status }: Run) =>
-      status?.error?.message.includes('then undo step') || status?.error?.undoFailed;
-    if (present.some(hasFailedUndo)) return [failure];
+    if (present.some((run) => this.#hasFailedUndo(`${frame.path}/${node.name}/`, run))) return [failure];
     if (outcomes.filter((outcome) => outcome !== 'succeeded').length > (node.failuresMax ?? 0))
       return [mayFail(frame.graph, node) ? { ...failure, is: 'allowed' } : failure];
     const results = present.map(({ status }) => status?.result ?? null);
     return [{ is: 'succeeded', result: node.kind === 'each' ? results : results[0] }];
+  }
+
+  /** Whether an undo step has failed during this run of a nested workflow, at any depth. */
+  #hasFailedUndo(path: string, run: Run): boolean {
+    const isUndo = (name: string) => name.startsWith(path) && name.includes(`${toUndoName('')}#`);
+    const undos = [...this.#subject.stepRuns].flatMap(([name, runs]) => (isUndo(name) ? runs : []));
+    return (
+      run.status?.outcome === 'failed' && !undos.filter(startsWithin(startOf(run), endOf(run))).every(hasSucceeded)
+    );
   }
 
   #listStepRuns(frame: Frame, node: GraphNode): readonly Run[] {

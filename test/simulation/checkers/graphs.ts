@@ -10,6 +10,7 @@ import {
   listUpstream,
   mayFail,
 } from '../workloads/graph-shape.ts';
+import { checkApprovals } from './graph-approvals.ts';
 import { checkCleanUps } from './graph-clean-ups.ts';
 import { GraphModel } from './graph-model.ts';
 import {
@@ -86,6 +87,7 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
       ...checkSteps(graph, history),
       ...checkUndoSteps(graph, history),
       ...checkCleanUps(graph, history),
+      ...checkApprovals(graph, history),
     ];
     for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
   }

@@ -126,7 +126,19 @@ export class Client {
   retryWorkflow(task: TaskHandle, options: RetryWorkflowOptions): Promise<Call> {
     return this.#record('retry', task, async (call) => {
       Object.assign(call, { isFresh: options.fresh, fromStep: options.from });
-      Object.assign(call, toOwnCleanUps(task, await this.reeve.workflows.retry(task.taskId, options)));
+      const result = await this.reeve.workflows.retry(task.taskId, options);
+      Object.assign(call, toOwnCleanUps(task, result), {
+        awaitedAgain: result.awaitedAgain?.map(({ step }) => step) ?? [],
+      });
+    });
+  }
+
+  /** Answers a signal step whose signal has its name. */
+  answerStep({ taskId }: TaskHandle, { wait, id }: { readonly wait: string; readonly id: string }): Promise<Call> {
+    const workflow = this.reeve.task(taskId);
+    return this.#record('answer', workflow, async (call) => {
+      Object.assign(call, { wait });
+      await workflow.sendSignal(wait, null, { wait, id });
     });
   }
 
@@ -201,7 +213,8 @@ export class Client {
       call.error = codeOf(error) ?? 'unknown';
       // `start()` refuses a suspended task.
       const isRefused = method === 'start' && call.error === 'invalid_argument';
-      if (!EXPECTED_ERRORS.has(call.error) && !isRefused) throw error;
+      const isLate = method === 'answer' && call.error === 'wait_closed';
+      if (!EXPECTED_ERRORS.has(call.error) && !isRefused && !isLate) throw error;
     } finally {
       call.end = recorder.now();
       recorder.trace(process.name, `${method} ${taskId}: ${call.error ?? call.status?.outcome ?? 'ok'}`);

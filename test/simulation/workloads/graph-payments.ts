@@ -6,6 +6,20 @@ import type { Graph, GraphNode } from './graph-shape.ts';
 const STEP = { kind: 'task', after: [], run: 'succeeded', option: 'none', ms: 20, failingRuns: 0 } as const;
 const UNDO = { ms: 20, failingRuns: 0 } as const;
 
+/** Puts approvals before the payment, before the shipment or before the mail. A retry has to repeat those behind an undone step. */
+export function addApprovals({ nodes, ...graph }: Graph, random: SeededRandom): Graph {
+  const approved = nodes.flatMap((node): readonly GraphNode[] => {
+    if (node.name === 'invoice' || !random.happens(node.name === 'card' ? 0.3 : 0.7)) return [node];
+    const { afterAny, ...rest } = node;
+    const name = `${node.name}-ok`;
+    return [
+      { ...STEP, name, kind: 'approval', after: node.after, ...(afterAny && { afterAny }) },
+      { ...rest, after: [name] },
+    ];
+  });
+  return { ...graph, nodes: approved };
+}
+
 export function drawPayment(random: SeededRandom): Graph {
   const draw = (name: string, undoChance: number): GraphNode => ({
     ...STEP,

@@ -12,9 +12,9 @@ export interface GraphNode {
   readonly name: string;
   /**
    * `each` and `shards` run two parts at once, and `durable` runs them as consecutive children. `skipped` has a false
-   * condition, and `timeout` waits for a signal that is never sent.
+   * condition, `timeout` waits for a signal that is never sent, and `approval` for one that the client sends.
    */
-  readonly kind: 'task' | 'each' | 'shards' | 'durable' | 'sleep' | 'skipped' | 'timeout' | 'nested';
+  readonly kind: 'task' | 'each' | 'shards' | 'durable' | 'sleep' | 'skipped' | 'timeout' | 'approval' | 'nested';
   readonly after: readonly string[];
   readonly run: 'succeeded' | 'finished' | 'failed' | 'unsuccessful';
   readonly option: 'none' | 'unique' | 'refused' | 'serial' | 'once' | 'retries';
@@ -52,7 +52,7 @@ export type Test =
 
 export const toUndoName = (name: string) => `${name}-undo`;
 
-export const isWait = ({ kind }: GraphNode) => kind === 'sleep' || kind === 'skipped' || kind === 'timeout';
+export const isWait = ({ kind }: GraphNode) => ['sleep', 'skipped', 'timeout', 'approval'].includes(kind);
 
 export const findFallback = ({ nodes }: Graph, { name }: GraphNode) =>
   nodes.find(({ fallbackFor }) => fallbackFor === name);

@@ -1,6 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import { newTaskId, type RetryWorkflowOptions, type StepSummary, type TaskHandle } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
+import type { Call } from '../history.ts';
 import type { Client } from './client.ts';
 import {
   generateGraph,
@@ -18,6 +19,7 @@ const story = actionsOn<Client, Promise<unknown>>();
 const SHAPES = Array.from({ length: 1.25 * PAYMENT_SHAPES_FROM }, (_, shape) => shape);
 const RUNS_MAX = 6;
 const LOOKS_MAX = 8;
+const ANSWER_POLL_MS = 100;
 
 /**
  * A generated workflow, which is retried until it succeeds. Runs count from 1.
@@ -52,7 +54,7 @@ export const graphStory = story(
     const isReplayed = shape >= REPLAYED_SHAPES_FROM && shape < UNDO_SHAPES_FROM;
     const holder = isReplayed && (await client.reeve.submit('work', { ms: 1_000 }, { unique: toHeldKey(id) }));
     const workflow = await submit(client, { id, graph, shape, byFilter });
-    const family = { client, graph, workflow };
+    const family = { client, graph, workflow, retries: [] };
     for (let run = 1; run <= RUNS_MAX; run += 1) {
       if (holder && run > 1) await client.finished(holder);
       if (run > 1) await retry(family, { ...params, run });
@@ -63,7 +65,7 @@ export const graphStory = story(
         if (force === 2) continue;
       }
       const finished = client.finished(workflow);
-      if (lookMs > 0) await watch(family, { finished, lookMs });
+      await Promise.all([lookMs > 0 && watch(family, { finished, lookMs }), approve(family, { finished, run })]);
       const { status } = await finished;
       if (status?.outcome === 'succeeded' && run >= Math.max(freshRun, fromRun)) break;
     }
@@ -75,6 +77,8 @@ interface Family {
   readonly client: Client;
   readonly graph: Graph;
   readonly workflow: TaskHandle;
+  /** The accepted retries by id, and the runs that they began. */
+  readonly retries: (Pick<Call, 'awaitedAgain'> & { readonly run: number })[];
 }
 
 interface Submission {
@@ -104,9 +108,28 @@ async function watch(
   await client.readSteps(workflow);
 }
 
+/**
+ * Answers the signal steps of a run. If its retry has reported a step as waiting again, the answer has the id of the
+ * first run. A workflow that took it for a duplicate would never finish.
+ */
+async function approve(
+  { client, graph, workflow, retries }: Family,
+  { finished, run }: { readonly finished: Promise<unknown>; readonly run: number },
+): Promise<void> {
+  if (graph.nodes.every(({ kind }) => kind !== 'approval')) return;
+  const isOver = finished.then(() => true);
+  while (!(await Promise.race([isOver, sleep(ANSWER_POLL_MS)]))) {
+    for (const { name: wait, state } of await client.readSteps(workflow)) {
+      if (state !== 'waiting' || graph.nodes.find(({ name }) => name === wait)?.kind !== 'approval') continue;
+      const isRepeated = retries.some((one) => one.run === run && one.awaitedAgain?.includes(wait));
+      await client.answerStep(workflow, { wait, id: `${wait} ${isRepeated ? 1 : run}` });
+    }
+  }
+}
+
 async function retry(family: Family, params: Readonly<Record<string, number>>): Promise<void> {
   const { client, graph, workflow } = family;
-  const { run, freshRun, fromRun, fromStep = 0, twiceRun, byIdRun, deleteRun, deleteRaces, byFilter } = params;
+  const { run = 0, freshRun, fromRun, fromStep = 0, twiceRun, byIdRun, deleteRun, deleteRaces, byFilter } = params;
   const from = run === fromRun ? graph.nodes.filter((node) => !isWait(node))[fromStep]?.name : undefined;
   if (run === byIdRun) await retryFailedStep(family);
   const doomed = run === deleteRun ? await findStepTask(family, 'succeeded') : undefined;
@@ -119,6 +142,7 @@ async function retry(family: Family, params: Readonly<Record<string, number>>): 
   const retryUntilAccepted = async (options: RetryWorkflowOptions) => {
     for (; ; await sleep(2)) {
       const answers = await Promise.all(Array.from({ length: calls }, () => client.retryWorkflow(workflow, options)));
+      family.retries.push(...answers.flatMap((call) => (call.error === undefined ? { ...call, run } : [])));
       const errors = answers.map(({ error }) => error);
       if (errors.some((error) => error !== 'task_not_finished')) return errors;
     }

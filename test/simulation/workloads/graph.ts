@@ -2,7 +2,7 @@ import type { WorkflowDefinition } from '@reeve/sdk';
 import { SeededRandom } from '@reeve/simulator';
 import type { Payload } from '../history.ts';
 import { addBranches } from './graph-branches.ts';
-import { drawPayment } from './graph-payments.ts';
+import { addApprovals, drawPayment } from './graph-payments.ts';
 import { type Graph, type GraphNode, isWait, mayFail, type Read, type Test, toUndoName } from './graph-shape.ts';
 
 export const FAILING_RUNS_MAX = 2;
@@ -16,12 +16,15 @@ export const UNDO_SHAPES_FROM = 15_000;
 export const BRANCHING_SHAPES_FROM = 30_000;
 /** From this shape on, a workflow is a payment with two branches. */
 export const PAYMENT_SHAPES_FROM = 120_000;
+/** From this shape on, the payment has signal steps. */
+const APPROVAL_SHAPES_FROM = 130_000;
 /** Another task holds this deduplication key during the first second of a workflow. */
 export const toHeldKey = (path: string) => `held-${path.split('/')[0]}`;
 
 /** The same `shape` always gives the same graph. */
 export function generateGraph(shape: number): Graph {
   const random = new SeededRandom(shape, 'graph');
+  if (shape >= APPROVAL_SHAPES_FROM) return addApprovals(drawPayment(random), random);
   if (shape >= PAYMENT_SHAPES_FROM) return drawPayment(random);
   const graph = drawGraph(random, 0);
   if (shape < REPLAYED_SHAPES_FROM) return graph;
@@ -47,13 +50,16 @@ function addUndoSteps(graph: Graph, random: SeededRandom): Graph {
     const drawn = { ms: random.pick([1, 20, 150, 150, 2_300]), failingRuns: random.pick([0, 0, 0, 0, 1, 2]) };
     // A failed undo fails its step without a task. The checkers could not see that such a failure was tolerated.
     const undo = mayFail(graph, node) || node.failuresMax ? { ...drawn, failingRuns: 0 } : drawn;
-    return {
-      ...node,
-      ...(node.inner && { inner: addUndoSteps(node.inner, random) }),
-      ...(!isWait(node) && random.happens(0.6) && { undo }),
-    };
+    const nested = { ...node, ...(node.inner && { inner: addUndoSteps(node.inner, random) }) };
+    return !isWait(node) && random.happens(0.6) ? { ...withoutUnique(nested), undo } : nested;
   });
   return { ...graph, nodes };
+}
+
+/** A submit rejects a deduplication key in a step that has an undo step. */
+function withoutUnique(node: GraphNode): GraphNode {
+  const inner = node.inner && { ...node.inner, nodes: node.inner.nodes.map(withoutUnique) };
+  return { ...node, ...(inner && { inner }), ...(node.option === 'unique' && { option: 'none' }) };
 }
 
 function drawGraph(random: SeededRandom, depth: number): Graph {
@@ -102,12 +108,13 @@ export function toInput({ version }: Graph): object | undefined {
 }
 
 function toStep(
-  { kind, option, ms, failingRuns, failsInRun, inner, reads, readsInput }: GraphNode,
+  { name, kind, option, ms, failingRuns, failsInRun, inner, reads, readsInput }: GraphNode,
   node: string,
 ): object {
   const waitMs = readsInput ? { $from: 'input.waitMs', default: ms } : ms;
   if (kind === 'sleep') return { sleep: waitMs };
   if (kind === 'timeout') return { signal: 'never', timeout: waitMs };
+  if (kind === 'approval') return { signal: name };
   if (kind === 'skipped') return { sleep: ms, when: { value: 1, equals: 2 } };
   const payload: Payload = {
     node,

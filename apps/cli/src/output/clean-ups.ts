@@ -1,9 +1,9 @@
 import type { RetryResult } from '@reeve/sdk';
 import type { Output } from './output.ts';
 
-/** Warns of the clean-up steps that a retry has passed and of what it keeps, and returns the fields that report them in JSON. */
-export function warnOfCleanUps(output: Output, { cleanUps, kept, warning }: RetryResult): object {
+/** Warns of the clean-up steps that a retry has passed and of what it keeps or waits for, and returns the fields that report them in JSON. */
+export function warnOfCleanUps(output: Output, { cleanUps, kept, awaitedAgain, warning }: RetryResult): object {
   if (warning === undefined) return {};
   if (output.format === 'text') output.warn(warning);
-  return { cleanUps, ...(kept && { kept }), warning };
+  return { cleanUps, ...(kept && { kept }), ...(awaitedAgain && { awaitedAgain }), warning };
 }

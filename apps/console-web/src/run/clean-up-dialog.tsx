@@ -48,7 +48,7 @@ export function CleanUpWarning({ taskId, cleanUps: { cleanUps, kept = [] } }: Wa
       />
       <NamedList
         taskId={taskId}
-        intro="Resuming keeps these results, although they may have used or approved a step that was undone:"
+        intro="Resuming keeps these results, although they may have used or approved a step that runs again:"
         items={kept.map((one) => ({ ...one, note: `(${one.kind}, after ${one.after})` }))}
       />
     </>

@@ -28,7 +28,7 @@ interface Props {
 function describeRisk({ cleanUps: [cleanUp], kept = [] }: CleanUps): string | undefined {
   if (cleanUp !== undefined) return `The clean-up step "${cleanUp.step}" has run.`;
   const signal = kept.find(({ kind }) => kind === 'signal');
-  return signal && `The signal "${signal.name}" may have approved the undone step "${signal.after}".`;
+  return signal && `The signal "${signal.name}" may have approved the step "${signal.after}", which runs again.`;
 }
 
 /** Actions on the selected tasks, or on all tasks that match a filter. The unfiltered list offers none. */

@@ -68,6 +68,7 @@ export * from './reeve.ts';
 export * from './reeve-error.ts';
 export type { TaskFate } from './results/task-fates.ts';
 export type {
+  AwaitedSignal,
   CancelOptions,
   CleanUpStep,
   DurableTaskHandle,

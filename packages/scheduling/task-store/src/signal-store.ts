@@ -3,6 +3,7 @@ import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   acceptsSignal,
+  decodeRetried,
   decodeSignal,
   encodeSignal,
   encodeSignalAuditRequest,
@@ -195,13 +196,15 @@ export class SignalStore {
     if (found.kind === 'unreadable') throw found.error;
     const { value: spec, version } = found;
     const { submittedAt } = spec;
-    const receipt = toReceiptName([submittedAt, signal.name, id]);
+    const run = runNumber(version, spec);
+    const { awaited = [] } = (run > 0 && task !== undefined && 'data' in task && decodeRetried(task.data)) || {};
+    const since = awaited.flatMap((one) => (one.signal === signal.name ? one.run : []));
+    const receipt = toReceiptName([submittedAt, signal.name, id, ...since]);
     const children = listing !== undefined && 'children' in listing ? listing.children : [];
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
     if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
     const stat = stored !== undefined && 'data' in stored ? stored.stat : undefined;
-    const run = runNumber(version, spec);
     const route = await this.#route({ taskId, spec, run, now: stat?.mtime ?? 0 }, sending, options);
     if (isRefusal(route)) {
       // A concurrent call with the same id may have ended the wait during the search.

@@ -82,6 +82,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly fresh?: boolean;
   /** The step from which a durable task runs again. Discards its pending signals. It requires `run` and `retried`. */
   readonly fromStep?: string | undefined;
+  /** The names of the signals whose ids can be used again. It requires `retried`. */
+  readonly awaitedSignals?: readonly string[] | undefined;
   /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
   readonly request?: PrepareRequest | undefined;
   /** Pages to add to the task's family record. */
@@ -159,7 +161,7 @@ export class TaskChangesStore {
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
-    const { retried, fresh, fromStep, request: _, pages: __, payload: ___, ...options } = redrive;
+    const { retried, fresh, fromStep, request: _, pages: __, payload: ___, awaitedSignals: ____, ...options } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
@@ -197,7 +199,7 @@ export class TaskChangesStore {
 
   async #planNextRun(
     run: TaskRun,
-    { retried, fresh, fromStep, request, pages = [], payload }: RedriveOptions,
+    { retried, fresh, fromStep, awaitedSignals = [], request, pages = [], payload }: RedriveOptions,
     options: RedriveOptions,
   ): Promise<readonly TransactionPart[]> {
     const { taskId, spec } = run;
@@ -206,12 +208,17 @@ export class TaskChangesStore {
     const freshRun = fresh === true ? next : earlier?.freshRun;
     // The run that was to rewind the journal may have ended without loading it.
     const from = fromStep === undefined ? earlier?.from : { step: fromStep, run: next };
+    const awaited = [
+      ...(earlier?.awaited ?? []).filter(({ signal }) => !awaitedSignals.includes(signal)),
+      ...[...new Set(awaitedSignals)].map((signal) => ({ signal, run: next })),
+    ];
     const finished = retried && (await this.#readFinishedZxid(taskId, options));
     const record = retried && {
       ...retried,
       ...finished,
       ...(freshRun !== undefined && { freshRun }),
       ...(from && { from }),
+      ...(awaited.length > 0 && { awaited }),
     };
     const kept = fresh === true ? withoutPin(data) : data;
     const znode = { ...run.znode, data: payload === undefined ? kept : withPayload(taskId, kept, payload) };

@@ -1,6 +1,6 @@
 import { findDependencies, findTarget, listPaths } from './dependencies.ts';
 import { quote, suggest } from './schema.ts';
-import { KEY_OPTIONS } from './task-template.ts';
+import { KEY_OPTIONS, splitPayload } from './task-template.ts';
 import { invalidWorkflow, isRecord, type Step, type StepName, type Workflow } from './workflow.ts';
 
 const MISPLACED_KEYS = {
@@ -56,11 +56,24 @@ function checkUndoneStep(name: StepName, undoes: StepName, { steps }: Workflow):
     const kind = undone.task === undefined ? 'a sleep or signal step' : 'an undo step';
     throw invalidWorkflow(`Step ${name} undoes ${undoes}, which is ${kind}. Name the step whose work it reverses.`);
   }
-  const { unique } = undone.task;
-  if (isRecord(unique) && unique.forMs)
-    throw invalidWorkflow(
-      `Step ${name} undoes ${undoes}, whose "unique" key outlasts its task, so a retry would join the undone task. Remove "forMs".`,
-    );
+  const keyed = findKeyedStep(undoes, undone);
+  if (keyed === undefined) return;
+  const subject = keyed.path === undoes ? 'which' : `whose step ${keyed.path}`;
+  throw invalidWorkflow(
+    `Step ${name} undoes ${undoes}, ${subject} has "${keyed.option}". Another submitter could join that task, and would keep its result after the undo. Remove "${keyed.option}", or move it to the workflow. If it is a default of the handler, give the handler by its name.`,
+  );
+}
+
+/** Finds a deduplication key in a step or in its nested workflows, which may be unvalidated. */
+function findKeyedStep(path: string, step: unknown): { readonly path: string; readonly option: string } | undefined {
+  if (!isRecord(step) || !isRecord(step.task)) return undefined;
+  const { task } = step;
+  const option = KEY_OPTIONS.find((key) => task[key] !== undefined);
+  if (option !== undefined) return { path, option };
+  const { steps } = { ...splitPayload(task).nested } as { readonly steps?: unknown };
+  return Object.entries(isRecord(steps) ? steps : {})
+    .flatMap(([name, inner]) => findKeyedStep(`${path}/${name.slice(0, 200)}`, inner) ?? [])
+    .at(0);
 }
 
 function checkOptions(name: StepName, step: Step, undone: Step): void {

@@ -1,8 +1,9 @@
-import type { FamilyEntry, FamilyRecord, Tags, TaskId } from '@reeve/tasks';
+import type { ChildLink, FamilyEntry, FamilyRecord, Tags, TaskId } from '@reeve/tasks';
 import { findDependencies } from './dependencies.ts';
 import { StepRules } from './step-rules.ts';
 import { findStepStates, type StepState } from './step-states.ts';
 import { chooseTagNames, readStepTags, type TagNames } from './step-task.ts';
+import { isSignalStep, isWaitStep } from './wait-step.ts';
 import { type AnyStep, isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 /**
@@ -31,32 +32,39 @@ function toTagTest(names: ReadonlySet<StepName>, tagNames: TagNames): (tags: Tag
   return (tags) => names.has(readStepTags(tags, tagNames).step ?? '');
 }
 
-/** Steps that a retry runs again, and the later steps that it keeps although they have built on the earlier outcomes. */
-export interface KeptSteps {
-  readonly rerun: readonly StepName[];
-  readonly kept: readonly StepName[];
+/** A step whose earlier work a retry keeps, although it may rest on the old outcome of a step that runs again. */
+export interface KeptStep {
+  readonly name: StepName;
+  readonly kind: 'step' | 'signal';
+  /** The first step before it that runs again. */
+  readonly after: StepName;
+  /** Whether it has succeeded. Otherwise the retry resumes or reuses some of its tasks. */
+  readonly stands: boolean;
+  readonly tasks: readonly ChildLink[];
 }
 
 /** @param states as the retry finds them */
-export function findKeptSteps(workflow: Workflow, states: ReadonlyMap<StepName, StepState>): KeptSteps | undefined {
+export function findKeptSteps(workflow: Workflow, states: ReadonlyMap<StepName, StepState>): readonly KeptStep[] {
   const dependencies = findDependencies(workflow);
   /** The first step before each one that runs again, or else the step itself if it does. */
   const causes = new Map<StepName, StepName>();
-  const [cleanUps, rerun, kept] = [new Set<StepName>(), new Set<StepName>(), [] as StepName[]];
-  for (const [name, { end, stands }] of states) {
-    if (end !== undefined) continue;
+  const [cleanUps, kept] = [new Set<StepName>(), [] as KeptStep[]];
+  for (const [name, { end, stands, tasks }] of states) {
+    const step = workflow.steps[name] as AnyStep;
+    if (end !== undefined || step.undoes !== undefined) continue;
     const before = dependencies.get(name) ?? [];
-    const [cause] = before.flatMap((other) => causes.get(other) ?? []);
-    if (isCleanupStep(workflow.steps[name] as AnyStep) || before.some((other) => cleanUps.has(other))) {
+    const [after] = before.flatMap((other) => causes.get(other) ?? []);
+    if (isCleanupStep(step) || before.some((other) => cleanUps.has(other))) {
       cleanUps.add(name);
       continue;
     }
-    if (cause !== undefined || !stands) causes.set(name, cause ?? name);
-    if (cause === undefined || !stands) continue;
-    rerun.add(cause);
-    kept.push(name);
+    if (after !== undefined || !stands) causes.set(name, after ?? name);
+    const kind = isSignalStep(step) ? 'signal' : 'step';
+    const isSleep = isWaitStep(step) && kind !== 'signal';
+    if (after !== undefined && !isSleep && (stands || tasks.length > 0))
+      kept.push({ name, kind, after, stands, tasks });
   }
-  return kept.length === 0 ? undefined : { rerun: [...rerun], kept };
+  return kept;
 }
 
 /**

@@ -2,6 +2,7 @@ import { type FamilyRecord, readSubmitRun, type StepEnd } from '@reeve/tasks';
 import type { Dependencies } from './dependencies.ts';
 import type { StepOutcome } from './step-outcome.ts';
 import { readKeyStep } from './step-task.ts';
+import { isSignalStep } from './wait-step.ts';
 import { isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 /** Stands for all runs. */
@@ -16,7 +17,8 @@ export interface StepRunsOptions {
 /**
  * Decides which earlier tasks and waits of a step still count. A step that has succeeded and has not been undone *stands*.
  * It starts over only if the caller names it or a step before it. The exception is a clean-up step, which is needed again
- * after any step before it that has run again, and so are the steps after it.
+ * after any step before it that has run again, and so are the steps after it. A signal step also waits again behind a step
+ * that runs again after its undo, because the signal may have approved the undone result. The steps after it still stand.
  */
 export class StepRuns {
   readonly #options: StepRunsOptions;
@@ -26,6 +28,8 @@ export class StepRuns {
   readonly #executed = new Map<StepName, number>();
   /** The latest run that the outcome of each step comes from. */
   readonly #counted = new Map<StepName, number>();
+  /** The first run after the latest undo of each step, or of a step before it, that makes that step run again. */
+  readonly #redone = new Map<StepName, number>();
   /** Both by the step that they refer to. */
   readonly #undoSteps = new Map<StepName, StepName>();
   readonly #fallbacks = new Map<StepName, StepName>();
@@ -40,7 +44,13 @@ export class StepRuns {
 
   /** The earliest run whose tasks the step may reuse. Its dependencies must have finished. */
   since(name: StepName): number {
-    return this.#readCauses(name, this.#isCleanUp(name) ? this.#changed : this.#executed);
+    return Math.max(this.#findRestart(name), this.#findReopening(name));
+  }
+
+  /** Whether it is a signal step whose last outcome, if it has one, came before the undo of a step that it depends on. */
+  waitsAgain(name: StepName): boolean {
+    const since = this.#findReopening(name);
+    return since > (this.#findOutcome(name, this.#options.record.run)?.run ?? ANY_RUN);
   }
 
   /** The earliest run whose signals the step may take. An older approval was about other results. */
@@ -58,8 +68,8 @@ export class StepRuns {
   /** For a step that has failed in an earlier run: its fallbacks, and the earliest run in which they can have replaced it. */
   listReplacements(name: StepName): readonly { readonly name: StepName; readonly sinceRun: number }[] {
     const end = this.#findOutcome(name, this.#options.record.run);
-    if (end?.isAllowed !== true || end.run < this.since(name)) return [];
-    const sinceRun = Math.max(this.since(name), end.executedIn ?? ANY_RUN);
+    if (end?.isAllowed !== true || end.run < this.#findRestart(name)) return [];
+    const sinceRun = Math.max(this.#findRestart(name), end.executedIn ?? ANY_RUN);
     const replacements = [];
     for (let other = this.#fallbacks.get(name); other !== undefined; other = this.#fallbacks.get(other))
       replacements.push({ name: other, sinceRun });
@@ -80,8 +90,9 @@ export class StepRuns {
 
   begin(name: StepName): void {
     const earlier = this.#isCleanUp(name) ? undefined : this.#findOutcome(name, this.#options.record.run);
-    this.#executed.set(name, Math.max(this.since(name), earlier?.executedIn ?? ANY_RUN));
+    this.#executed.set(name, Math.max(this.#findRestart(name), earlier?.executedIn ?? ANY_RUN));
     this.#changed.set(name, this.#readCauses(name, this.#changed));
+    this.#noteUndo(name);
   }
 
   /** Records that the outcome of the step comes from this run or a later one. */
@@ -113,6 +124,44 @@ export class StepRuns {
   recall({ step, executedIn = ANY_RUN, changedIn = ANY_RUN }: StepEnd): void {
     this.#executed.set(step, executedIn);
     this.#changed.set(step, changedIn);
+    this.#noteUndo(step);
+  }
+
+  /** The latest run that has started the step over, together with the steps after it. */
+  #findRestart(name: StepName): number {
+    return this.#readCauses(name, this.#isCleanUp(name) ? this.#changed : this.#executed);
+  }
+
+  /** The run from which a signal step waits again. One that has timed out stays failed while its fallback stands. */
+  #findReopening(name: StepName): number {
+    return isSignalStep(this.#options.workflow.steps[name]) && !this.isReplaced(name)
+      ? this.#readRedone(name)
+      : ANY_RUN;
+  }
+
+  #readRedone(name: StepName): number {
+    const before = this.#options.dependencies.get(name) ?? [];
+    return Math.max(ANY_RUN, ...before.flatMap((other) => this.#redone.get(other) ?? []));
+  }
+
+  /** A step whose fallback stands does not run again, so the undo of its last task does not count. */
+  #noteUndo(name: StepName): void {
+    const { record } = this.#options;
+    const undo = record.hasEarlierRuns ? this.#undoSteps.get(name) : undefined;
+    const undoneIn = undo === undefined ? [] : this.#listSubmitRuns(undo);
+    const isReplaced = undoneIn.length > 0 && this.isReplaced(name);
+    const before = isReplaced ? Math.max(...this.#listSubmitRuns(name)) : record.run;
+    this.#redone.set(
+      name,
+      Math.max(this.#readRedone(name), ...undoneIn.flatMap((run) => (run < before ? run + 1 : []))),
+    );
+  }
+
+  /** The runs that have submitted a task for the step. */
+  #listSubmitRuns(name: StepName): readonly number[] {
+    const { record } = this.#options;
+    const links = [...record.keys].flatMap((key) => (readKeyStep(key) === name ? record.listTasks(key) : []));
+    return [...new Set(links.map(readSubmitRun))];
   }
 
   /**
@@ -124,6 +173,7 @@ export class StepRuns {
     const end = this.#findOutcome(name, run);
     // The runs of version 1.2 have recorded no ends.
     if (end === undefined) return !record.list('end', name).some((skip) => skip.run < run);
+    if (end.run < this.#findReopening(name)) return false;
     if (end.state === 'succeeded') return !this.#wasUndone(end, run);
     const isTolerated = record.list('tolerated', name).some((entry) => end.run <= entry.run && entry.run < run);
     return isTolerated && !this.#undoSteps.has(name);
@@ -137,11 +187,8 @@ export class StepRuns {
   }
 
   #wasUndone({ step, run }: StepEnd, beforeRun: number): boolean {
-    const { record } = this.#options;
     const undo = this.#undoSteps.get(step);
-    if (undo === undefined) return false;
-    const keys = [...record.keys].filter((key) => readKeyStep(key) === undo);
-    return keys.some((key) => record.listTasks(key, run).some((link) => readSubmitRun(link) < beforeRun));
+    return undo !== undefined && this.#listSubmitRuns(undo).some((undoneIn) => run <= undoneIn && undoneIn < beforeRun);
   }
 
   #isCleanUp(name: StepName): boolean {

@@ -12,6 +12,8 @@ export interface StepState {
   readonly isReached: boolean;
   /** Whether it has succeeded in an earlier run, and has been neither undone nor named by a retry since. */
   readonly stands: boolean;
+  /** Whether it is a signal step that has to be answered anew, because a step before it runs again after its undo. */
+  readonly waitsAgain: boolean;
   /** The earliest run whose tasks and waits count. */
   readonly sinceRun: number;
   /** The latest task of the step or of each item, without those that an earlier run has undone. They count once it is reached. */
@@ -49,7 +51,14 @@ export function findStepStates(
     const latest = listLatest(name, sinceRun);
     if (undoes !== undefined) {
       const tasks = latest.filter((undo) => undoesTask(undo, findPartner(undo, undoes, sinceRun)));
-      states.set(name, { end: isCurrent ? last : undefined, isReached: true, stands: false, sinceRun, tasks });
+      states.set(name, {
+        end: isCurrent ? last : undefined,
+        isReached: true,
+        stands: false,
+        waitsAgain: false,
+        sinceRun,
+        tasks,
+      });
       continue;
     }
     const isReached = (dependencies.get(name) ?? []).every((other) => states.get(other)?.end !== undefined);
@@ -69,7 +78,8 @@ export function findStepStates(
     const end = isCurrent || isKept ? last : undefined;
     if (end === undefined) runs.begin(name);
     else runs.recall(end);
-    states.set(name, { end, isReached, stands: runs.stands(name), sinceRun, tasks: kept });
+    const [stands, waitsAgain] = [runs.stands(name), runs.waitsAgain(name)];
+    states.set(name, { end, isReached, stands, waitsAgain, sinceRun, tasks: kept });
   }
   return states;
 }

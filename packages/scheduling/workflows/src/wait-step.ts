@@ -8,6 +8,10 @@ export function isWaitStep(step: AnyStep): step is WaitStep {
   return step.task === undefined;
 }
 
+export function isSignalStep(step: AnyStep | undefined): boolean {
+  return step !== undefined && 'signal' in step && step.signal !== undefined;
+}
+
 /** The signals that end the step. Undefined for a sleep. */
 export function listSignals({ signal }: WaitStep): readonly string[] | undefined {
   return signal === undefined ? undefined : [signal].flat();

@@ -21,7 +21,20 @@ describe('checkWorkflow() with undo steps', () => {
     [{ u: { ...undo, parallel: 2 } }, 'requires "each" in step a'],
     [{ u: { ...undo, task: { ...task, payload: { $from: 'item' } } } }, 'references "item"'],
     [{ u: { ...undo, task: { ...task, unique: 'key' } } }, 'Remove "unique"'],
-    [{ a: { task: { ...task, unique: { key: 'key', forMs: 1 } } }, u: undo }, 'Remove "forMs"'],
+    [{ a: { task: { ...task, unique: 'key' } }, u: undo }, 'undoes a, which has "unique"'],
+    [{ a: { task: { ...task, debounce: { key: 'key', forMs: 1 } } }, u: undo }, 'undoes a, which has "debounce"'],
+    [
+      {
+        a: {
+          task: {
+            handler: 'workflow:inner',
+            payload: { workflow: { steps: { b: { task: { ...task, unique: 'key' } } } } },
+          },
+        },
+        u: undo,
+      },
+      'undoes a, whose step a/b has "unique"',
+    ],
   ])('rejects %j', (steps, message) => {
     expect(() => checkWorkflow({ steps: { a: { task }, ...steps } })).toThrow(message);
   });

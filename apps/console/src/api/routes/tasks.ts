@@ -11,6 +11,7 @@ import { KEY_HEADER, keyLines, requireSame, runOnce, SUBMIT_KEY_HEADER } from '.
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { cancelFields, retryFields, retryStartFields } from '../schemas/change-fields.ts';
+import { toCleanUpFields } from '../schemas/clean-ups.ts';
 import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { submitRequest } from '../schemas/task-request.ts';
@@ -283,13 +284,13 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
       return runOnce(context, async (newTaskId) => {
         const { by, fresh = false, from, fromRelease } = context.body;
         const options = { signal: context.signal, fresh, from, fromRelease, by: formatAuthor(context.caller, by) };
-        const { taskId, cleanUps, kept, warning } = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
-        const passed = warning !== undefined && { cleanUps: [...cleanUps], ...(kept && { kept: [...kept] }), warning };
+        const result = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
+        const { taskId } = result;
         return {
           taskId: task.taskId,
           done: 'retried',
           ...(taskId !== task.taskId && { newTaskId: taskId }),
-          ...passed,
+          ...toCleanUpFields(result),
         };
       });
     },

@@ -14,6 +14,7 @@ import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { retryFields } from '../schemas/change-fields.ts';
+import { toCleanUpFields } from '../schemas/clean-ups.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskOptions } from '../schemas/task-request.ts';
 import { indexArchivedChildren } from '../tasks/archived-tasks.ts';
@@ -153,12 +154,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
           signal,
           by: formatAuthor(caller, body.by),
         };
-        const { cleanUps, kept, warning } = await state.reeve.workflows.retry(taskId, options);
-        return {
-          taskId,
-          done: 'retried',
-          ...(warning !== undefined && { cleanUps: [...cleanUps], ...(kept && { kept: [...kept] }), warning }),
-        };
+        return { taskId, done: 'retried', ...toCleanUpFields(await state.reeve.workflows.retry(taskId, options)) };
       });
     },
   }),

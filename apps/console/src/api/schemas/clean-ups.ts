@@ -1,3 +1,4 @@
+import type { RetryResult } from '@reeve/sdk';
 import * as z from 'zod';
 
 const cleanUps = z
@@ -9,20 +10,48 @@ const cleanUps = z
 const kept = z
   .array(
     z.object({
-      taskId: z.string().describe('The task, or a descendant that resumes with it.'),
+      taskId: z.string().describe('The task, or a descendant.'),
       kind: z.enum(['step', 'child', 'signal']),
       name: z.string(),
-      after: z.string().describe('The undone step.'),
+      after: z.string().describe('The step that runs again.'),
     }),
   )
   .optional()
-  .describe('Up to 100 successes that a retry without `fresh` keeps, although they followed a step that was undone.');
+  .describe(
+    'Up to 100 successes that a retry without `fresh` keeps, although they may rest on the old outcome of a step that runs again.',
+  );
+
+const awaitedAgain = z
+  .array(
+    z.object({
+      taskId: z.string().describe('The workflow.'),
+      step: z.string(),
+      signals: z.array(z.string()),
+    }),
+  )
+  .optional()
+  .describe('The steps of workflows that wait again after an undo. Their signals have to be sent again.');
 
 export const taskCleanUps = z.object({ cleanUps, kept }).meta({ id: 'TaskCleanUps' });
 
-/** The fields of a retry that has passed clean-up steps, or keeps what followed an undone step. */
+/** The fields of a retry that has passed clean-up steps, keeps doubtful results, or waits again for signals. */
 export const cleanUpFields = {
   cleanUps: cleanUps.optional(),
   kept,
-  warning: z.string().optional().describe('Names the clean-up steps and what is kept, and says how to start over.'),
+  awaitedAgain,
+  warning: z
+    .string()
+    .optional()
+    .describe('Names the clean-up steps, what is kept and what is awaited, and says what to do.'),
 };
+
+export function toCleanUpFields({ cleanUps, kept, awaitedAgain, warning }: RetryResult) {
+  if (warning === undefined) return {};
+  const awaited = awaitedAgain?.map((one) => ({ ...one, signals: [...one.signals] }));
+  return {
+    cleanUps: [...cleanUps],
+    ...(kept && { kept: [...kept] }),
+    ...(awaited && { awaitedAgain: awaited }),
+    warning,
+  };
+}

@@ -611,7 +611,7 @@ export const changePreview = z
       children: count.describe('Tasks whose work is repeated by the retry of an ancestor.'),
       rerun: count.describe('Tasks that a rerun has replaced, and their descendants.'),
       cleanedUp: count.describe(
-        'Tasks whose clean-up steps have run or that keep a signal after an undone step, and their descendants. They are retried only with "includeCleanedUp", or with "fresh" if the task that cleaned up is retried too.',
+        'Tasks whose clean-up steps have run or that keep a signal behind a step that runs again, and their descendants. They are retried only with "includeCleanedUp", or with "fresh" if the task that cleaned up is retried too.',
       ),
       handled: count.describe(
         'Steps and children whose parent has used a fallback, continued without them or undone its work, and their descendants.',

@@ -82,11 +82,6 @@ export class StepHistory {
     return past.sort((a, b) => b.run - a.run);
   }
 
-  /** Whether the latest submit of a step or item has joined the task of another submitter. */
-  hasJoined({ key, sinceRun }: TaskLookup): boolean {
-    return this.#runLog.record.listTasks(key, sinceRun)[0]?.joined === true;
-  }
-
   /** Returns the link to the retry of a task that another step with the same deduplication key has begun in this run. */
   async findSharedRetry({ link, task }: EarlierTask): Promise<ChildLink | undefined> {
     const { record } = this.#runLog;

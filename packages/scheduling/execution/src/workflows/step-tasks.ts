@@ -16,6 +16,7 @@ import {
 } from '@reeve/tasks';
 import { type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
+import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
 import type { RunLog } from './run-log.ts';
 import { type EarlierTask, StepHistory, type TaskLookup } from './step-history.ts';
@@ -35,8 +36,8 @@ export interface StepTaskRequest extends TaskLookup {
   readonly isUsable: (result: unknown) => boolean;
   /** `cancel`: it started before the workflow was cancelled. `cleanup`: it keeps running after a cancellation. */
   readonly mode: 'run' | 'cancel' | 'cleanup';
-  /** Whether the task is a workflow of its own, which `stopNested` stops. */
-  readonly isNested?: boolean;
+  /** How `stopWaiting` treats the task. A `handler` may turn out to be durable. Default: it is left to finish. */
+  readonly kind?: 'workflow' | 'handler' | undefined;
   /** The failures of this run and of those before it stand. */
   readonly toleratedIn?: number | undefined;
   /** Whether the workflow reads the result. */
@@ -55,12 +56,12 @@ export interface FinishedTask {
 
 interface PendingTask {
   mode: StepTaskRequest['mode'];
-  readonly isNested: boolean;
+  readonly kind: StepTaskRequest['kind'];
   /** Set by a halt. Its submit then gives up if there is no room for the task. */
   isUnwanted: boolean;
   /** Resolves when the mode becomes `cancel`. */
   readonly cancelled: Deferred<undefined>;
-  /** Resolves when a nested workflow has to stop. */
+  /** Resolves when the task has to stop waiting. */
   readonly stopped: Deferred<undefined>;
 }
 
@@ -84,7 +85,8 @@ export class StepTasks {
   /** The one task that a full namespace admits. */
   #exempt: PendingTask | undefined;
   #isHalted = false;
-  #stopsNested = false;
+  /** Set by `stopWaiting`. */
+  #idleTasks: IdleTasks | undefined;
 
   constructor({ owner, requester, runLog, log, isFanOut = false }: StepTasksOptions) {
     this.history = new StepHistory(runLog, requester);
@@ -97,11 +99,11 @@ export class StepTasks {
 
   /** Runs a task to completion. Idempotent: a later attempt of the same run finds the same task in the record. */
   async run(request: StepTaskRequest): Promise<FinishedTask> {
-    const { mode, isNested = false } = request;
+    const { mode, kind } = request;
     const isUnwanted = this.#isHalted && mode !== 'cleanup';
-    const pending: PendingTask = { mode, isNested, isUnwanted, cancelled: deferred(), stopped: deferred() };
+    const pending: PendingTask = { mode, kind, isUnwanted, cancelled: deferred(), stopped: deferred() };
     if (pending.mode === 'cancel') pending.cancelled.resolve(undefined);
-    if (this.#stopsNested) pending.stopped.resolve(undefined);
+    if (this.#idleTasks !== undefined) pending.stopped.resolve(undefined);
     this.#pending.add(pending);
     try {
       const [link] = this.#runLog.record.listTasks(request.key, request.sinceRun);
@@ -147,24 +149,20 @@ export class StepTasks {
     for (const pending of this.#pending) pending.isUnwanted ||= pending.mode === 'run';
   }
 
-  /** Passes the halt on to the nested workflows, except those of clean-up steps. Their running tasks finish. */
-  stopNested(): void {
-    this.#stopsNested = true;
+  /** Passes the halt on to the nested workflows, and cancels other tasks once they are idle. It spares clean-up steps. */
+  stopWaiting(idleTasks: IdleTasks): void {
+    this.#idleTasks = idleTasks;
     for (const { stopped } of this.#pending) stopped.resolve(undefined);
   }
 
-  #mustStop({ isNested, mode }: PendingTask): boolean {
-    return this.#stopsNested && isNested && mode === 'run';
+  #mustStop({ kind, mode }: PendingTask): boolean {
+    return this.#idleTasks !== undefined && kind === 'workflow' && mode === 'run';
   }
 
   /** Cancels all unfinished tasks except those of clean-up steps. */
   cancelAll(): void {
     this.halt();
-    for (const pending of this.#pending) {
-      if (pending.mode !== 'run') continue;
-      pending.mode = 'cancel';
-      pending.cancelled.resolve(undefined);
-    }
+    for (const pending of this.#pending) cancelPending(pending);
   }
 
   /** Awaits the task that an earlier attempt of this run has started. The primary may have yet to resume it. */
@@ -281,20 +279,26 @@ export class StepTasks {
   async #awaitOwn(pending: PendingTask, wait: { taskId: TaskId; how: 'submitted' | 'found' }): Promise<TaskStatus> {
     const { cancelled, stopped } = pending;
     void cancelled.promise.then(() => this.#cancel(wait.taskId));
-    void stopped.promise.then(async () => {
-      if (this.#mustStop(pending)) await this.#cancel(wait.taskId, { reason: toStopReason(this.#owner.taskId) });
-    });
+    const ended = new AbortController();
+    void stopped.promise.then(() => this.#stop(pending, wait.taskId, ended.signal));
     const status = await this.#requester
       .request<TaskStatus>({ do: 'finished', ...wait })
       .catch(async (error: unknown) => {
         // Otherwise the task of the failed step would start as soon as the workflow releases its key.
         if (hasCode(error, 'task_deadlock')) await this.#cancel(wait.taskId);
         throw error;
-      });
+      })
+      .finally(() => ended.abort(null));
     // The primary may cancel a step before the worker learns of the workflow's cancellation. It must not count as a failure.
     if (status.cancellation?.reason === toCascadeReason(this.#owner.taskId))
       await withTimeout(cancelled.promise, CANCELLATION_NOTICE_MS);
     return status;
+  }
+
+  async #stop(pending: PendingTask, taskId: TaskId, ended: AbortSignal): Promise<void> {
+    if (this.#mustStop(pending)) return this.#cancel(taskId, { reason: toStopReason(this.#owner.taskId) });
+    if (pending.kind !== 'handler' || pending.mode !== 'run') return;
+    if (await this.#idleTasks?.awaitIdle(taskId, ended)) cancelPending(pending);
   }
 
   /** A cancelled durable task finishes before its children. The steps after it must not run beside their clean-ups. */
@@ -334,6 +338,12 @@ export class StepTasks {
         this.#log(`Cannot cancel task ${taskId}: ${error.message}`);
     }
   }
+}
+
+function cancelPending(pending: PendingTask): void {
+  if (pending.mode !== 'run') return;
+  pending.mode = 'cancel';
+  pending.cancelled.resolve(undefined);
 }
 
 /** The work of a joined task is done, although its owner has deleted it. @throws ReeveError `task_unknown` */

@@ -202,16 +202,12 @@ export class UndoSteps {
   }
 
   async #undoTask(pair: UndoPair, item: Item | undefined): Promise<TaskUndo> {
-    const { name, step, undoneName } = pair;
-    const { tasks, runs, runLog, tagNames } = this.#options;
+    const { name, step } = pair;
+    const { tasks, runLog, tagNames } = this.#options;
     const key = taskKey(name, item?.index);
     const { standing, incomplete } = await this.#readState(pair, item);
     if (incomplete !== undefined) return toTaskUndo(key, incomplete.taskId, await tasks.awaitPast(incomplete));
-    if (standing === undefined) {
-      // The work of a joined task belongs to its submitter, and a retry reuses it.
-      const lookup = { key: taskKey(undoneName, item?.index), sinceRun: runs.since(undoneName) };
-      return { kind: tasks.history.hasJoined(lookup) ? 'kept' : 'absent' };
-    }
+    if (standing === undefined) return { kind: 'absent' };
     // A task can outlive the run that submitted it. It may then be cancelled before it begins.
     const status = await tasks.awaitPast(standing);
     if (!mayHaveBegun({ ...standing, status })) return { kind: 'absent' };

@@ -44,6 +44,7 @@ import { describeThrown } from '../attempt/task-error.ts';
 import type { Journal } from '../durable/journal.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import { fanOut } from './fan-out.ts';
+import { IdleTasks } from './idle-tasks.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import { failedToStart, RunLog, type TaskFailure } from './run-log.ts';
 import type { TaskLookup } from './step-history.ts';
@@ -86,6 +87,7 @@ export class WorkflowAttempt {
   readonly #state: WorkflowState;
   readonly #tasks: StepTasks;
   readonly #waits: StepWaits;
+  readonly #idleTasks: IdleTasks;
   readonly #runLog: RunLog;
   readonly #halted = new AbortController();
   readonly #usage: StepUsage;
@@ -126,6 +128,8 @@ export class WorkflowAttempt {
     this.#undos = new UndoSteps({ ...shared, workflow, scope: this.#state.scope, signal });
     this.#waits = new StepWaits({ journal, suspender, requester, record });
     const { halt } = record;
+    const { history } = this.#tasks;
+    this.#idleTasks = new IdleTasks({ requester, history, journal, suspender, isReplay: halt !== undefined });
     if (halt === undefined) return;
     this.#cancelCause = halt.cause;
     this.#stopSteps();
@@ -231,8 +235,9 @@ export class WorkflowAttempt {
     this.#state.halt();
     this.#halted.abort();
     this.#tasks.halt();
-    // In the earlier formats, a nested workflow finishes like any running step.
-    if (this.#isStoppedByParent || hasBranching(this.#options.run.workflow)) this.#tasks.stopNested();
+    // In the definitions of earlier releases, a task that waits finishes like any running step.
+    if (this.#isStoppedByParent || hasBranching(this.#options.run.workflow) || [...this.#undos.pairs].length > 0)
+      this.#tasks.stopWaiting(this.#idleTasks);
   }
 
   /** Starts the ready steps. Resolves when they and all their dependents have finished. */
@@ -455,7 +460,7 @@ export class WorkflowAttempt {
       task = await this.#tasks.run({
         ...lookup,
         mode: this.#chooseMode(step),
-        isNested: isNestedWorkflow(step),
+        kind: classifyStep(step),
         toleratedIn,
         needsResult: this.#usage.results.has(name) || step.output !== undefined,
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
@@ -601,9 +606,10 @@ export class WorkflowAttempt {
 }
 
 /** A sharded task or a broadcast is one step, whose parts finish like any running task. */
-function isNestedWorkflow(step: Step): boolean {
+function classifyStep(step: Step): StepTaskRequest['kind'] {
   const work = classifyWork(step.task);
-  return work.kind === 'workflow' && work.fanOut === undefined && !isFanOutTask(step);
+  if (work.kind === 'command') return undefined;
+  return work.kind === 'workflow' && work.fanOut === undefined && !isFanOutTask(step) ? 'workflow' : 'handler';
 }
 
 function combineResults(outcomes: readonly TaskOutcome[]): StepResult {

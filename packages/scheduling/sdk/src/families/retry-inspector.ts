@@ -23,17 +23,17 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import { findCleanUpSteps, findFirstUndone, type KeptOutcome, limitKept, listKeptOutcomes } from '@reeve/tasks/journal';
-import type { KeptSteps, Workflow } from '@reeve/workflows';
+import type { Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
-import type { CleanUpStep, KeptResult } from '../results/task-handle.ts';
+import type { AwaitedSignal, CleanUpStep, KeptResult } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
+import { RetrySignals } from './retry-signals.ts';
 import { listKeptBefore, type Rewind } from './retry-start.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
-const WARNINGS_MAX = 3;
 const READS_IN_FLIGHT = 16;
 
 /** Ignores that another client has retried or deleted a task. */
@@ -71,9 +71,9 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** One for each workflow in which it would keep steps behind one that runs again. */
-  readonly warnings: readonly string[];
-  /** The successes that it would keep, although they followed an undone step. Signals come first. */
+  /** The steps of workflows that would wait again for a signal. */
+  readonly awaitedAgain: readonly AwaitedSignal[];
+  /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
   readonly kept: readonly KeptResult[];
   /** Why it would repeat or build on work that it must not. */
   readonly refusal: Error | undefined;
@@ -85,8 +85,9 @@ interface Findings {
     readonly isUnrecorded?: boolean;
   })[];
   readonly cleanUps: readonly string[];
-  readonly keptSteps?: KeptSteps | undefined;
-  readonly kept?: readonly KeptOutcome[];
+  readonly awaitedAgain?: readonly AwaitedSignal[];
+  /** Those without a `taskId` are the task's own. */
+  readonly kept?: readonly (KeptOutcome | KeptResult)[];
   readonly refusal?: Error | undefined;
 }
 
@@ -132,7 +133,7 @@ export class RetryInspector {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
     const kept: KeptResult[] = [];
     const tree = new FoundTree();
-    const warnings: string[] = [];
+    const awaitedAgain: AwaitedSignal[] = [];
     let refusal: Error | undefined;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
@@ -145,8 +146,7 @@ export class RetryInspector {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
-        if (findings.keptSteps !== undefined && warnings.length < WARNINGS_MAX)
-          warnings.push(describeKeptSteps(findings.keptSteps, parent === root ? undefined : parent.taskId));
+        awaitedAgain.push(...(findings.awaitedAgain ?? []));
         kept.push(...(findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })));
         // Deleting and resubmitting ids can form a cycle.
         for (const child of findings.children.filter(
@@ -167,8 +167,10 @@ export class RetryInspector {
       resumed: [...resumed.values()],
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
-      warnings,
-      kept: limitKept(kept),
+      awaitedAgain,
+      kept: limitKept(
+        kept.filter((one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name)),
+      ),
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };
   }
@@ -284,9 +286,12 @@ export class RetryInspector {
     };
     const conflict =
       corrected && findUndoConflict({ stored, corrected, record: family.record, resetSteps, from, readUndo });
+    const signals = new RetrySignals(this.toTarget(client), request);
+    const retried = { parent, family, workflow: corrected ?? stored, states, tasks };
     return {
       children,
-      keptSteps: findKeptSteps(corrected ?? stored, states),
+      awaitedAgain: await signals.listAwaited(retried),
+      kept: await signals.listKept(retried, findKeptSteps(retried.workflow, states)),
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))),
       refusal:
         conflict === undefined
@@ -344,18 +349,6 @@ function repeatedOnceError(taskId: TaskId, step: string | undefined): ReeveError
 function toRefusal(error: unknown): Error {
   if (!(error instanceof TaskStoreError) || error.facts.code !== 'task_not_resumable') throw error;
   return new ReeveError({ code: error.facts.code, taskId: error.facts.taskId }, error.message, { cause: error });
-}
-
-/** @param nested the workflow that has the steps, unless it is the retried task */
-function describeKeptSteps({ rerun, kept }: KeptSteps, nested: TaskId | undefined): string {
-  const list = (names: readonly string[]) =>
-    `${names
-      .slice(0, NAMED_MAX)
-      .map((name) => JSON.stringify(name))
-      .join(', ')}${names.length > NAMED_MAX ? ' and more' : ''}`;
-  const place = nested === undefined ? '' : ` in workflow ${nested}`;
-  const option = nested === undefined && rerun.length === 1 ? `--from ${rerun[0]}` : '--fresh';
-  return `This retry runs ${list(rerun)} again${place}, but keeps the results of later steps: ${list(kept)}. Their work stays in place, even if the new outcome differs and another branch runs as well. To run them again, cancel the task and retry it with ${option}.`;
 }
 
 /** Explains the clean-up steps that the retry of a task has passed. */

@@ -38,9 +38,12 @@ export interface RetryRequest extends CallOptions {
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
 }
 
-type RetryFindings = Pick<Inspection, 'cleanUps' | 'kept' | 'warnings'>;
+interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'kept' | 'awaitedAgain'> {
+  /** Names the children with their own id that a retry from the start or from a step finds again. */
+  readonly reusedWarning: string | undefined;
+}
 
-const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], kept: [], warnings: [], refusal: undefined };
+const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], kept: [], awaitedAgain: [], refusal: undefined };
 
 /**
  * Retries finished tasks. It checks what it can in advance, and then changes only the task itself, in one conditional write.
@@ -65,7 +68,7 @@ export class TaskRetrier {
       ? { ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
       : {};
     const { rewind } = changes;
-    const { resumed, found, cleanUps, kept, warnings } =
+    const { resumed, found, cleanUps, kept, awaitedAgain } =
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
@@ -90,6 +93,7 @@ export class TaskRetrier {
       retried,
       fresh,
       fromStep: rewind?.step,
+      awaitedSignals: awaitedAgain.flatMap(({ signals }) => signals),
       finishedUntil,
       request: prepare,
       pages,
@@ -107,7 +111,7 @@ export class TaskRetrier {
       options,
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
-    return { cleanUps, kept, warnings: warning === undefined ? warnings : [...warnings, warning] };
+    return { cleanUps, kept, awaitedAgain, reusedWarning: warning };
   }
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */

@@ -23,6 +23,7 @@ import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
 import { describeCleanUps } from '../families/retry-inspector.ts';
+import { describeAwaited } from '../families/retry-signals.ts';
 import { parseRetryStart, unknownStartError } from '../families/retry-start.ts';
 import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
@@ -180,8 +181,14 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
 
   /** Like `retry`, for a workflow whose steps or definition change. */
   async retryWith(change: RetryRequest['change'], options?: RetryOptions): Promise<RetryResult> {
-    const { taskId, cleanUps, kept, warning } = await this.#rerun(change, options);
-    return { taskId, cleanUps, ...(kept && { kept }), ...(warning !== undefined && { warning }) };
+    const { taskId, cleanUps, kept, awaitedAgain, warning } = await this.#rerun(change, options);
+    return {
+      taskId,
+      cleanUps,
+      ...(kept && { kept }),
+      ...(awaitedAgain && { awaitedAgain }),
+      ...(warning !== undefined && { warning }),
+    };
   }
 
   rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & RetryResult> {
@@ -196,7 +203,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const start = parseRetryStart({ from, fromRelease, fresh: options.fresh });
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
-      const { cleanUps, kept, warnings } = await new TaskRetrier(this.#context).retry(this.taskId, {
+      const { cleanUps, kept, awaitedAgain, reusedWarning } = await new TaskRetrier(this.#context).retry(this.taskId, {
         ...options,
         retried,
         start,
@@ -206,12 +213,18 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
       const warning = [
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
-        ...warnings,
+        awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
+        reusedWarning,
       ]
         .filter(Boolean)
         .join(' ');
       const handle = new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
-      return Object.assign(handle, { cleanUps, ...(kept.length > 0 && { kept }), ...(warning !== '' && { warning }) });
+      return Object.assign(handle, {
+        cleanUps,
+        ...(kept.length > 0 && { kept }),
+        ...(awaitedAgain.length > 0 && { awaitedAgain }),
+        ...(warning !== '' && { warning }),
+      });
     } catch (error) {
       if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
       const run = await this.#findArchived(error, options);

@@ -51,15 +51,24 @@ export interface CleanUpStep {
   readonly step: string;
 }
 
-/** A success that a retry keeps, although it followed a step that was undone and runs again. */
+/** A success that a retry keeps, although it may rest on the old outcome of a step that runs again. */
 export interface KeptResult {
-  /** The retried task, or a descendant that resumes with it. */
+  /** The retried task, or a descendant. */
   readonly taskId: TaskId;
   readonly kind: 'step' | 'child' | 'signal';
   /** The name of the step or wait, the key of the child, or the name of a signal that no wait has received. */
   readonly name: string;
-  /** The undone step. */
+  /** The step that runs again. */
   readonly after: string;
+}
+
+/** A step of a workflow that waits again after an undo. Its earlier signal may have approved the undone result. */
+export interface AwaitedSignal {
+  /** The retried workflow, or one that resumes with the retried task. */
+  readonly taskId: TaskId;
+  /** A signal step, or an undone step whose nested workflow has signal steps. */
+  readonly step: string;
+  readonly signals: readonly string[];
 }
 
 /** The result of a manual retry. */
@@ -68,9 +77,11 @@ export interface RetryResult {
   readonly taskId: TaskId;
   /** Up to 100 clean-up steps that ran before this retry, which keeps the steps that they may have reversed. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** Up to 100 steps, children and signals of durable tasks that may rest on an undone result. Absent if there are none. */
+  /** Up to 100 steps, children and signals that may rest on the old outcome of a step that runs again. Absent if there are none. */
   readonly kept?: readonly KeptResult[];
-  /** Names the `cleanUps`, and the kept results that follow a step that runs again. It says how to start over. */
+  /** The steps whose signals have to be sent again. The retried task accepts their ids again. Absent if there are none. */
+  readonly awaitedAgain?: readonly AwaitedSignal[];
+  /** Names the `cleanUps`, `kept` and `awaitedAgain`, and says what to do about them. */
   readonly warning?: string;
 }
 

@@ -1,4 +1,4 @@
-/** Names the successes that a manual retry keeps although they followed an undone step, and so may rest on its old result. */
+/** Names the successes that a manual retry keeps although they ended after an undone step, and so may rest on its old result. */
 import type { JournalEntry, TaskId } from '../records/task.ts';
 import { findEarlierRuns, findRunEnd, isHandlerStep, type KeptOutcome, listCleanUp } from './clean-up.ts';
 import { listUndoneSteps } from './undo.ts';
@@ -59,8 +59,7 @@ export function describeKeptOutcomes(
     ({ kind, name, taskId = root }) => `${kind} ${quote(name)}${taskId === root ? '' : ` of task ${taskId}`}`,
   );
   const steps = [...new Set(shown.map(({ after }) => quote(after)))];
-  const subject =
-    steps.length === 1 ? `step ${steps[0]} was undone and runs` : `steps ${steps.join(', ')} were undone and run`;
+  const subject = steps.length === 1 ? `step ${steps[0]} runs` : `steps ${steps.join(', ')} run`;
   const list = names.join(', ') + (kept.length > NAMED_MAX ? ' and more' : '');
-  return `The ${subject} again, but this retry keeps what followed: ${list}. If any of these has used or approved the undone result, cancel the task and run "reeve tasks retry ${root} --fresh", or retry it with --from and the undone step.`;
+  return `The ${subject} again, but this retry keeps these later results: ${list}. If any of them has used or approved the old outcome, cancel the task and run "reeve tasks retry ${root} --fresh", or retry it with --from and the step that runs again.`;
 }

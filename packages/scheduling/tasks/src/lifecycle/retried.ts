@@ -9,6 +9,8 @@ export interface Retried {
   readonly freshRun?: number;
   /** The last retry of a durable task from a step. The first attempt of that run, or of a later one, rewinds the journal. */
   readonly from?: { readonly step: string; readonly run: number };
+  /** The latest run that has waited again for each of these signals. The ids of earlier runs can be used again. */
+  readonly awaited?: readonly { readonly signal: string; readonly run: number }[];
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
   readonly finishedZxid?: number;
   /** Written only by version 1.2, for the task of a step: the last run that its workflow finished while this task had not succeeded. */
@@ -24,6 +26,7 @@ const record = z.object({
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
     from: z.object({ step: z.string(), run: z.int() }).exactOptional(),
+    awaited: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     finishedZxid: z.int().exactOptional(),
     failedInRun: z.int().exactOptional(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }).exactOptional(),

@@ -262,6 +262,24 @@ describe('the idempotency key of a repeated clean-up', () => {
   ])('is new only after a step has succeeded: the failures %j give the keys %j', async (failures, keys) => {
     expect(await listKeys(...failures)).toEqual(keys);
   });
+
+  test('stays the same if only an undone step has run again', async () => {
+    const keys: string[] = [];
+    const flow: Flow = async ({ step }, act) => {
+      await step('reserve', act('reserve'), { undo: act('release') });
+      await step('charge', act('charge'));
+      try {
+        await step('ship', act('ship'));
+      } catch (error) {
+        await step('refund', ({ idempotencyKey }) => void keys.push(idempotencyKey));
+        throw error;
+      }
+    };
+    const { effects, run, retry } = createTask(flow, 'ship', 'ship');
+    await retry(await run());
+    expect(effects).toEqual(['reserve', 'charge', 'release', 'reserve', 'release']);
+    expect(keys).toEqual([keys[0], keys[0]]);
+  });
 });
 
 describe('a clean-up outside catch blocks', () => {

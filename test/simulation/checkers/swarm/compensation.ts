@@ -320,7 +320,7 @@ function* checkRetryAnswers(subject: Subject, evidence: Evidence): Generator<Fin
   }
 }
 
-/** A repeated clean-up has a new idempotency key if other work has succeeded since it last ran, and the old one if none has run. */
+/** A repeated clean-up has a new idempotency key if work without an `undo` has succeeded since it last ran, and the old one if none has run. */
 function* checkCleanUpKeys(subject: Subject, evidence: Evidence): Generator<Finding> {
   const last = listEarlierRuns(subject, evidence).at(-1);
   if (last === undefined || !evidence.calm.covers({ from: last.from, to: subject.to })) return;
@@ -330,7 +330,8 @@ function* checkCleanUpKeys(subject: Subject, evidence: Evidence): Generator<Find
       const call = calls.find((one) => one.name === name && one.kind === 'step');
       if (call?.handles === undefined || instruction.args.undo || step?.attempt !== 1) continue;
       if (previous?.outcome !== 'succeeded' || previous.abort !== undefined || !isCleanUpIn(last, name)) continue;
-      const isNew = ({ value }: ContextCall) => listExecutions(subject.passes).some((one) => one.value === value);
+      const isNew = ({ value }: ContextCall) =>
+        listExecutions(subject.passes).some((one) => one.value === value && !one.instruction.args.undo);
       const before = calls.filter((one) => one.start.position < call.start.position && one.kind !== 'decision');
       const work = before.filter((one) => positionOf(one.end) < call.start.position && !isCleanUpIn(last, one.name));
       const keepsKey = previous.step?.idempotencyKey === step.idempotencyKey;

@@ -132,7 +132,7 @@ test('a bulk retry leaves out a task that would keep a signal after an undone st
   expect(await reeve.tasks.retry(filter, { includeCleanedUp: true, dryRun: true })).toMatchObject({ tasks: 1 });
   expect(await task.retry()).toMatchObject({
     kept: [{ taskId: task.taskId, kind: 'signal', name: 'review', after: 'offer' }],
-    warning: expect.stringMatching(/"offer" was undone.*signal "review".*--fresh/),
+    warning: expect.stringMatching(/"offer" runs again.*signal "review".*--fresh/),
   });
   expect(await task.result()).toBe(2);
 });

@@ -90,7 +90,8 @@ export class Cluster {
     const { pins } = this.#recorder;
     node.release = release + 1;
     pins.newest = Math.max(pins.newest, node.release);
-    this.world.timeline.after(keeperMs, () => this.#addKeeper(release));
+    // Without releases, the keeper would be an ordinary worker on a host that the checkers do not know.
+    if (this.#setup.releases === 1) this.world.timeline.after(keeperMs, () => this.#addKeeper(release));
   }
 
   #addKeeper(release: number): void {

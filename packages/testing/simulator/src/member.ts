@@ -137,6 +137,8 @@ export class Member implements DiskListener, LinkOwner {
       for (const entry of entries) replica.replay(entry);
       this.#replica = replica;
       replica.start(this.clockMs);
+      // A member that is its own quorum commits the rest of its log as it starts, and serves it before any further event.
+      this.#world.stepped(this);
       this.#turnSoon();
       this.#tick(this.#incarnation);
       this.#world.note(this, 'starts');

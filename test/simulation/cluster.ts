@@ -19,8 +19,8 @@ import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
-import { KEEPER_PREFIX, toReleaseOptions } from './workloads/releases.ts';
 import { createLoopHandlers } from './workloads/loops.ts';
+import { KEEPER_PREFIX, toReleaseOptions } from './workloads/releases.ts';
 
 const SESSION_TIMEOUT_MS = 2_000;
 const CLIENT_TIMEOUT_MS = 120_000;

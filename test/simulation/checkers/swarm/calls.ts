@@ -25,7 +25,7 @@ import {
   listPassesOfWork,
   type Subject,
 } from './subject.ts';
-import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 /** A task that only waits is suspended after 2 s, and a little more for each child that it awaits. */
 const LINGER_MS = 2_200;
@@ -138,8 +138,23 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
     evidence.calm.covers({ from: timeOf(first?.start), to: timeOf(call.end) })
   )
     yield ['wait-early', `${kind} ${name} ended ${formatMs(dueMs - timeOf(call.end))} early`];
-  if (kind === 'signal' && findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call)) - SLACK_MS)
+  if (
+    kind === 'signal' &&
+    findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call), findRivalSignalMs(call, caller)) - SLACK_MS
+  )
     yield ['signal', `wait ${name} timed out, although its signal had arrived`];
+}
+
+/** When the signal arrived that has won a race against the wait. A task that was not running receives it much later. */
+function findRivalSignalMs({ races = [] }: ContextCall, { subject, evidence, pass }: Caller): number {
+  const winners = pass.calls.filter(
+    ({ kind, end, races: own = [] }) =>
+      kind === 'signal' && own.some((race) => races.includes(race) && positionOf(end) < positionOf(race.end)),
+  );
+  const signals = evidence.signals.filter(
+    ({ taskId, payload }) => taskId === subject.task.id && winners.some(({ value }) => value === payload),
+  );
+  return Math.min(NEVER, ...signals.map(({ accepted }) => timeOf(accepted)));
 }
 
 function* checkReceived(call: ContextCall, caller: Caller): Generator<Finding> {

@@ -158,7 +158,7 @@ describe('the retry of an undone step', () => {
     const ended = listAllEntries((await run(flow)).steps);
     expect(listKeptOutcomes(ended)).toEqual([{ kind: 'step', name: 'print', after: 'reserve' }]);
     const { log } = await run(flow, { steps: toResumedJournal(ended) });
-    expect(JSON.stringify(log)).toMatch(/reserve.* was undone.*step .*print.*--fresh/);
+    expect(JSON.stringify(log)).toMatch(/reserve.* runs again.*keeps.*step .*print.*--fresh/);
   });
 
   test('names a kept signal, also when the step is undone for the second time', async () => {

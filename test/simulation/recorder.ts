@@ -10,8 +10,7 @@ import type { PinRecords } from './checkers/pins.ts';
 import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
-import type { Deployments } from './workloads/deployments.ts';
-import type { RepairEffect } from './workloads/repairs.ts';
+import type { Deployments, RepairEffect } from './workloads/deployment-records.ts';
 
 /** The folders of one run: 1,800 creates that no checker reads. */
 const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;

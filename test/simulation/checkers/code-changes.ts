@@ -1,5 +1,5 @@
 import type { Commit, Violation } from '../history.ts';
-import type { CheckoutPass } from '../workloads/deployments.ts';
+import type { CheckoutPass } from '../workloads/deployment-records.ts';
 import { groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
 

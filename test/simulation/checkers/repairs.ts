@@ -1,5 +1,5 @@
 import type { Call, Violation } from '../history.ts';
-import { REPAIR_STEPS, type RepairEffect } from '../workloads/repairs.ts';
+import { REPAIR_STEPS, type RepairEffect } from '../workloads/deployment-records.ts';
 import { groupBy } from './groups.ts';
 
 /** A retry from a step gives that step, and all later steps and children, one new identity. Earlier ones keep theirs. */

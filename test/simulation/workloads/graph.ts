@@ -13,7 +13,7 @@ export const REPLAYED_SHAPES_FROM = 10_000;
 /** From this shape on, steps have undo steps instead. */
 export const UNDO_SHAPES_FROM = 15_000;
 /** From this shape on, workflows branch, and every third has undo steps too. */
-export const BRANCHING_SHAPES_FROM = 30_000;
+const BRANCHING_SHAPES_FROM = 30_000;
 /** From this shape on, a workflow is a payment with two branches. */
 export const PAYMENT_SHAPES_FROM = 120_000;
 /** From this shape on, the payment has signal steps. */

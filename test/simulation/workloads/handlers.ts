@@ -5,8 +5,7 @@ import type { Attempt, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import { SimulationError } from '../simulation-error.ts';
-import { loadCheckout } from './deployments.ts';
-import { loadRepair } from './repairs.ts';
+import { loadCheckout, loadRepair } from './deployment-handlers.ts';
 
 /** The user code of all simulated workers. An outcome names the fence of its attempt, so that checkers can trace it. */
 export class Handlers {

@@ -6,7 +6,7 @@ import { NamespaceStore } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 
-export interface ReadSession {
+interface ReadSession {
   readonly client: Client;
   readonly root: string;
   readonly namespace: string;

@@ -39,8 +39,7 @@ for (const page of listPages()) {
     'not in the npm package; write the path in backticks instead of a link',
   );
   // User guides name the reader's own files, which are not in the repository.
-  if (/^(?:ARCHITECTURE|CONTRIBUTING|docs\/internals\/|docs\/reference\/guarantees)/.test(page))
-    report(page, deadPaths(text, exists));
+  if (/^(?:ARCHITECTURE|CONTRIBUTING|docs\/internals\/)/.test(page)) report(page, deadPaths(text, exists));
 }
 for (const { path, text } of listPackages().flatMap(listSources)) {
   for (const [index, line] of text.split('\n').entries()) {

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { Client } from '@reeve/client';
 import { readOutlines, readPages, TaskChangesStore, TaskStore } from '@reeve/task-store';
-import { findValue, Layout, type TaskId, toRequirements } from '@reeve/tasks';
+import { buckets, findValue, Layout, type TaskId, toRequirements } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import type { ReconnectingClient } from '../src/connection/reconnecting-client.ts';
 import { HistoryClient } from '../src/history/history-client.ts';
@@ -134,4 +134,14 @@ test('HistoryClient.getOutlines() requests large runs in parts of at most 8 MiB,
   const runs = await history.getOutlines(Array.from({ length: 50 }, (_, at) => idOf(at + 1)));
   expect([counts, runs.size]).toEqual([[16, 16, 16, 2], 50]);
   expect(JSON.stringify([...runs.values()]).length).toBeLessThan(LARGE.length);
+});
+
+test('status() reads a backlog with fewer requests than there are buckets, so that a distant caller gets it in time', async () => {
+  const stage = await Stage.open();
+  const reeve = await stage.reeve();
+  await reeve.submitAll(Array.from({ length: 1_500 }, () => ({ handler: 'resize' })));
+  const { mock } = jest.spyOn(Client.prototype, 'multiRead');
+  const start = mock.calls.length;
+  expect((await reeve.status()).queues).toEqual([{ queue: 'default', waiting: 1_500, running: 0 }]);
+  expect(mock.calls.length - start).toBeLessThan(buckets.length);
 });

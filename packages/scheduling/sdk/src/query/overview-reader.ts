@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { countSlots, type Layout, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks';
+import { countSlots, type Layout, type TaskId, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
@@ -44,12 +44,12 @@ export class OverviewReader {
       this.#readWaiting(sample, running),
     ]);
     const [oldest] = waiting;
-    const sampled = await waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary });
-    const reasons = sampled.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) }));
-    const [lost, namespaces] = await Promise.all([
+    const [sampled, lost, namespaces] = await Promise.all([
+      waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary }),
       this.#lostWorkers(),
       readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
     ]);
+    const reasons = sampled.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) }));
     return {
       ...(primary === undefined ? {} : { primary }),
       masters: masters.length,
@@ -81,12 +81,13 @@ export class OverviewReader {
 
   /** Reads the waiting tasks of the sample, oldest first. */
   async #readWaiting({ names }: BucketSample, running: Running): Promise<readonly Waiting[]> {
-    const waiting: Waiting[] = [];
+    const taskIds: TaskId[] = [];
     for await (const { asked, finished } of scanBuckets(this.#client, this.#scan, [...names])) {
-      const taskIds = asked.filter((taskId) => !finished.has(taskId) && !running.has(taskId));
-      for (const [taskId, spec] of await readSpecs(this.#client, this.#scan, taskIds)) waiting.push({ taskId, spec });
+      for (const taskId of asked) if (!finished.has(taskId) && !running.has(taskId)) taskIds.push(taskId);
     }
-    return waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1));
+    // One read for all buckets: a read per bucket would take hundreds of round trips.
+    const specs = await readSpecs(this.#client, this.#scan, taskIds.sort());
+    return Array.from(specs, ([taskId, spec]) => ({ taskId, spec }));
   }
 }
 

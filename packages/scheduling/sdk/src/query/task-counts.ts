@@ -12,6 +12,7 @@ import {
   hasFeature,
   type QueueTallies,
   type StateTally,
+  type TaskId,
   UNKNOWN_QUEUE,
 } from '@reeve/tasks';
 import { FINISHED, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
@@ -81,19 +82,22 @@ async function countSample(client: Coordination, scan: ScanOptions): Promise<Cou
   const add = (spec: { readonly queue: string } | undefined, state: CountedState, tasks: number) =>
     addToTallies(queues, { queue: spec?.queue ?? UNKNOWN_QUEUE, state }, tasks);
   for (const spec of await store.readSpecOutlines([...running.keys()], request)) add(findValue(spec), 'running', 1);
+  const waiting: TaskId[] = [];
+  const finished: TaskId[] = [];
   for await (const bucket of scanBuckets(client, scan, [...new Set([...open.names, ...ended.names])])) {
-    const idle = bucket.asked.filter((taskId) => !running.has(taskId));
-    const waiting = open.names.has(bucket.name) ? idle.filter((taskId) => !bucket.finished.has(taskId)) : [];
-    const finished = ended.names.has(bucket.name) ? idle.filter((taskId) => bucket.finished.has(taskId)) : [];
-    const [specs, retries, statuses] = await Promise.all([
-      store.readSpecOutlines([...waiting, ...finished], request).then((all) => all.map(findValue)),
-      store.readRetries(waiting, request),
-      store.readStatusOutlines(finished, request),
-    ]);
-    for (const [at, retry] of retries.map(findValue).entries())
-      add(specs[at], classifyWaiting({ spec: specs[at], retry }, Date.now()).state, open.factor);
-    for (const [at, status] of statuses.map(findValue).entries())
-      if (status !== undefined) add(specs[waiting.length + at], status.outcome, ended.factor);
+    for (const taskId of bucket.asked) {
+      const [sample, taskIds] = bucket.finished.has(taskId) ? [ended, finished] : [open, waiting];
+      if (sample.names.has(bucket.name) && !running.has(taskId)) taskIds.push(taskId);
+    }
   }
+  const [specs, retries, statuses] = await Promise.all([
+    store.readSpecOutlines([...waiting, ...finished], request).then((all) => all.map(findValue)),
+    store.readRetries(waiting, request),
+    store.readStatusOutlines(finished, request),
+  ]);
+  for (const [at, retry] of retries.map(findValue).entries())
+    add(specs[at], classifyWaiting({ spec: specs[at], retry }, Date.now()).state, open.factor);
+  for (const [at, status] of statuses.map(findValue).entries())
+    if (status !== undefined) add(specs[waiting.length + at], status.outcome, ended.factor);
   return { queues, counts: open.factor === 1 && ended.factor === 1 ? 'exact' : 'estimated' };
 }

@@ -3,6 +3,12 @@ import { AsyncLocalStorage, createHook } from 'node:async_hooks';
 /** The kinds of asynchronous resources that end with their first callback. A socket may stay open without ever calling back. */
 const ONE_SHOT = /REQUEST$|^FSREQ|^FILEHANDLECLOSEREQ$|^ZLIB$|^Timeout$|^Immediate$/;
 
+interface Resource {
+  readonly hasRef?: () => boolean;
+  /** The callback of a job of `node:crypto`. */
+  readonly ondone?: unknown;
+}
+
 const scope = new AsyncLocalStorage<OutsideWork | undefined>();
 const owners = new Map<number, OutsideWork>();
 let tracked = 0;
@@ -15,6 +21,12 @@ const hook = createHook({
   destroy: (id) => owners.get(id)?.remove(id),
 });
 
+/** A synchronous call such as `randomBytes(16)` creates a job too, which has no callback and lasts until it is collected. */
+function willCallBack(resource: Resource): boolean {
+  if (resource.constructor?.name.endsWith('Job')) return resource.ondone !== undefined;
+  return resource.hasRef?.() !== false;
+}
+
 /** Runs code that is not the handler's own, such as a step or a mock. */
 export function runUntracked<T>(run: () => T): T {
   return scope.run(undefined, run);
@@ -25,7 +37,7 @@ export function runUntracked<T>(run: () => T): T {
  * moment before it suspends the task, and virtual time must not skip that moment.
  */
 export class OutsideWork {
-  readonly #pending = new Map<number, { hasRef?: () => boolean }>();
+  readonly #pending = new Map<number, Resource>();
   readonly #onIdle: () => void;
   #isOpen = true;
 
@@ -36,7 +48,7 @@ export class OutsideWork {
   }
 
   get isBusy(): boolean {
-    return [...this.#pending.values()].some((resource) => resource.hasRef?.() !== false);
+    return [...this.#pending.values()].some(willCallBack);
   }
 
   run<T>(handler: () => T): T {

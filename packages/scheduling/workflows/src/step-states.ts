@@ -12,7 +12,7 @@ export interface StepState {
   readonly isReached: boolean;
   /** Whether it has succeeded in an earlier run, and has been neither undone nor named by a retry since. */
   readonly stands: boolean;
-  /** Whether it is a signal step that has to be answered anew, because a step before it runs again after its undo. */
+  /** Whether it is a signal step that has to wait for a new signal, because a step before it runs again after its undo. */
   readonly waitsAgain: boolean;
   /** The earliest run whose tasks and waits count. */
   readonly sinceRun: number;

@@ -51,7 +51,7 @@ export class ClosedGate implements Gate {
     return true;
   }
 
-  /** Past a call that the cancellation has interrupted, the outcomes of an earlier run would wait for that cancellation in vain. */
+  /** Past a call that the cancellation has interrupted, the outcomes of an earlier run would wait for a cancellation that is never delivered. */
   #releaseInterruption(): void {
     const { entries, order } = this.#replay;
     const interruptedAt = entries.find(INTERRUPTION_ENTRY)?.order;

@@ -1,4 +1,4 @@
-/** Remembers the recorded outcomes that a pass has waited for in vain, so that no later pass waits for them again. */
+/** Remembers the recorded outcomes that a pass has waited for and never reached, so that no later pass waits for them again. */
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { JournalEntries } from './journal-entries.ts';
 

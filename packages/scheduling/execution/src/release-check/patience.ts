@@ -4,7 +4,7 @@ import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 /** As long as a worker waits for a branch that is busy outside steps. */
 const BRANCH_MS = 2_000;
 const CONFIRMED_MS = 20;
-/** After this many full waits in vain, replays that stop at the same place get only `CONFIRMED_MS`. */
+/** After this many full waits without progress, replays that stop at the same place get only `CONFIRMED_MS`. */
 const CONFIRMATIONS = 5;
 const PLACES_MAX = 10_000;
 

@@ -113,7 +113,7 @@ class Placement {
     const { gates } = this.#input;
     const { needs } = readyQueue.requirements;
     const load = needs ? this.#resources.pick(readyQueue, needs) : this.#pickLeastLoaded(readyQueue, head);
-    // The keys of a task with resources are checked even without a worker, so that it reserves none in vain.
+    // The keys of a task with resources are checked even without a worker, so that a blocked task reserves none.
     const block = load === undefined && needs === undefined ? undefined : gates.findKeyBlock(head);
     if (block !== undefined) gates.park(readyQueue, block);
     else if (load === undefined) this.#awaitWorker(readyQueue, head);
